@@ -23,21 +23,21 @@ func TestWhatSeveralAttemptsComeTo(t *testing.T) {
 		want error
 		// executed means that the command may have been executed, so that the error must not deny it.
 		executed bool
-		most     int
+		limit    int
 	}{
-		{name: "at once", attempts: []error{nil}, most: 1},
-		{name: "at the next leader", attempts: []error{ErrNotLeader, ErrNoLeader, ErrStopping, nil}, most: 4},
-		{name: "answered when repeated", attempts: []error{unknown, ErrNotLeader, unknown, nil}, most: 4},
-		{name: "cannot be repeated", attempts: []error{unknown, nil}, once: true, want: ErrUnknownOutcome, executed: true, most: 1},
-		{name: "cannot be repeated, and another leader has it", attempts: []error{ErrNotLeader, nil}, once: true, most: 2},
+		{name: "at once", attempts: []error{nil}, limit: 1},
+		{name: "at the next leader", attempts: []error{ErrNotLeader, ErrNoLeader, ErrStopping, nil}, limit: 4},
+		{name: "answered when repeated", attempts: []error{unknown, ErrNotLeader, unknown, nil}, limit: 4},
+		{name: "cannot be repeated", attempts: []error{unknown, nil}, once: true, want: ErrUnknownOutcome, executed: true, limit: 1},
+		{name: "cannot be repeated, and another leader has it", attempts: []error{ErrNotLeader, nil}, once: true, limit: 2},
 		{name: "no leader any more", attempts: []error{unknown, ErrNoLeader}, want: ErrUnknownOutcome, executed: true},
 		{name: "never a leader", attempts: []error{ErrNotLeader, ErrNoLeader}, want: ErrNoLeader},
-		{name: "refused", attempts: []error{ErrNotLeader, ErrTooLarge, nil}, want: ErrTooLarge, most: 2},
-		{name: "too large, after doubt", attempts: []error{unknown, ErrTooLarge, nil}, want: ErrTooLarge, executed: true, most: 2},
-		{name: "unapplicable, after doubt", attempts: []error{unknown, ErrNotLeader, ErrUnapplicable}, want: ErrUnapplicable, executed: true, most: 3},
-		{name: "overloaded, after doubt", attempts: []error{unknown, ErrOverloaded}, want: ErrOverloaded, executed: true, most: 2},
-		{name: "denied, after doubt", attempts: []error{unknown, ErrDenied}, want: ErrDenied, executed: true, most: 2},
-		{name: "halted, after doubt", attempts: []error{unknown, ErrHalted}, want: ErrHalted, executed: true, most: 2},
+		{name: "refused", attempts: []error{ErrNotLeader, ErrTooLarge, nil}, want: ErrTooLarge, limit: 2},
+		{name: "too large, after doubt", attempts: []error{unknown, ErrTooLarge, nil}, want: ErrTooLarge, executed: true, limit: 2},
+		{name: "unapplicable, after doubt", attempts: []error{unknown, ErrNotLeader, ErrUnapplicable}, want: ErrUnapplicable, executed: true, limit: 3},
+		{name: "overloaded, after doubt", attempts: []error{unknown, ErrOverloaded}, want: ErrOverloaded, executed: true, limit: 2},
+		{name: "denied, after doubt", attempts: []error{unknown, ErrDenied}, want: ErrDenied, executed: true, limit: 2},
+		{name: "halted, after doubt", attempts: []error{unknown, ErrHalted}, want: ErrHalted, executed: true, limit: 2},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			bubble(t, func(l *lab) {
@@ -55,8 +55,8 @@ func TestWhatSeveralAttemptsComeTo(t *testing.T) {
 				if !errors.Is(err, test.want) || errors.Is(err, ErrUnknownOutcome) != test.executed || NotExecuted(err) != (err != nil && !test.executed) {
 					l.t.Errorf("%v; not executed: %v", err, NotExecuted(err))
 				}
-				if test.most > 0 && made != test.most {
-					l.t.Errorf("%d attempts were made, not %d", made, test.most)
+				if test.limit > 0 && made != test.limit {
+					l.t.Errorf("%d attempts were made, not %d", made, test.limit)
 				}
 			})
 		})

@@ -26,8 +26,8 @@ type contact struct {
 	// asked is when a heartbeat last began or ended, inFlight how many are unanswered.
 	asked    time.Time
 	inFlight int
-	// came is when it last asked to be admitted.
-	came time.Time
+	// admissionAt is when it last asked to be admitted.
+	admissionAt time.Time
 }
 
 func newContacts() *contacts { return &contacts{peers: map[raft.ServerID]*contact{}} }
@@ -74,7 +74,7 @@ func (c *contacts) outranks(id raft.ServerID) {
 }
 
 func (c *contacts) admitted(id raft.ServerID) {
-	c.change(id, func(p *contact) { p.came = time.Now() })
+	c.change(id, func(p *contact) { p.admissionAt = time.Now() })
 }
 
 // advance notes that a peer is getting what it lacks.

@@ -18,7 +18,7 @@ import (
 func TestNewClusterBeginsWithTheNewestFormat(t *testing.T) {
 	bubble(t, func(l *lab) {
 		for _, m := range l.three() {
-			l.eventually(10*time.Second, "the newest format is in force", func() bool { return m.node.Store().State().Speaks(fsm.FormatVersion) })
+			l.eventually(10*time.Second, "the newest format is in force", func() bool { return m.node.Store().State().FormatEnabled(fsm.FormatVersion) })
 			state := m.node.Store().State()
 			if m.node.identity.Lineage().ClusterID != state.Meta().ClusterID {
 				l.t.Errorf("%s: format %d, cluster %s, told %s", m.cfg.NodeID, state.Meta().Format, state.Meta().ClusterID, m.node.identity.Lineage().ClusterID)
@@ -64,8 +64,8 @@ func TestFinishUpgrade(t *testing.T) {
 			l.t.Fatal(err)
 		}
 		l.eventually(5*time.Second, "it is in force everywhere", func() bool {
-			return a.node.Store().State().Speaks(fsm.FormatVersion) && b.node.Store().State().Speaks(fsm.FormatVersion) &&
-				c.node.Store().State().Speaks(fsm.FormatVersion)
+			return a.node.Store().State().FormatEnabled(fsm.FormatVersion) && b.node.Store().State().FormatEnabled(fsm.FormatVersion) &&
+				c.node.Store().State().FormatEnabled(fsm.FormatVersion)
 		})
 	})
 }

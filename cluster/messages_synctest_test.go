@@ -27,14 +27,14 @@ type inbox struct {
 	kill  chan *machine
 }
 
-// courier sends notifications while its machine is the leader.
-type courier struct {
+// deliveryWorker sends notifications while its machine is the leader.
+type deliveryWorker struct {
 	*machine
 	inbox *inbox
 }
 
 // Lead implements LeaderTask.
-func (c *courier) Lead(ctx context.Context, term Term) error {
+func (c *deliveryWorker) Lead(ctx context.Context, term Term) error {
 	n, err := notify.New(notify.Config{
 		Store: c.node.Store(), Proposer: c, Transport: c, Now: time.Now, Random: func() float64 { return 0 }, Logger: slog.New(slog.DiscardHandler),
 		Expand: func(reference string) (string, error) { return "http://" + strings.Trim(reference, "${}"), nil },
@@ -47,12 +47,12 @@ func (c *courier) Lead(ctx context.Context, term Term) error {
 }
 
 // Propose implements notify.Proposer.
-func (c *courier) Propose(ctx context.Context, term uint64, payload *pb.Payload) (fsm.Result, error) {
+func (c *deliveryWorker) Propose(ctx context.Context, term uint64, payload *pb.Payload) (fsm.Result, error) {
 	return c.node.Propose(ctx, Command{Term: term, Payload: payload})
 }
 
 // RoundTrip implements http.RoundTripper.
-func (c *courier) RoundTrip(r *http.Request) (*http.Response, error) {
+func (c *deliveryWorker) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func TestMessagesOutliveLeaders(t *testing.T) {
 		var all []*machine
 		for _, id := range []string{"a", "b", "c"} {
 			m := l.machine(id)
-			m.cfg.LeaderTask = &courier{m, box}
+			m.cfg.LeaderTask = &deliveryWorker{m, box}
 			all = append(all, m.start())
 		}
 		l.settle(all...)

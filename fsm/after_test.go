@@ -421,7 +421,7 @@ func TestLostDeploymentGivesUpItsPlace(t *testing.T) {
 	p.is(third, fsm.Pending)
 }
 
-// If the branch goes back to a content that waits, what came after it is not deployed in between.
+// If the branch goes back to a bundle that waits, what came after it is not deployed in between.
 func TestBranchGoesBackToWhatWaits(t *testing.T) {
 	p := newPair(t)
 	first, staging := p.push("c1")

@@ -48,11 +48,11 @@ func (c *change) assessAll(before, after *Node) {
 		if env.Active == nil || before.finding(env) == after.finding(env) {
 			continue
 		}
-		alter := *env
-		c.assess(&alter)
-		c.noteHealthy(&alter)
-		if alter.Health != env.Health || alter.HealthMessage != env.HealthMessage || alter.AilingSince != env.AilingSince {
-			c.touch(&alter)
+		updated := *env
+		c.assess(&updated)
+		c.noteHealthy(&updated)
+		if updated.Health != env.Health || updated.HealthMessage != env.HealthMessage || updated.AilingSince != env.AilingSince {
+			c.touch(&updated)
 		}
 	}
 }

@@ -41,11 +41,11 @@ func (c *change) storeBackup(command *pb.StoreBackup) (Result, error) {
 		return Result{}, refuse(ClassAborted, "chunk_out_of_order", "part %d of the backup came when %d of %d were there: the leader changed meanwhile, begin again",
 			command.GetSequence(), have, upload.Total)
 	}
-	alter := *upload
-	alter.Chunks = append(slices.Clip(upload.Chunks), command.GetData())
-	alter.RawSize += int64(len(command.GetData()))
-	c.uploads.put(&alter)
-	return Result{Value: uint64(len(alter.Chunks))}, nil
+	updated := *upload
+	updated.Chunks = append(slices.Clip(upload.Chunks), command.GetData())
+	updated.RawSize += int64(len(command.GetData()))
+	c.uploads.put(&updated)
+	return Result{Value: uint64(len(updated.Chunks))}, nil
 }
 
 // dropBackups drops the uploaded parts of backups.

@@ -57,8 +57,8 @@ func (c *change) environment(name string) (*Environment, error) {
 	if env == nil || env.Retired {
 		return nil, refuse(ClassNotFound, "unknown_environment", "there is no environment %q; the settings name %s", name, c.environmentNames())
 	}
-	alter := *env
-	return &alter, nil
+	updated := *env
+	return &updated, nil
 }
 
 // fenced is like environment, but refuses a decision that was based on another sequence (I10).

@@ -44,7 +44,7 @@ func TestBadPartsOfDataFiles(t *testing.T) {
 	}
 }
 
-// A content can only refer to data files that are there, and counts as one user of each.
+// A bundle can only refer to data files that are there, and counts as one user of each.
 func TestReferencesToDataFiles(t *testing.T) {
 	l := dataLab(t, 0)
 	data, half := []byte("features"), bytes.Repeat([]byte("x"), fsm.DataPart+1)
@@ -404,7 +404,7 @@ func TestCommitsDuringARollback(t *testing.T) {
 	l.is(l.commit("production", "c4"), fsm.Pending)
 }
 
-// When the branch has the active content again, everything that waits ends.
+// When the branch has the active bundle again, everything that waits ends.
 func TestAllThatWaitsEndsWithTheBranch(t *testing.T) {
 	l := newLab(t)
 	p := approvers(1)

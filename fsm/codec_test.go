@@ -195,7 +195,7 @@ func plainValue(v protoreflect.Value) any {
 	}
 }
 
-// The schema also describes the part of a content that the state hash covers.
+// The schema also describes the part of a bundle that the state hash covers.
 func TestKeysAreDescribed(t *testing.T) {
 	b, u := filled[Bundle](&counted{}), filled[Upload](&counted{})
 	var sizes []uint64

@@ -50,7 +50,7 @@ func dataLab(t *testing.T, limit int64) *lab {
 	return l
 }
 
-// deployData deploys a content that refers to a data file.
+// deployData deploys a bundle that refers to a data file.
 func (l *lab) deployData(commit string, data []byte) string {
 	l.t.Helper()
 	command := l.createData(commit, data)
@@ -160,7 +160,7 @@ func TestRemovedDataStaysRefused(t *testing.T) {
 	}
 }
 
-// A content that has a removed file as a whole goes with it, unless it is in use.
+// A bundle that has a removed file as a whole goes with it, unless it is in use.
 func TestContentWithAWholeRemovedFile(t *testing.T) {
 	l := dataLab(t, 0)
 	first := l.deployment(l.deploy("production", "c1"))

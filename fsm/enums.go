@@ -95,7 +95,7 @@ var riskNames = [...]string{"", "Low", "Medium", "High", "Critical"}
 // String returns the spelling of plans and policies.
 func (r Risk) String() string { return riskNames[r] }
 
-// Kind is why an environment serves a content.
+// Kind is why an environment serves a bundle.
 type Kind uint8
 
 // The kinds of activations.

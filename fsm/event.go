@@ -83,9 +83,9 @@ const (
 	maxEventText = 500
 )
 
-// tell stores an event for the targets that want it. Call it after audit, because the event gets its id from the audit
+// emit stores an event for the targets that want it. Call it after audit, because the event gets its id from the audit
 // record.
-func (c *change) tell(e Event) {
+func (c *change) emit(e Event) {
 	if c.meta.Format < SecondFormat || c.deliveries.len() == 0 {
 		return
 	}
@@ -123,7 +123,7 @@ func (c *change) eventID(sequence uint64) string {
 func (c *change) tellOf(d *Deployment, e Event) {
 	e.Environment, e.DeploymentID, e.Commit, e.Author, e.Risk = d.Environment, d.ID, d.Commit, d.Author, d.Risk
 	e.Summary, _, _ = strings.Cut(strings.TrimSpace(d.Message), "\n")
-	c.tell(e)
+	c.emit(e)
 }
 
 // tellMove makes the event for a deployment that went to another state, if there is one for this change.

@@ -47,7 +47,7 @@ func TestEventsAreDroppedBeyondTheLimit(t *testing.T) {
 		if told == maxEvents {
 			c.deliveries.put(&Delivery{Target: "fast", Done: c.meta.Events})
 		}
-		c.tell(Event{Kind: EventPaused, Environment: "e"})
+		c.emit(Event{Kind: EventPaused, Environment: "e"})
 	}
 	s := c.commit()
 	if n := s.events.len(); n != maxEvents {

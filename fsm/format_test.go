@@ -61,7 +61,7 @@ func inSecondFormat(t testing.TB) *lab {
 	l := eventful(t)
 	l.knows(fsm.SecondFormat, "a", "b", "c")
 	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.SecondFormat}))
-	if !l.state.Speaks(fsm.SecondFormat) {
+	if !l.state.FormatEnabled(fsm.SecondFormat) {
 		t.Fatalf("in force is %d", l.state.Meta().Format)
 	}
 	l.ok(l.ask("ann", &pb.ResumeCommand{All: true, Reason: "over"}))

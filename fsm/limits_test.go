@@ -28,7 +28,7 @@ func TestMostThatACommandMayBring(t *testing.T) {
 	}
 	for _, test := range []struct {
 		name   string
-		most   int
+		limit  int
 		make   func(int) proto.Message
 		class  fsm.Class
 		reason string
@@ -76,8 +76,8 @@ func TestMostThatACommandMayBring(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			l := newLab(t)
-			l.refused(l.ask("ann", test.make(test.most+1)), test.class, test.reason)
-			l.ok(l.ask("ann", test.make(test.most)))
+			l.refused(l.ask("ann", test.make(test.limit+1)), test.class, test.reason)
+			l.ok(l.ask("ann", test.make(test.limit)))
 		})
 	}
 }
@@ -88,7 +88,7 @@ func TestMostOfAnUpload(t *testing.T) {
 	small.MaxBundleBytes = fsm.MaxChunk
 	for _, test := range []struct {
 		name   string
-		most   int
+		limit  int
 		alter  func(*pb.UploadChunk, int)
 		class  fsm.Class
 		reason string
@@ -105,8 +105,8 @@ func TestMostOfAnUpload(t *testing.T) {
 				test.alter(m, n)
 				return m
 			}
-			l.refused(l.lead(chunk(test.most+1)), test.class, test.reason)
-			l.ok(l.lead(chunk(test.most)))
+			l.refused(l.lead(chunk(test.limit+1)), test.class, test.reason)
+			l.ok(l.lead(chunk(test.limit)))
 		})
 	}
 }

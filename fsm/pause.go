@@ -41,7 +41,7 @@ const pauseOver = "the time of the pause is over"
 // reason is no event.
 func (c *change) tellPause(environment string, before, pause *Pause) {
 	if before == nil {
-		c.tell(Event{Kind: EventPaused, Environment: environment, Reason: pause.Reason, Until: pause.Until})
+		c.emit(Event{Kind: EventPaused, Environment: environment, Reason: pause.Reason, Until: pause.Until})
 	}
 }
 
@@ -51,7 +51,7 @@ func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 		if c.meta.Freeze != nil {
 			c.meta.Freeze = nil
 			c.audit("cluster.unfreeze", "", "", command.GetReason(), "")
-			c.tell(Event{Kind: EventResumed, Reason: command.GetReason()})
+			c.emit(Event{Kind: EventResumed, Reason: command.GetReason()})
 		}
 		return Result{}, nil
 	}
@@ -62,7 +62,7 @@ func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 	if env.Pause != nil {
 		env.Pause = nil
 		c.audit("environment.resume", env.Name, env.Name, command.GetReason(), "")
-		c.tell(Event{Kind: EventResumed, Environment: env.Name, Reason: command.GetReason()})
+		c.emit(Event{Kind: EventResumed, Environment: env.Name, Reason: command.GetReason()})
 		c.decide(env)
 	}
 	return result(env, ""), nil
@@ -77,7 +77,7 @@ func (c *change) expirePause(command *pb.ExpirePause) (Result, error) {
 		}
 		c.meta.Freeze = nil
 		c.audit("cluster.unfreeze", "", "", "expired", "")
-		c.tell(Event{Kind: EventResumed, Reason: pauseOver})
+		c.emit(Event{Kind: EventResumed, Reason: pauseOver})
 		return Result{}, nil
 	}
 	env, err := c.environment(command.GetEnvironment())
@@ -89,7 +89,7 @@ func (c *change) expirePause(command *pb.ExpirePause) (Result, error) {
 	}
 	env.Pause = nil
 	c.audit("environment.resume", env.Name, env.Name, "expired", "")
-	c.tell(Event{Kind: EventResumed, Environment: env.Name, Reason: pauseOver})
+	c.emit(Event{Kind: EventResumed, Environment: env.Name, Reason: pauseOver})
 	c.decide(env)
 	return result(env, ""), nil
 }

@@ -57,7 +57,7 @@ func (c *change) pollEnvironment(env *Environment, command *pb.ObservePoll, find
 	return nil
 }
 
-// wentBack supersedes all waiting deployments, approved ones too, because the branch has the active content again.
+// wentBack supersedes all waiting deployments, approved ones too, because the branch has the active bundle again.
 // Otherwise they would be activated later, against what the branch says.
 func (c *change) wentBack(env *Environment) error {
 	env.CurrentID = env.Active.DeploymentID

@@ -55,7 +55,7 @@ type Deployment struct {
 	Services     uint32
 	// DryRun means that it was staged, and not activated because of GitOps.DryRun.
 	DryRun bool
-	// HasContent means that a content was uploaded for it.
+	// HasContent means that a bundle was uploaded for it.
 	HasContent bool
 	// Imported means that it is the record of another server. It has no content, and never continues.
 	Imported bool
@@ -168,7 +168,7 @@ var transitionCodec = codec[Transition]{
 	textField(5, func(t *Transition) *string { return &t.Message }),
 }
 
-// Activation is one period in which an environment served a content.
+// Activation is one period in which an environment served a bundle.
 type Activation struct {
 	Environment  string
 	Index        uint64
@@ -198,7 +198,7 @@ var activationCodec = codec[Activation]{
 	numberField(11, func(a *Activation) *uint64 { return &a.RaftIndex }),
 }
 
-// Hold keeps a content from being deployed.
+// Hold keeps a bundle from being deployed.
 type Hold struct {
 	Environment  string
 	Digest       string

@@ -14,7 +14,7 @@ type Environment struct {
 	// LatestDigest its content, as far as it is known.
 	LatestCommit string
 	LatestDigest string
-	// SyncedCommit is the newest commit with exactly the active content.
+	// SyncedCommit is the newest commit with exactly the active bundle.
 	SyncedCommit string
 	// LastPoll is the cluster's last successful poll, NextPoll when the next is due.
 	LastPoll int64

@@ -37,7 +37,7 @@ func (r RemovedData) In(command []byte) bool {
 	return false
 }
 
-// in reports whether a content had a removed file as a whole.
+// in reports whether a bundle had a removed file as a whole.
 func (r RemovedData) in(digest string) bool {
 	return slices.ContainsFunc(r.files, func(f *DataFile) bool { return slices.Contains(f.Contents, digest) })
 }

@@ -89,7 +89,7 @@ func TestHistoryLimit(t *testing.T) {
 	if deployments, _, _ := l.state.Counts(); deployments != 4 {
 		t.Fatalf("%d records are kept", deployments)
 	}
-	// A content is still held when its deployment has no record any more.
+	// A bundle is still held when its deployment has no record any more.
 	l.upload("bad0")
 	l.refused(l.lead(l.creation("production", "bad0", "bad0")), fsm.ClassPrecondition, "held")
 	for i := range 5 {

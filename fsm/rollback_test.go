@@ -126,7 +126,7 @@ func TestI7ContentThatIsNotKeptIsRefused(t *testing.T) {
 	l.refused(l.rollback("production", oldest), fsm.ClassPrecondition, "no_content")
 }
 
-// A content that was active and never passed its verification is no target, also after its hold was lifted.
+// A bundle that was active and never passed its verification is no target, also after its hold was lifted.
 func TestRollbackPastWhatNeverCompleted(t *testing.T) {
 	policy := plainPolicy()
 	policy.AutoRollback = false
@@ -257,7 +257,7 @@ func TestGatedRollbackWaitsForWhatIsApplied(t *testing.T) {
 	l.is(third, fsm.Applying)
 }
 
-// A content cannot be retried and rolled back to at the same time.
+// A bundle cannot be retried and rolled back to at the same time.
 func TestRollbackAndRetryOfTheSameContent(t *testing.T) {
 	later := func(t *testing.T) (l *lab, first, second string) {
 		l = newLab(t)
@@ -319,7 +319,7 @@ func TestRollbackAndRetryOfTheSameContent(t *testing.T) {
 	})
 }
 
-// An unhealthy active content can be retried. A rollback cancels the waiting
+// An unhealthy active bundle can be retried. A rollback cancels the waiting
 // attempt first.
 func TestRollbackOfWhatWaitsForARetry(t *testing.T) {
 	policy := approvers(1)

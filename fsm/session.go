@@ -45,7 +45,7 @@ func (s *State) SessionEnded(id string) bool { return s.sessions.get(id) != nil 
 
 // NeedsSessionKey reports whether the leader has to make a key now, given in Unix milliseconds.
 func (s *State) NeedsSessionKey(now int64) bool {
-	if !s.Speaks(ThirdFormat) {
+	if !s.FormatEnabled(ThirdFormat) {
 		return false
 	}
 	keys := s.sessionKeys()

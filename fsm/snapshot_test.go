@@ -89,7 +89,7 @@ func checkSameState(t *testing.T, want, got *State) {
 	checkSameTable(t, want.environments.view, got.environments.view)
 	checkSameTable(t, want.deployments.view, got.deployments.view)
 	checkSameTable(t, want.deployments.by(byAge), got.deployments.by(byAge))
-	checkSameTable(t, want.deployments.by(byContent), got.deployments.by(byContent))
+	checkSameTable(t, want.deployments.by(byBundle), got.deployments.by(byBundle))
 	checkSameTable(t, want.activations.view, got.activations.view)
 	checkSameTable(t, want.bundles.view, got.bundles.view)
 	checkSameTable(t, want.uploads.view, got.uploads.view)

@@ -45,27 +45,27 @@ type State struct {
 
 func deploymentAge(d *Deployment) string { return join(d.Environment, number(d.Ordinal)) }
 
-// deploymentContent returns the key that only one record can have (I12).
+// deploymentBundle returns the key that only one record can have (I12).
 // Imported records do not have it, so their commits can be deployed as if the
 // records were not there.
-func deploymentContent(d *Deployment) string {
+func deploymentBundle(d *Deployment) string {
 	if d.Imported {
-		return contentKey(d.Environment, "", d.ID)
+		return deploymentBundleKey(d.Environment, "", d.ID)
 	}
-	return contentKey(d.Environment, d.Commit, d.Digest)
+	return deploymentBundleKey(d.Environment, d.Commit, d.Digest)
 }
 
 // recordOf returns the result of DeploymentByContent. If a commit that cannot be read has several records, it is the
 // newest one.
-func recordOf(byContent view[Deployment], environment, commit, digest string) *Deployment {
-	if known := byContent.get(contentKey(environment, commit, digest)); known != nil {
+func recordOf(byBundle view[Deployment], environment, commit, digest string) *Deployment {
+	if known := byBundle.get(deploymentBundleKey(environment, commit, digest)); known != nil {
 		return known
 	}
 	if digest != "" {
-		return byContent.get(contentKey(environment, commit, ""))
+		return byBundle.get(deploymentBundleKey(environment, commit, ""))
 	}
 	var newest *Deployment
-	for d := range byContent.all(contentKey(environment, commit, "")) {
+	for d := range byBundle.all(deploymentBundleKey(environment, commit, "")) {
 		if !d.Imported && (newest == nil || d.Ordinal > newest.Ordinal) {
 			newest = d
 		}
@@ -73,7 +73,7 @@ func recordOf(byContent view[Deployment], environment, commit, digest string) *D
 	return newest
 }
 
-func contentKey(environment, commit, digest string) string {
+func deploymentBundleKey(environment, commit, digest string) string {
 	return join(environment, commit, digest)
 }
 
@@ -119,7 +119,7 @@ func (s *State) Deployment(id string) *Deployment { return s.deployments.get(id)
 // DeploymentByContent returns the deployment of a commit and digest, or nil (I12). A commit that could not be read has
 // no digest, and then its only record is returned.
 func (s *State) DeploymentByContent(environment, commit, digest string) *Deployment {
-	return recordOf(s.deployments.by(byContent), environment, commit, digest)
+	return recordOf(s.deployments.by(byBundle), environment, commit, digest)
 }
 
 // Deployments yields an environment's deployments, the newest first.
@@ -153,10 +153,10 @@ func (s *State) Activation(environment string, index uint64) *Activation {
 	return s.activations.get(join(environment, number(index)))
 }
 
-// Bundle returns a stored content, or nil.
+// Bundle returns a stored bundle, or nil.
 func (s *State) Bundle(digest string) *Bundle { return s.bundles.get(digest) }
 
-// Bundles yields all stored contents.
+// Bundles yields all stored bundles.
 func (s *State) Bundles() iter.Seq[*Bundle] { return s.bundles.all("") }
 
 // Upload returns an unfinished upload, or nil.

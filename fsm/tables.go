@@ -23,8 +23,8 @@ type tables struct {
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
 const (
-	byAge     = 0
-	byContent = 1
+	byAge    = 0
+	byBundle = 1
 )
 
 // declarations describes each table, in the order of the kinds, which is that of a snapshot.
@@ -36,7 +36,7 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[Deployment] { return &t.deployments }, schema[Deployment]{
 		id: 2, kind: pb.SnapshotKind_SNAPSHOT_KIND_DEPLOYMENT, codec: deploymentCodec,
 		key:     func(d *Deployment) string { return d.ID },
-		indexes: []func(*Deployment) string{byAge: deploymentAge, byContent: deploymentContent},
+		indexes: []func(*Deployment) string{byAge: deploymentAge, byBundle: deploymentBundle},
 	}),
 	declare(func(t *tables) *table[Activation] { return &t.activations }, schema[Activation]{
 		id: 3, kind: pb.SnapshotKind_SNAPSHOT_KIND_ACTIVATION, codec: activationCodec,

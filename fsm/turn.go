@@ -48,7 +48,7 @@ func (c *change) reportHealth(command *pb.ReportHealth) (Result, error) {
 		kind, action = EventDegraded, "environment.degraded"
 	}
 	c.audit(action, env.Name, env.Name, env.Health.String(), env.HealthMessage)
-	c.tell(Event{Kind: kind, Environment: env.Name, Reason: env.HealthMessage})
+	c.emit(Event{Kind: kind, Environment: env.Name, Reason: env.HealthMessage})
 	c.touch(env)
 	return result(env, ""), nil
 }

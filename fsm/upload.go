@@ -34,17 +34,17 @@ func (c *change) uploadChunk(command *pb.UploadChunk) (Result, error) {
 		return Result{}, refuse(ClassAborted, "chunk_out_of_order",
 			"chunk %d of upload %s came when %d of %d were there", command.GetSequence(), upload.ID, have, upload.Total)
 	}
-	alter := *upload
-	alter.Chunks = append(slices.Clip(upload.Chunks), command.GetData())
-	if uint32(len(alter.Chunks)) < alter.Total {
-		c.uploads.put(&alter)
-		return Result{Value: uint64(len(alter.Chunks))}, nil
+	updated := *upload
+	updated.Chunks = append(slices.Clip(upload.Chunks), command.GetData())
+	if uint32(len(updated.Chunks)) < updated.Total {
+		c.uploads.put(&updated)
+		return Result{Value: uint64(len(updated.Chunks))}, nil
 	}
-	if err := c.storeBundle(&alter); err != nil {
+	if err := c.storeBundle(&updated); err != nil {
 		return Result{}, err
 	}
-	c.uploads.drop(alter.ID)
-	return Result{Value: uint64(alter.Total)}, nil
+	c.uploads.drop(updated.ID)
+	return Result{Value: uint64(updated.Total)}, nil
 }
 
 func (c *change) checkChunk(command *pb.UploadChunk) error {

@@ -73,7 +73,7 @@ func TestBranchThatWentBackSupersedesWhatWaits(t *testing.T) {
 	l.serves("production", first)
 }
 
-// The branch can go back to the active content while another one is being
+// The branch can go back to the active bundle while another one is being
 // applied.
 func TestWayBackWhileApplying(t *testing.T) {
 	l := newLab(t)

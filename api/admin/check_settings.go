@@ -129,18 +129,18 @@ func (c *check) policy(field string, e *pb.EnvironmentSettings) *pb.PolicyValue 
 }
 
 // number checks a whole number.
-func (c *check) number(field string, value, least, most int64) int64 {
-	if value < least || value > most {
-		c.add(field, "is %d: from %d to %d", value, least, most)
+func (c *check) number(field string, value, least, limit int64) int64 {
+	if value < least || value > limit {
+		c.add(field, "is %d: from %d to %d", value, least, limit)
 	}
 	return value
 }
 
 // span checks a duration of at least a second, and returns it in milliseconds.
-func (c *check) span(field string, d *durationpb.Duration, most time.Duration) int64 {
+func (c *check) span(field string, d *durationpb.Duration, limit time.Duration) int64 {
 	value := d.AsDuration()
-	if d.CheckValid() != nil || value < time.Second || value > most {
-		c.add(field, "is %s: from %s to %s", value, time.Second, most)
+	if d.CheckValid() != nil || value < time.Second || value > limit {
+		c.add(field, "is %s: from %s to %s", value, time.Second, limit)
 	}
 	return value.Milliseconds()
 }

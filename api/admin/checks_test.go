@@ -95,7 +95,7 @@ func TestRefusalsNameTheSuccessor(t *testing.T) {
 	}
 }
 
-// A plan against another deployment needs both contents.
+// A plan against another deployment needs both bundles.
 func TestPlansNeedBothContents(t *testing.T) {
 	a := serve(t)
 	id := a.node.Create("production", "roads")

@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
-// configuration returns the settings and data sources of the active content, with the place of each. It returns nil if
+// configuration returns the settings and data sources of the active bundle, with the place of each. It returns nil if
 // nothing is active or the content is not kept.
 func (c *core) configuration(state *fsm.State, e *fsm.Environment) *pb.Configuration {
 	if e.Active == nil {

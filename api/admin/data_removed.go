@@ -10,9 +10,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// contentsWith returns the digests of the contents that have a whole file with a hash. A file in a folder for data is a
+// bundlesWith returns the digests of the contents that have a whole file with a hash. A file in a folder for data is a
 // part of the content like any other if no data source of the environment has a path.
-func contentsWith(state *fsm.State, hash string) []string {
+func bundlesWith(state *fsm.State, hash string) []string {
 	var digests []string
 	for b := range state.Bundles() {
 		encoded, err := bundle.Decompress(b.Compressed, b.RawSize, b.RawSize)

@@ -86,7 +86,7 @@ func TestPauseAndResume(t *testing.T) {
 	}
 }
 
-// The configuration in force is read from the active content, and only if the request asks for it.
+// The configuration in force is read from the active bundle, and only if the request asks for it.
 func TestConfiguration(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("roads")

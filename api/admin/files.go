@@ -46,15 +46,15 @@ func baseOf(state *fsm.State, d *fsm.Deployment) *fsm.Activation {
 }
 
 // compare adds to an answer what a deployment replaces, how the files differ, and which values change. It adds nothing
-// if one of the two contents is not kept any more: files would then look as if they were new.
+// if one of the two bundles is not kept any more: files would then look as if they were new.
 func compare(answer *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deployment, base *fsm.Activation, plan catalog.Plan) error {
-	next, err := contentOf(state, d.Digest)
+	next, err := bundleOf(state, d.Digest)
 	if err != nil || next == nil {
 		return err
 	}
-	before := &content.Content{}
+	before := &content.Bundle{}
 	if base != nil {
-		if before, err = contentOf(state, base.Digest); err != nil || before == nil {
+		if before, err = bundleOf(state, base.Digest); err != nil || before == nil {
 			return err
 		}
 		answer.Replaces = activationMessage(base)
@@ -75,15 +75,15 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 	if other.Environment != d.Environment {
 		return &problem{failure: NotFound, reason: "other_environment", message: "deployment " + other.ID + " is not of environment " + d.Environment}
 	}
-	next, err := contentOf(state, d.Digest)
+	next, err := bundleOf(state, d.Digest)
 	if err != nil {
 		return err
 	}
-	before, err := contentOf(state, other.Digest)
+	before, err := bundleOf(state, other.Digest)
 	if err != nil {
 		return err
 	}
-	for id, found := range map[string]*content.Content{d.ID: next, other.ID: before} {
+	for id, found := range map[string]*content.Bundle{d.ID: next, other.ID: before} {
 		if found == nil {
 			return &problem{failure: Precondition, reason: "no_content", message: "the content of deployment " + id + " is not kept any more"}
 		}
@@ -149,8 +149,8 @@ func fileDifferences(before, next map[string][]byte) []*pb.FileDifference {
 	return differences
 }
 
-// contentOf returns a stored content, or nil if it is not kept any more.
-func contentOf(state *fsm.State, digest string) (*content.Content, error) {
+// bundleOf returns a stored bundle, or nil if it is not kept any more.
+func bundleOf(state *fsm.State, digest string) (*content.Bundle, error) {
 	stored := state.Bundle(digest)
 	if stored == nil {
 		return nil, nil
@@ -162,7 +162,7 @@ func contentOf(state *fsm.State, digest string) (*content.Content, error) {
 	return &opened, nil
 }
 
-func filesOf(c *content.Content) map[string][]byte {
+func filesOf(c *content.Bundle) map[string][]byte {
 	files := make(map[string][]byte, len(c.Files))
 	for _, f := range c.Files {
 		files[f.Path] = f.Content

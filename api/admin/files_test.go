@@ -43,13 +43,13 @@ func (a *api) commitTo(t *testing.T, environment, sha string, files map[string]s
 	t.Helper()
 	a.node.Advance(time.Second)
 	parse := func(digest string) *catalog.Model {
-		c, err := contentOf(a.node.Store().State(), digest)
+		c, err := bundleOf(a.node.Store().State(), digest)
 		if err != nil || c == nil {
 			return nil
 		}
 		return c.Parse(environment).Model
 	}
-	var next content.Content
+	var next content.Bundle
 	for path, text := range files {
 		next.Files = append(next.Files, catalog.File{Path: path, Content: []byte(text)})
 	}

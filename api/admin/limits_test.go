@@ -89,13 +89,13 @@ func TestCallsEnd(t *testing.T) {
 	hasty, stop := context.WithTimeout(t.Context(), 30*time.Second)
 	defer stop()
 	for name, test := range map[string]struct {
-		ctx  context.Context
-		most time.Duration
+		ctx   context.Context
+		limit time.Duration
 	}{"none": {t.Context(), time.Minute}, "an hour": {patient, time.Minute}, "half a minute": {hasty, 30 * time.Second}} {
 		if _, err := a.environments.ListEnvironments(test.ctx, &pb.ListEnvironmentsRequest{}); err != nil {
 			t.Fatal(err)
 		}
-		if got := <-left; got > test.most {
+		if got := <-left; got > test.limit {
 			t.Errorf("%s: %s are left", name, got)
 		}
 	}

@@ -15,11 +15,11 @@ func promotion(state *fsm.State, d *fsm.Deployment, from string, features featur
 	if err != nil {
 		return nil, err
 	}
-	there, err := contentOf(state, digestAt(state, environment, d))
+	there, err := bundleOf(state, digestAt(state, environment, d))
 	if err != nil {
 		return nil, err
 	}
-	here, err := contentOf(state, d.Digest)
+	here, err := bundleOf(state, d.Digest)
 	if err != nil {
 		return nil, err
 	}

@@ -55,13 +55,13 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusNotFound, "There is no layer "+quoted(id)+".")
 		return
 	}
-	most := compare.InFile
+	maxFeatures := compare.InFile
 	if needed := readingOf(before, after); needed != nil {
-		most = needed.Most
+		maxFeatures = needed.Most
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changesWithin)
 	defer cancel()
-	differences, err := compare.Layers(ctx, before, after, box, most)
+	differences, err := compare.Layers(ctx, before, after, box, maxFeatures)
 	switch {
 	case errors.Is(err, compare.ErrMany):
 		answer(w, http.StatusOK, collection{Type: "FeatureCollection", Features: []json.RawMessage{}, Note: "There are too many features here to compare: zoom in."})

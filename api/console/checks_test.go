@@ -100,7 +100,7 @@ func TestReleasedPreviewsShowNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	preview := &shown{catalog: built}
+	preview := &preview{catalog: built}
 	_, release, ok := preview.Current("")
 	if !ok {
 		t.Fatal("a new preview shows nothing")

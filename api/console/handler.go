@@ -13,12 +13,12 @@ import (
 
 // Handler answers everything under /ui/.
 type Handler struct {
-	config  Config
-	routes  http.Handler
-	policy  string // the Content-Security-Policy of every response
-	hosts   map[string]bool
-	gallery gallery
-	board   board
+	config   Config
+	routes   http.Handler
+	policy   string // the Content-Security-Policy of every response
+	hosts    map[string]bool
+	previews previewCache
+	statuses statusCache
 }
 
 // New returns a handler, or an error that wraps ErrConfig. Mount it at /ui/.

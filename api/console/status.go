@@ -18,8 +18,8 @@ const (
 	statusAge = 2 * time.Second
 )
 
-// board is the newest status of the cluster. All streams share it.
-type board struct {
+// statusCache is the newest status of the cluster. All streams share it.
+type statusCache struct {
 	mu   sync.Mutex
 	at   time.Time
 	data []byte // protojson
@@ -28,7 +28,7 @@ type board struct {
 // status returns the status of the nodes in protojson, or nil if it was never known. Everybody with a role in the
 // cluster may see it.
 func (h *Handler) status(ctx context.Context) []byte {
-	b := &h.board
+	b := &h.statuses
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if time.Since(b.at) < statusAge {

@@ -8,7 +8,7 @@ import (
 
 // collections answers with the list of layers: all of them, or the part that the parameters limit and offset select.
 func (x *exchange) collections(ctx context.Context) {
-	layers := x.edition.catalog.Layers()
+	layers := x.documents.catalog.Layers()
 	limit, offset, whole := len(layers), 0, true
 	for name, into := range map[string]*int{"limit": &limit, "offset": &offset} {
 		text, given := x.params.lookup(name)
@@ -35,7 +35,7 @@ func (x *exchange) collections(ctx context.Context) {
 	}
 	from := min(offset, len(layers))
 	part := layers[from : from+min(limit, len(layers)-from)]
-	x.edition.catalog.Locate(ctx, part...)
+	x.documents.catalog.Locate(ctx, part...)
 	document := collectionsDocument(x.base, part)
 	at := func(offset int) string {
 		return string(x.params.without("f").appendWith([]byte(x.base+"/collections"), "offset", strconv.Itoa(offset)))

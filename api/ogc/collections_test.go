@@ -45,8 +45,8 @@ func TestManyCollections(t *testing.T) {
 		if whole := ask(host, "/environments/production/ogc/collections"); strings.Count(whole.Body.String(), `"itemType":"feature"`) != count {
 			t.Errorf("%s: the list is not whole", host)
 		}
-		kept, _ := b.handler.editions.Load("production")
-		return kept.(*edition).pages[pageKey{base: "http://" + host + "/environments/production/ogc", route: routeCollections}]
+		kept, _ := b.handler.documentCaches.Load("production")
+		return kept.(*documentCache).pages[pageKey{base: "http://" + host + "/environments/production/ogc", route: routeCollections}]
 	}
 	made := map[string]*page{}
 	for range 3 {

@@ -15,13 +15,13 @@ import (
 // Handler answers /ogc/… for the first configured environment, and /environments/{environment}/ogc/… for every
 // environment that is served.
 type Handler struct {
-	config   Config
-	retry    string // seconds, for Retry-After
-	offers   offers
-	editions sync.Map  // from an environment's name to its latest *edition
-	buffers  sync.Pool // of *stream
-	zippers  sync.Pool // of *gzip.Writer
-	logged   atomic.Int64
+	config         Config
+	retry          string // seconds, for Retry-After
+	offers         offers
+	documentCaches sync.Map  // from an environment's name to its latest *edition
+	buffers        sync.Pool // of *stream
+	zippers        sync.Pool // of *gzip.Writer
+	logged         atomic.Int64
 
 	pageBytes int           // the greatest size of a document from which an HTML page is made
 	downloads chan struct{} // holds one element for each file that is being made
@@ -52,7 +52,7 @@ type exchange struct {
 	at         target
 	base       string // URL of the landing page, without a slash at its end
 	params     params
-	edition    *edition
+	documents  *documentCache
 	collection string
 	title      string          // of the collection
 	columns    map[string]bool // the properties that features have in the response; nil: all
@@ -126,17 +126,17 @@ func (x *exchange) notFound() {
 }
 
 func (x *exchange) answerFrom(ctx context.Context, catalog *registry.Catalog) {
-	x.edition = x.h.editionOf(catalog)
+	x.documents = x.h.documentCacheOf(catalog)
 	header := x.w.Header()
-	header["Honua-Digest"] = x.edition.digest
-	x.edition.cors.apply(header, x.r)
+	header["Honua-Digest"] = x.documents.digest
+	x.documents.cors.apply(header, x.r)
 	if x.r.Method == http.MethodOptions {
 		header.Set("Allow", allowed)
 		x.status = http.StatusNoContent
 		x.w.WriteHeader(x.status)
 		return
 	}
-	header["Vary"] = x.edition.vary
+	header["Vary"] = x.documents.vary
 	x.base = x.h.originOf(x.r).URL() + x.h.config.Mount + x.at.prefix
 	params, err := parseParams(x.r.URL.RawQuery)
 	if err != nil {
@@ -151,7 +151,7 @@ func (x *exchange) dispatch(ctx context.Context) {
 	switch x.at.route {
 	case routeCollection, routeQueryables, routeSortables, routeSchema, routeFeatureSchema, routeItems, routeItem,
 		routeTilesets, routeTileset, routeTile:
-		layer, ok := x.edition.catalog.Layer(x.at.collection)
+		layer, ok := x.documents.catalog.Layer(x.at.collection)
 		if !ok {
 			x.problem(http.StatusNotFound, "There is no such collection.")
 			return

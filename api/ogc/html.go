@@ -98,30 +98,30 @@ func (x *exchange) withPages(document any) any {
 	return document
 }
 
-// kept is a response that is collected in memory instead of being sent, so that a page can be made from it.
-type kept struct {
+// responseBuffer is a response that is collected in memory instead of being sent, so that a page can be made from it.
+type responseBuffer struct {
 	header http.Header
 	status int
 	body   bytes.Buffer
-	// full means that the response was larger than most.
+	// full means that the response was larger than limit.
 	full bool
-	// most is the greatest size of the body, bytes.
-	most int
+	// limit is the greatest size of the body, bytes.
+	limit int
 }
 
-func (k *kept) Header() http.Header { return k.header }
+func (k *responseBuffer) Header() http.Header { return k.header }
 
-func (k *kept) WriteHeader(status int) {
+func (k *responseBuffer) WriteHeader(status int) {
 	if k.status == 0 {
 		k.status = status
 	}
 }
 
-func (k *kept) Write(part []byte) (int, error) {
+func (k *responseBuffer) Write(part []byte) (int, error) {
 	k.WriteHeader(http.StatusOK)
-	if k.body.Len()+len(part) > k.most {
+	if k.body.Len()+len(part) > k.limit {
 		k.full = true
-		return 0, fmt.Errorf("%w: a page is made of %d bytes at most", http.ErrContentLength, k.most)
+		return 0, fmt.Errorf("%w: a page is made of %d bytes at most", http.ErrContentLength, k.limit)
 	}
 	return k.body.Write(part)
 }
@@ -180,7 +180,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	asked := h.asProgram(r)
-	answer := &kept{header: http.Header{}, most: h.pageBytes}
+	answer := &responseBuffer{header: http.Header{}, limit: h.pageBytes}
 	x := h.serve(answer, asked)
 	if x.aborted {
 		x.replaceByProblem(answer)
@@ -226,12 +226,12 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 }
 
 // replaceByProblem replaces a response that ended in the middle by the reason.
-func (x *exchange) replaceByProblem(answer *kept) {
+func (x *exchange) replaceByProblem(answer *responseBuffer) {
 	answer.status = 0
 	answer.body.Reset()
 	if answer.full {
 		x.problem(http.StatusNotAcceptable, fmt.Sprintf("These features have more than %d MiB, which is too much for a page. "+
-			"Show fewer of them with a smaller limit, or read them as JSON.", answer.most>>20))
+			"Show fewer of them with a smaller limit, or read them as JSON.", answer.limit>>20))
 		return
 	}
 	x.unavailable("The collection cannot be read at the moment.")
@@ -373,7 +373,7 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 func (h *Handler) countAll(r *http.Request) any {
 	asked := h.asProgram(r)
 	asked.URL.RawQuery = "limit=1"
-	answer := &kept{header: http.Header{}, most: h.pageBytes}
+	answer := &responseBuffer{header: http.Header{}, limit: h.pageBytes}
 	x := &exchange{h: h, w: answer, r: asked}
 	x.answer(r.Context())
 	var document map[string]any

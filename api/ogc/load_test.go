@@ -249,8 +249,8 @@ func TestKeptPagesAreBounded(t *testing.T) {
 			t.Fatalf("links of another host for %s", request.Host)
 		}
 	}
-	kept, _ := b.handler.editions.Load("production")
-	e := kept.(*edition)
+	kept, _ := b.handler.documentCaches.Load("production")
+	e := kept.(*documentCache)
 	if len(e.pages) > maxPages || e.bytes > maxPageBytes {
 		t.Errorf("%d pages, %d bytes", len(e.pages), e.bytes)
 	}

@@ -13,7 +13,7 @@ import (
 type weighing struct {
 	header http.Header
 	parts  int
-	most   uint64
+	peak   uint64
 }
 
 func (w *weighing) Header() http.Header { return w.header }
@@ -21,7 +21,7 @@ func (w *weighing) WriteHeader(int)     {}
 
 func (w *weighing) Write(part []byte) (int, error) {
 	if w.parts++; w.parts <= 4 {
-		w.most = max(w.most, living())
+		w.peak = max(w.peak, living())
 	}
 	return len(part), nil
 }
@@ -64,7 +64,7 @@ func TestMemoryDoesNotGrowWithTheLayer(t *testing.T) {
 				if answer.parts < 5 {
 					t.Fatalf("%s%s: the answer has %d parts", kind, query, answer.parts)
 				}
-				more := int64(answer.most) - int64(before)
+				more := int64(answer.peak) - int64(before)
 				if count == few {
 					held[kind+query] = more
 				} else if more > held[kind+query]+allowed {

@@ -78,22 +78,22 @@ func (x *exchange) sharedPage() {
 		offers = x.h.offers.api
 	}
 	x.send(offers, func() (*page, error) {
-		return x.edition.page(pageKey{base: x.base, route: x.at.route}, 0, func() (*page, error) { return newPage(x.withPages(x.document())) })
+		return x.documents.page(pageKey{base: x.base, route: x.at.route}, 0, func() (*page, error) { return newPage(x.withPages(x.document())) })
 	})
 }
 
 // page answers with a document of one collection, and keeps it for later requests.
 func (x *exchange) page(offers []format, document func() any) {
 	x.send(offers, func() (*page, error) {
-		return x.edition.page(pageKey{x.base, x.at.route, x.collection}, 0, func() (*page, error) { return newPage(x.withPages(document())) })
+		return x.documents.page(pageKey{x.base, x.at.route, x.collection}, 0, func() (*page, error) { return newPage(x.withPages(document())) })
 	})
 }
 
 // located answers with a document that contains the extents of layers. It is rendered again when an extent has changed.
 func (x *exchange) located(ctx context.Context, document func() any, layers ...*registry.Layer) {
 	x.send(x.h.offers.document, func() (*page, error) {
-		version := x.edition.catalog.Locate(ctx, layers...)
-		return x.edition.page(pageKey{x.base, x.at.route, x.collection}, version, func() (*page, error) { return newPage(x.withPages(document())) })
+		version := x.documents.catalog.Locate(ctx, layers...)
+		return x.documents.page(pageKey{x.base, x.at.route, x.collection}, version, func() (*page, error) { return newPage(x.withPages(document())) })
 	})
 }
 
@@ -103,13 +103,13 @@ func (x *exchange) document() any {
 	case routeConformance:
 		return conformanceDocument()
 	case routeAPI:
-		return apiDocument(x.base, x.edition.catalog)
+		return apiDocument(x.base, x.documents.catalog)
 	case routeMatrixSets:
 		return matrixSetsDocument(x.base)
 	case routeMatrixSet:
 		return matrixSetDocument()
 	}
-	return landingDocument(x.base, x.edition.catalog)
+	return landingDocument(x.base, x.documents.catalog)
 }
 
 func (x *exchange) send(offers []format, render func() (*page, error)) {
@@ -151,8 +151,8 @@ func (x *exchange) writePage(p *page, chosen format) {
 }
 
 func (x *exchange) setCacheControl() {
-	if x.edition.control != nil {
-		x.w.Header()["Cache-Control"] = x.edition.control
+	if x.documents.control != nil {
+		x.w.Header()["Cache-Control"] = x.documents.control
 	}
 }
 

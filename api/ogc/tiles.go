@@ -51,7 +51,7 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 	if !x.onlyParams(known...) {
 		return
 	}
-	if t.Query, err = itemQuery(x.params, definition, x.edition.catalog.Model().Settings.Ogc); err != nil {
+	if t.Query, err = itemQuery(x.params, definition, x.documents.catalog.Model().Settings.Ogc); err != nil {
 		x.problem(http.StatusBadRequest, err.Error())
 		return
 	}
@@ -82,7 +82,7 @@ func (x *exchange) sendTile(encoded []byte, chosen format) {
 	header := x.w.Header()
 	if header["Etag"] == nil {
 		hash := sha256.New()
-		hash.Write([]byte(x.edition.digest[0]))
+		hash.Write([]byte(x.documents.digest[0]))
 		hash.Write(encoded)
 		etag := `W/"` + hex.EncodeToString(hash.Sum(nil)[:12]) + `"`
 		header["Etag"] = []string{etag}

@@ -82,7 +82,7 @@ func (x *exchange) tileset(ctx context.Context, layer *registry.Layer) {
 		x.fail(layer.Definition(), err)
 		return
 	}
-	x.edition.catalog.Locate(ctx, layer)
+	x.documents.catalog.Locate(ctx, layer)
 	x.send(x.h.offers.tileset, func() (*page, error) {
 		if chosen.mediaType == typeTileJSON {
 			return newPage(tileJSON(x.base, layer, description))

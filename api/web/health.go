@@ -26,7 +26,7 @@ func (s status) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 type Health struct {
 	node Node
 	now  func() time.Time
-	last atomic.Pointer[glance]
+	last atomic.Pointer[staleCache]
 	// started is when the process began.
 	started time.Time
 	// stopping means that the process is being stopped.
@@ -48,12 +48,12 @@ func NewHealth(node Node, now func() time.Time) *Health {
 // Since sets when the process began, if that was earlier than the health.
 func (h *Health) Since(started time.Time) { h.started = started }
 
-// glanceFor is how long Stale remembers its answer, because every request for
+// staleFor is how long Stale remembers its answer, because every request for
 // features asks for it.
-const glanceFor = 200 * time.Millisecond
+const staleFor = 200 * time.Millisecond
 
-// glance is the remembered answer of Stale.
-type glance struct {
+// staleCache is the remembered answer of Stale.
+type staleCache struct {
 	at    time.Time
 	codes map[string]string
 }
@@ -63,9 +63,9 @@ type glance struct {
 func (h *Health) Stale(environment string) string {
 	now := h.now()
 	g := h.last.Load()
-	if g == nil || now.Sub(g.at) > glanceFor || now.Before(g.at) {
+	if g == nil || now.Sub(g.at) > staleFor || now.Before(g.at) {
 		v := look(h.node)
-		g = &glance{at: now, codes: make(map[string]string, len(v.environments))}
+		g = &staleCache{at: now, codes: make(map[string]string, len(v.environments))}
 		for _, e := range v.environments {
 			g.codes[e.name] = staleCodes(v.stale(e, now))
 		}

@@ -198,7 +198,7 @@ func TestStaleFollows(t *testing.T) {
 		t.Errorf("stale %q", got)
 	}
 	node.contact.LeaderID = ""
-	now = now.Add(glanceFor + time.Millisecond)
+	now = now.Add(staleFor + time.Millisecond)
 	if got := health.Stale("development"); got != "no-leader" {
 		t.Errorf("stale %q", got)
 	}

@@ -138,7 +138,7 @@ func (h *Handler) believed(r *http.Request, sender *provider, body []byte) outco
 		return outcome{provider: sender.name, status: http.StatusOK, result: ResultPing}
 	}
 	if !pushed {
-		return ignored(sender, fmt.Sprintf("the event %q is not a push", cut(r.Header.Get(sender.event))))
+		return ignored(sender, fmt.Sprintf("the event %q is not a push", truncate(r.Header.Get(sender.event))))
 	}
 	document, err := sender.document(r.Header, body)
 	if err != nil {
@@ -154,7 +154,7 @@ func (h *Handler) believed(r *http.Request, sender *provider, body []byte) outco
 	branches := []string{""}
 	if !p.any {
 		if branches = h.watched(p.branches); len(branches) == 0 {
-			return ignored(sender, fmt.Sprintf("no environment watches branch %q", cut(p.branches[0])))
+			return ignored(sender, fmt.Sprintf("no environment watches branch %q", truncate(p.branches[0])))
 		}
 	}
 	return h.store(r, sender, body, branches)
@@ -238,7 +238,7 @@ func host(address string) string {
 	return address
 }
 
-func cut(text string) string {
+func truncate(text string) string {
 	if len(text) > shownBytes {
 		return text[:shownBytes] + "…"
 	}

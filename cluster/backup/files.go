@@ -18,8 +18,8 @@ const (
 	timeLayout = "20060102T150405.000Z"
 )
 
-// kept is one backup in the directory.
-type kept struct {
+// backupFile is one backup in the directory.
+type backupFile struct {
 	path string
 	at   time.Time
 }
@@ -33,21 +33,21 @@ func prefix(cluster string) string { return "honua_" + cluster + "_" }
 
 // list returns the backups of a cluster, the newest first. It ignores other
 // files, so that they are never deleted.
-func list(directory, cluster string) ([]kept, error) {
+func list(directory, cluster string) ([]backupFile, error) {
 	entries, err := os.ReadDir(directory)
 	if err != nil {
 		return nil, err
 	}
-	var found []kept
+	var found []backupFile
 	for _, e := range entries {
 		rest, ours := strings.CutPrefix(e.Name(), prefix(cluster))
 		stamp, _, _ := strings.Cut(rest, "_")
 		at, err := time.Parse(timeLayout, stamp)
 		if ours && err == nil && filepath.Ext(rest) == extension && e.Type().IsRegular() {
-			found = append(found, kept{path: filepath.Join(directory, e.Name()), at: at})
+			found = append(found, backupFile{path: filepath.Join(directory, e.Name()), at: at})
 		}
 	}
-	slices.SortFunc(found, func(a, b kept) int {
+	slices.SortFunc(found, func(a, b backupFile) int {
 		return cmp.Or(b.at.Compare(a.at), cmp.Compare(b.path, a.path))
 	})
 	return found, nil

@@ -172,14 +172,14 @@ func environmentsAttention(environments []view.Environment) []string {
 	}
 	lines := make([]string, len(order))
 	for i, line := range order {
-		const most = 5
+		const limit = 5
 		names := problems[line].environments
-		switch more := len(names) - most; {
+		switch more := len(names) - limit; {
 		case len(names) == 1:
 			lines[i] = problems[line].own
 			continue
 		case more > 1:
-			names = append(names[:most:most], fmt.Sprintf("%d more environments", more))
+			names = append(names[:limit:limit], fmt.Sprintf("%d more environments", more))
 		}
 		last := len(names) - 1
 		lines[i] = strings.Join(names[:last], ", ") + " and " + names[last] + strings.TrimPrefix(line, whichever)

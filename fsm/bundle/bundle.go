@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// File is one file of a content.
+// File is one file of a bundle.
 type File struct {
 	// Path is relative and slash-separated. Files that do not come from the
 	// repository, such as the normalised policy, are below ".policy/".
@@ -27,7 +27,7 @@ const magic = "HONUABDL\x01"
 
 // Errors of encoding and decoding.
 var (
-	// ErrPath means that a path is not allowed in a content.
+	// ErrPath means that a path is not allowed in a bundle.
 	ErrPath = errors.New("the path cannot be part of a content")
 	// ErrDuplicate means that a path is there twice.
 	ErrDuplicate = errors.New("the path is there twice")

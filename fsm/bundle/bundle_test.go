@@ -28,8 +28,8 @@ func encode(t testing.TB, files []File) []byte {
 	return encoded
 }
 
-// Deployments, holds and nodes identify a content by its digest. The digest of
-// a content must therefore never change.
+// Deployments, holds and nodes identify a bundle by its digest. The digest of
+// a bundle must therefore never change.
 func TestDigestIsStable(t *testing.T) {
 	const want = "3cbf4307c6f2ac5f725c857c132fd15c668799254645e6fed2e1a691b530987e"
 	if got := Digest(encode(t, example())); got != want {

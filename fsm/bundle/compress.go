@@ -9,7 +9,7 @@ import (
 
 // Errors of Decompress.
 var (
-	// ErrSize means that a content has another size than the one given, or is
+	// ErrSize means that a bundle has another size than the one given, or is
 	// larger than the limit.
 	ErrSize = errors.New("the content has another size than was said")
 	// ErrCompressed means that the bytes are not a complete zstd stream.

@@ -38,9 +38,9 @@ func TestDecompressRefuses(t *testing.T) {
 	damaged := bytes.Clone(packed)
 	damaged[len(damaged)-1] ^= 1
 	tests := map[string]struct {
-		packed        []byte
-		rawSize, most int64
-		want          error
+		packed         []byte
+		rawSize, limit int64
+		want           error
 	}{
 		"more than was said":      {packed, size - 1, size, ErrSize},
 		"less than was said":      {packed, size + 1, 2 * size, ErrSize},
@@ -58,7 +58,7 @@ func TestDecompressRefuses(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			if _, err := Decompress(test.packed, test.rawSize, test.most); !errors.Is(err, test.want) {
+			if _, err := Decompress(test.packed, test.rawSize, test.limit); !errors.Is(err, test.want) {
 				t.Errorf("the error is %v, want %v", err, test.want)
 			}
 		})

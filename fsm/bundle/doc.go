@@ -1,4 +1,4 @@
-// Package bundle is the canonical form of a content: the files of one
+// Package bundle is the canonical form of a bundle: the files of one
 // environment at one commit, as they are replicated, stored and identified.
 //
 // Equal files make equal bytes, whoever encodes them and in whatever order the

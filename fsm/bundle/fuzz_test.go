@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzDecode checks that Decode accepts only what Encode makes. A content
+// FuzzDecode checks that Decode accepts only what Encode makes. A bundle
 // therefore has one encoding, and one digest (I6).
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte{})

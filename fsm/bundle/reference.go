@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Reference stands in a content for a data file, which is stored once for all contents under its hash.
+// Reference stands in a bundle for a data file, which is stored once for all contents under its hash.
 type Reference struct {
 	// Path is the file's path in the repository.
 	Path string
@@ -16,15 +16,15 @@ type Reference struct {
 	Size   int64
 }
 
-// referenceFolder begins the paths of references in a content. No file of an environment can have such a path.
+// referenceFolder begins the paths of references in a bundle. No file of an environment can have such a path.
 const referenceFolder = ".data/"
 
-// File returns the reference as a file of a content.
+// File returns the reference as a file of a bundle.
 func (r Reference) File() File {
 	return File{Path: referenceFolder + r.Path, Content: fmt.Appendf(nil, "%s %d", r.SHA256, r.Size)}
 }
 
-// References separates the references of a content from its other files.
+// References separates the references of a bundle from its other files.
 func References(files []File) (references []Reference, others []File, err error) {
 	for _, f := range files {
 		path, is := strings.CutPrefix(f.Path, referenceFolder)

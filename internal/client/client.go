@@ -106,11 +106,11 @@ const (
 
 // pause waits a little before the next attempt, or until the context ends.
 func pause(ctx context.Context, since time.Duration) {
-	least, most := shortPauseLeast, shortPauseMost
+	least, limit := shortPauseLeast, shortPauseMost
 	if since > shortPausesFor {
-		least, most = longPauseLeast, longPauseMost
+		least, limit = longPauseLeast, longPauseMost
 	}
-	timer := time.NewTimer(least + rand.N(most-least)) //nolint:gosec // spreads load, keeps no secret
+	timer := time.NewTimer(least + rand.N(limit-least)) //nolint:gosec // spreads load, keeps no secret
 	defer timer.Stop()
 	select {
 	case <-timer.C:

@@ -78,13 +78,13 @@ func (v *supervisor) once(ctx context.Context) string {
 
 // logTail returns the end of a node's log, to show why it did not start.
 func logTail(node Node) string {
-	const most = 2000
+	const limit = 2000
 	content, err := os.ReadFile(node.logFile())
 	if err != nil {
 		return err.Error()
 	}
-	if len(content) > most {
-		content = content[len(content)-most:]
+	if len(content) > limit {
+		content = content[len(content)-limit:]
 	}
 	return fmt.Sprintf("--- end of %s\n%s", node.logFile(), terminal.Safe(string(content)))
 }

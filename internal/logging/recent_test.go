@@ -9,7 +9,7 @@ import (
 
 func TestRecent(t *testing.T) {
 	for _, test := range []struct {
-		most  int
+		limit int
 		lines []string
 		want  string
 	}{
@@ -21,22 +21,22 @@ func TestRecent(t *testing.T) {
 		{8, []string{"too long to keep\n", "one\n"}, "one\n"},
 		{1, []string{"one\n"}, ""},
 	} {
-		r := NewRecent(test.most)
+		r := NewRecent(test.limit)
 		for _, line := range test.lines {
 			if n, err := r.Write([]byte(line)); n != len(line) || err != nil {
 				t.Errorf("wrote %d, %v", n, err)
 			}
 		}
 		if got := string(r.Bytes()); got != test.want {
-			t.Errorf("%d bytes of %q: kept %q, want %q", test.most, test.lines, got, test.want)
+			t.Errorf("%d bytes of %q: kept %q, want %q", test.limit, test.lines, got, test.want)
 		}
 	}
 }
 
 // Recent always keeps the newest complete lines.
 func TestRecentKeepsTheEnd(t *testing.T) {
-	const most = 97
-	r := NewRecent(most)
+	const limit = 97
+	r := NewRecent(limit)
 	var all strings.Builder
 	for i := range 500 {
 		line := fmt.Sprintf("line %d %s\n", i, strings.Repeat("x", i%23))
@@ -48,7 +48,7 @@ func TestRecentKeepsTheEnd(t *testing.T) {
 		if !strings.HasSuffix(all.String(), kept) || kept != "" && !strings.HasPrefix(kept, "line ") {
 			t.Fatalf("after line %d: %q", i, kept)
 		}
-		if len(kept) < min(all.Len(), most-32) {
+		if len(kept) < min(all.Len(), limit-32) {
 			t.Fatalf("after line %d only %d bytes are kept", i, len(kept))
 		}
 	}

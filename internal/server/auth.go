@@ -22,7 +22,7 @@ import (
 // authentication is off, callers need no credentials.
 func (srv *Server) authenticator() (admin.Authenticator, error) {
 	if !srv.config.AuthEnabled() {
-		return &everybody{srv}, nil
+		return &allowAll{srv}, nil
 	}
 	c := auth.Config{
 		Tokens: srv.cluster.Store(), Cluster: srv.config.Cluster.Name, Node: srv.isNode, Trusted: srv.trusted,
@@ -82,12 +82,12 @@ func issuer(c config.OIDC, log *slog.Logger) (*auth.OIDC, error) {
 	})
 }
 
-// everybody allows all calls, because authentication is off. If there is TLS,
+// allowAll allows all calls, because authentication is off. If there is TLS,
 // calls between nodes still need a node's certificate.
-type everybody struct{ server *Server }
+type allowAll struct{ server *Server }
 
 // Identify returns an identity without a name.
-func (e *everybody) Identify(ctx context.Context) (admin.Identity, error) {
+func (e *allowAll) Identify(ctx context.Context) (admin.Identity, error) {
 	identity, err := admin.NoAuthentication{}.Identify(ctx)
 	if p, ok := peer.FromContext(ctx); ok && e.server.nodeFiles != nil {
 		info, secured := p.AuthInfo.(credentials.TLSInfo)
@@ -96,14 +96,14 @@ func (e *everybody) Identify(ctx context.Context) (admin.Identity, error) {
 	return identity, err
 }
 
-// again repeats the checks of access on the leader, for commands that other nodes forward.
-type again struct {
+// leaderAuthorizer repeats the checks of access on the leader, for commands that other nodes forward.
+type leaderAuthorizer struct {
 	auth  *auth.Authenticator
 	state func() *fsm.State
 }
 
 // Command checks whether the caller may give a command.
-func (g *again) Command(caller *pb.Caller, payload *pb.Payload) error {
+func (g *leaderAuthorizer) Command(caller *pb.Caller, payload *pb.Payload) error {
 	if g.auth == nil {
 		return nil
 	}
@@ -119,7 +119,7 @@ func (g *again) Command(caller *pb.Caller, payload *pb.Payload) error {
 }
 
 // Membership checks whether the caller may change the members of the cluster.
-func (g *again) Membership(caller *pb.Caller) error {
+func (g *leaderAuthorizer) Membership(caller *pb.Caller) error {
 	if g.auth == nil {
 		return nil
 	}

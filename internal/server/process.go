@@ -67,7 +67,7 @@ func Serve(ctx context.Context, file string, log io.Writer) error {
 	for _, warning := range settings.Warnings {
 		logger.WarnContext(ctx, warning.String())
 	}
-	servers := &succession{config: settings, process: process}
+	servers := &supervisor{config: settings, process: process}
 	if err := servers.begin(ctx); err != nil {
 		return fmt.Errorf("start node %s: %w", settings.Cluster.NodeID, err)
 	}
@@ -80,7 +80,7 @@ func Serve(ctx context.Context, file string, log io.Writer) error {
 }
 
 // supervised runs the node. Beside it, it reports to systemd and reads the configuration again on SIGHUP.
-func supervised(ctx context.Context, servers *succession, hangups *reloading) error {
+func supervised(ctx context.Context, servers *supervisor, hangups *reloading) error {
 	supervision, err := newSupervision(servers.current.Load, servers.process.Logger.With("component", "systemd"))
 	if err != nil {
 		return fmt.Errorf("WATCHDOG_USEC: %w", err)

@@ -129,16 +129,16 @@ func TestClassesOfErrors(t *testing.T) {
 // The ports together accept no more connections than the limit for open files leaves room for, and a usual limit changes
 // nothing.
 func TestConnectionsWithinTheFileLimit(t *testing.T) {
-	most := listen.Config{Total: 4096, PerHost: 1024}
+	limits := listen.Config{Total: 4096, PerHost: 1024}
 	for files, want := range map[uint64]listen.Config{
-		0: most, 65536: most, 1 << 40: most,
+		0: limits, 65536: limits, 1 << 40: limits,
 		1024: {Total: 288, PerHost: 144}, 256: {Total: 16, PerHost: 8}, 10: {Total: 16, PerHost: 8},
 	} {
-		if got := boundsWithin(files, 6, most); got != want {
+		if got := boundsWithin(files, 6, limits); got != want {
 			t.Errorf("%d files: %+v", files, got)
 		}
 	}
-	web, nodes, side := boundsWithin(1024, 6, most), boundsWithin(1024, 2, most), boundsWithin(1024, 1, most)
+	web, nodes, side := boundsWithin(1024, 6, limits), boundsWithin(1024, 2, limits), boundsWithin(1024, 1, limits)
 	if all := 2*web.Total + nodes.Total + 2*side.Total; all > 1024-ownFiles {
 		t.Errorf("they may need %d files", all)
 	}

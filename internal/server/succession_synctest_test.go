@@ -21,7 +21,7 @@ func TestWaitsForTheDisk(t *testing.T) {
 		logger := slog.New(slog.NewTextHandler(&log, nil))
 		settings := &config.Config{}
 		settings.Cluster.DataDirectory = gone
-		s := &succession{config: settings, process: Process{Logger: logger}}
+		s := &supervisor{config: settings, process: Process{Logger: logger}}
 		ended, done := errors.New("the process ends"), make(chan error, 1)
 		go func() {
 			time.Sleep(10 * roomInterval)

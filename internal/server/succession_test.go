@@ -24,7 +24,7 @@ func TestServesWhileTheDiskTakesNoWrites(t *testing.T) {
 	settings, process, collections := oneNode(t)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	servers := &succession{config: settings, process: process}
+	servers := &supervisor{config: settings, process: process}
 	if err := servers.begin(ctx); err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func TestUnwritten(t *testing.T) {
 	}
 }
 
-func awaitNext(t *testing.T, servers *succession, before *Server, ended <-chan error) *Server {
+func awaitNext(t *testing.T, servers *supervisor, before *Server, ended <-chan error) *Server {
 	t.Helper()
 	patience := time.NewTimer(time.Minute)
 	defer patience.Stop()
@@ -120,7 +120,7 @@ func awaitNext(t *testing.T, servers *succession, before *Server, ended <-chan e
 func TestStartsWithoutRoom(t *testing.T) {
 	settings, process, collections := oneNode(t)
 	full := fmt.Errorf("writing: %w", syscall.ENOSPC)
-	if _, err := (&succession{config: settings, process: process}).open(t.Context(), full); err == nil {
+	if _, err := (&supervisor{config: settings, process: process}).open(t.Context(), full); err == nil {
 		t.Error("a node that never served anything starts")
 	}
 	ctx, stop := context.WithCancel(t.Context())
@@ -140,7 +140,7 @@ func TestStartsWithoutRoom(t *testing.T) {
 	before := filesIn(t, settings.Cluster.DataDirectory)
 	ctx, stop = context.WithCancel(t.Context())
 	defer stop()
-	aside, err := (&succession{config: settings, process: process}).open(ctx, full)
+	aside, err := (&supervisor{config: settings, process: process}).open(ctx, full)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func Text(name string, content []byte) File {
 }
 
 // Tail returns the last lines of a file on disk, up to a number of bytes.
-func Tail(name, path string, most int64) File {
+func Tail(name, path string, limit int64) File {
 	source, err := os.Open(path)
 	if err != nil {
 		return File{Name: name, Err: err}
@@ -55,15 +55,15 @@ func Tail(name, path string, most int64) File {
 	if !info.Mode().IsRegular() {
 		return File{Name: name, Err: fmt.Errorf("%s is not a regular file", path)}
 	}
-	return tail(name, source, info.Size(), most)
+	return tail(name, source, info.Size(), limit)
 }
 
-func tail(name string, source io.ReadSeeker, size, most int64) File {
-	begin := max(0, size-most)
+func tail(name string, source io.ReadSeeker, size, limit int64) File {
+	begin := max(0, size-limit)
 	if _, err := source.Seek(begin, io.SeekStart); err != nil {
 		return File{Name: name, Err: err}
 	}
-	content, err := io.ReadAll(io.LimitReader(source, most))
+	content, err := io.ReadAll(io.LimitReader(source, limit))
 	if begin > 0 {
 		_, content, _ = bytes.Cut(content, []byte("\n")) // the first line has lost its beginning
 	}
@@ -71,14 +71,14 @@ func tail(name string, source io.ReadSeeker, size, most int64) File {
 }
 
 // TailOf is like Tail for a reader, such as standard input.
-func TailOf(name string, source io.Reader, most int) File {
-	content := make([]byte, 0, most)
+func TailOf(name string, source io.Reader, limit int) File {
+	content := make([]byte, 0, limit)
 	block := make([]byte, 64<<10)
 	cut := false
 	for {
 		n, err := source.Read(block)
 		content = append(content, block[:n]...)
-		if beyond := len(content) - most; beyond > 0 {
+		if beyond := len(content) - limit; beyond > 0 {
 			content = append(content[:0], content[beyond:]...)
 			cut = true
 		}

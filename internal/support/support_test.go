@@ -53,12 +53,12 @@ func TestTail(t *testing.T) {
 	if err := os.WriteFile(path, []byte("one\ntwo\nthree\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for most, want := range map[int]string{100: "one\ntwo\nthree\n", 14: "one\ntwo\nthree\n", 13: "two\nthree\n", 7: "three\n", 2: ""} {
-		if f := Tail("log.txt", path, int64(most)); f.Err != nil || string(f.Content) != want || f.Name != "log.txt" {
-			t.Errorf("%d: %q, %v", most, f.Content, f.Err)
+	for limit, want := range map[int]string{100: "one\ntwo\nthree\n", 14: "one\ntwo\nthree\n", 13: "two\nthree\n", 7: "three\n", 2: ""} {
+		if f := Tail("log.txt", path, int64(limit)); f.Err != nil || string(f.Content) != want || f.Name != "log.txt" {
+			t.Errorf("%d: %q, %v", limit, f.Content, f.Err)
 		}
-		if f := TailOf("log.txt", iotest.OneByteReader(strings.NewReader("one\ntwo\nthree\n")), most); f.Err != nil || string(f.Content) != want {
-			t.Errorf("%d of a reader: %q, %v", most, f.Content, f.Err)
+		if f := TailOf("log.txt", iotest.OneByteReader(strings.NewReader("one\ntwo\nthree\n")), limit); f.Err != nil || string(f.Content) != want {
+			t.Errorf("%d of a reader: %q, %v", limit, f.Content, f.Err)
 		}
 	}
 	if f := Tail("x", filepath.Join(t.TempDir(), "none"), 10); !errors.Is(f.Err, os.ErrNotExist) {

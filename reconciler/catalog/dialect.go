@@ -1,8 +1,8 @@
 package catalog
 
 // Dialect numbers the rules by which configuration files are read. A later dialect accepts more forms of input, and
-// uses properties that an earlier one ignored. A content is always read in the dialect in which it was deployed, so
-// that a digest never changes its meaning. content.Content has the number.
+// uses properties that an earlier one ignored. A bundle is always read in the dialect in which it was deployed, so
+// that a digest never changes its meaning. content.Bundle has the number.
 type Dialect int
 
 const (

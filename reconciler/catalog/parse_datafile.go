@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// DataFile is a file of the repository with the features of layers. A content has only its path, size and hash.
+// DataFile is a file of the repository with the features of layers. A bundle has only its path, size and hash.
 type DataFile struct {
 	Path   string // from the root of the repository
 	SHA256 string // lower-case hex
@@ -55,7 +55,7 @@ func (p *parser) indexData(data []DataFile) {
 	slices.SortFunc(p.model.Files, func(a, b FileDigest) int { return strings.Compare(a.Path, b.Path) })
 }
 
-// leaveOutData forgets the files in the folders for data if a data source has a path. A content then has only the files
+// leaveOutData forgets the files in the folders for data if a data source has a path. A bundle then has only the files
 // that are read, so the others are no part of the model.
 func (p *parser) leaveOutData() {
 	if p.problems.least < WithData {

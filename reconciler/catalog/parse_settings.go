@@ -162,15 +162,15 @@ func (p *parser) checkCors() {
 }
 
 // bounded returns the whole number in v, or before if there is none.
-func bounded(v value, least, most, before int) int {
-	if n, ok := v.integer(least, most); ok {
+func bounded(v value, least, limit, before int) int {
+	if n, ok := v.integer(least, limit); ok {
 		return n
 	}
 	return before
 }
 
-func seconds(v value, most int, before time.Duration) time.Duration {
-	if n, ok := v.integer(0, most); ok {
+func seconds(v value, limit int, before time.Duration) time.Duration {
+	if n, ok := v.integer(0, limit); ok {
 		return time.Duration(n) * time.Second
 	}
 	return before

@@ -130,8 +130,8 @@ func (v value) text() string {
 // boolean returns true or false, and reports a value that is neither.
 func (v value) boolean() bool { return v.is(kindBoolean) && v.raw()[0] == 't' }
 
-// integer returns a whole number from least to most, both included. It reports any other value.
-func (v value) integer(least, most int) (int, bool) {
+// integer returns a whole number from least to limit, both included. It reports any other value.
+func (v value) integer(least, limit int) (int, bool) {
 	if !v.is(kindNumber) {
 		return 0, false
 	}
@@ -140,8 +140,8 @@ func (v value) integer(least, most int) (int, bool) {
 		v.need("a whole number that is written with a point") // some programs write all numbers like this
 		n, err = int(f), nil
 	}
-	if err != nil || n < least || n > most {
-		v.fail(CodeOutOfRange, "must be a whole number from %d to %d, not %s", least, most, clip(string(v.raw())))
+	if err != nil || n < least || n > limit {
+		v.fail(CodeOutOfRange, "must be a whole number from %d to %d, not %s", least, limit, clip(string(v.raw())))
 		return 0, false
 	}
 	return n, true

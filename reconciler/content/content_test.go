@@ -20,7 +20,7 @@ func files() []catalog.File {
 func TestContentSurvives(t *testing.T) {
 	for name, policy := range map[string][]byte{"without policy": nil, "with policy": []byte(`{"a":1}`)} {
 		t.Run(name, func(t *testing.T) {
-			encoded, digest, err := content.Encode(content.Content{Files: files(), Policy: policy})
+			encoded, digest, err := content.Encode(content.Bundle{Files: files(), Policy: policy})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -44,11 +44,11 @@ func TestContentSurvives(t *testing.T) {
 // release gave it. The same files in a later dialect have another digest.
 func TestI6DialectIsPartOfTheDigest(t *testing.T) {
 	const released = "89f1f9b47f1134db7a4fe6471610c402f4eed0bac7504cb5f94f6270690c7148"
-	_, strict, err := content.Encode(content.Content{Files: files(), Dialect: catalog.Strict})
+	_, strict, err := content.Encode(content.Bundle{Files: files(), Dialect: catalog.Strict})
 	if err != nil || strict != released {
 		t.Fatalf("the digest is %s, it was %s (%v)", strict, released, err)
 	}
-	encoded, lenient, err := content.Encode(content.Content{Files: files(), Dialect: catalog.Lenient})
+	encoded, lenient, err := content.Encode(content.Bundle{Files: files(), Dialect: catalog.Lenient})
 	if err != nil || lenient == strict {
 		t.Fatalf("two dialects, one digest (%v)", err)
 	}
@@ -56,7 +56,7 @@ func TestI6DialectIsPartOfTheDigest(t *testing.T) {
 	if err != nil || opened.Dialect != catalog.Lenient || len(opened.Files) != len(files()) {
 		t.Fatalf("it opens as %+v (%v)", opened, err)
 	}
-	encoded, _, err = content.Encode(content.Content{Files: files(), Dialect: catalog.NewestDialect + 1})
+	encoded, _, err = content.Encode(content.Bundle{Files: files(), Dialect: catalog.NewestDialect + 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func TestI6DialectIsPartOfTheDigest(t *testing.T) {
 func TestI6DigestCoversThePolicy(t *testing.T) {
 	seen := map[string]bool{}
 	for _, policy := range [][]byte{nil, []byte("{}"), []byte(`{"a":1}`)} {
-		_, digest, err := content.Encode(content.Content{Files: files(), Policy: policy})
+		_, digest, err := content.Encode(content.Bundle{Files: files(), Policy: policy})
 		if err != nil || seen[digest] {
 			t.Fatalf("digest %s, error %v", digest, err)
 		}
@@ -81,14 +81,14 @@ func TestDamage(t *testing.T) {
 	if _, err := content.Decode([]byte("garbage")); err == nil {
 		t.Fatal("garbage opens")
 	}
-	encoded, _, err := content.Encode(content.Content{Files: files()})
+	encoded, _, err := content.Encode(content.Bundle{Files: files()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := content.Unpack(bundle.Compress(encoded), int64(len(encoded))-1); err == nil {
 		t.Fatal("a content of another size opens")
 	}
-	if _, _, err := content.Encode(content.Content{Files: append(files(), files()...)}); err == nil {
+	if _, _, err := content.Encode(content.Bundle{Files: append(files(), files()...)}); err == nil {
 		t.Fatal("a file may be in a content once")
 	}
 }

@@ -13,13 +13,13 @@ func sprintf(format string, args ...any) string { return fmt.Sprintf(format, arg
 // maxErrorText is the most bytes of an error's text that the replicated state keeps.
 const maxErrorText = 1000
 
-// said returns the text of an error for the replicated state. It is cut, because parts of it may come from a
+// errorText returns the text of an error for the replicated state. It is cut, because parts of it may come from a
 // repository.
-func said(err error) string { return cut(err.Error(), maxErrorText) }
+func errorText(err error) string { return truncate(err.Error(), maxErrorText) }
 
-func cut(text string, most int) string {
-	if len(text) > most {
-		text = text[:most] + "…"
+func truncate(text string, limit int) string {
+	if len(text) > limit {
+		text = text[:limit] + "…"
 	}
 	return strings.ToValidUTF8(text, "\uFFFD")
 }

@@ -128,7 +128,7 @@ func TestDataFilesOfACandidate(t *testing.T) {
 	c.Data = []catalog.DataFile{large}
 	r.decides("reread main", "wake 2000")
 	read := storedData(r.store.State())
-	if got := (committed{stored: read}).whole(file.SHA256); string(got) != "x" {
+	if got := (commitFiles{stored: read}).whole(file.SHA256); string(got) != "x" {
 		t.Errorf("it has %q", got)
 	}
 	if read(large.SHA256) != nil || read("none") != nil {
@@ -156,8 +156,8 @@ func TestSettledCommits(t *testing.T) {
 func TestSettingsThatAreNotFollowed(t *testing.T) {
 	whole := mustMarshal(t, &pb.SettingsValue{Environments: []*pb.EnvironmentValue{{Name: "next", Branch: "main"}}})
 	for name, file := range map[string]struct {
-		digest  string
-		content []byte
+		digest string
+		bundle []byte
 	}{
 		"a file that is cut off":      {"file-2", append(whole, 0xff)},
 		"a file without environments": {"file-2", mustMarshal(t, &pb.SettingsValue{HistoryLimit: 5})},
@@ -166,7 +166,7 @@ func TestSettingsThatAreNotFollowed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
 			for _, id := range []string{"a", "b"} {
-				s := &pb.GetNodeStatusResponse{NodeId: id, Incarnation: id + "1", SettingsDigest: file.digest, Settings: file.content}
+				s := &pb.GetNodeStatusResponse{NodeId: id, Incarnation: id + "1", SettingsDigest: file.digest, Settings: file.bundle}
 				r.in.Peers[id] = Peer{Status: s}
 				r.apply(observe(report(s)))
 			}
@@ -289,7 +289,7 @@ func TestActiveContentThatCannotBeRead(t *testing.T) {
 
 // Only files in the folders for data are data files.
 func TestWhatIsADataFile(t *testing.T) {
-	c := committedFiles("prod", []gitsync.File{
+	c := newCommitFiles("prod", []gitsync.File{
 		{Path: "environments/prod/metadata.json", SHA256: "a", Content: []byte("{}")}, {Path: "environments/prod/data/a.geojson", SHA256: "b"},
 		{Path: "environments/prod/data/b.json", Content: []byte("{}")},
 	}, nil)
@@ -297,7 +297,7 @@ func TestWhatIsADataFile(t *testing.T) {
 		t.Errorf("%d files, data %+v", len(c.files), c.data)
 	}
 	for dialect, want := range map[catalog.Dialect]bool{catalog.WithData: false, catalog.Lenient: true} {
-		if c.lacks(content.Content{Files: []catalog.File{{Path: "x"}}}, dialect) != want {
+		if c.lacks(content.Bundle{Files: []catalog.File{{Path: "x"}}}, dialect) != want {
 			t.Errorf("in dialect %d a file is missing: %t", dialect, !want)
 		}
 	}

@@ -92,7 +92,7 @@ func TestWaitingIsNoFailure(t *testing.T) {
 	}
 }
 
-// I12: builds before and after an upgrade give a commit the same digest. A content that the first dialect can read
+// I12: builds before and after an upgrade give a commit the same digest. A bundle that the first dialect can read
 // keeps its digest, whatever format is in force.
 func TestI12OneDigestInEveryFormat(t *testing.T) {
 	r := newRig(t)
@@ -105,12 +105,12 @@ func TestI12OneDigestInEveryFormat(t *testing.T) {
 	}
 }
 
-// A setting that earlier releases ignored has no effect on a content that they activated, only a warning. It takes
+// A setting that earlier releases ignored has no effect on a bundle that they activated, only a warning. It takes
 // effect with the next commit under the new format.
 func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 	reading := commitOf("c2", hiding)
 	files := catalogFiles(reading.Files)
-	_, digest, err := content.Encode(content.Content{Files: files})
+	_, digest, err := content.Encode(content.Bundle{Files: files})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,11 +126,11 @@ func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 	}
 }
 
-// Rules that are newer than the active content do not refuse a commit that leaves the content unchanged.
+// Rules that are newer than the active bundle do not refuse a commit that leaves the content unchanged.
 func TestNewRulesSpareWhatIsActive(t *testing.T) {
 	reading := commitOf("c2", `{"services": [], "Services": []}`)
 	files := catalogFiles(reading.Files)
-	_, digest, err := content.Encode(content.Content{Files: files})
+	_, digest, err := content.Encode(content.Bundle{Files: files})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func sleep(d time.Duration) {
 }
 
 // I16: a repository that fails in the same way for an hour causes one audit record, and another kind of failure causes
-// a second one. The active content stays.
+// a second one. The active bundle stays.
 func TestI16FaultOfThePollIsRecordedOnce(t *testing.T) {
 	leading(t, nil, func(t *testing.T, f *fakes) {
 		sleep(2 * time.Second)
@@ -122,11 +122,11 @@ func (f *fakes) settings(names ...string) {
 
 // Error texts from a repository are cut and made valid UTF-8 before they get into the log.
 func TestErrorsFitIntoTheLog(t *testing.T) {
-	long := said(errors.New(strings.Repeat("x", 5000) + "\xff"))
+	long := errorText(errors.New(strings.Repeat("x", 5000) + "\xff"))
 	if len(long) > maxErrorText+len("…") {
 		t.Errorf("%d bytes", len(long))
 	}
-	if got := said(errors.New("a\xffb")); got != "a\uFFFDb" {
+	if got := errorText(errors.New("a\xffb")); got != "a\uFFFDb" {
 		t.Errorf("%q", got)
 	}
 	r := newRig(t)

@@ -71,7 +71,7 @@ func (p *poller) run(ctx context.Context) {
 		}
 		if err != nil {
 			repository = nil // it is tried again: a full disk or an unreachable place may recover
-			poll.Code, poll.Err = gitsync.Code(err), said(err)
+			poll.Code, poll.Err = gitsync.Code(err), errorText(err)
 			p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
 		} else {
 			if r, ok := repository.(preparer); ok && requested {
@@ -124,7 +124,7 @@ func (p *poller) poll(ctx context.Context, repository Repository, poll *Poll) []
 	head, err := repository.Head(ctx)
 	p.answered = time.Now()
 	if err != nil {
-		poll.Code, poll.Err = gitsync.Code(err), said(err)
+		poll.Code, poll.Err = gitsync.Code(err), errorText(err)
 		p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
 		return nil
 	}

@@ -11,19 +11,19 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// errNoContent means that neither the state nor the disk has a content.
-var errNoContent = errors.New("the content is not there")
+// errNoBundle means that neither the state nor the disk has a bundle.
+var errNoBundle = errors.New("the content is not there")
 
-// modelFromDisk reads a stored content.
-func (n *Node) modelFromDisk(environment, digest string) (*catalog.Model, content.Content, error) {
+// modelFromDisk reads a stored bundle.
+func (n *Node) modelFromDisk(environment, digest string) (*catalog.Model, content.Bundle, error) {
 	encoded, err := n.bundles.get(digest)
 	if err != nil {
-		return nil, content.Content{}, err
+		return nil, content.Bundle{}, err
 	}
 	return parse(environment, encoded)
 }
 
-func parse(environment string, encoded []byte) (*catalog.Model, content.Content, error) {
+func parse(environment string, encoded []byte) (*catalog.Model, content.Bundle, error) {
 	opened, err := content.Decode(encoded)
 	if err != nil {
 		return nil, opened, err
@@ -35,10 +35,10 @@ func parse(environment string, encoded []byte) (*catalog.Model, content.Content,
 	return parsed.Model, opened, nil
 }
 
-// warnOfUnread logs which parts of a content from an earlier release would have another meaning by the present rules.
+// warnOfUnread logs which parts of a bundle from an earlier release would have another meaning by the present rules.
 // The node serves it as before, because a new build must not change what a cluster serves. Only a starting node needs
 // this: later contents were read by the present rules.
-func (n *Node) warnOfUnread(environment, digest string, opened content.Content) {
+func (n *Node) warnOfUnread(environment, digest string, opened content.Bundle) {
 	if opened.Dialect >= catalog.NewestDialect {
 		return
 	}
@@ -54,7 +54,7 @@ func (n *Node) warnOfUnread(environment, digest string, opened content.Content) 
 	}
 }
 
-// model returns the model of a content in the state, after it has stored the
+// model returns the model of a bundle in the state, after it has stored the
 // content on this node's disk.
 func (n *Node) model(state *fsm.State, environment, digest string) (*catalog.Model, error) {
 	if stored := state.Bundle(digest); stored != nil {
@@ -64,12 +64,12 @@ func (n *Node) model(state *fsm.State, environment, digest string) (*catalog.Mod
 	}
 	model, _, err := n.modelFromDisk(environment, digest)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errNoContent, err)
+		return nil, fmt.Errorf("%w: %w", errNoBundle, err)
 	}
 	return model, n.storeData(state, model)
 }
 
-// store puts a content on disk. If that fails, this node ends.
+// store puts a bundle on disk. If that fails, this node ends.
 func (n *Node) store(digest string, content *fsm.Bundle) error {
 	err := n.bundles.put(digest, content.Compressed, content.RawSize)
 	if errors.Is(err, ErrDisk) {
@@ -107,7 +107,7 @@ func problemError(problems []catalog.Problem) error {
 			return p
 		}
 	}
-	return errNoContent
+	return errNoBundle
 }
 
 func problemTexts(problems []catalog.Problem) []string {

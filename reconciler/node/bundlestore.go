@@ -16,10 +16,10 @@ import (
 	"github.com/honua-io/honua-gitops/internal/failpoint"
 )
 
-// ErrBundle means that a stored content cannot be read or written, or is damaged.
+// ErrBundle means that a stored bundle cannot be read or written, or is damaged.
 var ErrBundle = errors.New("the stored content")
 
-// ErrDisk means that a content could not be written. The content of the disk is
+// ErrDisk means that a bundle could not be written. The content of the disk is
 // then unknown, and the node must end.
 var ErrDisk = errors.New("a write to this node's disk failed")
 
@@ -41,7 +41,7 @@ type bundleStore struct {
 	directory string
 
 	// safe has the digests of contents whose directory entries are on disk,
-	// too. A content that another goroutine has just renamed can be read before
+	// too. A bundle that another goroutine has just renamed can be read before
 	// that (I6).
 	safe sync.Map
 }
@@ -84,7 +84,7 @@ func (s *bundleStore) path(digest string) string {
 	return filepath.Join(s.directory, digest+bundleSuffix)
 }
 
-// put stores a content that is not there yet. When it returns, the content is
+// put stores a bundle that is not there yet. When it returns, the content is
 // on disk. Two goroutines may store the same content at once, because both
 // write the same file.
 func (s *bundleStore) put(digest string, compressed []byte, rawSize int64) error {
@@ -109,7 +109,7 @@ func (s *bundleStore) put(digest string, compressed []byte, rawSize int64) error
 	return nil
 }
 
-// get returns the canonical bytes of a content, after it has checked their digest.
+// get returns the canonical bytes of a bundle, after it has checked their digest.
 func (s *bundleStore) get(digest string) ([]byte, error) {
 	data, err := s.files.ReadFile(s.path(digest))
 	if err != nil {

@@ -55,7 +55,7 @@ func watchedStore(t *testing.T) (*watched, *bundleStore) {
 	return disk, store
 }
 
-// If a process dies between renaming a content and syncing its directory, the content can be read, but a power loss can
+// If a process dies between renaming a bundle and syncing its directory, the content can be read, but a power loss can
 // still remove it. The next process therefore syncs the directory first. The simulator found this.
 func TestContentOfADeadProcessIsMadeSafe(t *testing.T) {
 	disk := &watched{synced: map[string]int{}}
@@ -68,7 +68,7 @@ func TestContentOfADeadProcessIsMadeSafe(t *testing.T) {
 	}
 }
 
-// A content whose directory could not be synced is written again at the next attempt. The simulator found this.
+// A bundle whose directory could not be synced is written again at the next attempt. The simulator found this.
 func TestContentThatIsNotSafeIsWrittenAgain(t *testing.T) {
 	disk, store := watchedStore(t)
 	directory := store.directory
@@ -90,8 +90,8 @@ func TestContentThatIsNotSafeIsWrittenAgain(t *testing.T) {
 	}
 }
 
-// A content that another goroutine has renamed but not synced yet can be read, but does not count as stored. A node
-// that activates a content while it is still being staged has to sync it itself. The simulator found this.
+// A bundle that another goroutine has renamed but not synced yet can be read, but does not count as stored. A node
+// that activates a bundle while it is still being staged has to sync it itself. The simulator found this.
 func TestContentBeingStoredIsNotSafe(t *testing.T) {
 	disk, store := watchedStore(t)
 	directory := store.directory
@@ -117,7 +117,7 @@ func TestContentBeingStoredIsNotSafe(t *testing.T) {
 	}
 }
 
-// A failed attempt to store a content does not undo a successful one.
+// A failed attempt to store a bundle does not undo a successful one.
 func TestFailedAttemptTakesNothingAway(t *testing.T) {
 	disk, store := watchedStore(t)
 	encoded, compressed, digest := encodedContent(t, "{}")

@@ -104,7 +104,7 @@ func TestBundleStorePrunes(t *testing.T) {
 	}
 }
 
-// A node that cannot store a content does not reject it: it gives no answer,
+// A node that cannot store a bundle does not reject it: it gives no answer,
 // and ends.
 func TestFailedDiskEndsTheNode(t *testing.T) {
 	l := newLab(t)

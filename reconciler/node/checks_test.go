@@ -140,7 +140,7 @@ func TestReasonsOfRefusals(t *testing.T) {
 	if err := problemError([]catalog.Problem{warning, wrong}); err == nil || !strings.Contains(err.Error(), "wrong") {
 		t.Error(err)
 	}
-	if err := problemError([]catalog.Problem{warning}); !errors.Is(err, errNoContent) {
+	if err := problemError([]catalog.Problem{warning}); !errors.Is(err, errNoBundle) {
 		t.Error(err)
 	}
 	encoded, _, _ := encodedContent(t, `{"services": [`)
@@ -333,7 +333,7 @@ func TestDriftIsToldOnce(t *testing.T) {
 	}
 }
 
-// A node stores the complete data files of a content, whatever it lacks. It stops if it cannot.
+// A node stores the complete data files of a bundle, whatever it lacks. It stops if it cannot.
 func TestDataFilesOfAContent(t *testing.T) {
 	l, disk := newLab(t), &fullDisk{}
 	l.disk = disk

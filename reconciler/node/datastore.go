@@ -27,22 +27,22 @@ type dataStore struct {
 	directory string
 
 	mu sync.Mutex // held while a file is written or looked at
-	// sound has the files that this process wrote or checked.
-	sound map[string]bool
+	// verified has the files that this process wrote or checked.
+	verified map[string]bool
 }
 
 func openDataStore(files durable.Files, directory string) (*dataStore, error) {
 	if err := files.MkdirAll(directory, 0o700); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBundle, err)
 	}
-	return &dataStore{files: files, directory: directory, sound: map[string]bool{}}, nil
+	return &dataStore{files: files, directory: directory, verified: map[string]bool{}}, nil
 }
 
 // put writes a file that is not there yet, or is damaged.
 func (s *dataStore) put(stored *fsm.DataFile) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.sound[stored.SHA256] && s.size(stored.SHA256) == stored.Size || s.check(stored.SHA256) == nil {
+	if s.verified[stored.SHA256] && s.size(stored.SHA256) == stored.Size || s.check(stored.SHA256) == nil {
 		return nil
 	}
 	err := s.files.Write(filepath.Join(s.directory, stored.SHA256), func(f durable.File) error {
@@ -52,7 +52,7 @@ func (s *dataStore) put(stored *fsm.DataFile) error {
 	if err != nil {
 		return fmt.Errorf("%w: data file %s: %w", ErrDisk, stored.SHA256, err)
 	}
-	s.sound[stored.SHA256] = true
+	s.verified[stored.SHA256] = true
 	return nil
 }
 
@@ -84,7 +84,7 @@ func (s *dataStore) check(hash string) error {
 	if got := hex.EncodeToString(sum.Sum(nil)); got != hash {
 		return fmt.Errorf("%w: data file %s is damaged: its SHA-256 is %s", ErrBundle, hash, got)
 	}
-	s.sound[hash] = true
+	s.verified[hash] = true
 	return nil
 }
 
@@ -100,7 +100,7 @@ func (s *dataStore) prune(wanted func(hash string) bool) error {
 		if hash, _, _ := strings.Cut(name, "."); wanted(hash) {
 			continue
 		}
-		delete(s.sound, name)
+		delete(s.verified, name)
 		if err := s.files.Remove(filepath.Join(s.directory, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("%w: %w", ErrBundle, err)
 		}
@@ -160,6 +160,6 @@ func (n *Node) repairData(environment string) bool {
 func (s *dataStore) damaged(hash string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.sound, hash)
+	delete(s.verified, hash)
 	return s.check(hash) != nil
 }

@@ -18,7 +18,7 @@
 // # Decisions
 //
 //   - Applying an entry of the log has no side effects. Only this package acts on the state.
-//   - Whatever a node promised, such as a staged content, is on disk before it answers. After a
+//   - Whatever a node promised, such as a staged bundle, is on disk before it answers. After a
 //     failed write the node ends.
 //   - What breaks after a deployment is drift. It is repaired or reported, and never rolled back.
 package node

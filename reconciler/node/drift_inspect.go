@@ -13,7 +13,7 @@ import (
 
 // The kinds of drift: where the difference is.
 const (
-	// DriftContent means that the stored content does not have the digest under which it is stored.
+	// DriftContent means that the stored bundle does not have the digest under which it is stored.
 	DriftContent = "content"
 	// DriftCatalog means that the services differ from the content.
 	DriftCatalog = "catalog"
@@ -52,7 +52,7 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var found inspection
-	encoded, drift := n.inspectContent(s)
+	encoded, drift := n.inspectBundle(s)
 	found.drift = append(found.drift, drift...)
 	if encoded != nil {
 		found.digest = bundle.Digest(encoded)
@@ -88,9 +88,9 @@ func driftOf(r registry.ProbeResult) []Drift {
 	return found
 }
 
-// inspectContent reads the stored content and computes its digest again. It replaces a damaged or missing content from
+// inspectBundle reads the stored bundle and computes its digest again. It replaces a damaged or missing content from
 // the replicated state.
-func (n *Node) inspectContent(s Serving) ([]byte, []Drift) {
+func (n *Node) inspectBundle(s Serving) ([]byte, []Drift) {
 	encoded, err := n.bundles.get(s.Digest)
 	if err == nil {
 		return encoded, nil
@@ -105,10 +105,10 @@ func (n *Node) inspectContent(s Serving) ([]byte, []Drift) {
 	return encoded, []Drift{drift}
 }
 
-// comparison has the digest of a content that was equal to the catalog, and the fingerprint that both had.
+// comparison has the digest of a bundle that was equal to the catalog, and the fingerprint that both had.
 type comparison struct{ digest, fingerprint string }
 
-// inspectCatalog compares the catalog in memory with the stored content, and builds it again if they differ. A content is
+// inspectCatalog compares the catalog in memory with the stored bundle, and builds it again if they differ. A bundle is
 // parsed only for the first comparison, because that takes long.
 func (n *Node) inspectCatalog(ctx context.Context, s Serving, encoded []byte) []Drift {
 	if known := n.compared[s.Environment]; known.digest == s.Digest && n.catalogDifference(s, known.fingerprint) == "" {

@@ -167,7 +167,7 @@ func TestAnotherCatalogIsReplaced(t *testing.T) {
 	}
 }
 
-// A stored content that is damaged or gone is written again from the replicated state.
+// A stored bundle that is damaged or gone is written again from the replicated state.
 func TestContentDriftIsCorrected(t *testing.T) {
 	l, n := deployed(t)
 	path := n.bundles.path(n.Serves()[0].Digest)

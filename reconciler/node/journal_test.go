@@ -126,18 +126,18 @@ func TestFlippedBitInTheJournalIsFound(t *testing.T) {
 	if err := journal.Close(); err != nil {
 		t.Fatal(err)
 	}
-	sound, err := os.ReadFile(path)
+	verified, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for bit := range len(sound) * 8 {
-		damaged := bytes.Clone(sound)
+	for bit := range len(verified) * 8 {
+		damaged := bytes.Clone(verified)
 		damaged[bit/8] ^= 1 << (bit % 8)
 		last, size, err := readJournal(bytes.NewReader(damaged))
 		if err != nil && !strings.Contains(err.Error(), journalRemedy) {
 			t.Errorf("bit %d of byte %d: nobody says what to do: %v", bit%8, bit/8, err)
 		}
-		if err == nil && (size != int64(len(sound)) || last["a"] != entry("a", 1, Active)) {
+		if err == nil && (size != int64(len(verified)) || last["a"] != entry("a", 1, Active)) {
 			t.Errorf("bit %d of byte %d is not found: %+v", bit%8, bit/8, last)
 		}
 	}

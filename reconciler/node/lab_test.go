@@ -96,7 +96,7 @@ func (l *lab) apply(header fsm.Header, payload *pb.Payload) fsm.Result {
 
 func (l *lab) environment() *fsm.Environment { return l.store.State().Environment(l.focus) }
 
-// begin records a content with the given layers and takes it to staging.
+// begin records a bundle with the given layers and takes it to staging.
 func (l *lab) begin(file string, layers ...string) {
 	l.t.Helper()
 	id := l.record(file, layers...)
@@ -106,7 +106,7 @@ func (l *lab) begin(file string, layers ...string) {
 	}}})
 }
 
-// record uploads a content with the given layers and records its deployment, whose id it returns.
+// record uploads a bundle with the given layers and records its deployment, whose id it returns.
 func (l *lab) record(file string, layers ...string) string {
 	l.t.Helper()
 	metadata := `{"services":[{"id":"s","title":"s","layers":[`
@@ -122,7 +122,7 @@ func (l *lab) record(file string, layers ...string) string {
 // recordFiles is record with the texts of both files.
 func (l *lab) recordFiles(sources, metadata string) string {
 	l.t.Helper()
-	encoded, digest, err := content.Encode(content.Content{Files: []catalog.File{
+	encoded, digest, err := content.Encode(content.Bundle{Files: []catalog.File{
 		{Path: catalog.DataSourcesPath(l.focus), Content: []byte(sources)},
 		{Path: catalog.MetadataPath(l.focus), Content: []byte(metadata)},
 	}})

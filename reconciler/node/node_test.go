@@ -43,7 +43,7 @@ func wantPhases(t *testing.T, l *lab, want ...string) {
 	}
 }
 
-// A content is staged and activated. After a restart it is served from disk
+// A bundle is staged and activated. After a restart it is served from disk
 // before the node hears from the cluster, and that is no new activation (I2,
 // I14).
 func TestActivateAndResume(t *testing.T) {
@@ -84,10 +84,10 @@ func TestActivateAndResume(t *testing.T) {
 	wantPhases(t, l, "Intent 1", "Active 1", "Resumed 1", "Intent 2", "Active 2")
 }
 
-// A content that an earlier release activated keeps the meaning that it had then: the columns that were published stay
+// A bundle that an earlier release activated keeps the meaning that it had then: the columns that were published stay
 // published. The log names the settings that take effect only at the next change (I6).
 func TestI6ActiveContentIsReadAsItWasActivated(t *testing.T) {
-	encoded, digest, err := content.Encode(content.Content{Files: []catalog.File{
+	encoded, digest, err := content.Encode(content.Bundle{Files: []catalog.File{
 		{Path: catalog.DataSourcesPath("prod"), Content: []byte(`{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"a.geojson"}]}`)},
 		{Path: catalog.MetadataPath("prod"), Content: []byte(`{"services":[{"id":"s","title":"s","layers":[{"id":"l","title":"l","datasource":"files",
 "geometryType":"Point","srid":4326,"fields":[{"name":"name","type":"string"}],"sqlView":{}}]}]}`)},
@@ -160,7 +160,7 @@ func TestOnlyTheNewestStateIsActivated(t *testing.T) {
 	wantPhases(t, l, "Intent 3", "Active 3")
 }
 
-// A content whose file was damaged on disk is taken from the state again.
+// A bundle whose file was damaged on disk is taken from the state again.
 func TestDamagedContentIsRepaired(t *testing.T) {
 	l := newLab(t)
 	n := l.open()

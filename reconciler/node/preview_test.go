@@ -94,7 +94,7 @@ func TestSecretsStayUntilASourceIsOpened(t *testing.T) {
 	}
 }
 
-// A content that the cluster does not keep any more has no preview, although the node may still have it on its disk.
+// A bundle that the cluster does not keep any more has no preview, although the node may still have it on its disk.
 func TestPreviewOfWhatIsGone(t *testing.T) {
 	l := newLab(t)
 	n := l.open()

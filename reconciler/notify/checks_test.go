@@ -44,7 +44,7 @@ func TestRecordsThatDoNotCount(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return (&courier{Notifier: n}).record(ctx, &pb.RecordDelivery{})
+		return (&deliveryWorker{Notifier: n}).record(ctx, &pb.RecordDelivery{})
 	}
 	if !record(t.Context(), fsm.Result{Index: applied}) {
 		t.Error("a good record does not count")

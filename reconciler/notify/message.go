@@ -328,14 +328,14 @@ func line(text string) string {
 
 // clip cuts a text to a number of UTF-16 units, in which an emoji counts as two. Services count characters in different
 // ways, and none gets a higher number.
-func clip(text string, most int) string {
+func clip(text string, limit int) string {
 	size, cut := 0, 0
 	for i, r := range text {
-		if size < most {
+		if size < limit {
 			cut = i
 		}
 		size += utf16.RuneLen(r)
-		if size > most {
+		if size > limit {
 			return text[:cut] + "…"
 		}
 	}

@@ -376,7 +376,7 @@ func TestProblemsHoldNoSecrets(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				c := &courier{Notifier: n, term: 1, target: to.GetName()}
+				c := &deliveryWorker{Notifier: n, term: 1, target: to.GetName()}
 				c.carryOut(t.Context(), r.Store().State(), Step{Action: Send, Events: r.undelivered(to.GetName())[:1]})
 			}
 			var state bytes.Buffer

@@ -48,9 +48,9 @@ type slackMessage struct {
 }
 
 // slackPlain returns a text that is shown literally, without mark-up and emoji.
-func slackPlain(text string, most int) *slackText {
+func slackPlain(text string, limit int) *slackText {
 	emoji := false
-	return &slackText{Type: "plain_text", Text: clip(text, most), Emoji: &emoji}
+	return &slackText{Type: "plain_text", Text: clip(text, limit), Emoji: &emoji}
 }
 
 func slackFormat(m *message) slackMessage {

@@ -158,13 +158,13 @@ func (f field) span(limit time.Duration, limitText string) (time.Duration, bool)
 	return d, true
 }
 
-func (f field) integer(least, most int) (int, bool) {
+func (f field) integer(least, limit int) (int, bool) {
 	n, err := strconv.Atoi(f.node.Value)
 	switch {
 	case f.node.Kind != yaml.ScalarNode || f.node.ShortTag() != "!!int":
 		f.wrongType("a whole number")
-	case err != nil || n < least || n > most:
-		f.fail(catalog.CodeOutOfRange, "must be a whole number from %d to %d", least, most)
+	case err != nil || n < least || n > limit:
+		f.fail(catalog.CodeOutOfRange, "must be a whole number from %d to %d", least, limit)
 	default:
 		return n, true
 	}

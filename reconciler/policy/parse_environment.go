@@ -124,7 +124,7 @@ func hours(f field) (Hours, bool) {
 }
 
 // minuteOfDay reads HH:MM or HH:MM:00.
-func minuteOfDay(f field, most int) (int, bool) {
+func minuteOfDay(f field, limit int) (int, bool) {
 	text, ok := f.text()
 	if !ok {
 		return 0, false
@@ -141,7 +141,7 @@ func minuteOfDay(f field, most int) (int, bool) {
 		}
 		minute = clock.Hour()*60 + clock.Minute()
 	}
-	if minute > most {
+	if minute > limit {
 		f.fail(catalog.CodeOutOfRange, "must be before 24:00")
 		return 0, false
 	}

@@ -13,7 +13,7 @@ type Registry struct {
 	config   Config
 	expander expander
 	pool     *pool
-	tiles    *keptTiles
+	tiles    *tileCache
 
 	// current points to a map that is never changed: each swap replaces it, so that readers need no lock.
 	current atomic.Pointer[map[string]*Catalog]
@@ -32,7 +32,7 @@ func New(config Config) (*Registry, error) {
 		config:   config,
 		expander: expander{lookupEnv: config.LookupEnv, readFile: config.ReadFile, private: config.Private},
 		pool:     newPool(),
-		tiles:    newKeptTiles(config.TileBytes),
+		tiles:    newTileCache(config.TileBytes),
 		live:     make(map[*Catalog]struct{}),
 	}
 	r.current.Store(&map[string]*Catalog{})

@@ -31,8 +31,8 @@ func seed(t *testing.T) *rand.Rand {
 	return rand.New(rand.NewPCG(value, 0))
 }
 
-func between(random *rand.Rand, least, most time.Duration) time.Duration {
-	return least + time.Duration(random.Int64N(int64(most-least)))
+func between(random *rand.Rand, least, limit time.Duration) time.Duration {
+	return least + time.Duration(random.Int64N(int64(limit-least)))
 }
 
 // hints asks for polls without waiting for them, so that a commit's deployment begins at once.

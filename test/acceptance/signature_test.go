@@ -123,11 +123,11 @@ func TestSignedCommits(t *testing.T) {
 }
 
 // awaitAttempts waits for some more polls, and checks that nothing was tried again.
-func awaitAttempts(t *testing.T, c *harness.Cluster, most int) {
+func awaitAttempts(t *testing.T, c *harness.Cluster, limit int) {
 	t.Helper()
 	awaitPolls(t, c, 2)
 	for _, d := range deployments(t, c, development) {
-		if d.State == "Failed" && d.Attempts > most {
+		if d.State == "Failed" && d.Attempts > limit {
 			t.Errorf("%s was tried %d times", d.ID, d.Attempts)
 		}
 	}

@@ -57,7 +57,7 @@ func deploy(ctx context.Context, b *bench) error {
 }
 
 // deployed measures rounds on a cluster of this size. The first round does not count, because it adds all the layers.
-func (b *bench) deployed(ctx context.Context, what string, s size, most float64, once func(context.Context, *deploying, int) (time.Duration, error)) error {
+func (b *bench) deployed(ctx context.Context, what string, s size, peak float64, once func(context.Context, *deploying, int) (time.Duration, error)) error {
 	d, end, err := newDeploying(ctx, b, s)
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ func (b *bench) deployed(ctx context.Context, what string, s size, most float64,
 	}
 	var g goal
 	if s.layers == 1 {
-		g = atMost(most)
+		g = atMost(peak)
 	}
 	b.add(what+"/"+s.String(), "ms", g, times...)
 	return nil
@@ -199,13 +199,13 @@ func (d *deploying) triggered(ctx context.Context, layers int, added string, tri
 
 // peaks returns the largest memory of every node and its children until the context ends.
 func (c *running) peaks(ctx context.Context) []float64 {
-	most := make([]float64, len(c.nodes))
+	peak := make([]float64, len(c.nodes))
 	for {
 		for i, n := range c.nodes {
-			most[i] = max(most[i], rssOf(n.PID))
+			peak[i] = max(peak[i], rssOf(n.PID))
 		}
 		if !rest(ctx, sampleEvery) {
-			return most
+			return peak
 		}
 	}
 }

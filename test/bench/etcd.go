@@ -64,9 +64,9 @@ func (b *bench) idleBeside(ctx context.Context, cluster *running, peer *etcdClus
 	}
 	for i, name := range []string{"honua", etcdProgram} {
 		share := func(d time.Duration) float64 { return 100 * d.Seconds() / idleFor.Seconds() }
-		most := slices.Max(spent[i])
-		b.add("etcd/idle/leader/"+name, "%", goal{}, share(most))
-		b.add("etcd/idle/follower/"+name, "%", goal{}, share(sum(spent[i])-most)/(nodeCount-1))
+		peak := slices.Max(spent[i])
+		b.add("etcd/idle/leader/"+name, "%", goal{}, share(peak))
+		b.add("etcd/idle/follower/"+name, "%", goal{}, share(sum(spent[i])-peak)/(nodeCount-1))
 	}
 	return nil
 }

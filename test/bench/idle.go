@@ -43,9 +43,9 @@ func idle(ctx context.Context, b *bench) error {
 		each := func(d time.Duration) float64 { return milliseconds(d) / float64(max(1, polls)) }
 		perPoll = append(perPoll, each(sum(spent[0])-sum(spent[1])))
 		leading = append(leading, each(slices.Max(spent[0])-slices.Max(spent[1])))
-		most, share := slices.Max(spent[1]), func(d time.Duration) float64 { return 100 * d.Seconds() / idleFor.Seconds() }
-		leader = append(leader, share(most))
-		follower = append(follower, share(sum(spent[1])-most)/(nodeCount-1))
+		peak, share := slices.Max(spent[1]), func(d time.Duration) float64 { return 100 * d.Seconds() / idleFor.Seconds() }
+		leader = append(leader, share(peak))
+		follower = append(follower, share(sum(spent[1])-peak)/(nodeCount-1))
 	}
 	for _, n := range clusters[0].nodes {
 		memory = append(memory, rssOf(n.PID))

@@ -90,12 +90,12 @@ func (n *node) awaitServed(ctx context.Context, path string) error {
 }
 
 func (n *node) logTail() string {
-	const most = 2000
+	const limit = 2000
 	content, err := os.ReadFile(n.logFile)
 	if err != nil {
 		return err.Error()
 	}
-	return string(content[max(0, len(content)-most):])
+	return string(content[max(0, len(content)-limit):])
 }
 
 func drain(body io.ReadCloser) error {

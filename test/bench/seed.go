@@ -142,7 +142,7 @@ func (s *seed) upload(name string, n int) (string, error) {
 	random := rand.NewChaCha8(sha256.Sum256(fmt.Append(nil, name, n)))
 	_, _ = random.Read(noise) // never fails
 	folder := "environments/" + name + "/"
-	encoded, digest, err := content.Encode(content.Content{Files: []catalog.File{
+	encoded, digest, err := content.Encode(content.Bundle{Files: []catalog.File{
 		{Path: folder + "appsettings.json", Content: fmt.Appendf(nil, `{"Note": "%x"}`, noise)},
 		{Path: folder + "datasources.json", Content: []byte(`{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"cities.geojson"}]}`)},
 		{Path: folder + "metadata.json", Content: fmt.Appendf(nil, `{"services":[{"id":"s","title":"S","layers":[`+layerText+`]}]}`, fmt.Sprintf("layer-%d", n))},

@@ -19,8 +19,8 @@ type repository struct {
 	rewrites int
 }
 
-// mostLayers is how many layers are added to an environment at most.
-const mostLayers = 20
+// maxLayers is how many layers are added to an environment at most.
+const maxLayers = 20
 
 // Commit changes an environment in one of several ways; one in fifteen is broken.
 func (r *repository) Commit(environment string, random *rand.Rand) string {
@@ -33,7 +33,7 @@ func (r *repository) Commit(environment string, random *rand.Rand) string {
 		commit := r.repo.Commit(fmt.Sprintf("Break %s, %d", environment, r.commits))
 		r.repo.WriteMetadata(environment) // the next commit repairs it
 		return commit
-	case chance < 4 && r.layers < mostLayers:
+	case chance < 4 && r.layers < maxLayers:
 		r.layers++
 		return r.repo.AddLayer(environment, fmt.Sprintf("layer-%d", r.commits))
 	default:

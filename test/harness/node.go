@@ -255,7 +255,7 @@ func (n *Node) Log() string {
 
 // logTail returns the end of the log, at most 40 lines.
 func (n *Node) logTail() string {
-	const most = 40
+	const limit = 40
 	lines := strings.Split(strings.TrimSpace(n.Log()), "\n")
-	return strings.Join(lines[max(0, len(lines)-most):], "\n")
+	return strings.Join(lines[max(0, len(lines)-limit):], "\n")
 }

@@ -302,8 +302,8 @@ func TestTitlesBesideDataAddLittleToTheLog(t *testing.T) {
 	if stored < files*size/2 {
 		t.Fatalf("this test proves nothing: the data files took %d bytes of the log", stored)
 	}
-	if most := titles * 20_000; grown > most {
-		t.Errorf("%d titles took %d bytes of the log, more than %d", titles, grown, most)
+	if limit := titles * 20_000; grown > limit {
+		t.Errorf("%d titles took %d bytes of the log, more than %d", titles, grown, limit)
 	}
 }
 

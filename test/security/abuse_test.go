@@ -150,16 +150,16 @@ func leadership(t *testing.T, c *harness.Cluster) (string, uint64) {
 func TestConnectionsOfOneHost(t *testing.T) {
 	t.Parallel()
 	n := harness.Start(t, harness.Options{Nodes: 1}).Nodes[0]
-	for address, most := range map[string]int{n.GRPC: 512, n.HTTP: 1024} {
+	for address, limit := range map[string]int{n.GRPC: 512, n.HTTP: 1024} {
 		host := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 8)}}
-		for i := range most {
+		for i := range limit {
 			conn, err := host.DialContext(t.Context(), "tcp", address)
 			if err != nil {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { conn.Close() })
-			if i == most-1 && !stays(t, conn) {
-				t.Errorf("connection %d to %s is closed", most, address)
+			if i == limit-1 && !stays(t, conn) {
+				t.Errorf("connection %d to %s is closed", limit, address)
 			}
 		}
 		beyond, err := host.DialContext(t.Context(), "tcp", address)
@@ -168,7 +168,7 @@ func TestConnectionsOfOneHost(t *testing.T) {
 		}
 		defer beyond.Close() //nolint:revive // two of them, until the test ends
 		if stays(t, beyond) {
-			t.Errorf("connection %d to %s is held", most+1, address)
+			t.Errorf("connection %d to %s is held", limit+1, address)
 		}
 	}
 	n.CLI("cluster", "status").Expect(t, 0)

@@ -34,8 +34,8 @@ func newInbox() inbox {
 	return inbox{hook: map[string]bool{}, chat: map[string]bool{}, expected: map[string]bool{}}
 }
 
-// courier is what the leader half knows, in one term, of the notifications for one target.
-type courier struct {
+// deliveryWorker is what the leader half knows, in one term, of the notifications for one target.
+type deliveryWorker struct {
 	busy    bool
 	claimed *fsm.Claim
 }
@@ -47,10 +47,10 @@ func (t *tenure) messages() {
 		return
 	}
 	for _, to := range settings.Notifications {
-		c := t.couriers[to.Name]
+		c := t.deliveryWorkers[to.Name]
 		if c == nil {
-			c = &courier{}
-			t.couriers[to.Name] = c
+			c = &deliveryWorker{}
+			t.deliveryWorkers[to.Name] = c
 		}
 		if c.busy {
 			continue
@@ -79,7 +79,7 @@ func (t *tenure) messages() {
 
 // send sends a notification to its target. The notification may be lost on the way there, or its
 // receipt on the way back.
-func (t *tenure) send(c *courier, m *pb.RecordDelivery, events []*fsm.Event) {
+func (t *tenure) send(c *deliveryWorker, m *pb.RecordDelivery, events []*fsm.Event) {
 	w := t.n.w
 	again := func() {
 		t.after(w.between(500, 2000), func() {
@@ -103,7 +103,7 @@ func (t *tenure) send(c *courier, m *pb.RecordDelivery, events []*fsm.Event) {
 
 // deliveredAs records what became of a notification. It tries again until that succeeds or the term
 // ends.
-func (t *tenure) deliveredAs(c *courier, m *pb.RecordDelivery, claimed *fsm.Claim) {
+func (t *tenure) deliveredAs(c *deliveryWorker, m *pb.RecordDelivery, claimed *fsm.Claim) {
 	t.propose(&pb.Payload{Command: &pb.Payload_RecordDelivery{RecordDelivery: m}}, func(r fsm.Result, err error) {
 		if err != nil {
 			t.after(100, func() { t.deliveredAs(c, m, claimed) })

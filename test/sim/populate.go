@@ -22,7 +22,7 @@ type settingsFile struct {
 
 // at returns the settings as a node reports them in a state.
 func (f *settingsFile) at(state *fsm.State) *settingsFile {
-	if state.Speaks(fsm.ThirdFormat) {
+	if state.FormatEnabled(fsm.ThirdFormat) {
 		return f
 	}
 	return f.earlier

@@ -32,11 +32,11 @@ type tenure struct {
 	due     int64
 	planner *leader.Planner
 	// heard says with which status each member was last heard.
-	heard    map[string]hearsay
-	pollers  map[string]*poller
-	branches []string
-	settings *fsm.Settings
-	couriers map[string]*courier
+	heard           map[string]hearsay
+	pollers         map[string]*poller
+	branches        []string
+	settings        *fsm.Settings
+	deliveryWorkers map[string]*deliveryWorker
 }
 
 // hearsay tells statuses of a member apart: news counts changes at the member,
@@ -52,7 +52,7 @@ func (w *world) lead(n *node, term uint64) {
 	if n.tenure != nil {
 		n.tenure.end()
 	}
-	t := &tenure{n: n, term: term, begun: w.now, planner: leader.NewPlanner(), heard: map[string]hearsay{}, pollers: map[string]*poller{}, couriers: map[string]*courier{}}
+	t := &tenure{n: n, term: term, begun: w.now, planner: leader.NewPlanner(), heard: map[string]hearsay{}, pollers: map[string]*poller{}, deliveryWorkers: map[string]*deliveryWorker{}}
 	n.tenure = t
 	t.time, t.timed = n.state.Now(), w.now
 	if t.time == 0 {
@@ -173,7 +173,7 @@ func (t *tenure) founded() bool {
 	switch {
 	case slices.ContainsFunc(w.nodes, func(n *node) bool { return n.format < newest }):
 		return true
-	case !state.Speaks(newest):
+	case !state.FormatEnabled(newest):
 		t.once("format", &pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: newest}}})
 		return false
 	case state.Settings().FileDigest != file.digest:

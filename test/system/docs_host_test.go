@@ -174,8 +174,8 @@ func interrupt(t *testing.T, process *harness.Process, line string) {
 }
 
 func tail(text string) string {
-	const most = 4000
-	return text[max(0, len(text)-most):]
+	const limit = 4000
+	return text[max(0, len(text)-limit):]
 }
 
 // connect connects the hosts to one network, in which they have the addresses from 10.0.0.1 on. The first host has

@@ -93,7 +93,7 @@ func (n *Node) Push(word string) string {
 // raise puts a format into force, unless it is already.
 func (n *Node) raise(format uint32) {
 	n.t.Helper()
-	if n.store.State().Speaks(format) {
+	if n.store.State().FormatEnabled(format) {
 		return
 	}
 	n.Lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
@@ -203,7 +203,7 @@ func (n *Node) Stage(environment, id string) {
 	}}})
 }
 
-// Finish activates the staged content, and the only node verifies it.
+// Finish activates the staged bundle, and the only node verifies it.
 func (n *Node) Finish(environment string) {
 	n.t.Helper()
 	n.Lead(&pb.Payload{Command: &pb.Payload_Activate{Activate: &pb.Activate{

@@ -30,7 +30,7 @@ const (
 	leafPage      = 2
 	bucketElement = 1
 	leastPage     = 1 << 10
-	mostPage      = 1 << 16
+	maxPage       = 1 << 16
 )
 
 // buckets are those of raft-boltdb, sorted, and votes what raft keeps in the
@@ -115,7 +115,7 @@ func boltMetas(file io.ReaderAt, size int64) (newest boltMeta, err error) {
 		return newest, err
 	}
 	newest = slices.MaxFunc([]boltMeta{first, second}, func(a, b boltMeta) int { return cmp.Compare(a.txn, b.txn) })
-	if first.pageSize != second.pageSize || newest.pageSize < leastPage || newest.pageSize > mostPage || int64(newest.pageSize)*2 > size {
+	if first.pageSize != second.pageSize || newest.pageSize < leastPage || newest.pageSize > maxPage || int64(newest.pageSize)*2 > size {
 		return newest, errors.New("its page size cannot be right")
 	}
 	return newest, nil

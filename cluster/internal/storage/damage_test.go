@@ -90,7 +90,7 @@ func TestDamagedPages(t *testing.T) {
 		"another version":     {func(s *smallLog) { s.version++ }, "does not match its checksum"},
 		"another checksum":    {func(s *smallLog) { s.sum++ }, "does not match its checksum"},
 		"small pages":         {func(s *smallLog) { s.pageSize, s.second = leastPage/2, leastPage/2 }, "page size"},
-		"large pages":         {func(s *smallLog) { s.pageSize, s.second = 2*mostPage, 2*mostPage }, "page size"},
+		"large pages":         {func(s *smallLog) { s.pageSize, s.second = 2*maxPage, 2*maxPage }, "page size"},
 		"two sizes of pages":  {func(s *smallLog) { s.second *= 2 }, "page size"},
 		"half a page":         {func(s *smallLog) { s.size = leastPage*2 - 1 }, "page size"},
 		"no bucket":           {func(s *smallLog) { s.buckets = leafOf(2, votes, element{0, "logs", logs.value}) }, "is no bucket"},

@@ -61,13 +61,13 @@ func (s *checkedSnapshots) List() ([]*raft.SnapshotMeta, error) {
 	if err != nil {
 		return nil, err
 	}
-	var sound []*raft.SnapshotMeta
+	var verified []*raft.SnapshotMeta
 	for _, meta := range all {
 		if !s.bad[meta.ID] && s.checkSeal(meta.ID) == nil {
-			sound = append(sound, meta)
+			verified = append(verified, meta)
 		}
 	}
-	return sound, nil
+	return verified, nil
 }
 
 // Open opens a snapshot after it has checked every byte.

@@ -24,7 +24,7 @@ func checkStatus(response *http.Response, contentType string, login Login) error
 	code := response.StatusCode
 	status := fmt.Sprintf("HTTP status %d", code)
 	if code != http.StatusOK {
-		status += said(response, login)
+		status += errorText(response, login)
 	}
 	busy := code == http.StatusTooManyRequests || code == http.StatusServiceUnavailable || code == http.StatusForbidden
 	if until := askAgain(response.Header, time.Now()); busy && !until.IsZero() {
@@ -48,8 +48,8 @@ func checkStatus(response *http.Response, contentType string, login Login) error
 	return nil
 }
 
-// said returns the server's message about a refusal, as git shows it. Many hosts name the remedy there.
-func said(response *http.Response, login Login) string {
+// errorText returns the server's message about a refusal, as git shows it. Many hosts name the remedy there.
+func errorText(response *http.Response, login Login) string {
 	if !strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain") {
 		return ""
 	}

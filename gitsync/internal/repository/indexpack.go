@@ -38,7 +38,7 @@ type unpacking struct {
 	// objects are all objects of the pack, in its order. Those that are stored as a delta have no name until the delta
 	// is applied.
 	objects []packedObject
-	kin     kinship
+	kin     deltaIndex
 	// left is the number of bytes that may still be unpacked.
 	left    int64
 	scratch scratch
@@ -71,9 +71,9 @@ func indexPack(ctx context.Context, stream io.Reader, file *os.File, memory int6
 	if err != nil {
 		return nil, plumbing.ZeroHash, err
 	}
-	if most := memory / objectMemory; int64(count) > most {
+	if limit := memory / objectMemory; int64(count) > limit {
 		return nil, plumbing.ZeroHash, fmt.Errorf("%w: the history has %d objects, and there is memory for %d; raise GitOps.Limits.FetchMemoryBytes",
-			failure.ErrTransferSize, count, most)
+			failure.ErrTransferSize, count, limit)
 	}
 	u.left = maxUnpackedBytes + int64(count)*unpackedForEach
 	u.objects = make([]packedObject, 0, count) // if the number is wrong, memory that is not written to costs nothing

@@ -18,8 +18,8 @@ var (
 	errDeepened = fmt.Errorf("a chain of more than %d deltas", maxDeltaDepth)
 )
 
-// kinship says which deltas belong to which base. A delta names its base by an offset in the pack or by a hash.
-type kinship struct {
+// deltaIndex says which deltas belong to which base. A delta names its base by an offset in the pack or by a hash.
+type deltaIndex struct {
 	byPlace []placeOfBase
 	byName  []nameOfBase
 	// found is the number of deltas whose base was found.
@@ -37,7 +37,7 @@ type nameOfBase struct {
 }
 
 // add registers the delta that is object number child of the pack.
-func (k *kinship) add(child int, header *packfile.ObjectHeader) {
+func (k *deltaIndex) add(child int, header *packfile.ObjectHeader) {
 	if header.Type == plumbing.OFSDeltaObject {
 		k.byPlace = append(k.byPlace, placeOfBase{header.OffsetReference, uint32(child)})
 	} else {
@@ -45,13 +45,13 @@ func (k *kinship) add(child int, header *packfile.ObjectHeader) {
 	}
 }
 
-func (k *kinship) sort() {
+func (k *deltaIndex) sort() {
 	slices.SortStableFunc(k.byPlace, func(a, b placeOfBase) int { return cmp.Compare(a.base, b.base) })
 	slices.SortStableFunc(k.byName, func(a, b nameOfBase) int { return bytes.Compare(a.base[:], b.base[:]) })
 }
 
 // of returns the numbers of the deltas with this base.
-func (k *kinship) of(offset int64, name plumbing.Hash) (children []uint32) {
+func (k *deltaIndex) of(offset int64, name plumbing.Hash) (children []uint32) {
 	at, _ := slices.BinarySearchFunc(k.byPlace, offset, func(p placeOfBase, base int64) int { return cmp.Compare(p.base, base) })
 	for ; at < len(k.byPlace) && k.byPlace[at].base == offset; at++ {
 		children = append(children, k.byPlace[at].child)
@@ -64,7 +64,7 @@ func (k *kinship) of(offset int64, name plumbing.Hash) (children []uint32) {
 }
 
 // expected reports whether an object whose hash is not known yet may be the base of a delta.
-func (k *kinship) expected(offset int64) bool {
+func (k *deltaIndex) expected(offset int64) bool {
 	return len(k.byName) > 0 || len(k.of(offset, plumbing.ZeroHash)) > 0
 }
 

@@ -40,9 +40,9 @@ func (s *sample) add(id [2]uint64, d Difference) error {
 	return nil
 }
 
-// thin leaves out features if there are more than most.
-func (s *sample) thin(most int) {
-	if len(s.kept) <= most {
+// thin leaves out features if there are more than limit.
+func (s *sample) thin(limit int) {
+	if len(s.kept) <= limit {
 		return
 	}
 	spots := make([]mvt.Small, len(s.kept))
@@ -51,18 +51,18 @@ func (s *sample) thin(most int) {
 		spots[i].Key = uint64(i)
 	}
 	var chosen []*sampled
-	for _, spot := range mvt.OnePerSpot(mvt.ByPlace(spots), most) {
+	for _, spot := range mvt.OnePerSpot(mvt.ByPlace(spots), limit) {
 		chosen = append(chosen, s.kept[spot.Key])
 	}
 	s.kept = chosen
 }
 
-// share returns most features at most. Small samples are returned whole, and the others get equal shares of the rest.
-func share(most int, samples ...*sample) (all []*sampled) {
+// share returns limit features at most. Small samples are returned whole, and the others get equal shares of the rest.
+func share(limit int, samples ...*sample) (all []*sampled) {
 	bySize := slices.SortedFunc(slices.Values(samples), func(a, b *sample) int { return cmp.Compare(len(a.kept), len(b.kept)) })
 	for i, s := range bySize {
-		s.thin(most / (len(bySize) - i))
-		most -= len(s.kept)
+		s.thin(limit / (len(bySize) - i))
+		limit -= len(s.kept)
 	}
 	for _, s := range samples {
 		all = append(all, s.kept...)

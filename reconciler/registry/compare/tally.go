@@ -14,8 +14,8 @@ const (
 
 // tally counts how features change. It gets all features before, and then all features after, each in any order.
 type tally struct {
-	// most is how many ids are kept at most.
-	most   int
+	// limit is how many ids are kept at most.
+	limit  int
 	known  map[[2]uint64]entry // nil if the features are not compared
 	reason string
 	change catalog.DataChange
@@ -28,7 +28,7 @@ type entry struct {
 	seen                 bool // after
 }
 
-func newTally(most int) *tally { return &tally{most: most, known: map[[2]uint64]entry{}} }
+func newTally(limit int) *tally { return &tally{limit: limit, known: map[[2]uint64]entry{}} }
 
 // giveUp goes on with counts only.
 func (t *tally) giveUp(reason string) {
@@ -39,7 +39,7 @@ func (t *tally) giveUp(reason string) {
 
 // keep stores a feature, unless there are too many.
 func (t *tally) keep(id [2]uint64, e entry) {
-	if len(t.known) >= t.most {
+	if len(t.known) >= t.limit {
 		t.giveUp(reasonMany)
 		return
 	}

@@ -135,8 +135,8 @@ func (f *files) finish() error {
 var errGone = errors.New("the files do not arrive")
 
 // compare reads both files of a pair. It returns an error only if nobody waits for the result any more.
-func (p pair) compare(ctx context.Context, from *files, most int) (catalog.DataChange, error) {
-	t := newTally(most)
+func (p pair) compare(ctx context.Context, from *files, limit int) (catalog.DataChange, error) {
+	t := newTally(limit)
 	if p.Old == nil || p.New == nil {
 		t.giveUp("") // there is nothing to compare
 	}

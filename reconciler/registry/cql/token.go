@@ -32,11 +32,11 @@ func (t token) isWord(keyword string) bool {
 
 // written returns the token as it is in the text, shortened if it is long.
 func (t token) written(text string) string {
-	const most = 40
-	if written := text[t.at:t.end]; len(written) <= most {
+	const limit = 40
+	if written := text[t.at:t.end]; len(written) <= limit {
 		return written
 	}
-	return strings.ToValidUTF8(text[t.at:t.at+most], "") + "…"
+	return strings.ToValidUTF8(text[t.at:t.at+limit], "") + "…"
 }
 
 // isCall reports whether a parenthesis follows the next token. A Z for heights may be between them.

@@ -68,8 +68,8 @@ func decode(content []byte) (*data, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, sound := d.load(list)
-	if sound == 0 && len(d.flaws) > 0 {
+	d, valid := d.load(list)
+	if valid == 0 && len(d.flaws) > 0 {
 		return nil, fmt.Errorf("%w: features[%d]: %s", errFormat, d.flaws[0].feature, d.flaws[0].reason)
 	}
 	d.tree = newTree(d.boxes)
@@ -84,7 +84,7 @@ func decode(content []byte) (*data, error) {
 
 // load reads a list of features, which is a part of the file or all of it. It returns the data, in which coordinates are in
 // WGS 84 and each feature has only one meaning, and how many features have no fault.
-func (d *data) load(list []byte) (loaded *data, sound int) {
+func (d *data) load(list []byte) (loaded *data, valid int) {
 	var misplaced []flaw
 	if d.system.convert != nil {
 		if d.raw, misplaced = d.system.converted(list); cap(d.raw)-len(d.raw) > len(d.raw)/8 {
@@ -92,25 +92,25 @@ func (d *data) load(list []byte) (loaded *data, sound int) {
 		}
 		list = d.raw
 	}
-	sound = d.addAll(list)
+	valid = d.addAll(list)
 	if d.untidy {
 		tidy, flaws := tidied(list)
 		d = &data{raw: tidy, system: d.system}
-		sound = d.addAll(tidy)
+		valid = d.addAll(tidy)
 		d.flaws = append(d.flaws, flaws...)
 	}
 	d.flaws = append(d.flaws, misplaced...)
-	return d, sound
+	return d, valid
 }
 
 // addAll reads a list of features, and returns how many have no fault.
-func (d *data) addAll(list []byte) (sound int) {
+func (d *data) addAll(list []byte) (valid int) {
 	for part := range elements(list) {
 		if d.add(part) {
-			sound++
+			valid++
 		}
 	}
-	return sound
+	return valid
 }
 
 // compact returns the file as a collection without whitespace between its tokens.
@@ -218,10 +218,10 @@ func (d *data) add(part []byte) bool {
 	default:
 		fail("id: neither a string nor a number")
 	}
-	sound := len(d.flaws) == flaws
+	valid := len(d.flaws) == flaws
 	if err := d.addGeometry(&f, p.geometry); err != nil {
 		fail("geometry: %s", err.Error())
-		sound = sound && errors.Is(err, errEmpty)
+		valid = valid && errors.Is(err, errEmpty)
 	}
 	if !isNull(p.properties) {
 		f.properties = d.spanOf(p.properties)
@@ -230,7 +230,7 @@ func (d *data) add(part []byte) bool {
 		d.untidy = true
 	}
 	d.features = append(d.features, f)
-	return sound
+	return valid
 }
 
 // addGeometry reads a feature's geometry. A faulty one counts as missing.
@@ -259,12 +259,12 @@ func boxOf(b orb.Bound) box { return box{b.Min[0], b.Min[1], b.Max[0], b.Max[1]}
 
 // shorten quotes a value of the file in a message.
 func shorten(value []byte) string {
-	const most = 40
+	const limit = 40
 	switch {
 	case len(value) == 0:
 		return "missing"
-	case len(value) > most:
-		return string(bytes.ToValidUTF8(value[:most], nil)) + "…"
+	case len(value) > limit:
+		return string(bytes.ToValidUTF8(value[:limit], nil)) + "…"
 	}
 	return string(value)
 }

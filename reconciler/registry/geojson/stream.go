@@ -128,7 +128,7 @@ func (s *Stream) batches(ctx context.Context, from system, use func(*data) error
 	}
 	var compact bytes.Buffer
 	batch := []byte{'['}
-	read, sound := 0, 0
+	read, valid := 0, 0
 	var first error // what is wrong with the first faulty feature
 	end := func() error {
 		compact.Reset()
@@ -139,7 +139,7 @@ func (s *Stream) batches(ctx context.Context, from system, use func(*data) error
 		if len(d.flaws) > 0 && first == nil {
 			first = fmt.Errorf("%w: features[%d]: %s", errFormat, read+d.flaws[0].feature, d.flaws[0].reason)
 		}
-		batch, read, sound = batch[:1], read+len(d.features), sound+fine
+		batch, read, valid = batch[:1], read+len(d.features), valid+fine
 		if err := use(d); err != nil {
 			return err
 		}
@@ -157,7 +157,7 @@ func (s *Stream) batches(ctx context.Context, from system, use func(*data) error
 	if err == nil {
 		err = end()
 	}
-	if err == nil && sound == 0 {
+	if err == nil && valid == 0 {
 		return first // a file with nothing but faults is not served either
 	}
 	return err

@@ -66,14 +66,14 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile
 			}
 			var large []int64
 			if err := each(columns+c.where(), c.args, func(row []any, shape orb.Geometry) bool {
-				if key := keyOf(row[0]); !crowd.Add(key, shape.Bound()) && len(large) <= mostKeys {
+				if key := keyOf(row[0]); !crowd.Add(key, shape.Bound()) && len(large) <= maxKeys {
 					large = append(large, int64(key))
 				}
 				return true
 			}); err != nil {
 				return err
 			}
-			if chosen := crowd.Choose(); p.id.name == p.table.key && len(large) <= mostKeys {
+			if chosen := crowd.Choose(); p.id.name == p.table.key && len(large) <= maxKeys {
 				selected.withKeys(p.table.key, large, chosen)
 				c = selected
 			}
@@ -93,8 +93,8 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile
 	return encoded, err
 }
 
-// mostKeys is the largest number of features larger than a pixel that are read by their keys.
-const mostKeys = 1 << 16
+// maxKeys is the largest number of features larger than a pixel that are read by their keys.
+const maxKeys = 1 << 16
 
 // withKeys adds the condition that a row is one of these features. Finding them by their keys takes far less time than reading
 // all that are in the tile once more.

@@ -124,14 +124,14 @@ const (
 	leastMillis, leastMicros      = 1e11, 1e14
 	// R writes dates as days since 1970 (https://github.com/r-dbi/RSQLite/issues/509). As seconds, smaller numbers would all be
 	// on the first two days of that year.
-	mostDays = 1e5
+	maxDays = 1e5
 )
 
 // shownTime returns the time for a number in a column of times, or nil if it is in no year that a text can name.
 func shownTime(declared string, v float64) any {
 	seconds := v
 	switch magnitude := math.Abs(v); {
-	case declared == "date" && magnitude < mostDays:
+	case declared == "date" && magnitude < maxDays:
 		seconds = v * secondsPerDay
 	case v >= firstJulianDay && v < lastJulianDay:
 		seconds = (v - julianEpoch) * secondsPerDay

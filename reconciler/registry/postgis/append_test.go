@@ -73,7 +73,7 @@ func TestAllocations(t *testing.T) {
 
 func page(t testing.TB, p *plan, q registry.Query) *statement {
 	c := &conditions{}
-	if err := c.inside(p, q, facts{}, true); err != nil {
+	if err := c.inside(p, q, columnStats{}, true); err != nil {
 		t.Fatal(err)
 	}
 	return p.selectPage(q, c)

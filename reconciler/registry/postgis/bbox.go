@@ -24,7 +24,7 @@ const (
 // inside adds the condition that a geometry intersects a box. Rows without a geometry are in every box
 // (/req/core/fc-bbox-response C). The condition only includes them if some are known to exist, because a search for
 // them reads the whole index.
-func (c *conditions) inside(p *plan, q registry.Query, known facts, prefilter bool) error {
+func (c *conditions) inside(p *plan, q registry.Query, known columnStats, prefilter bool) error {
 	one, err := p.boxCondition(*q.BBox, prefilter)
 	if err != nil {
 		return err

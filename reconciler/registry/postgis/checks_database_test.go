@@ -310,7 +310,7 @@ func TestPointsInMemory(t *testing.T) {
 		return reply{rows: [][][]byte{unnamed, city(t, 1, "Paris")}}
 	})
 	s := db.open(t, patient)
-	load := func(most int) (all *points, err error) {
+	load := func(limit int) (all *points, err error) {
 		t.Helper()
 		return all, s.withConnection(ctx, cityLayer(), func(conn *pgxpool.Conn, table *table) error {
 			p, err := table.planFor(cityLayer())
@@ -320,7 +320,7 @@ func TestPointsInMemory(t *testing.T) {
 			st := newStatement()
 			st.add("SELECT points")
 			st.fresh = true
-			all, err = s.allPoints(ctx, conn, p, st, 2, most)
+			all, err = s.allPoints(ctx, conn, p, st, 2, limit)
 			return err
 		})
 	}

@@ -195,9 +195,9 @@ func TestHowTilesSelectRows(t *testing.T) {
 		add   func(*plan, *statement)
 		parts []string
 	}{
-		"a town in metres":           {"Point", utm32, func(p *plan, s *statement) { p.overlaps(s, town, facts{}) }, []string{"ST_Segmentize"}},
-		"the world in metres":        {"Point", utm32, func(p *plan, s *statement) { p.overlaps(s, world, facts{}) }, []string{"IS NOT NULL", "!&&"}},
-		"the world in an own system": {"Point", ownGIS, func(p *plan, s *statement) { p.overlaps(s, world, facts{}) }, []string{"IS NOT NULL", "!&&"}},
+		"a town in metres":           {"Point", utm32, func(p *plan, s *statement) { p.overlaps(s, town, columnStats{}) }, []string{"ST_Segmentize"}},
+		"the world in metres":        {"Point", utm32, func(p *plan, s *statement) { p.overlaps(s, world, columnStats{}) }, []string{"IS NOT NULL", "!&&"}},
+		"the world in an own system": {"Point", ownGIS, func(p *plan, s *statement) { p.overlaps(s, world, columnStats{}) }, []string{"IS NOT NULL", "!&&"}},
 		"areas on the map":           {"Polygon", registry.WebMercator, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"!ST_Transform"}},
 		"areas in metres":            {"Polygon", utm32, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "!ST_ClipByBox2D"}},
 		"areas in degrees":           {"Polygon", registry.WGS84, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "ST_ClipByBox2D"}},

@@ -206,15 +206,15 @@ func TestRowsThatShowNoUnits(t *testing.T) {
 func TestSearchesWithoutAnEstimate(t *testing.T) {
 	town := []registry.BBox{{MinX: 7, MinY: 51, MaxX: 7.1, MaxY: 51.1}}
 	world := registry.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}
-	if (facts{extent: world}).indexed(town, 10) || !(facts{rows: 1000, extent: world}).indexed(town, 10) {
+	if (columnStats{extent: world}).indexed(town, 10) || !(columnStats{rows: 1000, extent: world}).indexed(town, 10) {
 		t.Error("an index is used for a table of unknown size, or not for a town")
 	}
 }
 
 func TestTooManyRequestsWait(t *testing.T) {
-	busy := newTurns(1, func() int { return 1 })
+	busy := newFairLimiter(1, func() int { return 1 })
 	busy.taken, busy.held["cities"] = 1, 1
-	busy.waiting = slices.Repeat([]*turn{{table: "cities"}}, mostWaiting)
+	busy.waiting = slices.Repeat([]*waiter{{table: "cities"}}, maxWaiting)
 	if err := busy.take(t.Context(), "towns"); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), "(cities 1), and 1000 requests wait") {
 		t.Error(err)
 	}

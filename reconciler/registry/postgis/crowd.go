@@ -13,19 +13,19 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
 )
 
-// mostPoints is the largest number of points that this program reads to choose from them. That takes half as long as if the
+// maxPoints is the largest number of points that this program reads to choose from them. That takes half as long as if the
 // database grouped them, but more points would need too much memory.
-const mostPoints = 1 << 16
+const maxPoints = 1 << 16
 
 // crowd returns a condition for the rows that a tile shows if more rows than its limit overlap it, otherwise nil. It chooses
 // them as mvt.Crowd does.
 func (s *source) crowd(ctx context.Context, conn *pgxpool.Conn, p *plan, t registry.Tile, c *conditions) (func(*statement), error) {
 	if p.geometry.geometry == "Point" {
 		all, read, err := s.places(ctx, conn, p, t, p.selectPlaces(c))
-		if err != nil || len(all) <= t.Limit && read <= mostPoints {
+		if err != nil || len(all) <= t.Limit && read <= maxPoints {
 			return nil, err
 		}
-		if read <= mostPoints {
+		if read <= maxPoints {
 			return p.among(t, mvt.OnePerSpot(mvt.ByPlace(all), max(1, t.Limit)), p.hasKeys()), nil
 		}
 	} else {
@@ -151,7 +151,7 @@ func (p *plan) selectPlaces(c *conditions) *statement {
 	c.where(s)
 	p.convertibleOnly(s)
 	s.add(" LIMIT ")
-	s.bind(int64(mostPoints+1), "::int8")
+	s.bind(int64(maxPoints+1), "::int8")
 	return s
 }
 

@@ -22,9 +22,9 @@ func isUnconvertible(err error) bool {
 	return errors.As(err, &answer) && answer.Code == codeInternal && !strings.Contains(answer.Message, "spatial_ref_sys")
 }
 
-// mostExcluded is the largest number of rows whose geometries a statement leaves out by id. If there are more, most of
+// maxExcluded is the largest number of rows whose geometries a statement leaves out by id. If there are more, most of
 // the table is probably wrong, for example because the layer names the wrong srid. Then all geometries are left out.
-const mostExcluded = 1000
+const maxExcluded = 1000
 
 // excluded returns the condition that a row's geometry is known not to be convertible, or nil if no such row is known.
 func (s *source) excluded(layer *catalog.Layer, p *plan) func(*statement) {
@@ -32,7 +32,7 @@ func (s *source) excluded(layer *catalog.Layer, p *plan) func(*statement) {
 	switch {
 	case len(ids) == 0:
 		return nil
-	case len(ids) >= mostExcluded:
+	case len(ids) >= maxExcluded:
 		return func(st *statement) { st.add("true") }
 	}
 	list := arrayOf(ids)
@@ -72,7 +72,7 @@ func (s *source) exclude(ctx context.Context, layer *catalog.Layer, q registry.Q
 			if compares {
 				x.systems = append(x.systems, foreign)
 			}
-			page = registry.Query{Limit: mostExcluded * 10}
+			page = registry.Query{Limit: maxExcluded * 10}
 		} else {
 			page.Offset, page.Limit = q.Offset+emitted, q.Limit-emitted+1
 		}
@@ -81,7 +81,7 @@ func (s *source) exclude(ctx context.Context, layer *catalog.Layer, q registry.Q
 			if err != nil || len(ids) == 0 {
 				return err
 			}
-			if err := x.search(ctx, ids); err != nil || !whole || len(s.damaged.Features(layer)) >= mostExcluded {
+			if err := x.search(ctx, ids); err != nil || !whole || len(s.damaged.Features(layer)) >= maxExcluded {
 				return err
 			}
 			page.Offset += len(ids)
@@ -149,7 +149,7 @@ func (x *exclusion) search(ctx context.Context, ids []string) error {
 	case len(ids) == 1:
 		x.source.damaged.Note(x.source.config.Logger, x.layer, ids[0], notConvertible)
 		return nil
-	case len(x.source.damaged.Features(x.layer)) >= mostExcluded:
+	case len(x.source.damaged.Features(x.layer)) >= maxExcluded:
 		return nil
 	}
 	if err := x.search(ctx, ids[:len(ids)/2]); err != nil {

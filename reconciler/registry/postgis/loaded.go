@@ -28,16 +28,16 @@ var errHeavy = errors.New("the layer has too many points")
 
 // Load reads all points of a layer for a tile that has too many of them. For sixteen such tiles, that takes the database a
 // quarter of the time of reading each alone, and one connection.
-func (s *source) Load(ctx context.Context, layer *catalog.Layer, t registry.Tile, most int) registry.Loaded {
+func (s *source) Load(ctx context.Context, layer *catalog.Layer, t registry.Tile, limit int) registry.Loaded {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loadTime)
 	defer cancel()
 	var all *points
 	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, table *table) error {
 		p, err := table.planFor(layer)
-		if err != nil || p.geometry.geometry != "Point" || !p.geometry.is("geometry") || table.bytes > int64(most) || s.tables.isHeavy(p) {
+		if err != nil || p.geometry.geometry != "Point" || !p.geometry.is("geometry") || table.bytes > int64(limit) || s.tables.isHeavy(p) {
 			return err
 		}
-		known, err := s.tables.factsOf(ctx, conn, p)
+		known, err := s.tables.statsOf(ctx, conn, p)
 		if err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (s *source) Load(ctx context.Context, layer *catalog.Layer, t registry.Tile
 		if err != nil || c.none {
 			return err
 		}
-		all, err = s.allPoints(ctx, conn, p, p.selectPoints(c, known, most/mvt.PointBytes+1), int(known.rows), most)
+		all, err = s.allPoints(ctx, conn, p, p.selectPoints(c, known, limit/mvt.PointBytes+1), int(known.rows), limit)
 		if errors.Is(err, errHeavy) {
 			s.tables.setHeavy(p)
 		}
@@ -75,19 +75,19 @@ type points struct {
 const blockBits = 18
 
 // allPoints reads the rows of selectPoints. It returns errHeavy if they need too much memory, or more time than ctx has.
-func (s *source) allPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, st *statement, expected, most int) (*points, error) {
+func (s *source) allPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, st *statement, expected, limit int) (*points, error) {
 	answer, err := st.run(ctx, conn, s.shared.Load())
 	if err != nil {
 		return nil, s.classify(ctx, err)
 	}
 	all := &points{plan: p}
-	all.onMap.Grow(min(expected+expected/16, most/mvt.PointBytes))
-	for answer.NextRow() && all.size <= most {
+	all.onMap.Grow(min(expected+expected/16, limit/mvt.PointBytes))
+	for answer.NextRow() && all.size <= limit {
 		all.add(answer.Values())
 	}
 	err = answer.Close()
 	switch {
-	case all.size > most, all.size > 0 && ctx.Err() != nil:
+	case all.size > limit, all.size > 0 && ctx.Err() != nil:
 		return nil, errHeavy
 	case err != nil:
 		st.forget(ctx, conn)

@@ -17,7 +17,7 @@ import (
 
 // selectPoints reads points, in WGS 84 if that is the table's system, and otherwise in Web Mercator. A process of the database
 // needs 20 ms for its first conversion. The hash of each row follows unless it can be computed from its id.
-func (p *plan) selectPoints(c *conditions, known facts, limit int) *statement {
+func (p *plan) selectPoints(c *conditions, known columnStats, limit int) *statement {
 	s := newStatement()
 	s.without, s.fresh, s.results = c.without, c.fresh, p.formats[:p.width()]
 	s.add("SELECT ", p.idForm.before, p.quoted(p.id), p.idForm.after, ", ")

@@ -77,7 +77,7 @@ func (a answer) Close() error {
 }
 
 // run sends a statement with its values. It prepares the statement first if it is to be kept and is not prepared yet.
-func (s *statement) run(ctx context.Context, pooled *pgxpool.Conn, shared *sharing) (answer, error) {
+func (s *statement) run(ctx context.Context, pooled *pgxpool.Conn, shared *poolerMode) (answer, error) {
 	conn := pooled.Conn().PgConn()
 	if shared != nil {
 		return shared.run(ctx, conn, s)

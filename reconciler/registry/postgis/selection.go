@@ -18,7 +18,7 @@ import (
 
 // selected adds a filter. Its statement is only prepared if the filter consists of parameters of a request, because few
 // other filters occur twice.
-func (c *conditions) selected(p *plan, filter *cql.Filter, known facts, prefilter bool) {
+func (c *conditions) selected(p *plan, filter *cql.Filter, known columnStats, prefilter bool) {
 	converted, _ := projection.Filter(filter, p.srid)
 	if turn := registry.Turn(converted.EPSG); turn > 0 {
 		converted = converted.Around(turn, known.turns)

@@ -14,16 +14,16 @@ type tables struct {
 	schemas []string // where to find tables that are named without a schema; empty: the server's search path
 	mu      sync.Mutex
 	byName  map[string]*table
-	facts   map[string]facts     // by table and geometry column
-	wide    map[string]wide      // by table
-	systems map[string]systems   // by table, geometry column and the layer's system
-	rested  map[string]time.Time // by table and geometry column: until then, checks read only one feature
-	heavy   map[string]time.Time // by table and geometry column: until then, no tile reads all points
+	stats   map[string]columnStats // by table and geometry column
+	wide    map[string]wide        // by table
+	systems map[string]systems     // by table, geometry column and the layer's system
+	rested  map[string]time.Time   // by table and geometry column: until then, checks read only one feature
+	heavy   map[string]time.Time   // by table and geometry column: until then, no tile reads all points
 }
 
 func newTables(refresh time.Duration) tables {
 	return tables{
-		refresh: refresh, byName: make(map[string]*table), facts: make(map[string]facts), wide: make(map[string]wide), systems: make(map[string]systems),
+		refresh: refresh, byName: make(map[string]*table), stats: make(map[string]columnStats), wide: make(map[string]wide), systems: make(map[string]systems),
 		rested: make(map[string]time.Time), heavy: make(map[string]time.Time),
 	}
 }

@@ -28,7 +28,7 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile
 			if err != nil || c.none {
 				return err
 			}
-			known, err := s.tables.factsOf(ctx, conn, p)
+			known, err := s.tables.statsOf(ctx, conn, p)
 			if err != nil {
 				return s.classify(ctx, err)
 			}
@@ -61,7 +61,7 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile
 const poles = "85.06"
 
 // selectTile makes the tile from rows. Each OFFSET 0 lets the database compute a geometry once, although it is used more often.
-func (p *plan) selectTile(t registry.Tile, c *conditions, known facts) *statement {
+func (p *plan) selectTile(t registry.Tile, c *conditions, known columnStats) *statement {
 	s := newStatement()
 	s.without, s.fresh, s.results = c.without, c.fresh, p.formats[:1]
 	shape, geometry, id := p.alias("shape"), p.alias("geom"), p.alias("id")
@@ -133,7 +133,7 @@ func (p *plan) draw(s *statement, t registry.Tile, shape string) {
 
 // overlaps adds the condition that a row's box overlaps the tile with its buffer, if the tile can be converted to the table's
 // system.
-func (p *plan) overlaps(s *statement, t registry.Tile, known facts) {
+func (p *plan) overlaps(s *statement, t registry.Tile, known columnStats) {
 	area, half := t.Box(mvt.Margin), registry.Turn(registry.WebMercator)/2
 	area.MinX, area.MaxX = max(area.MinX, -half), min(area.MaxX, half) // what is beyond is drawn on the other side of the map
 	parts, converted := projection.Boxes(area, p.srid)

@@ -52,8 +52,8 @@ func approvers(names []string) string {
 	return strings.Join(slices.Compact(sorted), ",")
 }
 
-// mostRounds is how often a deployment may ask for approvals between two calls of clients.
-const mostRounds = 3
+// maxRounds is how often a deployment may ask for approvals between two calls of clients.
+const maxRounds = 3
 
 func deploymentModel() porcupine.Model {
 	nondeterministic := porcupine.NondeterministicModel{
@@ -70,13 +70,13 @@ func stepDeployment(state, input, _ any) []any {
 	switch c.Kind {
 	case history.Approve:
 		next := []any{deploymentState{s.rounds, s.steps, approvers(append(split(s.approvals), c.Actor))}}
-		for more := 1; more <= mostRounds; more++ {
+		for more := 1; more <= maxRounds; more++ {
 			next = append(next, deploymentState{s.rounds + more, s.steps + more, c.Actor})
 		}
 		return next
 	case history.Reject:
 		next := []any{deploymentState{s.rounds, s.steps + 1, s.approvals}}
-		for more := 1; more <= mostRounds; more++ {
+		for more := 1; more <= maxRounds; more++ {
 			next = append(next, deploymentState{s.rounds + more, s.steps + more + 1, ""})
 		}
 		return next

@@ -95,8 +95,8 @@ func (w *worker) steer(ctx context.Context) error {
 	return nil
 }
 
-// mostReads is how many reads of one client may be under way at once.
-const mostReads = 40
+// maxReads is how many reads of one client may be under way at once.
+const maxReads = 40
 
 // read makes a linearizable read on one random node. The client does not wait for the answer. So many reads, begun at
 // different times, wait at a leader that stands still, and are answered when it continues.
@@ -107,7 +107,7 @@ func (w *worker) read(ctx context.Context) error {
 		call.Kind, call.Deployment, call.Environment = history.ReadDeployment, id, ""
 	}
 	call.Called = time.Since(w.Begun)
-	w.reads.TryGo(func() error { // if mostReads are under way, this read is left out
+	w.reads.TryGo(func() error { // if maxReads are under way, this read is left out
 		w.answered(ctx, i, call)
 		return nil
 	})

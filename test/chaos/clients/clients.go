@@ -48,8 +48,8 @@ func Run(ctx context.Context, c Config) error {
 	work := []struct {
 		name string
 		// least and most limit the pause between two calls.
-		least, most time.Duration
-		act         func(*worker, context.Context) error
+		least, limit time.Duration
+		act          func(*worker, context.Context) error
 	}{
 		{"committer", 300 * time.Millisecond, 1200 * time.Millisecond, (*worker).commit},
 		{"alice", 50 * time.Millisecond, 250 * time.Millisecond, (*worker).approve},
@@ -74,7 +74,7 @@ func Run(ctx context.Context, c Config) error {
 				if err := made.protected(ctx, w.act); err != nil && ctx.Err() == nil {
 					errs[i] = fmt.Errorf("client %s: %w", w.name, err)
 				}
-				harness.Pause(ctx, w.least+time.Duration(made.random.Int64N(int64(w.most-w.least))))
+				harness.Pause(ctx, w.least+time.Duration(made.random.Int64N(int64(w.limit-w.least))))
 			}
 		})
 	}
@@ -100,7 +100,7 @@ type worker struct {
 
 func newWorker(c Config, number int, name string, known *known) (*worker, error) {
 	w := &worker{Config: c, number: number, name: name, random: rand.New(rand.NewPCG(c.Seed, uint64(number)+100)), known: known}
-	w.reads.SetLimit(mostReads)
+	w.reads.SetLimit(maxReads)
 	var addresses []string
 	for i := range c.Nodes {
 		addresses = append(addresses, c.Nodes[(i+number)%len(c.Nodes)].GRPC)

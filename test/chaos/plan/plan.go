@@ -164,8 +164,8 @@ type maker struct {
 	windows []string
 }
 
-func (m *maker) between(least, most time.Duration) time.Duration {
-	return least + time.Duration(m.random.Int64N(int64(most-least)))
+func (m *maker) between(least, limit time.Duration) time.Duration {
+	return least + time.Duration(m.random.Int64N(int64(limit-least)))
 }
 
 func (m *maker) kind() Kind {
@@ -188,14 +188,14 @@ func (m *maker) kind() Kind {
 
 func (m *maker) fault(number int, at time.Duration) Fault {
 	f := Fault{Number: number, Kind: m.kind(), At: at, Leader: m.random.IntN(10) < 6, Node: m.random.IntN(m.Nodes), Seed: m.random.Uint64()}
-	least, most := lasts(f.Kind)
-	f.For = m.between(least, most)
+	least, limit := lasts(f.Kind)
+	f.For = m.between(least, limit)
 	f.Variant = m.variant(f.Kind)
 	return f
 }
 
 // lasts is how long faults of a kind last.
-func lasts(kind Kind) (least, most time.Duration) {
+func lasts(kind Kind) (least, limit time.Duration) {
 	switch kind {
 	case Kill, Window:
 		return 50 * time.Millisecond, 1500 * time.Millisecond

@@ -26,7 +26,7 @@ func TestSchedules(t *testing.T) {
 		if len(faults) < 20 {
 			t.Fatalf("seed %d: %d faults in three minutes", seed, len(faults))
 		}
-		seen, most := map[Kind]int{}, 0
+		seen, peak := map[Kind]int{}, 0
 		for i, f := range faults {
 			seen[f.Kind]++
 			overlapping := 0
@@ -35,7 +35,7 @@ func TestSchedules(t *testing.T) {
 					overlapping++
 				}
 			}
-			most = max(most, overlapping)
+			peak = max(peak, overlapping)
 			switch {
 			case overlapping > atMost:
 				t.Errorf("seed %d: %d faults at %s", seed, overlapping, f.At)
@@ -50,7 +50,7 @@ func TestSchedules(t *testing.T) {
 				t.Errorf("seed %d: no %s among %d faults", seed, kind, len(faults))
 			}
 		}
-		if most < 2 {
+		if peak < 2 {
 			t.Errorf("seed %d: nothing overlaps", seed)
 		}
 	}

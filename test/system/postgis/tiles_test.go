@@ -175,25 +175,25 @@ func TestPointsThatAreNotReadAtOnce(t *testing.T) {
 		CREATE TABLE unknown AS TABLE towns;
 		ANALYZE towns`)
 	source := d.open().(registry.Loader)
-	const most = 1 << 20
+	const limit = 1 << 20
 	small := []catalog.Property{{Name: "id", Type: "integer"}}
 	for _, test := range []struct {
 		name, table string
 		properties  []catalog.Property
 		tile        registry.Tile
-		most        int
+		limit       int
 		loads       bool
 	}{
-		{"few properties", "towns", small, registry.Tile{Limit: 100}, most, true},
+		{"few properties", "towns", small, registry.Tile{Limit: 100}, limit, true},
 		{"the table is too large", "towns", small, registry.Tile{Limit: 100}, 1 << 15, false},
-		{"a tile that has room for all", "towns", small, registry.Tile{Limit: 2000}, most, false},
-		{"a tile of a small part", "towns", small, registry.Tile{Matrix: 7, Row: 63, Column: 63, Limit: 1}, most, false},
-		{"no estimate", "unknown", small, registry.Tile{Limit: 100}, most, false},
-		{"long texts", "towns", nil, registry.Tile{Limit: 100}, most, false},
-		{"after long texts", "towns", small, registry.Tile{Limit: 100}, most, false},
+		{"a tile that has room for all", "towns", small, registry.Tile{Limit: 2000}, limit, false},
+		{"a tile of a small part", "towns", small, registry.Tile{Matrix: 7, Row: 63, Column: 63, Limit: 1}, limit, false},
+		{"no estimate", "unknown", small, registry.Tile{Limit: 100}, limit, false},
+		{"long texts", "towns", nil, registry.Tile{Limit: 100}, limit, false},
+		{"after long texts", "towns", small, registry.Tile{Limit: 100}, limit, false},
 	} {
 		layer := &catalog.Layer{ID: "towns", Table: test.table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: test.properties}
-		if loaded := source.Load(t.Context(), layer, test.tile, test.most); (loaded != nil) != test.loads {
+		if loaded := source.Load(t.Context(), layer, test.tile, test.limit); (loaded != nil) != test.loads {
 			t.Errorf("%s: all points were read: %v", test.name, loaded != nil)
 		}
 	}

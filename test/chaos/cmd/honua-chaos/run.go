@@ -123,8 +123,8 @@ func runRounds(ctx context.Context, args []string) error {
 	return nil
 }
 
-// mostTimes is how many times as long a run may take if some faults were done less often than asked for.
-const mostTimes = 3
+// maxTimes is how many times as long a run may take if some faults were done less often than asked for.
+const maxTimes = 3
 
 // next returns the length of the next round and the kinds of its faults. A length of 0 ends the run. spent is the total
 // length of the rounds so far. After the requested time, rounds only make the kinds of faults that are still missing, because
@@ -133,7 +133,7 @@ func (s *settings) next(spent time.Duration, sum *report.Sum) (time.Duration, []
 	if spent < s.length {
 		return min(s.round, s.length-spent), s.kinds
 	}
-	if few := sum.TooFew(s.least); len(few) > 0 && spent < mostTimes*s.length {
+	if few := sum.TooFew(s.least); len(few) > 0 && spent < maxTimes*s.length {
 		return min(s.round, s.length), few
 	}
 	return 0, nil

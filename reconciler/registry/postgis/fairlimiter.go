@@ -19,45 +19,45 @@ const (
 	// openAfter is how long the requests for a table that has connections wait for one of those that are open, before another is
 	// opened. A new process of the database needs as much CPU time as several tiles, and a web map asks for all its tiles at once.
 	openAfter = 50 * time.Millisecond
-	// mostWaiting is the largest number of requests that wait for one database.
-	mostWaiting = 1000
+	// maxWaiting is the largest number of requests that wait for one database.
+	maxWaiting = 1000
 )
 
-// turns decides which request may take the next connection to a database. A table never gets all of them, and the request
+// fairLimiter decides which request may take the next connection to a database. A table never gets all of them, and the request
 // whose table has the fewest comes first. So a slow table, or one that an import has locked, does not take the others away.
-type turns struct {
+type fairLimiter struct {
 	total int        // connections of the pool
-	most  int        // that one table may have
+	limit int        // that one table may have
 	open  func() int // how many of them are open
 
 	mu      sync.Mutex
 	held    map[string]int // by table
 	taken   int
 	blocked map[string]error // tables that another session has locked, with the error of the last request
-	waiting []*turn          // in the order of their arrival
+	waiting []*waiter        // in the order of their arrival
 	crowded time.Time        // since when requests wait for an open connection, or since when another was opened; zero if none waits
 }
 
-// turn is a request that waits.
-type turn struct {
+// waiter is a request that waits.
+type waiter struct {
 	table string
 	ready chan error // nil if the request may go on
 }
 
-func newTurns(total int, open func() int) *turns {
-	return &turns{
-		total: total, most: max(1, total-max(1, total/4)), open: open, held: make(map[string]int), blocked: make(map[string]error),
+func newFairLimiter(total int, open func() int) *fairLimiter {
+	return &fairLimiter{
+		total: total, limit: max(1, total-max(1, total/4)), open: open, held: make(map[string]int), blocked: make(map[string]error),
 	}
 }
 
 // take waits until a request for a table may use a connection. After a success, the caller must call done.
-func (t *turns) take(ctx context.Context, table string) error {
+func (t *fairLimiter) take(ctx context.Context, table string) error {
 	t.mu.Lock()
-	if len(t.waiting) >= mostWaiting {
+	if len(t.waiting) >= maxWaiting {
 		defer t.mu.Unlock()
 		return t.busy()
 	}
-	one := &turn{table: table, ready: make(chan error, 1)}
+	one := &waiter{table: table, ready: make(chan error, 1)}
 	t.waiting = append(t.waiting, one)
 	t.next()
 	t.mu.Unlock()
@@ -98,7 +98,7 @@ func (t *turns) take(ctx context.Context, table string) error {
 
 // done returns a connection. err is the result of the request. If the table is locked, the requests that wait for it get the
 // same error, and one request at a time finds out whether it still is.
-func (t *turns) done(table string, err error) {
+func (t *fairLimiter) done(table string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if !isLocked(err) {
@@ -107,7 +107,7 @@ func (t *turns) done(table string, err error) {
 		return
 	}
 	t.blocked[table] = err
-	t.waiting = slices.DeleteFunc(t.waiting, func(one *turn) bool {
+	t.waiting = slices.DeleteFunc(t.waiting, func(one *waiter) bool {
 		if one.table == table {
 			one.ready <- err
 		}
@@ -116,7 +116,7 @@ func (t *turns) done(table string, err error) {
 	t.release(table)
 }
 
-func (t *turns) release(table string) {
+func (t *fairLimiter) release(table string) {
 	t.taken--
 	if t.held[table]--; t.held[table] == 0 {
 		delete(t.held, table)
@@ -125,15 +125,15 @@ func (t *turns) release(table string) {
 }
 
 // next lets requests go on as long as there are connections for them.
-func (t *turns) next() {
+func (t *fairLimiter) next() {
 	for t.taken < t.total {
 		chosen := -1
 		for i, one := range t.waiting {
-			most := t.most
+			limit := t.limit
 			if t.blocked[one.table] != nil {
-				most = 1
+				limit = 1
 			}
-			if held := t.held[one.table]; held < most && (chosen < 0 || held < t.held[t.waiting[chosen].table]) {
+			if held := t.held[one.table]; held < limit && (chosen < 0 || held < t.held[t.waiting[chosen].table]) {
 				chosen = i
 			}
 		}
@@ -153,7 +153,7 @@ func (t *turns) next() {
 }
 
 // mayOpen reports whether requests have waited so long for an open connection that another one is to be opened.
-func (t *turns) mayOpen() bool {
+func (t *fairLimiter) mayOpen() bool {
 	now := time.Now()
 	if !t.crowded.IsZero() && now.Sub(t.crowded) < openAfter {
 		return false
@@ -164,7 +164,7 @@ func (t *turns) mayOpen() bool {
 }
 
 // busy returns the error for a request that has waited too long. It names the tables that have the connections.
-func (t *turns) busy() error {
+func (t *fairLimiter) busy() error {
 	var users []string
 	for _, table := range slices.Sorted(maps.Keys(t.held)) {
 		users = append(users, fmt.Sprintf("%s %d", table, t.held[table]))

@@ -10,8 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// facts are properties of a geometry column that help to plan a search in a box. They are valid until the given time.
-type facts struct {
+// columnStats are properties of a geometry column that help to plan a search in a box. They are valid until the given time.
+type columnStats struct {
 	nulls bool
 	// beyond says that there can be geometries beyond the antimeridian, and turns how many turns round the earth.
 	beyond bool
@@ -25,20 +25,20 @@ type facts struct {
 // factShare limits the cost of reading facts: they are used for this many times as long as reading them took.
 const factShare = 200
 
-// factsOf returns the facts of a layer's geometry column, and reads them if they are unknown or old.
-func (ts *tables) factsOf(ctx context.Context, q rowQuerier, p *plan) (facts, error) {
+// statsOf returns the facts of a layer's geometry column, and reads them if they are unknown or old.
+func (ts *tables) statsOf(ctx context.Context, q rowQuerier, p *plan) (columnStats, error) {
 	if err := ts.systemsOf(ctx, q, p); err != nil {
-		return facts{}, err
+		return columnStats{}, err
 	}
-	known, err := ts.keptFacts(ctx, q, p)
+	known, err := ts.cachedStats(ctx, q, p)
 	known.turns = int(p.turns.Load())
 	known.beyond = known.turns > 0
 	return known, err
 }
 
-func (ts *tables) keptFacts(ctx context.Context, q rowQuerier, p *plan) (facts, error) {
+func (ts *tables) cachedStats(ctx context.Context, q rowQuerier, p *plan) (columnStats, error) {
 	ts.mu.Lock()
-	known, found := ts.facts[p.factKey]
+	known, found := ts.stats[p.factKey]
 	now := time.Now()
 	if found && now.Before(known.until) {
 		ts.mu.Unlock()
@@ -46,7 +46,7 @@ func (ts *tables) keptFacts(ctx context.Context, q rowQuerier, p *plan) (facts, 
 	}
 	if found { // only one request reads them; the others use the old facts meanwhile
 		known.until = now.Add(ts.refresh)
-		ts.facts[p.factKey] = known
+		ts.stats[p.factKey] = known
 	}
 	ts.mu.Unlock()
 	known, err := p.look(ctx, q)
@@ -56,12 +56,12 @@ func (ts *tables) keptFacts(ctx context.Context, q rowQuerier, p *plan) (facts, 
 	known.until = time.Now().Add(max(ts.refresh, factShare*time.Since(now)))
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
-	ts.facts[p.factKey] = known
+	ts.stats[p.factKey] = known
 	return known, nil
 }
 
-func (p *plan) look(ctx context.Context, q rowQuerier) (facts, error) {
-	var f facts
+func (p *plan) look(ctx context.Context, q rowQuerier) (columnStats, error) {
+	var f columnStats
 	if !p.geometry.notNull {
 		statement := "SELECT EXISTS (SELECT FROM " + p.table.quoted + " AS t WHERE " + p.quoted(p.geometry) + " IS NULL)"
 		if err := q.QueryRow(ctx, statement).Scan(&f.nulls); err != nil {
@@ -100,7 +100,7 @@ const (
 // indexed reports whether the spatial index is clearly the best way to search for a box. Then one prepared plan can
 // serve all such boxes. Otherwise the planner must decide for each box; it knows more, but takes as long as some
 // hundred rows.
-func (f facts) indexed(parts []registry.BBox, wanted int) bool {
+func (f columnStats) indexed(parts []registry.BBox, wanted int) bool {
 	if f.rows <= 0 {
 		return false
 	}
@@ -112,7 +112,7 @@ func (f facts) indexed(parts []registry.BBox, wanted int) bool {
 }
 
 // expected returns the estimated number of rows in boxes, as if the rows were spread evenly.
-func (f facts) expected(parts []registry.BBox) (found float64) {
+func (f columnStats) expected(parts []registry.BBox) (found float64) {
 	for _, part := range parts {
 		found += f.rows * overlap(part.MinX, part.MaxX, f.extent.MinX, f.extent.MaxX) * overlap(part.MinY, part.MaxY, f.extent.MinY, f.extent.MaxY)
 	}

@@ -17,35 +17,35 @@ import (
 // A slow table leaves connections to the others, and its own requests all get their turn.
 func TestBusyTableLeavesConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		turns := newTurns(10, func() int { return 10 })
+		limiter := newFairLimiter(10, func() int { return 10 })
 		served := make(chan time.Duration, 25)
 		begun := time.Now()
 		for range 25 {
 			go func() {
-				if err := turns.take(t.Context(), "busy"); err != nil {
+				if err := limiter.take(t.Context(), "busy"); err != nil {
 					t.Error(err)
 				}
 				time.Sleep(5 * time.Second)
-				turns.done("busy", nil)
+				limiter.done("busy", nil)
 				served <- time.Since(begun)
 			}()
 		}
 		synctest.Wait()
 		for _, table := range []string{"quiet", "other"} {
-			if err := turns.take(t.Context(), table); err != nil || time.Since(begun) > 0 {
+			if err := limiter.take(t.Context(), table); err != nil || time.Since(begun) > 0 {
 				t.Errorf("%s waited for %v: %v", table, time.Since(begun), err)
 			}
 		}
-		turns.done("quiet", nil)
-		turns.done("other", nil)
+		limiter.done("quiet", nil)
+		limiter.done("other", nil)
 		for range 25 {
 			<-served
 		}
 		if took := time.Since(begun); took != 20*time.Second { // in rounds of eight
 			t.Errorf("25 requests took %v", took)
 		}
-		if turns.taken != 0 || len(turns.held) != 0 || len(turns.waiting) != 0 {
-			t.Errorf("something is left: %+v", turns)
+		if limiter.taken != 0 || len(limiter.held) != 0 || len(limiter.waiting) != 0 {
+			t.Errorf("something is left: %+v", limiter)
 		}
 	})
 }
@@ -53,14 +53,14 @@ func TestBusyTableLeavesConnections(t *testing.T) {
 // Requests for a locked table fail together, and then one at a time tries it.
 func TestLockedTableIsTriedByOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		turns, locked := newTurns(4, func() int { return 4 }), &pgconn.PgError{Code: codeLocked}
+		limiter, locked := newFairLimiter(4, func() int { return 4 }), &pgconn.PgError{Code: codeLocked}
 		results := make(chan error, 10)
 		for range 10 {
 			go func() {
-				err := turns.take(t.Context(), "locked")
+				err := limiter.take(t.Context(), "locked")
 				if err == nil {
 					time.Sleep(time.Second)
-					turns.done("locked", locked)
+					limiter.done("locked", locked)
 					err = locked
 				}
 				results <- err
@@ -71,21 +71,21 @@ func TestLockedTableIsTriedByOne(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		if err := turns.take(t.Context(), "locked"); err != nil {
+		if err := limiter.take(t.Context(), "locked"); err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := turns.take(ctx, "locked"); !errors.Is(err, context.DeadlineExceeded) {
+		if err := limiter.take(ctx, "locked"); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a second request tries it too: %v", err)
 		}
-		turns.done("locked", nil)
+		limiter.done("locked", nil)
 		for range 3 {
-			if err := turns.take(t.Context(), "locked"); err != nil {
+			if err := limiter.take(t.Context(), "locked"); err != nil {
 				t.Error(err)
 			}
 		}
-		if err := turns.take(t.Context(), "locked"); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), "in use (locked 3)") {
+		if err := limiter.take(t.Context(), "locked"); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), "in use (locked 3)") {
 			t.Errorf("%v", err)
 		}
 	})
@@ -95,25 +95,25 @@ func TestLockedTableIsTriedByOne(t *testing.T) {
 // a table that has none.
 func TestConnectionsAreOpenedSlowly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		most := 0 // connections that were in use at the same time, and are now open
-		turns := newTurns(10, func() int { return most })
+		peak := 0 // connections that were in use at the same time, and are now open
+		limiter := newFairLimiter(10, func() int { return peak })
 		used := func() int {
-			turns.mu.Lock()
-			defer turns.mu.Unlock()
-			most = max(most, turns.taken)
-			return most
+			limiter.mu.Lock()
+			defer limiter.mu.Unlock()
+			peak = max(peak, limiter.taken)
+			return peak
 		}
 		ask := func(table string, count int, takes time.Duration) time.Duration {
 			begun := time.Now()
 			var all sync.WaitGroup
 			for range count {
 				all.Go(func() {
-					if err := turns.take(t.Context(), table); err != nil {
+					if err := limiter.take(t.Context(), table); err != nil {
 						t.Error(err)
 					}
 					used()
 					time.Sleep(takes)
-					turns.done(table, nil)
+					limiter.done(table, nil)
 				})
 			}
 			all.Wait()
@@ -130,8 +130,8 @@ func TestConnectionsAreOpenedSlowly(t *testing.T) {
 		}
 		time.Sleep(5 * openAfter)
 		synctest.Wait()
-		if used() != turns.most {
-			t.Errorf("a slow table has %d connections, not %d", used(), turns.most)
+		if used() != limiter.limit {
+			t.Errorf("a slow table has %d connections, not %d", used(), limiter.limit)
 		}
 		slow.Wait()
 	})

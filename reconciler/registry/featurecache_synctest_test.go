@@ -17,7 +17,7 @@ func (s *loading) Warm(context.Context, Source, []*catalog.Layer) {}
 func TestFeaturesAreReadBeforeTheFirstTile(t *testing.T) {
 	for state, want := range map[string]int64{"first": loadsAtOnce / 2, "": 0} {
 		synctest.Test(t, func(t *testing.T) {
-			s := &loading{load: func(_ context.Context, most int) int { return most }}
+			s := &loading{load: func(_ context.Context, limit int) int { return limit }}
 			s.state.Store(state)
 			r, _ := newTestRegistry(t, s, nil)
 			model := testModel(fakeSourceOf("layer0", "a"))
@@ -30,12 +30,12 @@ func TestFeaturesAreReadBeforeTheFirstTile(t *testing.T) {
 			c := mustBuild(t, r, "1", Structural, model)
 			r.Swap("production", c)
 			synctest.Wait()
-			if s.loads.Load() != want || r.tiles.loaded.bytes != int(want)*r.tiles.loaded.most/loadsAtOnce {
+			if s.loads.Load() != want || r.tiles.loaded.bytes != int(want)*r.tiles.loaded.limit/loadsAtOnce {
 				t.Errorf("in the state %q, %d layers were read, which take %d bytes", state, s.loads.Load(), r.tiles.loaded.bytes)
 			}
 			if state != "" {
 				s.load = func(context.Context, int) int { return 1 }
-				r.tiles.loaded.most *= 2 // there would be room
+				r.tiles.loaded.limit *= 2 // there would be room
 				r.tiles.loaded.prepare(t.Context(), s, c.Layers()[:1])
 				if s.loads.Load() != want {
 					t.Error("a layer was read again")

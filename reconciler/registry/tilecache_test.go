@@ -119,15 +119,15 @@ func TestTilesOfChangingDataAreNotKept(t *testing.T) {
 
 // The tiles that nobody has asked for the longest time make room for others.
 func TestKeptTilesHaveALimit(t *testing.T) {
-	k := newKeptTiles(10 * (tileOverhead + 1000))
+	k := newTileCache(10 * (tileOverhead + 1000))
 	for i := range 100 {
 		k.keep(tileKey{row: i}, make([]byte, 1000))
 		k.get(tileKey{row: 0})
 	}
-	if _, first := k.get(tileKey{row: 0}); !first || k.bytes > k.most || k.tiles.Len() != 10 {
+	if _, first := k.get(tileKey{row: 0}); !first || k.bytes > k.limit || k.tiles.Len() != 10 {
 		t.Errorf("%d tiles with %d bytes; the one in use is kept: %v", k.tiles.Len(), k.bytes, first)
 	}
-	if k.keep(tileKey{row: 101}, make([]byte, k.most)); k.bytes > k.most {
+	if k.keep(tileKey{row: 101}, make([]byte, k.limit)); k.bytes > k.limit {
 		t.Errorf("one large tile takes %d bytes", k.bytes)
 	}
 }

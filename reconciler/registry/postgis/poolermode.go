@@ -7,14 +7,14 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// sharing runs statements behind a pooler such as PgBouncer with transaction pooling, which can give the server's session
+// poolerMode runs statements behind a pooler such as PgBouncer with transaction pooling, which can give the server's session
 // to another client after each transaction. Therefore settings apply only to the statement's own transaction, and no
 // statements are prepared. Everything is sent in one round trip.
-type sharing struct{ timeout, lockTimeout string }
+type poolerMode struct{ timeout, lockTimeout string }
 
 // share makes the source use sharing from now on.
 func (s *source) share(ctx context.Context) {
-	if s.shared.CompareAndSwap(nil, &sharing{s.timeout, s.lockTimeout}) {
+	if s.shared.CompareAndSwap(nil, &poolerMode{s.timeout, s.lockTimeout}) {
 		s.config.Logger.InfoContext(ctx, "a connection pooler stands before the database: each statement brings its settings along", "place", s.where)
 	}
 }
@@ -26,7 +26,7 @@ const (
 	codeDuplicateStatement = "42P05"
 )
 
-func (s *sharing) run(ctx context.Context, conn *pgconn.PgConn, st *statement) (answer, error) {
+func (s *poolerMode) run(ctx context.Context, conn *pgconn.PgConn, st *statement) (answer, error) {
 	pipeline := conn.StartPipeline(ctx)
 	pipeline.SendQueryParams("BEGIN READ ONLY", nil, nil, nil, nil)
 	pipeline.SendQueryParams("SELECT pg_catalog.set_config('statement_timeout', $1, true), pg_catalog.set_config('lock_timeout', $2, true), "+

@@ -18,17 +18,17 @@ var errReplaced = errors.New("another server has taken its place")
 // roomInterval is how often a node looks whether its disk can be written again.
 const roomInterval = 2 * time.Second
 
-// succession runs a node as one server after the other. If the disk takes no writes, a server that only reads takes the
+// supervisor runs a node as one server after the other. If the disk takes no writes, a server that only reads takes the
 // place of the one before: it serves what was active, and has no part in the cluster. When the disk can be written again,
 // the node begins anew, with every check of a start. Each server answers before the one before it ends.
-type succession struct {
+type supervisor struct {
 	config  *config.Config
 	process Process
 	current atomic.Pointer[Server]
 }
 
 // open opens the next server. aside is the reason why it only serves, or nil.
-func (s *succession) open(ctx context.Context, aside error) (*Server, error) {
+func (s *supervisor) open(ctx context.Context, aside error) (*Server, error) {
 	srv := &Server{config: s.config, process: s.process, logger: s.process.Logger, aside: aside, before: s.current.Load()}
 	if aside == nil {
 		srv.left = make(chan error, 1)
@@ -43,7 +43,7 @@ func (s *succession) open(ctx context.Context, aside error) (*Server, error) {
 }
 
 // begin opens the first server.
-func (s *succession) begin(ctx context.Context) error {
+func (s *supervisor) begin(ctx context.Context) error {
 	first, err := s.open(ctx, nil)
 	if err != nil && unwritten(err) {
 		aside, failed := s.open(ctx, err)
@@ -60,7 +60,7 @@ func (s *succession) begin(ctx context.Context) error {
 }
 
 // run runs the servers until the context ends, or one of them does by itself.
-func (s *succession) run(ctx context.Context) error {
+func (s *supervisor) run(ctx context.Context) error {
 	srv := s.current.Load()
 	var ending sync.WaitGroup
 	defer ending.Wait()
@@ -85,7 +85,7 @@ func (s *succession) run(ctx context.Context) error {
 }
 
 // next returns the server that takes the place of the present one, or nil after the end of that.
-func (s *succession) next(ctx context.Context, srv *Server, done <-chan error) (*Server, error) {
+func (s *supervisor) next(ctx context.Context, srv *Server, done <-chan error) (*Server, error) {
 	look := time.NewTicker(roomInterval)
 	defer look.Stop()
 	said := ""

@@ -20,8 +20,8 @@ const (
 	pageShare = 20
 )
 
-// edition holds the headers and rendered documents that are made once for a catalog.
-type edition struct {
+// documentCache holds the headers and rendered documents that are made once for a catalog.
+type documentCache struct {
 	catalog *registry.Catalog
 	digest  []string // header values, shared by all responses
 	vary    []string
@@ -36,23 +36,23 @@ type edition struct {
 // pageKey names a rendered document; collection is empty for documents that belong to no single collection.
 type pageKey struct{ base, route, collection string }
 
-// editionOf returns the edition of a catalog and keeps it as the latest of the environment. A request that began before an
+// documentCacheOf returns the edition of a catalog and keeps it as the latest of the environment. A request that began before an
 // activation may put back the earlier edition for a moment; that only costs another rendering.
-func (h *Handler) editionOf(c *registry.Catalog) *edition {
-	if kept, ok := h.editions.Load(c.Environment()); ok {
-		if e, ok := kept.(*edition); ok && e.catalog == c {
+func (h *Handler) documentCacheOf(c *registry.Catalog) *documentCache {
+	if kept, ok := h.documentCaches.Load(c.Environment()); ok {
+		if e, ok := kept.(*documentCache); ok && e.catalog == c {
 			return e
 		}
 	}
 	settings := c.Model().Settings
-	e := &edition{
+	e := &documentCache{
 		catalog: c, digest: []string{c.Digest()}, vary: []string{"Accept, Accept-Encoding"},
 		control: cacheControl(settings.ResponseCaching), cors: newCORS(settings.Cors), pages: make(map[pageKey]*page),
 	}
 	if e.cors.varies() {
 		e.vary = []string{"Accept, Accept-Encoding, Origin"}
 	}
-	h.editions.Store(c.Environment(), e)
+	h.documentCaches.Store(c.Environment(), e)
 	return e
 }
 
@@ -69,7 +69,7 @@ func cacheControl(s catalog.CacheSettings) []string {
 
 // page returns the kept document if it has the given version or was rendered a short time ago (see pageShare).
 // Otherwise it renders the document and keeps it.
-func (e *edition) page(key pageKey, version uint64, render func() (*page, error)) (*page, error) {
+func (e *documentCache) page(key pageKey, version uint64, render func() (*page, error)) (*page, error) {
 	e.mu.RLock()
 	kept := e.pages[key]
 	e.mu.RUnlock()

@@ -1,6 +1,6 @@
 package fsm
 
-// Bundle is a content, stored once for each digest.
+// Bundle is a bundle, stored once for each digest.
 type Bundle struct {
 	Digest string
 	// Compressed is the zstd form of the canonical encoding.

@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
-// committed are the files of an environment at a commit.
-type committed struct {
+// commitFiles are the files of an environment at a commit.
+type commitFiles struct {
 	// files are all except those in the folders for data.
 	files []catalog.File
 	data  []catalog.DataFile
@@ -25,9 +25,9 @@ type committed struct {
 // codeDataMissing marks a commit that has to be read again.
 const codeDataMissing = "data_missing"
 
-// committedFiles separates the data files of a reading from the others.
-func committedFiles(environment string, read []gitsync.File, stored func(sha256 string) *fsm.DataFile) committed {
-	c := committed{contents: map[string][]byte{}, stored: stored}
+// newCommitFiles separates the data files of a reading from the others.
+func newCommitFiles(environment string, read []gitsync.File, stored func(sha256 string) *fsm.DataFile) commitFiles {
+	c := commitFiles{contents: map[string][]byte{}, stored: stored}
 	for _, f := range read {
 		if f.SHA256 == "" || !catalog.InDataFolder(environment, f.Path) {
 			c.files = append(c.files, catalog.File{Path: f.Path, Content: f.Content})
@@ -41,14 +41,14 @@ func committedFiles(environment string, read []gitsync.File, stored func(sha256 
 	return c
 }
 
-func (f committed) parse(dialect catalog.Dialect, environment string) catalog.Parsed {
+func (f commitFiles) parse(dialect catalog.Dialect, environment string) catalog.Parsed {
 	return catalog.ParseWith(dialect, environment, f.files, f.data)
 }
 
-// content returns what is stored of the files. If no data source names a data file, the content has every file as it is,
+// bundle returns what is stored of the files. If no data source names a data file, the content has every file as it is,
 // and so the digest that earlier releases gave it. Otherwise it has the hashes of the data files that are named.
-func (f committed) content(parsed catalog.Parsed, dialect catalog.Dialect, policy []byte) content.Content {
-	c := content.Content{Files: f.files, Policy: policy, Dialect: dialect}
+func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, policy []byte) content.Bundle {
+	c := content.Bundle{Files: f.files, Policy: policy, Dialect: dialect}
 	switch {
 	case dialect < catalog.WithData:
 		c.Files = slices.Clone(f.files)
@@ -65,7 +65,7 @@ func (f committed) content(parsed catalog.Parsed, dialect catalog.Dialect, polic
 }
 
 // whole returns a data file, or nil if it is not there any more.
-func (f committed) whole(sha256 string) []byte {
+func (f commitFiles) whole(sha256 string) []byte {
 	if content := f.contents[sha256]; content != nil || f.stored == nil {
 		return content
 	}
@@ -80,13 +80,13 @@ func (f committed) whole(sha256 string) []byte {
 	return content.Bytes()
 }
 
-// lacks reports whether a content without references misses one of its files.
-func (f committed) lacks(c content.Content, dialect catalog.Dialect) bool {
+// lacks reports whether a bundle without references misses one of its files.
+func (f commitFiles) lacks(c content.Bundle, dialect catalog.Dialect) bool {
 	return dialect < catalog.WithData && slices.ContainsFunc(c.Files, func(file catalog.File) bool { return file.Content == nil })
 }
 
-// within returns the data files that get into the state with a content, by themselves or as a part of it.
-func (f committed) within(c content.Content, dialect catalog.Dialect) []catalog.DataFile {
+// within returns the data files that get into the state with a bundle, by themselves or as a part of it.
+func (f commitFiles) within(c content.Bundle, dialect catalog.Dialect) []catalog.DataFile {
 	if dialect < catalog.WithData {
 		return f.data
 	}
