@@ -7,6 +7,10 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 func joiner(c *Config) { c.BootstrapExpect = 0 }
@@ -346,4 +350,34 @@ func TestRemovedNodeOutlivesItsConfiguration(t *testing.T) {
 		ms[0].start()
 		l.settle(ms[0])
 	})
+}
+
+// In each case of these tests, one check alone decides.
+
+func TestWhoMayJoin(t *testing.T) {
+	n := &Node{
+		cfg: Config{NodeID: "a", ClusterName: "gis"}, store: fsm.NewStore(fsm.New()),
+		identity: identity.Of(identity.Directory{Incarnation: "1", ClusterID: "ours"}, identity.Lineage{}),
+	}
+	for name, test := range map[string]struct {
+		spoil func(*pb.JoinRequest)
+		want  error
+	}{
+		"a new node":                  {func(*pb.JoinRequest) {}, nil},
+		"one that was here before":    {func(r *pb.JoinRequest) { r.ClusterId = "ours" }, nil},
+		"one of another cluster name": {func(r *pb.JoinRequest) { r.ClusterName = "other" }, ErrForeignCluster},
+		"one with another's data":     {func(r *pb.JoinRequest) { r.ClusterId = "theirs" }, ErrForeignCluster},
+		"an id that is no name":       {func(r *pb.JoinRequest) { r.NodeId = "b c" }, ErrUnapplicable},
+		"no data directory":           {func(r *pb.JoinRequest) { r.Incarnation = "" }, ErrUnapplicable},
+		"no address for raft":         {func(r *pb.JoinRequest) { r.RaftAddress = "" }, ErrUnapplicable},
+		"no address for calls":        {func(r *pb.JoinRequest) { r.GrpcAddress = "" }, ErrUnapplicable},
+	} {
+		r := &pb.JoinRequest{
+			ClusterName: "gis", NodeId: "b", Incarnation: "2", RaftAddress: "b:1", GrpcAddress: "b:2", Format: fsm.FormatVersion, OldestFormat: fsm.OldestFormat,
+		}
+		test.spoil(r)
+		if err := n.checkJoin(r); !errors.Is(err, test.want) || (err == nil) != (test.want == nil) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 }

@@ -58,3 +58,14 @@ func TestNotExecuted(t *testing.T) {
 		}
 	}
 }
+
+// A node that knows no leader says that, and nothing about a node without a name.
+func TestErrorWithoutALeader(t *testing.T) {
+	n := quiet()
+	if _, err := n.attempt(t.Context(), nil); err != ErrNoLeader {
+		t.Errorf("a command: %v", err)
+	}
+	if _, err := n.readIndex(t.Context()); err != ErrNoLeader {
+		t.Errorf("a read: %v", err)
+	}
+}

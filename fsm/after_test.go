@@ -655,3 +655,43 @@ func TestApprovalEventNamesTheEarlierDeployment(t *testing.T) {
 		}
 	}
 }
+
+// A commit is not lost as long as the environment at the gate may still serve it, although the branch has gone on.
+func TestCommitsThatMayStillPassTheGate(t *testing.T) {
+	for name, record := range map[string]func(*pair) (production string){
+		"it waits": func(p *pair) string {
+			production, _ := p.push("c2")
+			p.head("c3", "c3")
+			return production
+		},
+		"it waits behind another one": func(p *pair) string {
+			p.ok(p.ask("admin", &pb.SetSettings{Settings: settings(gatedBy("staging"), environment("staging", approvers(1)))}))
+			_, staging := p.push("c2")
+			p.ok(p.approve("bea", staging))
+			production, _ := p.push("c3")
+			p.head("c4", "c4")
+			return production
+		},
+		"it is under way": func(p *pair) string {
+			production, staging := p.push("c2")
+			p.ok(p.begin("staging", staging))
+			p.head("c3", "c3")
+			return production
+		},
+		"it is being read": func(p *pair) string { return p.commit("production", "c2") },
+		"it was polled, and is not recorded yet": func(p *pair) string {
+			production := p.commit("production", "c2")
+			p.head("c2", "c2")
+			return production
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPair(t)
+			_, staging := p.push("c1")
+			p.serve(staging)
+			if got := p.passage(record(p)); got.Lost || got.Open {
+				t.Errorf("%+v", got)
+			}
+		})
+	}
+}

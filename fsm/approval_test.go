@@ -351,3 +351,88 @@ func TestApprovalsOutliveAReasonThatWentAway(t *testing.T) {
 		t.Fatalf("it was approved, and is %+v", d)
 	}
 }
+
+// serveApproved lets production serve commits one after the other, each after an approval.
+func (l *lab) serveApproved(commits ...string) {
+	l.t.Helper()
+	for _, commit := range commits {
+		id := l.commit("production", commit)
+		l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: id}))
+		l.run("production", id)
+		l.advance(minute)
+	}
+}
+
+// Whoever approves a deployment does not approve the rollback that waits beside it.
+func TestApprovalsAreForOneThing(t *testing.T) {
+	p := approvers(1)
+	p.RollbackRequiresApproval = true
+	l := newLab(t, environment("production", p))
+	l.serveApproved("c1", "c2")
+	next := l.commit("production", "c3")
+	l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
+	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: next}))
+	if op := l.env("production").Operation; !op.Gated || len(op.Approvals) != 0 || len(l.deployment(next).Approvals) != 1 {
+		t.Errorf("the rollback is %+v, the deployment has %v", op, l.deployment(next).Approvals)
+	}
+}
+
+// The policy that a commit brings counts only as long as nothing is active: later, the one in force decides.
+func TestOwnPolicyOfALaterCommit(t *testing.T) {
+	l := newLab(t)
+	l.raise(fsm.ThirdFormat)
+	strict := func(m *pb.CreateDeployment) { m.NextPolicy = approvers(1) }
+	first := l.commit("production", "c1", strict)
+	l.is(first, fsm.AwaitingApproval)
+	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: first}))
+	l.run("production", first)
+	l.advance(minute)
+	if d := l.deployment(l.commit("production", "c2", func(m *pb.CreateDeployment) { m.NextPolicy = approvers(2) })); d.Required > 1 || len(d.Policies()) != 1 {
+		t.Errorf("it needs %d approvals", d.Required)
+	}
+}
+
+// Approvals outlive the first activation, and a change of the policy does not forget who approved before an override.
+func TestApprovalsThatStay(t *testing.T) {
+	l := newLab(t, environment("production", approvers(1)))
+	l.raise(fsm.ThirdFormat)
+	first := l.commit("production", "c1")
+	l.ok(l.approve("bea", first))
+	l.ok(l.begin("production", first))
+	second := l.commit("production", "c2")
+	l.ok(l.approve("cyd", second))
+	l.ok(l.stage("production", "a", "b", "c"))
+	l.ok(l.activate("production"))
+	l.is(second, fsm.Pending)
+
+	l = newLab(t, environment("production", approvers(2)))
+	overridden := l.commit("production", "c1")
+	l.ok(l.approve("bea", overridden))
+	l.ok(l.ask("admin", &pb.ApproveCommand{DeploymentId: overridden, Override: true, Reason: "outage"}))
+	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", approvers(3)))}))
+	if d := l.is(overridden, fsm.Pending); len(d.Approvals) != 1 {
+		t.Errorf("the approvals are %+v", d.Approvals)
+	}
+}
+
+// An approval from before a rollback does not count after it, if the policy asks for approvals after rollbacks. An override
+// does: whoever gave it decided about everything.
+func TestApprovalsFromBeforeARollback(t *testing.T) {
+	p := approvers(1)
+	p.ApproveAfterRollback = true
+	for _, override := range []bool{false, true} {
+		l := newLab(t, environment("production", p))
+		l.serveApproved("c1", "c2")
+		next := l.commit("production", "c3")
+		l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: next, Override: override, Reason: "agreed"}))
+		l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
+		l.run("production", "")
+		want := fsm.AwaitingApproval
+		if override {
+			want = fsm.Pending
+		}
+		if d := l.is(next, want); !override && len(d.Approvals) > 0 {
+			t.Errorf("it still has the approvals %+v", d.Approvals)
+		}
+	}
+}

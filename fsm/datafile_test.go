@@ -190,3 +190,96 @@ func TestRemovalOutlivesARestore(t *testing.T) {
 		t.Errorf("the log is clean after entry %d, and entry %d has the file again", now, l.index)
 	}
 }
+
+// In each case of these tests, one check alone decides.
+
+func TestBadPartsOfDataFiles(t *testing.T) {
+	data := bytes.Repeat([]byte("features "), 60_000) // two whole parts and a rest
+	for name, test := range map[string]struct {
+		after  int // how many parts are there
+		spoil  func(*pb.StoreData)
+		class  fsm.Class
+		reason string
+	}{
+		"no hash":                 {0, func(m *pb.StoreData) { m.Sha256 = "x" }, fsm.ClassInvalid, "bad_part"},
+		"negative size":           {0, func(m *pb.StoreData) { m.Size = -1 }, fsm.ClassInvalid, "bad_part"},
+		"negative place":          {0, func(m *pb.StoreData) { m.Offset = -1 }, fsm.ClassInvalid, "bad_part"},
+		"no data":                 {0, func(m *pb.StoreData) { m.Data = nil }, fsm.ClassInvalid, "bad_part"},
+		"too much data":           {0, func(m *pb.StoreData) { m.Data = make([]byte, fsm.MaxChunk+1) }, fsm.ClassInvalid, "bad_part"},
+		"the first part missing":  {0, func(m *pb.StoreData) { m.Offset = fsm.DataPart }, fsm.ClassAborted, "part_out_of_order"},
+		"the second part missing": {1, func(m *pb.StoreData) { m.Offset = 2 * fsm.DataPart }, fsm.ClassAborted, "part_out_of_order"},
+		"another size":            {1, func(m *pb.StoreData) { m.Size++ }, fsm.ClassAborted, "part_out_of_order"},
+		"a short part":            {1, func(m *pb.StoreData) { m.Data = bundle.Compress(data[fsm.DataPart : 2*fsm.DataPart-1]) }, fsm.ClassInvalid, "part_unreadable"},
+		"a long part":             {1, func(m *pb.StoreData) { m.Data = bundle.Compress(data[fsm.DataPart-1 : 2*fsm.DataPart]) }, fsm.ClassInvalid, "part_unreadable"},
+		"more than the rest":      {2, func(m *pb.StoreData) { m.Data = bundle.Compress(data[2*fsm.DataPart-1:]) }, fsm.ClassInvalid, "part_unreadable"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l, all := dataLab(t, 0), parts(data)
+			for _, part := range all[:test.after] {
+				l.ok(l.lead(part))
+			}
+			test.spoil(all[test.after])
+			l.refused(l.lead(all[test.after]), test.class, test.reason)
+		})
+	}
+}
+
+// A bundle can only refer to data files that are there, and counts as one user of each.
+func TestReferencesToDataFiles(t *testing.T) {
+	l := dataLab(t, 0)
+	data, half := []byte("features"), bytes.Repeat([]byte("x"), fsm.DataPart+1)
+	l.storeData(data)
+	l.ok(l.lead(parts(half)[0]))
+	file := func(path string, data []byte, size int) bundle.File {
+		return bundle.Reference{Path: "environments/production/data/" + path, SHA256: hashOf(data), Size: int64(size)}.File()
+	}
+	for name, test := range map[string]struct {
+		files  []bundle.File
+		reason string
+	}{
+		"a file that is not there":    {[]bundle.File{file("a.geojson", []byte("other"), 5)}, "data_missing"},
+		"a file that is not complete": {[]bundle.File{file("a.geojson", half, len(half))}, "data_missing"},
+		"another size":                {[]bundle.File{file("a.geojson", data, 7)}, "bundle_unreadable"},
+		"one file under two names":    {[]bundle.File{file("a.geojson", data, 8), file("b.geojson", data, 8)}, ""},
+	} {
+		encoded, err := bundle.Encode(append(test.files, bundle.File{Path: "environments/production/metadata.json", Content: []byte(name)}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		digest := bundle.Digest(encoded)
+		r := l.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)})
+		reason := ""
+		if r.Refusal != nil {
+			reason = r.Refusal.Reason
+		}
+		if reason != test.reason {
+			t.Errorf("%s: refused for %q, want %q", name, reason, test.reason)
+		}
+	}
+	if refs := l.state.DataFile(hashOf(data)).Refs; refs != 1 {
+		t.Errorf("one content uses the file, and %d are counted", refs)
+	}
+}
+
+// What only waits uses its data, too, in every environment.
+func TestDataOfWaitingDeploymentsAreInUse(t *testing.T) {
+	l := dataLab(t, 0)
+	l.ok(l.ask("admin", &pb.SetSettings{Reason: "one more", Settings: settings(environment("an-empty-one", plainPolicy()), environment("production", plainPolicy()))}))
+	public, private := []byte("no names"), []byte("names")
+	l.storeData(public)
+	l.deployData("c1", public)
+	l.storeData(private)
+	l.ok(l.lead(l.createData("c2", private)))
+	l.refused(l.ask("admin", &pb.RemoveData{Sha256: hashOf(private), Reason: "personal data"}), fsm.ClassPrecondition, "data_in_use")
+}
+
+func TestWhenDataFilesAreComplete(t *testing.T) {
+	for f, want := range map[*fsm.DataFile]bool{
+		{Size: 3, Received: 3}: true, {}: true, {Size: 3, Received: 2}: false,
+		{Size: 3, Received: 3, Hash: []byte("unfinished")}: false, {Size: 3, Received: 3, RemovedAtMs: 1}: false,
+	} {
+		if f.Complete() != want {
+			t.Errorf("%+v is complete: %t", f, !want)
+		}
+	}
+}

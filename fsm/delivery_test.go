@@ -206,3 +206,37 @@ func TestRecoveryHasIDsOfItsOwn(t *testing.T) {
 		t.Errorf("its id is %s", e.ID)
 	}
 }
+
+func TestEventsThatATargetWants(t *testing.T) {
+	commit := func(kind fsm.EventKind) fsm.Event {
+		return fsm.Event{Kind: kind, Environment: "production", Commit: "c1"}
+	}
+	status := fsm.Notification{Type: fsm.NotificationCommitStatus}
+	some := status
+	some.Events = []string{fsm.EventCompleted.String()}
+	for name, test := range map[string]struct {
+		to    fsm.Notification
+		event fsm.Event
+		want  bool
+	}{
+		"the status of a commit":       {status, commit(fsm.EventFailed), true},
+		"no commit":                    {status, fsm.Event{Kind: fsm.EventFailed, Environment: "production"}, false},
+		"a status that nobody wants":   {some, commit(fsm.EventFailed), false},
+		"a status that somebody wants": {some, commit(fsm.EventCompleted), true},
+		"a message to be edited":       {fsm.Notification{Type: fsm.NotificationSlack, Token: "${T}"}, commit(fsm.EventSuperseded), true},
+		"a message that stays":         {fsm.Notification{Type: fsm.NotificationSlack}, commit(fsm.EventSuperseded), false},
+		"another environment":          {fsm.Notification{Type: fsm.NotificationWebhook, Environments: []string{"staging"}}, commit(fsm.EventFailed), false},
+		"one of its environments":      {fsm.Notification{Type: fsm.NotificationWebhook, Environments: []string{"staging", "production"}}, commit(fsm.EventFailed), true},
+		"every environment":            {fsm.Notification{Type: fsm.NotificationWebhook, Environments: []string{"staging"}}, fsm.Event{Kind: fsm.EventPaused}, true},
+	} {
+		if test.to.Wants(&test.event) != test.want {
+			t.Errorf("%s: %t", name, !test.want)
+		}
+	}
+	l := knowingAll(t)
+	many := settings(environment("production", plainPolicy()))
+	for i := range 100 {
+		many.Notifications = append(many.Notifications, &pb.NotificationValue{Name: strings.Repeat("n", 1+i%60) + strings.Repeat("m", i/60), Type: "webhook", Url: "${U}"})
+	}
+	l.refused(l.ask("ann", &pb.SetSettings{Settings: many}), fsm.ClassInvalid, "bad_notification")
+}

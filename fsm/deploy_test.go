@@ -233,3 +233,38 @@ func TestIdentifiers(t *testing.T) {
 		}
 	}
 }
+
+// The state machine checks again what the leader and the API have checked.
+func TestDeploymentsThatMayNotBegin(t *testing.T) {
+	l := newLab(t)
+	rejected := l.commit("production", "c1")
+	l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: rejected, Reason: "no"}))
+	waiting := l.commit("production", "c2")
+	if refusal := l.state.MayBegin(l.deployment(waiting)); refusal != nil {
+		t.Fatal(refusal)
+	}
+	for reason, spoil := range map[string]func(*fsm.Deployment){
+		"not_approved": func(d *fsm.Deployment) { d.Required = 1 },
+		"held":         func(d *fsm.Deployment) { d.Digest = l.deployment(rejected).Digest },
+		"no_content":   func(d *fsm.Deployment) { d.Digest = digestOf("never uploaded") },
+	} {
+		d := *l.deployment(waiting)
+		spoil(&d)
+		if refusal := l.state.MayBegin(&d); refusal == nil || refusal.Reason != reason {
+			t.Errorf("%s: %v", reason, refusal)
+		}
+	}
+}
+
+// What is served already is not deployed once more by trying an earlier commit with the same content again.
+func TestRetryOfWhatIsServed(t *testing.T) {
+	l := newLab(t)
+	l.deploy("production", "c1")
+	old := l.deploy("production", "c2")
+	l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
+	l.run("production", old)
+	l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	again := l.creation("production", "c3", "c2")
+	l.run("production", l.ok(l.lead(again)).DeploymentID)
+	l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: old}), fsm.ClassExists, "active")
+}

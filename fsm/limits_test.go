@@ -252,3 +252,28 @@ func TestLongestHistoryOfADeployment(t *testing.T) {
 		t.Errorf("the newest steps are not kept: %+v", last)
 	}
 }
+
+func TestBadParameters(t *testing.T) {
+	l := knowingAll(t)
+	token := func(alter func(*pb.CreateTokenCommand)) *pb.CreateTokenCommand {
+		m := approverToken("secret", l.now+hour)
+		alter(m)
+		return m
+	}
+	sum := strings.Repeat("0", 64)
+	l.refused(l.ask("ann", token(func(m *pb.CreateTokenCommand) { m.Description = "a\nb" })), fsm.ClassInvalid, "bad_description")
+	l.refused(l.ask("ann", token(func(m *pb.CreateTokenCommand) { m.Grants[0].Role = 0 })), fsm.ClassInvalid, "bad_role")
+	l.refused(l.lead(&pb.EndSessionCommand{Id: strings.Repeat("x", 65), UntilMs: l.now + hour}), fsm.ClassInvalid, "bad_session")
+	l.refused(l.lead(&pb.EndSessionCommand{Id: "key 1", UntilMs: l.now + hour}), fsm.ClassInvalid, "bad_session") // it would pass for a key
+	l.refused(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: sum, Data: []byte("x")}), fsm.ClassExhausted, "backup_too_large")
+	l.refused(l.ask("ann", &pb.StoreBackup{Digest: sum, Total: 1, Data: []byte("x")}), fsm.ClassInvalid, "bad_chunk")
+	l.refused(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: sum, Total: 1}), fsm.ClassInvalid, "bad_chunk")
+	l.refused(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: "x", Total: 1, Data: []byte("x")}), fsm.ClassInvalid, "bad_chunk")
+
+	l.refused(l.lead(&pb.RegisterNode{Incarnation: "d1"}), fsm.ClassInvalid, "bad_node")
+
+	up := chunks("u9", "another seed")
+	l.send(up[0])
+	up[1].Total++
+	l.refused(l.lead(up[1]), fsm.ClassAborted, "chunk_out_of_order")
+}

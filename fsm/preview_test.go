@@ -50,3 +50,10 @@ func TestDataSourcesAreOpenedByWhoMayApprove(t *testing.T) {
 	}
 	l.refused(l.openSource("bea", id, "db"), fsm.ClassPrecondition, "wrong_state")
 }
+
+// The sources that were opened for a preview count for the wait in which somebody opened them.
+func TestOpenedSourcesOfNothing(t *testing.T) {
+	if got := newLab(t).state.OpenedSources("production-1"); !slices.Equal(got, nil) {
+		t.Errorf("an unknown deployment has the open sources %q", got)
+	}
+}

@@ -187,3 +187,16 @@ func TestRestoreBringsBackAPauseOfAll(t *testing.T) {
 		t.Errorf("the pause of the backup became %+v", freeze)
 	}
 }
+
+// A backup is restored only if all of it is there, and is what the operator has.
+func TestBackupsThatAreNotWhole(t *testing.T) {
+	l := newLab(t)
+	file := l.save()
+	digest := l.bringBackup(file[:len(file)-1], len(file))
+	l.ok(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 2, Data: file[:100]}))
+	l.refused(l.restore(digest, false), fsm.ClassAborted, "backup_incomplete")
+	other := hashOf([]byte("another file"))
+	l.ok(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: other, Total: 1, Data: file}))
+	l.refused(l.restore(other, false), fsm.ClassInvalid, "backup_digest")
+	l.refused(l.restore(l.bringBackup(recordsOf(t, fsm.New()), fsm.MaxChunk), true), fsm.ClassInvalid, "backup_empty")
+}

@@ -355,3 +355,31 @@ func TestNothingIsRecordedOfWhatIsRolledAwayFrom(t *testing.T) {
 	l.run("production", "")
 	l.refused(l.lead(l.creation("production", "c3", "c2")), fsm.ClassPrecondition, "held")
 }
+
+// During a rollback, the content that is rolled back is not recorded again. Others are.
+func TestCommitsDuringARollback(t *testing.T) {
+	l := newLab(t)
+	l.deploy("production", "c1")
+	l.deploy("production", "c2")
+	l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
+	l.refused(l.lead(l.creation("production", "c3", "c2")), fsm.ClassExists, "in_flight")
+	l.is(l.commit("production", "c4"), fsm.Pending)
+}
+
+// The record of a completed deployment can be gone before that of its activation, if many failed after it.
+func TestRollbackPastForgottenDeployments(t *testing.T) {
+	l := newLab(t)
+	few := settings(environment("production", plainPolicy()))
+	few.HistoryLimit = 2
+	l.ok(l.ask("ann", &pb.SetSettings{Settings: few}))
+	first := l.deploy("production", "c1")
+	l.deploy("production", "c2")
+	for _, commit := range []string{"c3", "c4"} {
+		l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: l.commit("production", commit), Reason: "no"}))
+		l.advance(second)
+	}
+	if l.state.Deployment(first) != nil || l.state.Activation("production", 1) == nil {
+		t.Fatal("this test proves nothing")
+	}
+	l.refused(l.rollback("production", ""), fsm.ClassPrecondition, "no_target")
+}

@@ -269,3 +269,37 @@ func TestDryRunShowsARejectionAsFailure(t *testing.T) {
 	l.ok(l.stage("production", "a: no", "b", "c"))
 	l.is(id, fsm.Failed)
 }
+
+func TestStagingOfSomethingElse(t *testing.T) {
+	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
+	production, staging := l.commit("production", "c1"), l.commit("staging", "s1")
+	l.refused(l.begin("production", staging), fsm.ClassPrecondition, "wrong_state")
+	l.refused(l.begin("production", "production-1"), fsm.ClassPrecondition, "wrong_state")
+	m := &pb.BeginStaging{Environment: "production", ExpectedSequence: l.env("production").Sequence, DeploymentId: production, Voters: []string{"a", "b", "c"}}
+	for _, id := range m.GetVoters() {
+		m.Participants = append(m.Participants, &pb.ParticipantValue{NodeId: id, Incarnation: id + "1"})
+	}
+	m.Participants[2].Incarnation = "c0" // an earlier data directory
+	l.refused(l.lead(m), fsm.ClassAborted, "stale_participants")
+	l.ok(l.begin("production", production))
+	late := &pb.RecordStaging{Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production") - 1, Answers: l.answers([]string{"a", "b", "c"})}
+	l.refused(l.lead(late), fsm.ClassAborted, "stale_operation")
+	l.refused(l.finish("production", "a", "b", "c"), fsm.ClassAborted, "stale_operation") // nothing is active yet
+}
+
+// Each node answers for itself. The deployment goes on only after the last answer.
+func TestAnswersOfOneNode(t *testing.T) {
+	l := newLab(t)
+	for _, id := range []string{"a", "b", "c"} { // as if their directories had been copied
+		l.ok(l.lead(&pb.RegisterNode{NodeId: id, Incarnation: "same", Voter: true}))
+	}
+	l.ok(l.begin("production", l.commit("production", "c1")))
+	for _, id := range []string{"a", "b"} {
+		if l.ok(l.stage("production", id)); l.env("production").Operation.Phase != fsm.Staging {
+			t.Fatalf("it goes on after the answer of %s", id)
+		}
+	}
+	if l.ok(l.stage("production", "c")); l.env("production").Operation.Phase != fsm.Activating {
+		t.Error("it does not go on")
+	}
+}

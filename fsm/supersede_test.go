@@ -68,3 +68,36 @@ func TestOlderNeverSupersedesNewer(t *testing.T) {
 	l.is(older, fsm.Pending)
 	l.is(newer, fsm.AwaitingApproval)
 }
+
+// A commit whose content waits already is not recorded once more, wherever that stands among those that wait.
+func TestContentThatWaitsAlready(t *testing.T) {
+	l := newLab(t, environment("production", approvers(1)))
+	first := l.commit("production", "c1")
+	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: first}))
+	l.advance(second)
+	l.commit("production", "c2")
+	if waiting := l.env("production").Waiting; len(waiting) != 2 {
+		t.Fatalf("%q wait", waiting)
+	}
+	l.refused(l.lead(l.creation("production", "c3", "c2")), fsm.ClassExists, "in_flight")
+	other := l.creation("production", "c4", "c4")
+	l.upload("c4")
+	other.IdStem = "development"[:10] + other.GetIdStem()[10:]
+	l.refused(l.lead(other), fsm.ClassInvalid, "bad_id")
+}
+
+// When the branch has the active bundle again, everything that waits ends.
+func TestAllThatWaitsEndsWithTheBranch(t *testing.T) {
+	l := newLab(t)
+	p := approvers(1)
+	l.deploy("production", "c1")
+	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", p))}))
+	approved := l.commit("production", "c2")
+	l.poll("production", "c2", "c2")
+	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: approved}))
+	l.advance(second)
+	waiting := l.commit("production", "c3")
+	l.poll("production", "c4", "c1")
+	l.is(approved, fsm.Superseded)
+	l.is(waiting, fsm.Superseded)
+}

@@ -186,3 +186,20 @@ func TestDriftDegrades(t *testing.T) {
 		t.Fatalf("a new node serves nothing yet, the environment is %s", got)
 	}
 }
+
+// What a node says about an environment counts only if something is active there, and only if it is news.
+func TestReportsOfNodes(t *testing.T) {
+	l := newLab(t)
+	served := &pb.ServedValue{Environment: "production", Epoch: 1, ActivationIndex: 7, Healthy: true}
+	l.ok(l.lead(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Serves: []*pb.ServedValue{served}})) // from before a restore
+	if env := l.env("production"); env.Health != fsm.HealthUnknown {
+		t.Errorf("nothing is active, and it is %s", env.Health)
+	}
+	l = newLab(t)
+	l.bring("production", l.commit("production", "c1"))
+	l.ok(l.finishLate("production", "a", "b"))
+	want := l.env("production").HealthMessage
+	if l.observe("a", true); want == "" || l.env("production").HealthMessage != want {
+		t.Errorf("%q became %q", want, l.env("production").HealthMessage)
+	}
+}

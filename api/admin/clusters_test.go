@@ -230,3 +230,73 @@ func TestStatusOfAClusterWhoseTimeIsAhead(t *testing.T) {
 		t.Errorf("n1, which leads: %q, n2: %q", one, two)
 	}
 }
+
+func TestMembersThatWillVote(t *testing.T) {
+	for name, test := range map[string]struct {
+		view serverView
+		want bool
+	}{
+		"it keeps up":      {serverView{node: &fsm.Node{Voter: true}, status: Status{HasQuorum: true}}, true},
+		"not seen yet":     {serverView{status: Status{HasQuorum: true}}, false},
+		"never votes":      {serverView{node: &fsm.Node{}, status: Status{HasQuorum: true}}, false},
+		"votes already":    {serverView{node: &fsm.Node{Voter: true}, member: RaftServer{Voter: true}, status: Status{HasQuorum: true}}, false},
+		"nobody lets vote": {serverView{node: &fsm.Node{Voter: true}}, false},
+	} {
+		if test.view.learning() != test.want {
+			t.Errorf("%s: %t", name, !test.want)
+		}
+	}
+}
+
+// keyring has one node, which answers with an error.
+type keyring struct{ err error }
+
+func (k keyring) List(context.Context) []NodeKeys { return nil }
+
+func (k keyring) Change(context.Context, string, []byte, string) ([]NodeKeys, error) {
+	return []NodeKeys{{NodeID: "n1"}}, k.err
+}
+
+// A step that some nodes made is on record. If it cannot be, the step is not reported as done.
+func TestStepsOfGossipKeysAreOnRecord(t *testing.T) {
+	step := &pb.ChangeGossipKeyRequest{Operation: pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE, Fingerprint: "f"}
+	for name, test := range map[string]struct {
+		err, log error
+		code     codes.Code
+		reason   string
+	}{
+		"done":                   {nil, nil, codes.OK, ""},
+		"a node fails":           {errUnheardOf, nil, codes.FailedPrecondition, "GOSSIP_KEY"},
+		"there is no quorum":     {errNoLeader, nil, codes.Unavailable, "NO_QUORUM"},
+		"it cannot be on record": {nil, errNoLeader, codes.Unavailable, "NO_QUORUM"},
+	} {
+		a := serve(t, func(c *Config) { c.GossipKeys = keyring{test.err} })
+		a.node.failWith(test.log)
+		_, err := a.clusters.ChangeGossipKey(t.Context(), step)
+		if test.code == codes.OK && err == nil {
+			continue
+		}
+		if got := tell(t, err); got.code != test.code || got.reason != test.reason {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+// Only a node that is not known is explained by the names of the others.
+func TestUnknownNodesAreExplained(t *testing.T) {
+	a := serve(t)
+	a.node.failWith(errUnheardOf)
+	_, err := a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: "n11"})
+	if got := tell(t, err); got.code == codes.NotFound {
+		t.Errorf("another error: %+v", got)
+	}
+	a.node.failWith(errUnknownNode)
+	_, err = a.clusters.TransferLeadership(t.Context(), &pb.TransferLeadershipRequest{})
+	if got := tell(t, err); strings.Contains(got.message, `""`) {
+		t.Errorf("no node was named: %+v", got)
+	}
+	_, err = a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: "something-else"})
+	if got := tell(t, err); got.code != codes.NotFound || strings.Contains(got.message, "nearest") {
+		t.Errorf("no name is near: %+v", got)
+	}
+}

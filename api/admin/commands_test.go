@@ -3,6 +3,7 @@ package admin
 import (
 	"testing"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
@@ -84,5 +85,15 @@ func TestCommandsByEnvironment(t *testing.T) {
 	}
 	if err := CheckNodeCommand(state, lift); err == nil {
 		t.Error("a node lifts holds on nobody's behalf")
+	}
+}
+
+// Not even an admin may give a command that belongs to the leader.
+func TestCommandsOfTheLeader(t *testing.T) {
+	a := serve(t)
+	root := withIdentity(t.Context(), Identity{Name: "root", Authentication: "token", Roles: map[string]Role{AllEnvironments: Admin}})
+	_, _, err := a.server.core.execute(root, change{payload: &pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n1", Incarnation: "i1"}}}})
+	if wantCode(t, err, codes.PermissionDenied, "PERMISSION_DENIED"); !a.node.Store().State().Node("n1").Available {
+		t.Error("the command was executed, and the node counts as unavailable")
 	}
 }

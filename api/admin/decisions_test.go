@@ -302,3 +302,27 @@ func TestRollbackOfWhatIsNotActive(t *testing.T) {
 		t.Errorf("after it failed: %s", got.message)
 	}
 }
+
+// A refusal names the deployment that replaced another one, and only then.
+func TestRefusalsNameTheSuccessor(t *testing.T) {
+	a := serve(t)
+	old := a.node.Create("production", "roads")
+	newest := a.node.Create("production", "rivers")
+	s := &deployments{core: a.server.core}
+	wrong := func(reason string) error { return &problem{failure: Precondition, reason: reason, message: "no"} }
+	for name, test := range map[string]struct {
+		err  error
+		id   string
+		want string
+	}{
+		"replaced":             {wrong("wrong_state"), old, "no; " + newest + " replaced it"},
+		"not replaced":         {wrong("wrong_state"), newest, "no"},
+		"unknown deployment":   {wrong("wrong_state"), "production-1", "no"},
+		"refused for a reason": {wrong("held"), old, "no"},
+		"no refusal":           {errUnheardOf, old, errUnheardOf.Error()},
+	} {
+		if got := s.namingSuccessor(test.err, test.id); got == nil || got.Error() != test.want {
+			t.Errorf("%s: %v, want %s", name, got, test.want)
+		}
+	}
+}

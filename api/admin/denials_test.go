@@ -137,3 +137,13 @@ func TestDenialsAreOnRecord(t *testing.T) {
 		t.Errorf("counted %v", denied)
 	}
 }
+
+// A node that ends does not go on trying to put something on record.
+func TestDenialsAtTheEnd(t *testing.T) {
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	d := &denials{proposer: &recorded{fail: 1000}, nodeID: func() string { return "n1" }, now: time.Now, logger: slog.New(slog.DiscardHandler)}
+	if d.record(over, &pb.DenialValue{}) {
+		t.Error("it is on record, although there was no leader")
+	}
+}

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,7 +10,9 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func ids(deployments []*pb.Deployment) []string {
@@ -173,5 +176,39 @@ func TestPlans(t *testing.T) {
 	wantCode(t, err, codes.NotFound, "OTHER_ENVIRONMENT")
 	if _, err = a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Id: older}); err != nil {
 		t.Error(err)
+	}
+}
+
+// A plan against another deployment needs both bundles.
+func TestPlansNeedBothContents(t *testing.T) {
+	a := serve(t)
+	id := a.node.Create("production", "roads")
+	state := a.node.Store().State()
+	kept := state.Deployment(id)
+	gone := &fsm.Deployment{ID: "production-1", Environment: "production", Digest: "gone"}
+	for name, pair := range map[string][2]*fsm.Deployment{"the new one": {gone, kept}, "the old one": {kept, gone}} {
+		for range 200 { // they are looked at in no order
+			var p *problem
+			if err := against(&pb.PlanDeploymentResponse{}, state, pair[0], pair[1], nil); !errors.As(err, &p) || p.reason != "no_content" || !strings.Contains(p.message, gone.ID) {
+				t.Fatalf("without %s: %v", name, err)
+			}
+		}
+	}
+}
+
+// What a promotion changes can be said only if both configurations are kept.
+func TestPromotionsNeedBothContents(t *testing.T) {
+	a := serve(t)
+	a.node.Create("development", `{"services": []}`)
+	id := a.node.Create("production", `{"services": []}`)
+	here := a.node.Store().State().Deployment(id)
+	for name, digest := range map[string]string{"both": here.Digest, "one": "gone"} {
+		d := *here
+		d.Digest = digest
+		_, err := promotion(a.node.Store().State(), &d, "development", func(_, _ *catalog.Model) []catalog.LayerData { return nil })
+		var p *problem
+		if missing := errors.As(err, &p) && p.reason == "no_content"; missing != (name == "one") {
+			t.Errorf("with %s: %v", name, err)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -129,5 +130,21 @@ func TestCheckDrift(t *testing.T) {
 	}
 	if _, err := a.environments.CheckDrift(t.Context(), &pb.CheckDriftRequest{Environment: "nowhere"}); err == nil {
 		t.Error("drift of an environment that does not exist")
+	}
+}
+
+// An environment that is not followed any more has no newest activation that a node could miss.
+func TestNodesAreNotBehindInRetiredEnvironments(t *testing.T) {
+	a := serve(t)
+	a.node.Deploy("roads")
+	view := serverView{node: &fsm.Node{}, state: a.node.Store().State()}
+	if got := view.behind(); len(got) != 1 {
+		t.Fatalf("%q", got)
+	}
+	only := &pb.SettingsValue{PollIntervalMs: 30_000, Environments: []*pb.EnvironmentValue{{Name: "production", Branch: "main"}}}
+	a.node.Call(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: only}}})
+	view.state = a.node.Store().State()
+	if got := view.behind(); len(got) != 0 {
+		t.Errorf("after development was removed: %q", got)
 	}
 }

@@ -187,3 +187,14 @@ func TestAPanicIsAnErrorOfOneCall(t *testing.T) {
 		t.Errorf("the server does not go on: %v", err)
 	}
 }
+
+func TestWhoIsAuthenticated(t *testing.T) {
+	for i, want := range map[*Identity]bool{
+		{Name: "eve", Authentication: "token"}: true, {Authentication: "token"}: false, {Name: "eve"}: false,
+		{Name: "eve", Authentication: authenticationNone}: false,
+	} {
+		if i.authenticated() != want {
+			t.Errorf("%+v is authenticated: %t", i, !want)
+		}
+	}
+}

@@ -89,3 +89,22 @@ func TestNotificationSettings(t *testing.T) {
 		t.Error(difference)
 	}
 }
+
+// silent is a Notifier that knows no target.
+type silent struct{ t *testing.T }
+
+func (s silent) Test(_ context.Context, target, _ string) error {
+	s.t.Errorf("a message was sent to %s", target)
+	return nil
+}
+
+func TestNotificationsOfUnknownTargets(t *testing.T) {
+	a := serve(t, func(c *Config) { c.Notifier = silent{t} })
+	test := func() error {
+		_, err := pb.NewNotificationServiceClient(a.conn).TestNotification(t.Context(), &pb.TestNotificationRequest{Name: "chat"})
+		return err
+	}
+	wantCode(t, test(), codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE")
+	a.node.Notify(&pb.NotificationValue{Name: "mail", Type: "webhook"})
+	wantCode(t, test(), codes.NotFound, "UNKNOWN_NOTIFICATION")
+}

@@ -125,3 +125,36 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// In each case of these tests, one check alone decides.
+
+func TestConfigNeedsItsParts(t *testing.T) {
+	node := newOneNode(t)
+	good := Config{Proposer: node, Reader: node, Store: node.Store(), Membership: node, Classify: classify, Logger: slog.Default()}
+	for name, spoil := range map[string]func(*Config){
+		"Proposer": func(c *Config) { c.Proposer = nil }, "Reader": func(c *Config) { c.Reader = nil }, "Store": func(c *Config) { c.Store = nil },
+		"Membership": func(c *Config) { c.Membership = nil }, "Classify": func(c *Config) { c.Classify = nil }, "Logger": func(c *Config) { c.Logger = nil },
+		"MaxMessageBytes": func(c *Config) { c.Limits.MaxMessageBytes = -1 }, "KeepaliveMin": func(c *Config) { c.Limits.KeepaliveMin = -1 },
+		"Call": func(c *Config) { c.Limits.Call = -1 }, "Idle": func(c *Config) { c.Limits.Idle = -1 },
+	} {
+		bad := good
+		spoil(&bad)
+		if err := bad.Validate(); !errors.Is(err, ErrConfig) {
+			t.Errorf("with a wrong %s: %v", name, err)
+		}
+	}
+}
+
+// What this server was made without is refused with its reason, also for admins.
+func TestPartsThatAServerLacks(t *testing.T) {
+	a := serve(t)
+	_, err := a.clusters.FinishUpgrade(t.Context(), &pb.FinishUpgradeRequest{})
+	wantCode(t, err, codes.Unimplemented, "")
+	_, err = a.clusters.ListGossipKeys(t.Context(), &pb.ListGossipKeysRequest{})
+	wantCode(t, err, codes.FailedPrecondition, "NO_KEYRING")
+	_, err = a.clusters.ChangeGossipKey(t.Context(), &pb.ChangeGossipKeyRequest{Operation: pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE, Key: make([]byte, 16)})
+	wantCode(t, err, codes.FailedPrecondition, "NO_KEYRING")
+	a.node.Notify(&pb.NotificationValue{Name: "chat", Type: "webhook"})
+	_, err = pb.NewNotificationServiceClient(a.conn).TestNotification(t.Context(), &pb.TestNotificationRequest{Name: "chat"})
+	wantCode(t, err, codes.NotFound, "UNKNOWN_NOTIFICATION")
+}

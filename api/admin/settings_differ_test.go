@@ -124,3 +124,13 @@ func TestNoticesOfASettingsFile(t *testing.T) {
 		}
 	}
 }
+
+// The settings file of a node is compared only if the node has sent it.
+func TestSettingsFilesThatAreNotKnown(t *testing.T) {
+	state := serve(t).node.Store().State()
+	for name, encoded := range map[string][]byte{"nothing": nil, "garbage": {0xff}} {
+		if keys, known := (serverView{state: state, answer: &pb.GetNodeStatusResponse{Settings: encoded}}).ownFile(); known {
+			t.Errorf("%s differs in %q", name, keys)
+		}
+	}
+}

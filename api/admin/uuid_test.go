@@ -31,3 +31,13 @@ func FuzzIssuedAt(f *testing.F) {
 		}
 	})
 }
+
+func TestTextsThatAreNoRequestIDs(t *testing.T) {
+	const id = "017F22E2-79B0-7CC3-98C4-DC0C0C07398F"
+	for _, dash := range []int{8, 13, 18, 23} {
+		text := id[:dash] + "0" + id[dash+1:]
+		if at, ok := issuedAt(text); ok {
+			t.Errorf("%s was issued at %d", text, at)
+		}
+	}
+}

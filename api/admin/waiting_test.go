@@ -89,3 +89,11 @@ func TestPlanOfTheHead(t *testing.T) {
 		t.Errorf("the plan of a deployment: %v, %v", answer, err)
 	}
 }
+
+func TestPoliciesWithoutAWindow(t *testing.T) {
+	for _, p := range []*fsm.Policy{nil, {}} {
+		if w, closed := windowOf(p, epoch.UnixMilli()); closed {
+			t.Errorf("%+v waits: %s", p, w.words)
+		}
+	}
+}

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"net"
 	"net/url"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -273,5 +275,49 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 		if _, err := New(c); !errors.Is(err, ErrConfig) {
 			t.Errorf("%v", err)
 		}
+	}
+}
+
+// In each of these tests, one check alone stands between a caller and an identity or a role.
+
+func TestOnlyConfiguredWaysIdentify(t *testing.T) {
+	r := newRig(t)
+	r.config.OIDC, r.config.AdminToken = nil, nil
+	if _, err := r.Identify(shown("a.b.c", nil)); !errors.Is(err, ErrUnknownToken) {
+		t.Errorf("a JWT without an issuer: %v", err)
+	}
+	for name, caller := range map[string]*pb.Caller{
+		"the admin token": {Identity: AdminIdentity, Authentication: ByToken},
+		"a JWT":           {Identity: "olga@example.org", Authentication: ByOIDC, Groups: []string{"gis-approvers"}},
+	} {
+		if got, err := r.Again(caller); !errors.Is(err, ErrUnknownToken) || len(got.Roles) > 0 {
+			t.Errorf("%s that another node accepted: %+v, %v", name, got, err)
+		}
+	}
+	if _, err := New(Config{Tokens: r.node.Store()}); !errors.Is(err, ErrConfig) {
+		t.Errorf("an authenticator that knows no cluster: %v", err)
+	}
+}
+
+// Only URIs of the form honua://CLUSTER/ROLE/ENVIRONMENT give roles.
+func TestURIsThatAreNoRoles(t *testing.T) {
+	for _, text := range []string{"spiffe://gis/admin/production", "honua://gis/admin", "honua://gis/admin/", "honua://other/admin/production"} {
+		uri, err := url.Parse(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if roles := certificateRoles(certificate("bob", uri), "gis"); len(roles) > 0 {
+			t.Errorf("%s gives %q", text, roles)
+		}
+	}
+}
+
+func TestFilesWithoutCertificates(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(path, []byte("no certificate"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if pool, err := Authorities(path); err == nil || pool != nil {
+		t.Errorf("%v, %v", pool, err)
 	}
 }

@@ -407,3 +407,113 @@ func FuzzClaims(f *testing.F) {
 		}
 	})
 }
+
+func TestSettingsOfAnIssuer(t *testing.T) {
+	for name, c := range map[string]OIDCConfig{
+		"no issuer":                  {Audience: "honua"},
+		"no audience":                {Issuer: "https://id.example.org"},
+		"the second algorithm wrong": {Issuer: "https://id.example.org", Audience: "honua", Algorithms: []string{"RS256", "none"}},
+	} {
+		if _, err := NewOIDC(c); !errors.Is(err, ErrConfig) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// Keys count only if the issuer says that its answer is good.
+func TestKeysOfAFailingIssuer(t *testing.T) {
+	key := newProvider(t).newKey("k", "ES256")
+	status := http.StatusOK
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(status)
+		_ = json.NewEncoder(w).Encode(map[string]any{"keys": []any{key.Public()}})
+	}))
+	t.Cleanup(server.Close)
+	keys := &keySet{url: server.URL, client: server.Client(), now: time.Now, log: slog.New(slog.DiscardHandler)}
+	if found, err := keys.fetch(t.Context()); err != nil || len(found) != 1 {
+		t.Fatal(found, err)
+	}
+	status = http.StatusBadGateway
+	if found, err := keys.fetch(t.Context()); err == nil {
+		t.Errorf("%d keys of an answer with status 502 are accepted", len(found))
+	}
+}
+
+// An issuer that does not answer is not asked again at once, however many tokens come.
+func TestUnreachableIssuerIsLeftAlone(t *testing.T) {
+	p, asked := newProvider(t), 0
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		asked++
+		http.Error(w, "down", http.StatusServiceUnavailable)
+	}))
+	t.Cleanup(server.Close)
+	now := moment
+	o, err := NewOIDC(OIDCConfig{Issuer: server.URL, Audience: "honua", Now: func() time.Time { return now }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	token := p.sign(p.newKey("k", "ES256"), map[string]any{})
+	for range 3 {
+		if _, err := o.Verify(t.Context(), token); !errors.Is(err, ErrJWT) {
+			t.Fatal(err)
+		}
+	}
+	if asked != 1 {
+		t.Errorf("it was asked %d times", asked)
+	}
+	now = now.Add(issuerPause)
+	if _, err := o.Verify(t.Context(), token); !errors.Is(err, ErrJWT) || asked != 2 {
+		t.Errorf("later it was asked %d times: %v", asked, err)
+	}
+}
+
+func TestWhyAClaimIsRefused(t *testing.T) {
+	o, err := NewOIDC(OIDCConfig{Issuer: "https://id.example.org", Audience: "honua"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if reason := o.reason([]byte(`{"iss": 1, "aud": "honua"}`), errors.New("refused")); !strings.Contains(reason.Error(), "not readable") {
+		t.Errorf("claims of wrong types: %v", reason)
+	}
+	// The groups are there, so none were left out, whatever else the token says.
+	if o.groupsOmitted(map[string]json.RawMessage{"groups": json.RawMessage(`["a"]`), "hasgroups": json.RawMessage("true")}) {
+		t.Error("groups that are in the token count as left out")
+	}
+}
+
+// A token without an audience is for nobody, also where the settings name no client.
+func TestWhomATokenIsFor(t *testing.T) {
+	o, err := NewOIDC(OIDCConfig{Issuer: "https://id.example.org", Audience: "honua"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for audience, want := range map[string]bool{"honua": true, "other": false, "": false} {
+		if o.forUs([]string{audience}) != want {
+			t.Errorf("for %q: %t", audience, !want)
+		}
+	}
+	if reason := o.reason([]byte(`{"iss":"https://id.example.org","aud":"other"}`), errors.New("refused")); !errors.Is(reason, errAudience) {
+		t.Errorf("the reason is %v", reason)
+	}
+}
+
+// What an issuer says counts only with the status that says so, whatever else it sends.
+func TestDocumentsOfAFailingIssuer(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusBadGateway)
+		_, _ = w.Write([]byte(`{"issuer":"x"}`))
+	}))
+	t.Cleanup(server.Close)
+	o, err := NewOIDC(OIDCConfig{Issuer: server.URL, Audience: "honua"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if found := o.Examine(t.Context(), false); len(found) != 1 || !strings.Contains(found[0].Message, "502") {
+		t.Errorf("%+v", found)
+	}
+	s := o.SignIn("client", func() (string, error) { return "", nil })
+	o.keys, o.about.Revocation = &keySet{}, server.URL
+	if err := s.revoke(t.Context(), "token"); err == nil || !strings.Contains(err.Error(), "502") {
+		t.Errorf("revoking: %v", err)
+	}
+}

@@ -4,10 +4,14 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/oauth2"
 )
 
 const redirect = "https://honua.example.org/ui/login/callback"
@@ -85,5 +89,24 @@ func TestGoogleIsAskedForARefreshToken(t *testing.T) {
 	}
 	if asked := page.Query(); asked.Get("access_type") != "offline" || asked.Get("prompt") != "consent" || asked.Get("scope") != "openid email profile" {
 		t.Errorf("it is asked with %v", asked)
+	}
+}
+
+// The issuer's own reason is passed on if it refuses a code.
+func TestRefusedCode(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusBadRequest)
+		_, _ = w.Write([]byte(`{"error":"invalid_grant"}`))
+	}))
+	t.Cleanup(server.Close)
+	o, err := NewOIDC(OIDCConfig{Issuer: server.URL, Audience: "honua"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.keys, o.endpoint = &keySet{}, oauth2.Endpoint{TokenURL: server.URL}
+	s := o.SignIn("console", func() (string, error) { return "", nil })
+	if _, err := s.Token(t.Context(), "https://honua.example.org/ui/login/callback", "code", Proof{}); err == nil || !strings.Contains(err.Error(), "invalid_grant") {
+		t.Errorf("it says %v", err)
 	}
 }

@@ -99,3 +99,26 @@ func TestGrants(t *testing.T) {
 		}
 	}
 }
+
+// A token's id is a part of its hash. A token with another secret and the same id is not known.
+func TestTokensAreComparedWhole(t *testing.T) {
+	r := newRig(t)
+	hash, err := HashToken(r.token)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if tokenOf(r.node.Store().State(), hash) == nil {
+		t.Fatal("the token is not known")
+	}
+	hash[len(hash)-1] ^= 1
+	if token := tokenOf(r.node.Store().State(), hash); token != nil {
+		t.Errorf("another secret counts as token %s", token.ID)
+	}
+}
+
+func TestNoSecretIsNoAdminToken(t *testing.T) {
+	r := newRig(t)
+	if r.admin = ""; r.isAdminToken("") {
+		t.Error("an empty secret makes everybody an admin")
+	}
+}

@@ -642,3 +642,36 @@ func TestAssetsAreSmall(t *testing.T) {
 		t.Errorf("the scripts have %d bytes", scripts)
 	}
 }
+
+func TestConfigNeedsItsParts(t *testing.T) {
+	good := newSite(t).handler.config
+	for name, spoil := range map[string]func(*Config){
+		"Conn": func(c *Config) { c.Conn = nil }, "Identify": func(c *Config) { c.Identify = nil }, "History": func(c *Config) { c.History = nil },
+		"Catalogs": func(c *Config) { c.Catalogs = nil }, "Logger": func(c *Config) { c.Logger = nil }, "CommitPage": func(c *Config) { c.CommitPage = nil },
+	} {
+		bad := good
+		spoil(&bad)
+		if _, err := New(bad); !errors.Is(err, ErrConfig) || !strings.Contains(err.Error(), name+" is required") {
+			t.Errorf("without %s: %v", name, err)
+		}
+	}
+}
+
+// Only browsers on this machine, and those with a session for a name of this node, come to the console by themselves.
+func TestHome(t *testing.T) {
+	s := newSite(t)
+	for _, test := range []struct{ host, token, to string }{
+		{"127.0.0.1:5000", "", "/ui/"}, {"[::1]:5000", "", "/ui/"}, {"localhost", "", "/ui/"},
+		{"10.1.2.3:5000", "", "/ogc"}, {"honua.example.org", "", "/ogc"},
+		{"10.1.2.3:5000", "x", "/ui/"}, {"honua.example.org", "x", "/ui/"}, {"other.example.org", "x", "/ogc"},
+	} {
+		r, recorder := httptest.NewRequest(http.MethodGet, "/", nil), httptest.NewRecorder()
+		r.Host = test.host
+		if test.token != "" {
+			r.Header.Set("Authorization", "Bearer "+test.token)
+		}
+		if s.handler.Home(recorder, r); recorder.Header().Get("Location") != test.to {
+			t.Errorf("%s with the token %q leads to %s", test.host, test.token, recorder.Header().Get("Location"))
+		}
+	}
+}

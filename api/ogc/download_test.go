@@ -1,8 +1,10 @@
 package ogc
 
 import (
+	"context"
 	"database/sql"
 	"encoding/csv"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -15,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // A CSV file has all selected features in the requested order, not only those of one page.
@@ -186,5 +189,37 @@ func TestDownloadsThatCannotWork(t *testing.T) {
 	b.activate("digest-2", model)
 	if got := b.get("/ogc/collections/towns/items?f=gpkg"); got.StatusCode != http.StatusBadRequest || got.Header.Get("Retry-After") != "" || !strings.Contains(string(got.body), "f=csv") {
 		t.Errorf("too many columns: %s %v %s", got.Status, got.Header, got.body)
+	}
+}
+
+// Whoever asks only for the headers of a download gets them without a file being made.
+func TestHeadersOfADownload(t *testing.T) {
+	h := scriptedHandler(t, scripted{failAfter: 0}) // no feature can be read
+	recorder := httptest.NewRecorder()
+	h.ServeHTTP(recorder, httptest.NewRequest(http.MethodHead, "/ogc/collections/towns/items?f=csv", nil))
+	if recorder.Code != http.StatusOK || !strings.Contains(recorder.Header().Get("Content-Disposition"), "towns.csv") || recorder.Body.Len() > 0 {
+		t.Errorf("%d %v %s", recorder.Code, recorder.Header(), recorder.Body)
+	}
+}
+
+// failing is a writer whose disk is full.
+type failing struct{}
+
+var errFull = errors.New("no space left on device")
+
+func (failing) Add(context.Context, []byte) error { return errFull }
+func (failing) Close(context.Context) error       { return nil }
+
+// An error of this node's disk is not one of the data source.
+func TestDownloadsThatCannotBeWritten(t *testing.T) {
+	b := townBench(t, nil)
+	current, release, ok := b.registry.Current("production")
+	if !ok {
+		t.Fatal("nothing is served")
+	}
+	defer release()
+	layer, _ := current.Layer("towns")
+	if err := everything(t.Context(), layer, registry.Query{Limit: 10}, failing{}); !errors.Is(err, errWriting) || !errors.Is(err, errFull) {
+		t.Error(err)
 	}
 }

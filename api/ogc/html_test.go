@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"html"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
@@ -162,5 +163,55 @@ func TestUseThisLayer(t *testing.T) {
 		"curl '"+base+"/collections/towns/items?f=json&limit=100'", "ogr2ogr 'towns.gpkg' 'OAPIF:"+base+"' 'towns'", base+"/collections/towns/tiles/WebMercatorQuad/{z}/{y}/{x}")
 	if got := Usages("http://h/ogc", `a'b"</script>`)[2].Text; got != `ogr2ogr 'a'\''b---script-.gpkg' 'OAPIF:http://h/ogc' 'a'\''b"</script>'` {
 		t.Error(got)
+	}
+}
+
+// Only requests that read something get a page. Tiles have none.
+func TestRequestsThatGetNoPage(t *testing.T) {
+	b := townBench(t, func(c *Config) { c.Pages = &Pages{Assets: "/ui/static"} })
+	for _, test := range []struct {
+		method, path string
+		want         bool
+	}{
+		{http.MethodGet, "/ogc/collections/towns", true}, {http.MethodHead, "/ogc/collections/towns", true}, {http.MethodOptions, "/ogc/collections/towns", false},
+		{http.MethodGet, "/ogc/collections/towns/tiles/WebMercatorQuad/0/0/0", false},
+	} {
+		r := httptest.NewRequest(test.method, test.path, nil)
+		r.Header.Set("Accept", "text/html")
+		if b.handler.wantsPage(r) != test.want {
+			t.Errorf("%s %s gets a page: %t", test.method, test.path, !test.want)
+		}
+	}
+}
+
+// A page shows each condition once: parameters that only say how to read another one are none.
+func TestConditionsOfAPage(t *testing.T) {
+	query := url.Values{
+		"bbox": {"1,2,3,4"}, "bbox-crs": {"x"}, "filter": {"a = 1"}, "filter-lang": {"cql2-text"}, "filter-crs": {"x"}, "name": {"Suva"},
+	}
+	var shown []string
+	for _, c := range chips(query) {
+		shown = append(shown, c.Text)
+	}
+	if got := strings.Join(shown, "; "); got != "bbox = 1,2,3,4; a = 1; name = Suva" {
+		t.Error(got)
+	}
+}
+
+// What is wrong with a request is said where people look: a number with a letter, an old link, and a form that nobody has sent.
+func TestWhatPagesSayIsWrong(t *testing.T) {
+	b := pageBench(t)
+	const items = "/ogc/collections/towns/items?"
+	for query, want := range map[string]string{
+		"limit=12345678901x": "limit",
+		"page-cursor=old":    "This link to a page is from an earlier state of the collection",
+		"%ff=1":              "UTF-8 text without NUL",
+	} {
+		if got := b.get(items + query); got.StatusCode != http.StatusBadRequest || !strings.Contains(string(got.body), want) {
+			t.Errorf("%s: %s\n%s", query, got.Status, got.body)
+		}
+	}
+	if page := b.get(items + "f=html"); page.StatusCode != http.StatusOK || strings.Contains(string(page.body), `id="wrong-value"`) {
+		t.Errorf("a page has a problem with a form that nobody has sent:\n%s", page.body)
 	}
 }

@@ -2,6 +2,7 @@ package ogc
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -222,4 +223,25 @@ func townBench(t testing.TB, change func(*Config)) *bench {
 	b.write("towns.geojson", towns(100, "a"))
 	b.activate("digest-1", townModel())
 	return b
+}
+
+// In each case of these tests, one check alone decides.
+
+func TestConfigNeedsItsParts(t *testing.T) {
+	good := Config{Registry: &registry.Registry{}, Environments: []string{"production"}, Logger: slog.Default()}
+	if err := good.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	for name, spoil := range map[string]func(*Config){
+		"Registry": func(c *Config) { c.Registry = nil }, "Environments": func(c *Config) { c.Environments = nil },
+		"the first environment": func(c *Config) { c.Environments = []string{""} }, "Logger": func(c *Config) { c.Logger = nil },
+		"RetryAfter": func(c *Config) { c.RetryAfter = -1 }, "FilterTime": func(c *Config) { c.FilterTime = -1 },
+		"DownloadTime": func(c *Config) { c.DownloadTime = -1 }, "DownloadBytes": func(c *Config) { c.DownloadBytes = -1 },
+	} {
+		bad := good
+		spoil(&bad)
+		if err := bad.Validate(); !errors.Is(err, ErrConfig) {
+			t.Errorf("with a wrong %s: %v", name, err)
+		}
+	}
 }

@@ -35,3 +35,9 @@ func TestShownProperties(t *testing.T) {
 		}
 	}
 }
+
+func TestSeveralShownProperties(t *testing.T) {
+	if got := townBench(t, nil).get("/ogc/collections/towns/items?limit=1&f=csv&properties=size,port"); !strings.HasPrefix(string(got.body), "id,size,port,longitude") {
+		t.Errorf("%s: %s", got.Status, got.body)
+	}
+}

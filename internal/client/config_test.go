@@ -3,8 +3,11 @@ package client
 import (
 	"crypto/tls"
 	"errors"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -64,5 +67,36 @@ func TestNewRequestID(t *testing.T) {
 	}
 	if first == second {
 		t.Error("two ids are the same")
+	}
+}
+
+// In each case of these tests, one check alone decides.
+
+func TestEachSettingIsChecked(t *testing.T) {
+	two := []string{"127.0.0.1:7700", "10.0.0.1:7700"}
+	for name, config := range map[string]Config{
+		"a second address without a port":      {Addresses: []string{"10.0.0.1:7700", "10.0.0.2"}},
+		"a token that a second node would get": {Addresses: two, Token: "t"},
+		"a connection timeout":                 {Addresses: two, ConnectTimeout: -time.Second},
+		"a timeout of attempts":                {Addresses: two, AttemptTimeout: -time.Second},
+	} {
+		if err := config.Validate(); !errors.Is(err, ErrConfig) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestFilesForTLS(t *testing.T) {
+	empty := filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(empty, []byte("to be filled\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for want, files := range map[string][3]string{
+		"holds no certificate":                         {empty, "", ""},
+		"a certificate and its key are given together": {"", "", "ann.key"},
+	} {
+		if _, err := LoadTLS(files[0], files[1], files[2]); !errors.Is(err, ErrConfig) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v", files, err)
+		}
 	}
 }

@@ -142,3 +142,13 @@ func TestWhyANodeCannotBeCalled(t *testing.T) {
 		})
 	}
 }
+
+// If no node can be called, the error says why for the first node that is there.
+func TestWhyTheOnlyNodeThatRunsCannotBeCalled(t *testing.T) {
+	secured := newAuthority(t).node("127.0.0.1", 0)
+	c := newTestClient(t, Config{Addresses: []string{closedPort(t), secured}, GiveUp: time.Millisecond})
+	_, err := c.Cluster().GetStatus(t.Context(), &pb.GetStatusRequest{})
+	if want := "the node at " + secured + " expects TLS"; !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), want) {
+		t.Errorf("%v, want %s", err, want)
+	}
+}

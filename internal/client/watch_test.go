@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"sync/atomic"
@@ -85,5 +86,29 @@ func TestWatchOfNothingThatAnswers(t *testing.T) {
 	err := c.WatchDeployments(withDeadline(t, 5*time.Second), &pb.WatchDeploymentsRequest{}, func(*pb.WatchDeploymentsResponse) error { return nil })
 	if !errors.Is(err, ErrUnreachable) {
 		t.Errorf("%v", err)
+	}
+}
+
+// Nothing is sent for a caller that has given up, so nothing can have been executed.
+func TestCallsAndWatchesThatNobodyWaitsFor(t *testing.T) {
+	node := startNode(t, &fakeNode{})
+	c := newTestClient(t, Config{Addresses: []string{node.address}})
+	if _, err := c.Deployments().ListDeployments(withDeadline(t, 5*time.Second), &pb.ListDeploymentsRequest{}); err != nil {
+		t.Fatal(err) // now there is a connection
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	var failure *Error
+	if _, err := c.Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{}); !errors.As(err, &failure) || !errors.Is(err, ErrCanceled) || failure.Outcome != NotExecuted {
+		t.Errorf("a change: %v", err)
+	}
+	if _, err := c.Deployments().WatchDeployments(ctx, &pb.WatchDeploymentsRequest{}); !errors.Is(err, ErrCanceled) {
+		t.Errorf("a stream: %v", err)
+	}
+	if err := c.WatchDeployments(ctx, &pb.WatchDeploymentsRequest{}, nil); !errors.Is(err, context.Canceled) {
+		t.Errorf("a watch: %v", err)
+	}
+	if calls, _ := node.seen(); calls != 1 {
+		t.Errorf("the node got %d calls", calls)
 	}
 }

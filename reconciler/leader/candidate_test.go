@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -165,5 +166,71 @@ func TestRemovedDataFileIsInNoContent(t *testing.T) {
 				t.Errorf("reason %q, problems %v, content %t", c.ReasonCode, c.Problems, c.Encoded != nil)
 			}
 		})
+	}
+}
+
+func TestCandidatesThatAreOutOfDate(t *testing.T) {
+	r := newRig(t)
+	c := r.candidate("c1", "one")
+	c.planJSON, c.plan.FromCommit = []byte("{}"), "c0" // which is not deployed any more
+	r.in.Candidates["prod"] = c
+	r.decides("reread main", "wake 2000")
+}
+
+// A data file is in memory or in the state, or else the commit is read again.
+func TestDataFilesOfACandidate(t *testing.T) {
+	r := newRig(t)
+	r.raiseToThird()
+	data := []byte(strings.Repeat("x", fsm.DataPart+1))
+	file := catalog.DataFile{Path: "environments/prod/data/a.geojson", SHA256: "2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881", Size: 1}
+	large := catalog.DataFile{Path: file.Path, SHA256: strings.Repeat("a", 64), Size: int64(len(data))}
+	c := r.candidate("c1", "one")
+	store := func(d catalog.DataFile, content []byte) {
+		c.contents = map[string][]byte{d.SHA256: content}
+		r.apply(DataPart(c, d, 0, bundle.Compress))
+		c.contents = nil
+	}
+	r.in.Candidates["prod"], c.Data = c, []catalog.DataFile{file}
+	r.decides("reread main", "wake 2000")
+	c.contents = map[string][]byte{file.SHA256: []byte("x")}
+	r.decides("upload prod", "wake 2000")
+	store(file, []byte("x"))
+	r.decides("upload prod", "wake 2000")
+	store(large, data) // its first part
+	c.Data = []catalog.DataFile{large}
+	r.decides("reread main", "wake 2000")
+	read := storedData(r.store.State())
+	if got := (commitFiles{stored: read}).whole(file.SHA256); string(got) != "x" {
+		t.Errorf("it has %q", got)
+	}
+	if read(large.SHA256) != nil || read("none") != nil {
+		t.Error("an incomplete file is read, or one that is not there")
+	}
+}
+
+func TestActiveContentThatCannotBeRead(t *testing.T) {
+	r := newRig(t)
+	broken := r.candidate("c1", "{")
+	r.upload(broken)
+	for name, digest := range map[string]string{"missing": "none", "broken": broken.Digest} {
+		if _, err := readActive(r.store.State(), &fsm.Environment{Name: "prod", Active: &fsm.Active{Digest: digest}}); !errors.Is(err, errActiveUnreadable) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// Only files in the folders for data are data files.
+func TestWhatIsADataFile(t *testing.T) {
+	c := newCommitFiles("prod", []gitsync.File{
+		{Path: "environments/prod/metadata.json", SHA256: "a", Content: []byte("{}")}, {Path: "environments/prod/data/a.geojson", SHA256: "b"},
+		{Path: "environments/prod/data/b.json", Content: []byte("{}")},
+	}, nil)
+	if len(c.files) != 2 || len(c.data) != 1 || c.data[0].SHA256 != "b" {
+		t.Errorf("%d files, data %+v", len(c.files), c.data)
+	}
+	for dialect, want := range map[catalog.Dialect]bool{catalog.WithData: false, catalog.Lenient: true} {
+		if c.lacks(content.Bundle{Files: []catalog.File{{Path: "x"}}}, dialect) != want {
+			t.Errorf("in dialect %d a file is missing: %t", dialect, !want)
+		}
 	}
 }

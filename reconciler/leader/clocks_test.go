@@ -153,3 +153,9 @@ func TestPlanSetsTheClockBack(t *testing.T) {
 		t.Error("an error of a minute passes by itself")
 	}
 }
+
+func TestClockBeforeAMajorityAgrees(t *testing.T) {
+	if skew, lost := (&clocks{}).compare(start); skew != 0 || lost {
+		t.Errorf("the clock is wrong by %s, and nothing is known of the others", skew)
+	}
+}

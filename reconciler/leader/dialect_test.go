@@ -175,3 +175,14 @@ func TestI5ShortNamesHaveTheDefaultsOfLongOnes(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningsAreBounded(t *testing.T) {
+	var c Candidate
+	c.warn(make([]catalog.Problem, maxWarnings+3))
+	if len(c.Warnings) != maxWarnings+1 || !strings.HasPrefix(c.Warnings[maxWarnings], "and 3 more") {
+		t.Errorf("%d warnings, the last: %s", len(c.Warnings), c.Warnings[len(c.Warnings)-1])
+	}
+	if c.needs = catalog.WithData; c.waits(newRig(t).store.State()) {
+		t.Error("a commit that was read waits for a format")
+	}
+}

@@ -269,3 +269,167 @@ func BenchmarkPlanIdle(b *testing.B) {
 		Plan(r.in)
 	}
 }
+
+// In each case of these tests, one check alone decides.
+
+// follow makes the settings name these environments, each with its branch.
+func (r *rig) follow(branches map[string]string) {
+	r.t.Helper()
+	next := &pb.SettingsValue{PollIntervalMs: 30_000}
+	for _, name := range []string{"next", "prod"} {
+		if branch := branches[name]; branch != "" {
+			next.Environments = append(next.Environments, &pb.EnvironmentValue{Name: name, Branch: branch, Policy: &pb.PolicyValue{}})
+		}
+	}
+	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: next, FileDigest: "file-1"}}})
+}
+
+// raiseToThird puts the third format into force.
+func (r *rig) raiseToThird() {
+	r.t.Helper()
+	for _, id := range r.in.Voters {
+		r.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: fsm.ThirdFormat}))
+	}
+	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
+}
+
+func TestRetiredEnvironmentsAreLeftAlone(t *testing.T) {
+	r := newRig(t)
+	r.create("c1", "one")
+	r.decides("propose env/prod begin a b c", "wake 2000")
+	r.apply(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: &pb.ObservePoll{Branch: "main", ErrorCode: "unavailable", Error: "no route"}}})
+	r.follow(map[string]string{"next": "other"})
+	r.decides("wake 2000")
+	w := NewBranchWatcher(r.store.State().Settings(), "main")
+	if watched := w.Watched(r.store.State()); len(watched) != 0 {
+		t.Errorf("%s is retired, and its branch is read for it", watched[0].Name)
+	}
+	r.follow(map[string]string{"next": "main"})
+	r.in.Polls["main"] = Poll{Branch: "main", Head: "c2"}
+	r.in.Candidates["prod"] = &Candidate{Environment: "prod", Branch: "main", Commit: "c2", Code: "unreadable"}
+	r.decides("propose poll/main poll c2 0 findings ", "wake 2000")
+	r.follow(map[string]string{"next": "other", "prod": "main"})
+	if watched := w.Watched(r.store.State()); len(watched) != 1 || watched[0].Name != "prod" {
+		t.Errorf("%d environments follow main", len(watched))
+	}
+}
+
+// Each branch has its own polls, which wait only for what was found at their own head.
+func TestFindingsOfOtherBranches(t *testing.T) {
+	r := newRig(t)
+	r.follow(map[string]string{"next": "other", "prod": "main"})
+	r.in.Candidates["next"] = &Candidate{Environment: "next", Branch: "other", Commit: "c1", Digest: "d", BasedOn: "else"}
+	r.in.Polls["main"] = Poll{Branch: "main", Head: "c1"}
+	r.decides("propose poll/main poll c1 0 findings ", "reread other", "wake 2000")
+	r.in.Candidates["prod"] = &Candidate{Environment: "prod", Branch: "main", Commit: "c0", Digest: "d", BasedOn: "else"}
+	r.decides("propose poll/main poll c1 0 findings ", "reread other", "reread main", "wake 2000")
+}
+
+// At its deadline an operation ends, whoever has not answered.
+func TestOperationsEndAtTheirDeadline(t *testing.T) {
+	r := newRig(t)
+	r.create("c1", "one")
+	r.carryOut()
+	r.answer(false, true, "a", "b", "c")
+	r.carryOut()
+	voters := r.in.Voters
+	r.in.Voters = []string{"a", "b", "c", "new1", "new2", "new3", "new4"} // nothing is known of the new ones yet
+	r.decides("wake 2000")
+	r.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "c", Incarnation: "c2", Voter: true}}})
+	r.decides("ask c to stage", "wake 2000") // it came back without what it had staged
+	r.in.Now += 60_000
+	r.decides("ask c to stage", "propose env/prod staged deadline", "wake 2000")
+	r.in.Now -= 60_000
+	r.in.Voters = voters
+	r.carryOut()
+	r.in.Now += 60_000
+	r.decides("ask a to verify", "ask b to verify", "propose env/prod finish deadline", "wake 2000")
+}
+
+// A commit that was superseded before anything was active can still be deployed, if the branch comes back to it.
+func TestSettledCommits(t *testing.T) {
+	r := newRig(t)
+	one, two := r.candidate("c1", "one").Digest, r.candidate("c2", "two").Digest
+	r.create("c1", "one")
+	r.in.Now += 1000
+	r.create("c2", "two")
+	settled := func(commit, digest string, want bool) {
+		t.Helper()
+		if Settled(r.store.State(), r.env(), commit, digest) != want {
+			t.Errorf("%s with %.8s is settled: %t", commit, digest, !want)
+		}
+	}
+	settled("c1", one, false)
+	settled("c2", two, true)
+}
+
+func TestSettingsThatAreNotFollowed(t *testing.T) {
+	whole := mustMarshal(t, &pb.SettingsValue{Environments: []*pb.EnvironmentValue{{Name: "next", Branch: "main"}}})
+	for name, file := range map[string]struct {
+		digest string
+		bundle []byte
+	}{
+		"a file that is cut off":      {"file-2", append(whole, 0xff)},
+		"a file without environments": {"file-2", mustMarshal(t, &pb.SettingsValue{HistoryLimit: 5})},
+		"a file without a digest":     {"", whole},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			for _, id := range []string{"a", "b"} {
+				s := &pb.GetNodeStatusResponse{NodeId: id, Incarnation: id + "1", SettingsDigest: file.digest, Settings: file.bundle}
+				r.in.Peers[id] = Peer{Status: s}
+				r.apply(observe(report(s)))
+			}
+			r.in.Voters, r.in.Members = append(r.in.Voters, "new"), append(r.in.Members, "new") // not on record yet
+			r.in.Voters = r.in.Voters[1:]                                                       // b, c and new
+			r.decides("wake 2000")
+			r.in.Voters = []string{"a", "b", "c"}
+			r.decides("wake 2000")
+		})
+	}
+}
+
+func TestNodesThatAreBack(t *testing.T) {
+	r := newRig(t)
+	r.apply(observe(&pb.ObserveNode{NodeId: "b", Incarnation: "b1"}))
+	r.in.Peers["b"] = Peer{Status: &pb.GetNodeStatusResponse{NodeId: "b", Incarnation: "b1"}}
+	r.decides("propose node/b available=true", "wake 2000")
+}
+
+// The first deployment of an environment also waits for the window of the policy that its commit brings.
+func TestWindowOfTheFirstDeployment(t *testing.T) {
+	r := newRig(t)
+	r.raiseToThird()
+	c := r.candidate("c1", "one")
+	c.next = policyOf(t, func(p *policy.Policy) { p.Window.Days = []time.Weekday{time.Wednesday} })
+	r.upload(c)
+	r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: c.command(r.env().Sequence, r.in.Now)}})
+	r.decides("wake 2000")
+}
+
+type anyGroup struct{ Group }
+
+type anyNodes struct{ Nodes }
+
+// While the environment is rolled back, the content that is replaced counts as settled, and no other does.
+func TestSettledDuringARollback(t *testing.T) {
+	r := newRig(t)
+	for _, text := range []string{"one", "two"} {
+		r.in.Now += 1000
+		r.create("commit-"+text, text)
+		r.carryOut()
+		for _, verify := range []bool{false, true} {
+			r.answer(verify, true, "a", "b", "c")
+			r.carryOut()
+			if !verify {
+				r.carryOut() // it is activated
+			}
+		}
+	}
+	r.apply(&pb.Payload{Command: &pb.Payload_Rollback{Rollback: &pb.RollbackCommand{Environment: "prod", Reason: "broken"}}})
+	for text, want := range map[string]bool{"one": true, "two": true, "three": false} {
+		if Settled(r.store.State(), r.env(), "another", r.candidate("another", text).Digest) != want {
+			t.Errorf("%s is settled: %t", text, !want)
+		}
+	}
+}

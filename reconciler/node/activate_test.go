@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/durable"
@@ -140,5 +141,32 @@ func TestAnOldStateDropsNoNewStaging(t *testing.T) {
 	}
 	if again, err := n.Stage(t.Context(), l.question()); err != nil || again != answer {
 		t.Errorf("asked again, it staged anew: %v, %v", again, err)
+	}
+}
+
+// fullDisk is a disk that takes no new files from some moment on.
+type fullDisk struct {
+	durable.Disk
+	full bool
+}
+
+func (d *fullDisk) CreateTemp(directory, pattern string) (string, durable.File, error) {
+	if d.full {
+		return "", nil, syscall.ENOSPC
+	}
+	return d.Disk.CreateTemp(directory, pattern)
+}
+
+// A node that cannot store what it has to activate must stop, and not go on with the next environment.
+func TestActivationOnAFullDisk(t *testing.T) {
+	l, disk := newLab(t), &fullDisk{}
+	l.disk = disk
+	n := l.open()
+	defer func() { _ = n.Close() }()
+	l.begin("points.geojson", "cities")
+	l.activate()
+	disk.full = true
+	if _, err := n.CatchUp(t.Context(), l.store.State()); !errors.Is(err, ErrDisk) || !errors.Is(err, syscall.ENOSPC) {
+		t.Errorf("it goes on: %v", err)
 	}
 }

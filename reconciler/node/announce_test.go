@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -60,4 +61,26 @@ func TestAnnouncements(t *testing.T) {
 	l.lead(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: asks}}})
 	waiting := l.record("points.geojson", "cities", "towns")
 	eventually(t, func() bool { return log.has("level=INFO", "honua deployment approve "+waiting, "requires_approval") })
+}
+
+// Only the end of a deployment is logged as one, not a rollback to it.
+func TestEndsOfDeployments(t *testing.T) {
+	step := func(from, to fsm.DeploymentState, at int64) *fsm.Deployment {
+		return &fsm.Deployment{Started: 40, History: []fsm.Transition{{From: from, To: to, At: at}}}
+	}
+	for name, test := range map[string]struct {
+		d    *fsm.Deployment
+		want bool
+	}{
+		"it completed":         {step(fsm.Applying, fsm.Completed, 100), true},
+		"at another time":      {step(fsm.Applying, fsm.Completed, 99), false},
+		"a rollback to it":     {step(fsm.RolledBack, fsm.Completed, 100), false},
+		"it failed":            {step(fsm.Applying, fsm.Failed, 100), false},
+		"its record is gone":   {nil, false},
+		"it never did a thing": {&fsm.Deployment{}, false},
+	} {
+		if took, ok := reconciled(test.d, 100); ok != test.want || ok && took != 60 {
+			t.Errorf("%s: %t after %d ms", name, ok, took)
+		}
+	}
 }

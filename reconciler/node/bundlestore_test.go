@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"google.golang.org/grpc/codes"
@@ -127,5 +128,48 @@ func TestFailedDiskEndsTheNode(t *testing.T) {
 	}
 	if err := n.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+// stuckDisk is a disk from which nothing can be removed.
+type stuckDisk struct{ durable.Disk }
+
+func (stuckDisk) Remove(string) error { return syscall.EROFS }
+
+// A store that cannot remove what an earlier process left behind is not used.
+func TestStoreThatCannotBeTidied(t *testing.T) {
+	dir := t.TempDir()
+	if _, err := openBundleStore(durable.Files{FS: stuckDisk{}}, dir); err != nil {
+		t.Errorf("nothing is left behind: %v", err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "unfinished"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := openBundleStore(durable.Files{FS: stuckDisk{}}, dir); !errors.Is(err, ErrBundle) {
+		t.Errorf("%v", err)
+	}
+}
+
+func TestFilesThatAreNoBundles(t *testing.T) {
+	store, err := openBundleStore(durable.Files{FS: durable.Disk{}}, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	encoded, compressed, one := encodedContent(t, "{}")
+	_, _, other := encodedContent(t, "[]")
+	if err := store.put(one, compressed, int64(len(encoded))); err != nil {
+		t.Fatal(err)
+	}
+	whole, err := os.ReadFile(store.path(one))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, content := range map[string][]byte{"another content": whole, "a beginning": whole[:len(bundleMagic)+3], "nothing": nil} {
+		if err := os.WriteFile(store.path(other), content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := store.get(other); !errors.Is(err, ErrBundle) {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

@@ -1,11 +1,13 @@
 package node
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -259,5 +261,43 @@ func TestDriftMessageIsBounded(t *testing.T) {
 	many := strings.Split("a b c d e f g h i j", " ")
 	if got, want := driftMessage(many), "a; b; c; d; e; f; g; h; and 2 more"; got != want {
 		t.Errorf("%q, not %q", got, want)
+	}
+}
+
+// An inspection of one environment says nothing of the files of the others.
+func TestEditedFilesOfOtherEnvironments(t *testing.T) {
+	l := newLabOf(t, "one", "two")
+	n := l.open()
+	defer func() { _ = n.Close() }()
+	n.ShowViews(t.Context(), l.store.State())
+	if err := os.WriteFile(filepath.Join(l.dir, "state", "two.json"), []byte("{}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if found := n.views.inspect(t.Context(), "one"); len(found) != 0 {
+		t.Errorf("of one: %+v", found)
+	}
+	if found := n.views.inspect(t.Context(), "two"); len(found) != 1 {
+		t.Errorf("of two: %+v", found)
+	}
+}
+
+// A drift that stays is not logged again.
+func TestDriftIsToldOnce(t *testing.T) {
+	var log strings.Builder
+	n := &Node{serves: map[string]serving{}, advanced: make(chan struct{}), meter: newDriftMeter(), config: Config{Logger: slog.New(slog.NewTextHandler(&log, nil)), Now: time.Now}}
+	n.note("production", serving{Entry: Entry{ActivationIndex: 4}})
+	served := Serving{Environment: "production", ActivationIndex: 4}
+	broken := inspection{complete: true, drift: []Drift{{Kind: DriftSource, Object: "roads", Message: "gone"}}}
+	for _, step := range []struct {
+		found inspection
+		new   bool
+	}{{broken, true}, {broken, false}, {inspection{}, false}, {inspection{complete: true}, true}, {inspection{complete: true}, false}} {
+		before := log.Len()
+		if n.report(t.Context(), served, step.found); (log.Len() > before) != step.new {
+			t.Errorf("%+v is new: %t", step.found, !step.new)
+		}
+	}
+	if text := log.String(); !strings.Contains(text, msgDriftFound) || !strings.Contains(text, msgDriftOver) {
+		t.Error("it is not told, or not that it is over")
 	}
 }

@@ -2,12 +2,15 @@ package node
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/durable"
 )
@@ -183,4 +186,58 @@ func FuzzParseEntry(f *testing.F) {
 			t.Errorf("%+v became %+v, %v", e, back, err)
 		}
 	})
+}
+
+// brokenJournal is a disk on which the journal can be read, and takes no new lines.
+type brokenJournal struct{ durable.Disk }
+
+func (d brokenJournal) OpenFile(name string, flag int, mode os.FileMode) (durable.File, error) {
+	file, err := d.Disk.OpenFile(name, flag, mode)
+	if filepath.Base(name) == "journal.jsonl" {
+		return unsynced{file}, err
+	}
+	return file, err
+}
+
+type unsynced struct{ durable.File }
+
+func (unsynced) Sync() error { return syscall.EIO }
+
+// A node that cannot begin because of its journal holds nothing, so that it can try again as often as it takes.
+func TestStartWithABrokenJournal(t *testing.T) {
+	l := newLab(t)
+	n := l.open()
+	l.begin("points.geojson", "cities")
+	l.activate()
+	if _, err := n.CatchUp(t.Context(), l.store.State()); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.Close(); err != nil {
+		t.Fatal(err)
+	}
+	l.disk = brokenJournal{}
+	if _, err := l.tryOpen(); !errors.Is(err, syscall.EIO) {
+		t.Fatalf("it begins: %v", err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	defer cancel()
+	if err := l.registry.Close(ctx); err != nil {
+		t.Errorf("something is still held: %v", err)
+	}
+}
+
+func TestJournalLinesWithoutADigest(t *testing.T) {
+	for _, spoil := range []func(*Entry){func(e *Entry) { e.Digest = "" }, func(e *Entry) { e.Environment = "" }, func(e *Entry) { e.ActivationIndex = 0 }} {
+		e := entry("production", 1, Active)
+		if spoil(&e); e.Phase != Active {
+			t.Fatal(e)
+		}
+		line, err := e.line()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := ParseEntry(line); err == nil {
+			t.Errorf("%s became %+v", line, got)
+		}
+	}
 }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
 )
 
 // oldHistory is a state file of a Honua.Server that ran here before.
@@ -79,5 +81,21 @@ func TestCopiedBackStateFilesAreKeptOnce(t *testing.T) {
 	}
 	if err := n.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+// The file of a cluster's own node names at least one deployment that the cluster knows, not necessarily the newest.
+func TestFilesOfThisCluster(t *testing.T) {
+	l, _ := deployed(t)
+	known := l.environment().CurrentID
+	for text, want := range map[string]bool{
+		`{"history":[{"id":"forgotten"},{"id":"` + known + `"}]}`: false, `{"history":[{"id":"forgotten"}]}`: true, `{}`: false, `garbage`: true,
+	} {
+		if foreign(l.store.State(), []byte(text)) != want {
+			t.Errorf("%s is of another program: %t", text, !want)
+		}
+	}
+	if underWay(l.store.State(), &fsm.Environment{Name: "new"}) {
+		t.Error("an environment without deployments is about to change")
 	}
 }

@@ -276,3 +276,57 @@ func eventually(t *testing.T, holds func() bool) {
 	}
 	t.Fatalf("it does not hold after %v", within)
 }
+
+// In each case of these tests, one check alone decides.
+
+func TestConfigNeedsItsParts(t *testing.T) {
+	good := newLab(t).open().config
+	if err := good.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	for name, spoil := range map[string]func(*Config){
+		"NodeID": func(c *Config) { c.NodeID = "" }, "Incarnation": func(c *Config) { c.Incarnation = "" }, "DataDirectory": func(c *Config) { c.DataDirectory = "" },
+		"StateDirectory": func(c *Config) { c.StateDirectory = "" }, "ApprovalDirectory": func(c *Config) { c.ApprovalDirectory = "" },
+		"Store": func(c *Config) { c.Store = nil }, "Registry": func(c *Config) { c.Registry = nil }, "CaughtUp": func(c *Config) { c.CaughtUp = nil },
+		"Settings": func(c *Config) { c.Settings = nil }, "Now": func(c *Config) { c.Now = nil }, "Logger": func(c *Config) { c.Logger = nil },
+	} {
+		bad := good
+		spoil(&bad)
+		if err := bad.Validate(); !errors.Is(err, ErrConfig) || !strings.HasSuffix(err.Error(), name) {
+			t.Errorf("without %s: %v", name, err)
+		}
+	}
+}
+
+func TestWhatANodeHasReached(t *testing.T) {
+	n := &Node{serves: map[string]serving{}, advanced: make(chan struct{})}
+	n.note("production", serving{Entry: Entry{Epoch: 2, ActivationIndex: 4}})
+	for request, want := range map[*pb.VerifyRequest]bool{
+		{Environment: "production", ActivationIndex: 4}: true, {Environment: "production", ActivationIndex: 5}: false, {Environment: "other"}: false,
+	} {
+		if n.Reached(request) != want {
+			t.Errorf("%v: %t", request, !want)
+		}
+	}
+	if n.noteDrift(Serving{Environment: "production", Epoch: 1, ActivationIndex: 4}, "layer roads: gone") {
+		t.Error("the drift from before a restore was put down to what is served now")
+	}
+}
+
+// A node may still serve an environment that the state does not have any more, such as after a restore. The leader is not
+// told of it, because it could not record that.
+func TestStatusOfUnknownEnvironments(t *testing.T) {
+	_, n := deployed(t)
+	n.note("forgotten", serving{Entry: Entry{ActivationIndex: 4}})
+	answer, err := n.GetNodeStatus(t.Context(), &pb.GetNodeStatusRequest{})
+	if err != nil || len(answer.GetServes()) != 1 || answer.GetServes()[0].GetEnvironment() != labEnvironment {
+		t.Errorf("%v, %v", answer.GetServes(), err)
+	}
+}
+
+// A node that is stopped before it has caught up ends.
+func TestEndBeforeItHasCaughtUp(t *testing.T) {
+	l := newLab(t)
+	l.caughtUp.Store(false)
+	l.run(l.open())()
+}

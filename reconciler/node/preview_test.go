@@ -110,3 +110,12 @@ func TestPreviewOfWhatIsGone(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+func TestPreviewsThatThereAreNot(t *testing.T) {
+	l := newLab(t)
+	n := l.open()
+	defer func() { _ = n.Close() }()
+	if _, _, err := n.Preview(t.Context(), "my-env-1"); !errors.Is(err, ErrNoPreview) || !strings.Contains(err.Error(), "no deployment") {
+		t.Errorf("an unknown deployment: %v", err)
+	}
+}

@@ -292,3 +292,25 @@ func TestNoPasswordInTheClear(t *testing.T) {
 		}
 	}
 }
+
+// address is a connection that only has addresses.
+type address struct {
+	net.Conn
+	remote net.Addr
+}
+
+func (a address) RemoteAddr() net.Addr { return a.remote }
+
+// Only a server on this machine may offer no encryption.
+func TestServersOnThisMachine(t *testing.T) {
+	for want, remotes := range map[bool][]net.Addr{
+		true:  {&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}, &net.TCPAddr{IP: net.IPv6loopback}},
+		false: {&net.TCPAddr{IP: net.IPv4(192, 0, 2, 7)}, &net.UnixAddr{Name: "/run/mail"}},
+	} {
+		for _, remote := range remotes {
+			if got := onThisMachine(address{remote: remote}); got != want {
+				t.Errorf("%s on this machine: %v", remote, got)
+			}
+		}
+	}
+}

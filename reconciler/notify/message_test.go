@@ -9,6 +9,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // occasions are events as the state machine makes them, one of each kind and some variants.
@@ -77,6 +78,22 @@ func TestClip(t *testing.T) {
 		got := clip(text, 4)
 		if size := len(utf16.Encode([]rune(got))); size > 4 || len(utf16.Encode([]rune(text))) <= 4 && got != text || got != text && !strings.HasSuffix(got, "…") {
 			t.Errorf("%q becomes %q, of %d", text, got, size)
+		}
+	}
+}
+
+// Slack's answers are named only if they are known, because other texts may be confidential.
+func TestWhatSlackSays(t *testing.T) {
+	for answer, want := range map[string]string{
+		`{"ok":false,"error":"not_in_channel"}`: "Slack refuses it: not_in_channel",
+		`{"ok":false,"error":"secret words"}`:   "Slack refuses it",
+		`<html>sign in</html>`:                  "it does not answer as Slack does",
+	} {
+		r := newRig(t, &pb.NotificationValue{Name: "chat", Type: "slack", Url: "${URL}", Token: "${TOKEN}", Channel: "C1"})
+		r.server(ok(answer))
+		r.approval()
+		if f := r.fails("chat"); f.problem != want {
+			t.Errorf("%s: %s", answer, f.problem)
 		}
 	}
 }

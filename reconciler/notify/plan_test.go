@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -90,4 +91,37 @@ func TestForeignClaims(t *testing.T) {
 	r.wants(r.plan("mail", 0, nil), Claim, 12)
 	r.record("mail", 12, claimed)
 	r.wants(r.plan("mail", 0, nil), Send, 12) // a mail can be recognised by its id
+}
+
+// proposer gives the same result for every command.
+type proposer fsm.Result
+
+func (p proposer) Propose(context.Context, uint64, *pb.Payload) (fsm.Result, error) {
+	return fsm.Result(p), nil
+}
+
+// A record counts only if the state machine accepted it, and if the state of this node has it.
+func TestRecordsThatDoNotCount(t *testing.T) {
+	r := newRig(t)
+	applied := r.Store().State().Index()
+	record := func(ctx context.Context, result fsm.Result) bool {
+		config := r.config
+		config.Proposer = proposer(result)
+		n, err := New(config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return (&deliveryWorker{Notifier: n}).record(ctx, &pb.RecordDelivery{})
+	}
+	if !record(t.Context(), fsm.Result{Index: applied}) {
+		t.Error("a good record does not count")
+	}
+	if record(t.Context(), fsm.Result{Index: applied, Refusal: &fsm.Refusal{Class: fsm.ClassAborted}}) {
+		t.Error("a refused record counts")
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	go cancel()
+	if record(ctx, fsm.Result{Index: applied + 1}) {
+		t.Error("a record that never arrived counts")
+	}
 }

@@ -1,6 +1,8 @@
 package registry
 
-import "testing"
+import (
+	"testing"
+)
 
 func TestExtentsAreOnTheMap(t *testing.T) {
 	for _, test := range []struct{ from, to, west, east float64 }{
@@ -28,6 +30,22 @@ func TestLongitudesBeyondTheAntimeridian(t *testing.T) {
 		box := BBox{MinX: test.from, MaxX: test.to, MinY: test.latitude, MaxY: test.latitude}
 		if got := box.MayBeDegrees(); got != test.want {
 			t.Errorf("%+v: %v", box, got)
+		}
+	}
+}
+
+// Eastings of systems that do not go round the earth are never beyond its edge.
+func TestBeyondTheAntimeridian(t *testing.T) {
+	for box, want := range map[BBox]bool{
+		{MinX: 170, MaxX: 190}:                            true,
+		{MinX: -190, MaxX: -170}:                          true,
+		{MinX: -180, MaxX: 180}:                           false,
+		{MinX: 300_000, MaxX: 400_000, SRID: 25832}:       false,
+		{MinX: 0, MaxX: 21_000_000, SRID: WebMercator}:    true,
+		{MinX: -300, MaxX: 20_000_000, SRID: WebMercator}: false,
+	} {
+		if box.IsBeyond() != want {
+			t.Errorf("%+v is beyond: %t", box, !want)
 		}
 	}
 }

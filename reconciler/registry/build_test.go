@@ -111,3 +111,17 @@ func TestProbe(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// An author of a commit must not choose which program gets a password: another type of the same source is another source.
+func TestAnotherTypeIsAnotherSource(t *testing.T) {
+	source := catalog.DataSource{ID: "d", Type: catalog.TypeGeoPackage, ConnectionString: "${SECRET}"}
+	next := &catalog.Model{DataSources: []catalog.DataSource{source}, Services: []catalog.Service{{Layers: []catalog.Layer{{ID: "l", DataSource: "d"}}}}}
+	for _, kind := range []string{catalog.TypeGeoPackage, catalog.TypeGeoJSON} {
+		before := source
+		before.Type = kind
+		_, withheld := InUse(next, &catalog.Model{DataSources: []catalog.DataSource{before}}, nil)
+		if same := kind == source.Type; (len(withheld) == 0) != same {
+			t.Errorf("a %s that was a %s: %+v", source.Type, kind, withheld)
+		}
+	}
+}

@@ -141,3 +141,10 @@ func TestUnknownDataSourceOfLayer(t *testing.T) {
 		t.Errorf("Build = %v, %v", c, problems)
 	}
 }
+
+func TestEnvironmentsWithoutCatalog(t *testing.T) {
+	r, _ := newTestRegistry(t, &fakeDriver{}, nil)
+	if digest, ok := r.Digest("production"); ok {
+		t.Errorf("it serves %q", digest)
+	}
+}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 func testExpander(values map[string]string) expander {
@@ -131,5 +133,20 @@ func TestConfigValidate(t *testing.T) {
 		if err := bad.Validate(); !errors.Is(err, ErrConfig) {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+// An empty value is no secret. Without secrets, errors stay as they are.
+func TestRedactsOnlySecrets(t *testing.T) {
+	x, err := testExpander(map[string]string{"EMPTY": ""}).expand("Host=db;Password=${EMPTY}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := x.redact("cannot dial"); got != "cannot dial" {
+		t.Errorf("with an empty secret: %s", got)
+	}
+	cause := fmt.Errorf("reading: %w", &cql.Error{})
+	if got := (expansion{}).redactError(cause); got != cause {
+		t.Errorf("without secrets: %v", got)
 	}
 }

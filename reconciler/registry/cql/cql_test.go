@@ -1,6 +1,7 @@
 package cql
 
 import (
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
@@ -259,3 +260,25 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestValuesOfDifferentKindsHaveNoOrder(t *testing.T) {
+	values := []any{"2", int64(2), 2.5, json.Number("20000000000000000001"), true, moment(2)}
+	for i, a := range values {
+		for j, b := range values {
+			numbers := i >= 1 && i <= 3 && j >= 1 && j <= 3
+			if order, ok := compare(keyed(a), keyed(b)); ok != (numbers || i == j) || ok && order != sign(i-j) {
+				t.Errorf("%v and %v: %d, %t", a, b, order, ok)
+			}
+		}
+	}
+}
+
+// keyed returns the key of a long number, and other values as they are.
+func keyed(value any) any {
+	if long, ok := value.(json.Number); ok {
+		return decimalKey(long)
+	}
+	return value
+}
+
+func sign(n int) int { return max(-1, min(n, 1)) }

@@ -1,7 +1,10 @@
 package geojson
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -12,6 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 const cities = `{
@@ -221,6 +225,83 @@ func TestExtentAndWidths(t *testing.T) {
 		}
 		if box, description = look(); box.MinX != -190 || description.Bits["population"] != want {
 			t.Errorf("%s: %v, %v bits", number, box, description.Bits)
+		}
+	}
+}
+
+// In each case of these tests, one check alone decides.
+
+const twoTowns = `{"type":"FeatureCollection","features":[
+{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[7,51]},"properties":{"name":"open"}},
+{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[8,52]},"properties":{"name":"secret"}}]}`
+
+// A file that came with a commit is served only as long as it is that file.
+func TestCommittedFilesAreWhatWasCommitted(t *testing.T) {
+	dir := t.TempDir()
+	sum := sha256.Sum256([]byte(twoTowns))
+	file := catalog.DataFile{Path: "data/towns.geojson", SHA256: hex.EncodeToString(sum[:]), Size: int64(len(twoTowns))}
+	open := func(repository string) (registry.Source, error) {
+		t.Helper()
+		driver, err := New(Config{DataDirectory: t.TempDir(), RepositoryDirectory: repository, Logger: slog.New(slog.DiscardHandler)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return driver.Open(t.Context(), registry.Spec{Data: file})
+	}
+	write := func(content string) {
+		t.Helper()
+		if err := os.WriteFile(filepath.Join(dir, file.SHA256), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write(twoTowns)
+	if _, err := open(""); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), "not available here") {
+		t.Errorf("without a folder for such files: %v", err)
+	}
+	source, err := open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	layer := &catalog.Layer{ID: "towns"}
+	where, err := cql.ParseText("name <> 'secret'", cql.Schema{Properties: []catalog.Property{{Name: "name", Type: "string"}}, EPSG: registry.WGS84})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for id, hidden := range map[string]bool{"1": false, "2": true, "3": true} {
+		if feature, err := source.(registry.Selector).Select(t.Context(), layer, id, where, registry.CRS{}); errors.Is(err, registry.ErrFeatureNotFound) != hidden {
+			t.Errorf("feature %s: %s, %v", id, feature, err)
+		}
+	}
+	write(strings.ReplaceAll(twoTowns, "secret", "public"))
+	if _, err := open(dir); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), "was changed") {
+		t.Errorf("a file that was changed: %v", err)
+	}
+}
+
+// Half a file from a commit is named by its path there, not by its name on the node's disk.
+func TestCommittedFileThatIsNoGeoJSON(t *testing.T) {
+	dir, half := t.TempDir(), twoTowns[:40]
+	file := catalog.DataFile{Path: "data/towns.geojson", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(half))), Size: int64(len(half))}
+	if err := os.WriteFile(filepath.Join(dir, file.SHA256), []byte(half), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	driver, err := New(Config{DataDirectory: t.TempDir(), RepositoryDirectory: dir, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = driver.Open(t.Context(), registry.Spec{Data: file})
+	if want := "data/towns.geojson: data source unavailable: not a GeoJSON FeatureCollection"; err == nil || !strings.HasPrefix(err.Error(), want) {
+		t.Errorf("%v, want %s", err, want)
+	}
+}
+
+func TestSettingsAndNamesOfFiles(t *testing.T) {
+	if _, err := New(Config{DataDirectory: "data", Logger: slog.New(slog.DiscardHandler), MaxFileBytes: -1}); !errors.Is(err, ErrConfig) {
+		t.Errorf("a negative size: %v", err)
+	}
+	for connection, want := range map[string]string{"File=": "it names no file", "towns.geojson\x00.png": "the path holds a NUL byte"} {
+		if _, err := parseConnection(connection); err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("%q: %v", connection, err)
 		}
 	}
 }

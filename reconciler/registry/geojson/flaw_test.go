@@ -186,3 +186,62 @@ func TestPagesContinueFromAFeature(t *testing.T) {
 		t.Errorf("%+v, %v", page, err)
 	}
 }
+
+// flawsOf returns what is wrong with the features of a file.
+func flawsOf(t *testing.T, features string) []string {
+	t.Helper()
+	d, err := decode([]byte(`{"type":"FeatureCollection","features":[{"type":"Feature"},` + features + `]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var reasons []string
+	for _, f := range d.flaws {
+		reasons = append(reasons, f.reason)
+	}
+	return reasons
+}
+
+// A faulty feature is served without its faulty part, and the warning names this part.
+func TestFaultyParts(t *testing.T) {
+	for features, want := range map[string]string{
+		`null`:                                  "it is null, no feature",
+		`{"type":"Point","coordinates":[7,51]}`: `its type is "Point", not "Feature"`,
+	} {
+		if got := flawsOf(t, features); len(got) != 1 || got[0] != want {
+			t.Errorf("%s: %q, want %q", features, got, want)
+		}
+	}
+	for geometry, want := range map[string]string{
+		`"POINT(7 51)"`:                             "neither an object nor null",
+		`{"type":"Point","coordinates":[]}`:         "a point without coordinates",
+		`{"type":"Point","coordinates":["7","51"]}`: "coordinates are not those of its type",
+		`{"type":"LineString"}`:                     "coordinates are not those of its type",
+		`{"type":"LineString","coordinates":{}}`:    "coordinates are not those of its type",
+		`{"type":"GeometryCollection","geometries":{"type":"Point","coordinates":[7,51]}}`: `a GeometryCollection without an array "geometries"`,
+	} {
+		if got := flawsOf(t, `{"type":"Feature","geometry":`+geometry+`}`); len(got) != 1 || got[0] != "geometry: "+want {
+			t.Errorf("%s: %q, want %q", geometry, got, want)
+		}
+	}
+}
+
+// A file whose points are all empty has nothing on the map, but its features can be read.
+func TestEmptyPointsAreNoFault(t *testing.T) {
+	if _, err := decode([]byte(`{"type":"FeatureCollection","features":[{"type":"Feature","geometry":{"type":"Point","coordinates":[]}}]}`)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestPositionsThatAreNoDegrees(t *testing.T) {
+	for position, outside := range map[string]bool{
+		"[360,90]": false, "[-360,-90]": false, "[901,51]": true, "[-901,51]": true, "[7,91]": true, "[7,-91]": true,
+	} {
+		d, err := decode([]byte(`{"type":"Point","coordinates":` + position + `}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if findings := d.checkReferenceSystem(wgs84); (len(findings) > 0) != outside {
+			t.Errorf("%s: %v", position, findings)
+		}
+	}
+}

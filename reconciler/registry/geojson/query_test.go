@@ -314,3 +314,132 @@ func BenchmarkQuery(b *testing.B) {
 		})
 	}
 }
+
+func TestBoxesThatMeet(t *testing.T) {
+	area := box{0, 0, 10, 10}
+	for b, want := range map[box]struct{ meets, inside bool }{
+		{1, 1, 2, 2}: {true, true}, {0, 0, 10, 10}: {true, true},
+		{-1, 1, 2, 2}: {true, false}, {1, -1, 2, 2}: {true, false}, {1, 1, 11, 2}: {true, false}, {1, 1, 2, 11}: {true, false},
+		{-2, 1, -1, 2}: {}, {11, 1, 12, 2}: {}, {1, -2, 2, -1}: {}, {1, 11, 2, 12}: {},
+	} {
+		if b.meets(area) != want.meets || b.inside(area) != want.inside {
+			t.Errorf("%v meets: %t, is inside: %t", b, b.meets(area), b.inside(area))
+		}
+	}
+}
+
+// Only columns that everybody may see are left of a feature that is shown for comparison.
+func TestFeaturesWithSomeColumns(t *testing.T) {
+	const feature = `{"type":"Feature","id":1,"geometry":null,"properties":{"name":"Ann","salary":5}}`
+	for want, columns := range map[string]map[string]bool{
+		`"properties":{"name":"Ann","salary":5}}`: nil, `"properties":{"name":"Ann"}}`: {"name": true}, `"properties":{}}`: {},
+	} {
+		if got := string(WithColumns([]byte(feature), columns)); !strings.HasSuffix(got, want) {
+			t.Errorf("of %v: %s", columns, got)
+		}
+	}
+}
+
+// A property is a list of texts if it is nothing else in any feature.
+func TestListsOfTexts(t *testing.T) {
+	d, err := decode([]byte(`{"type":"FeatureCollection","features":[
+{"type":"Feature","properties":{"tags":["a"],"either":["a"],"numbers":["a",1],"nothing":[],"object":{"a":"b"},"text":"a","null":null}},
+{"type":"Feature","properties":{"tags":null,"either":"a","numbers":["a"],"nothing":["a"],"object":["a"],"text":"b","null":null}}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{"tags": true, "either": false, "numbers": false, "nothing": false, "object": false, "text": false, "null": false, "missing": false} {
+		if got := d.summary.hasTextLists(name); got != want {
+			t.Errorf("%s is a list of texts: %t", name, got)
+		}
+	}
+}
+
+func TestFilesWithoutPlacesHaveNoExtent(t *testing.T) {
+	d, err := decode([]byte(`{"type":"FeatureCollection","features":[{"type":"Feature"}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if extent := d.tree.extent(); extent != nil || d.beyond {
+		t.Errorf("%+v, beyond the antimeridian: %t", extent, d.beyond)
+	}
+}
+
+const parcels = `{"type":"FeatureCollection","features":[
+{"type":"Feature","id":"a","geometry":{"type":"LineString","coordinates":[[0,0],[10,10]]},"properties":{"use":"farm","area":2}},
+{"type":"Feature","id":"b","geometry":{"type":"Point","coordinates":[9,1]},"properties":{"use":"road","area":null}},
+{"type":"Feature","id":"c","geometry":{"type":"Point","coordinates":[8,1]},"properties":{"use":"farm","area":1}},
+{"type":"Feature","id":"d","geometry":{"type":"Point","coordinates":[7,1]},"properties":{"use":null,"area":3}},
+{"type":"Feature","id":"e","geometry":{"type":"Point","coordinates":[20,20]},"properties":{"use":"farm","area":null}}]}`
+
+// idsOf returns the ids of a page.
+func idsOf(t *testing.T, s registry.Source, q registry.Query) (ids string, page registry.Page) {
+	t.Helper()
+	page, err := s.Query(t.Context(), &catalog.Layer{}, q, func(feature []byte) error {
+		var f struct{ ID string }
+		defer func() { ids += f.ID }()
+		return json.Unmarshal(feature, &f)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ids, page
+}
+
+// A box contains what is in it, not what surrounds it, in every order.
+func TestBoxesAndOrders(t *testing.T) {
+	driver, _ := testDriver(t, map[string]string{"parcels.geojson": parcels})
+	s, corner := open(t, driver, "parcels.geojson"), &registry.BBox{MinX: 6, MinY: 0, MaxX: 10, MaxY: 2}
+	byUse := []registry.Sort{{Property: "use"}, {Property: "area", Descending: true}}
+	for want, q := range map[string]registry.Query{
+		"bcd": {Limit: 9, BBox: corner}, "cbd": {Limit: 9, BBox: corner, Sort: byUse}, "acebd": {Limit: 9, Sort: byUse},
+	} {
+		if got, _ := idsOf(t, s, q); got != want {
+			t.Errorf("%s, not %s", got, want)
+		}
+	}
+	// Pages of one feature show the same, forwards and back.
+	forwards, backwards := "", ""
+	for q := (registry.Query{Limit: 1, Sort: byUse}); ; {
+		ids, page := idsOf(t, s, q)
+		forwards += ids
+		if q.From = page.Next; q.From == nil {
+			q.From = page.Previous
+			for q.From != nil {
+				ids, page = idsOf(t, s, q)
+				backwards += ids
+				q.From = page.Previous
+			}
+			break
+		}
+	}
+	if forwards != "acebd" || backwards != "beca" {
+		t.Errorf("%s, and back %s", forwards, backwards)
+	}
+}
+
+// A cursor counts only for the order, and the ids, for which it was made.
+func TestCursorsOfSomethingElse(t *testing.T) {
+	driver, _ := testDriver(t, map[string]string{"parcels.geojson": parcels})
+	s, byUse := open(t, driver, "parcels.geojson"), []registry.Sort{{Property: "use"}}
+	_, plain := idsOf(t, s, registry.Query{Limit: 1})
+	_, sorted := idsOf(t, s, registry.Query{Limit: 1, Sort: byUse})
+	noKey := registry.Query{Sort: byUse}.Order("")
+	for name, test := range map[string]struct {
+		column string
+		sort   []registry.Sort
+		from   registry.Cursor
+	}{
+		"of the file's order":           {"", byUse, *plain.Next},
+		"of another order":              {"", []registry.Sort{{Property: "area"}}, *sorted.Next},
+		"of a sorted order":             {"", nil, *sorted.Next},
+		"for ids that are not there":    {"gone", nil, registry.Cursor{Value: plain.Next.Value}},
+		"for an order without ids":      {"gone", byUse, registry.Cursor{Key: noKey, Value: sorted.Next.Value}},
+		"with a value that is no value": {"", byUse, registry.Cursor{Key: sorted.Next.Key, Value: `["farm","1:a"]`}},
+	} {
+		_, err := s.Query(t.Context(), &catalog.Layer{IDColumn: test.column}, registry.Query{Limit: 1, Sort: test.sort, From: &test.from}, func([]byte) error { return nil })
+		if !errors.Is(err, registry.ErrCursor) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

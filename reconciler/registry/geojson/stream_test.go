@@ -186,3 +186,16 @@ func FuzzStream(f *testing.F) {
 		}
 	})
 }
+
+// A file with a damaged character is streamed exactly if it is served, and refused with the same reason.
+func TestStreamsOfDamagedFiles(t *testing.T) {
+	const content = `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"geometry":null,"properties":{"a":1}}]}`
+	for i := range content {
+		damaged := content[:i] + ";" + content[i+1:]
+		_, want := decode([]byte(damaged))
+		got := streamOf(damaged).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil })
+		if (got == nil) != (want == nil) || got != nil && got.Error() != want.Error() {
+			t.Errorf("%s: %v, not %v", damaged, got, want)
+		}
+	}
+}

@@ -18,3 +18,31 @@ func TestValuesThatAreNoGeometry(t *testing.T) {
 		}
 	}
 }
+
+func TestSpatiaLitePoints(t *testing.T) {
+	// The results of GeomFromText('POINT(1 2)', 4326) and of TinyPointEncode of it.
+	full := "0001e6100000000000000000f03f0000000000000040000000000000f03f00000000000000407c01000000000000000000f03f0000000000000040fe"
+	tiny := "0081e610000001000000000000f03f0000000000000040fe"
+	for _, text := range []string{full, tiny} {
+		geometry, err := parseGeometry(unhex(t, text))
+		if want := "0101000000000000000000f03f0000000000000040"; err != nil || string(geometry.wkb) != string(unhex(t, want)) {
+			t.Errorf("%s: %x, %v", text, geometry.wkb, err)
+		}
+		for name, spoil := range map[string]func([]byte) []byte{
+			"cut off":       func(b []byte) []byte { return append(b[:8:8], liteEnd) },
+			"another begin": func(b []byte) []byte { b[0] = 2; return b },
+			"another end":   func(b []byte) []byte { b[len(b)-1] = 0; return b },
+		} {
+			if isSpatiaLite(spoil(unhex(t, text))) {
+				t.Errorf("%s: it is taken for a geometry of SpatiaLite", name)
+			}
+		}
+	}
+	for _, kind := range []byte{0, 5} {
+		b := unhex(t, tiny)
+		b[6] = kind
+		if _, err := parseGeometry(b); !errors.Is(err, errBlob) {
+			t.Errorf("a point of kind %d: %v", kind, err)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package geopackage
 
 import (
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -139,5 +140,55 @@ func TestReplacedFile(t *testing.T) {
 	}
 	if got, _ := collect(t, source, townLayer(), registry.Query{}); len(got) != 9 {
 		t.Errorf("%d features of a file that is gone", len(got))
+	}
+}
+
+// An index on an expression, or on several columns, makes no ids unique.
+func TestIDsThatAreNotUnique(t *testing.T) {
+	s, layer := parcels(t), parcelLayer()
+	for column, unique := range map[string]bool{"fid": true, "public": false, "key": false} {
+		layer.IDColumn = column
+		findings, err := s.Check(t.Context(), layer)
+		if said := slices.ContainsFunc(findings, func(f registry.Finding) bool { return f.Field == "idColumn" }); err != nil || said == unique {
+			t.Errorf("%s: %v, %v", column, findings, err)
+		}
+	}
+}
+
+// A table that changed after a deployment was checked is not read with what is left of it.
+func TestTablesThatNoLongerFit(t *testing.T) {
+	good := table{name: "parcels", geometry: "geom", key: "fid", columns: []column{{name: "fid", shows: "integer"}, {name: "geom"}, {name: "use", shows: "string"}}}
+	for name, spoil := range map[string]func(*table, *catalog.Layer){
+		"":                               func(*table, *catalog.Layer) {},
+		"it is gone":                     func(t *table, _ *catalog.Layer) { t.name = "" },
+		"its geometries are gone":        func(t *table, _ *catalog.Layer) { t.geometry = "" },
+		"its key is gone":                func(t *table, _ *catalog.Layer) { t.key = "" },
+		"a column is gone":               func(_ *table, l *catalog.Layer) { l.Properties = []catalog.Property{{Name: "owner", Type: "string"}} },
+		"a column became something else": func(_ *table, l *catalog.Layer) { l.Properties = []catalog.Property{{Name: "use", Type: "number"}} },
+	} {
+		changed, layer := good, catalog.Layer{Table: "parcels", Properties: []catalog.Property{{Name: "use", Type: "string"}}}
+		spoil(&changed, &layer)
+		if _, err := changed.planFor(&layer); errors.Is(err, registry.ErrUnavailable) != (name != "") {
+			t.Errorf("%q: %v", name, err)
+		}
+	}
+}
+
+// For a table that a database does not have, the finding suggests one that it has.
+func TestSuggestsATable(t *testing.T) {
+	dir := t.TempDir()
+	towns(t, dir)
+	driver, err := NewSQLite(Config{DataDirectory: dir, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	source, err := driver.Open(t.Context(), registry.Spec{ConnectionString: "towns.gpkg"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = source.Close() }()
+	findings, err := source.Check(t.Context(), &catalog.Layer{Table: "town", GeometryColumn: "geom"})
+	if err != nil || len(findings) != 1 || !strings.Contains(findings[0].Message, `did you mean "towns"?`) {
+		t.Errorf("%+v, %v", findings, err)
 	}
 }

@@ -63,3 +63,13 @@ func TestExtent(t *testing.T) {
 		t.Errorf("%v bits, %v", description, err)
 	}
 }
+
+func TestTablesWithoutPlacesHaveNoExtent(t *testing.T) {
+	s := parcels(t).(registry.Bounded)
+	if extent, err := s.Extent(t.Context(), &catalog.Layer{ID: "nowhere", Table: "nowhere"}); extent != nil || err != nil {
+		t.Errorf("%+v, %v", extent, err)
+	}
+	if extent, err := s.Extent(t.Context(), parcelLayer()); err != nil || *extent != (registry.BBox{MaxX: 10, MaxY: 10, SRID: registry.WGS84}) {
+		t.Errorf("%+v, %v", extent, err)
+	}
+}

@@ -1,6 +1,7 @@
 package geopackage
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -196,4 +197,170 @@ func FuzzParseBlob(f *testing.F) {
 		}
 		(&table{srid: 4326}).meets(b, []orb.Bound{{Max: orb.Point{1, 1}}}, nil)
 	})
+}
+
+// parcels makes a table with a line, places, an empty point, and values that are missing.
+func parcels(t *testing.T) registry.Source {
+	t.Helper()
+	dir := t.TempDir()
+	g := newGPKG(t, filepath.Join(dir, "parcels.gpkg"))
+	g.table("parcels", "fid INTEGER PRIMARY KEY, geom BLOB, use TEXT, area REAL, public BOOLEAN, key TEXT, sheet TEXT", "GEOMETRY", 4326)
+	g.table("nowhere", "fid INTEGER PRIMARY KEY, geom BLOB", "GEOMETRY", 4326)
+	empty := pointBlob(orb.Point{math.NaN(), math.NaN()})
+	empty[3] |= 0x10
+	g.run(`CREATE UNIQUE INDEX folded ON parcels (lower(key))`)
+	g.run(`INSERT INTO parcels VALUES (1, ?, 'farm', 2, 1, 'AB1', 'A')`, lineBlob(orb.LineString{{0, 0}, {10, 10}}))
+	g.run(`INSERT INTO parcels VALUES (2, ?, 'road', NULL, 0, 'AB2', 'A')`, pointBlob(orb.Point{9, 1}))
+	g.run(`INSERT INTO parcels VALUES (3, ?, 'farm', 1, 1, 'CD3', 'B')`, pointBlob(orb.Point{8, 1}))
+	g.run(`INSERT INTO parcels VALUES (4, ?, NULL, 9e999, 1, 'CD4', 'B')`, pointBlob(orb.Point{7, 1}))
+	g.run(`INSERT INTO parcels VALUES (5, ?, 'farm', NULL, 0, 'CD5', 'B')`, empty)
+	finish(t, g)
+	return mustOpen(t, dir, "parcels.gpkg")
+}
+
+func parcelLayer() *catalog.Layer {
+	return &catalog.Layer{ID: "parcels", Table: "parcels", GeometryColumn: "geom", SRID: 4326, Properties: []catalog.Property{
+		{Name: "use", Type: "string"}, {Name: "area", Type: "number"}, {Name: "public", Type: "boolean"}, {Name: "key", Type: "uuid"}, {Name: "sheet", Type: "string"},
+	}}
+}
+
+// idsOf returns the ids of a page, which have one digit.
+func idsOf(t *testing.T, s registry.Source, q registry.Query) (string, registry.Page) {
+	t.Helper()
+	features, page := collect(t, s, parcelLayer(), q)
+	ids := ""
+	for _, feature := range features {
+		_, after, _ := strings.Cut(feature, `"id":`)
+		ids += after[:1]
+	}
+	return ids, page
+}
+
+func TestWhatFiltersSelect(t *testing.T) {
+	s := parcels(t)
+	corner := &registry.BBox{MinX: 6, MinY: 0, MaxX: 10, MaxY: 2}
+	schema := cql.Schema{Geometry: "geom", EPSG: registry.WGS84, Degrees: true, Properties: parcelLayer().Properties}
+	parsed := func(text string) *cql.Filter {
+		t.Helper()
+		where, err := cql.ParseText(text, schema)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return where
+	}
+	other := func(name, kind string, value any) *cql.Filter {
+		return condition.Where(&cql.Comparison{Property: name, Type: kind, Operator: cql.Equal, Value: value})
+	}
+	for name, test := range map[string]struct {
+		query registry.Query
+		want  string
+	}{
+		"a corner, without the line round it": {registry.Query{BBox: corner}, "234"},
+		"an area and a box":                   {registry.Query{BBox: corner, Where: parsed("S_INTERSECTS(geom,BBOX(0,0,8,5))")}, "34"},
+		"a pattern for keys":                  {registry.Query{Where: parsed("key LIKE 'ab%'")}, "12"},
+		"a very long pattern":                 {registry.Query{Where: parsed("NOT CASEI(use) LIKE '" + strings.Repeat("a", 13_000) + "'")}, "1235"},
+		"a text that was made of keys":        {registry.Query{Where: other("sheet", "uuid", "a")}, "12"},
+		"a boolean that became a number":      {registry.Query{Where: other("area", "boolean", true)}, ""},
+		"a number that became a boolean":      {registry.Query{Where: other("public", "number", int64(1))}, ""},
+	} {
+		if got, _ := idsOf(t, s, test.query); got != test.want {
+			t.Errorf("%s: %q, not %q", name, got, test.want)
+		}
+	}
+}
+
+// A filter on a column that is gone selects nothing, and never by another column.
+func TestFiltersOnColumnsThatAreGone(t *testing.T) {
+	s, layer := parcels(t), parcelLayer()
+	gone := catalog.Property{Name: "owner", Type: "string"}
+	for i, text := range []string{"owner LIKE 'f%'", "owner = 2", "owner = TRUE"} {
+		gone.Type = []string{"string", "number", "boolean"}[i]
+		where, err := cql.ParseText(text, cql.Schema{Properties: []catalog.Property{gone}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		layer.Properties = parcelLayer().Properties[i : i+1] // a column in which the value occurs
+		if got, _ := collect(t, s, layer, registry.Query{Where: where}); len(got) > 0 {
+			t.Errorf("%s: %s", text, got)
+		}
+	}
+}
+
+// Pages of one feature show the same as one page, forwards and back. What has no value comes last.
+func TestPagesOfSortedFeatures(t *testing.T) {
+	s := parcels(t)
+	for want, by := range map[string][]registry.Sort{
+		"13524": {{Property: "use"}, {Property: "area", Descending: true}},
+		"21354": {{Property: "use", Descending: true}, {Property: "public", Descending: true}},
+		"12345": {{Property: "gone"}},
+	} {
+		forwards, backwards := "", ""
+		q := registry.Query{Limit: 1, Sort: by}
+		for more := true; more; more = q.From != nil {
+			ids, page := idsOf(t, s, q)
+			forwards += ids
+			if q.From = page.Next; q.From == nil {
+				q.From = page.Previous
+				break
+			}
+		}
+		for q.From != nil {
+			ids, page := idsOf(t, s, q)
+			backwards = ids + backwards
+			q.From = page.Previous
+		}
+		if forwards != want || backwards != want[:4] {
+			t.Errorf("%s, and back %s; not %s", forwards, backwards, want)
+		}
+	}
+}
+
+// A cursor counts only for the order, and the ids, for which it was made.
+func TestCursorsOfSomethingElse(t *testing.T) {
+	s, byUse := parcels(t), []registry.Sort{{Property: "use"}}
+	_, plain := idsOf(t, s, registry.Query{Limit: 1})
+	_, sorted := idsOf(t, s, registry.Query{Limit: 1, Sort: byUse})
+	for name, test := range map[string]struct {
+		column string
+		sort   []registry.Sort
+		from   registry.Cursor
+	}{
+		"of the file's order":           {"", byUse, *plain.Next},
+		"of a sorted order":             {"", nil, *sorted.Next},
+		"of another order":              {"", []registry.Sort{{Property: "key"}}, *sorted.Next},
+		"for ids that are not unique":   {"use", nil, registry.Cursor{Value: "tfarm"}},
+		"with a value of no known kind": {"", byUse, registry.Cursor{Key: sorted.Next.Key, Value: `["farm","i1"]`}},
+	} {
+		layer := parcelLayer()
+		layer.IDColumn = test.column
+		_, err := s.Query(t.Context(), layer, registry.Query{Limit: 1, Sort: test.sort, From: &test.from}, func([]byte) error { return nil })
+		if !errors.Is(err, registry.ErrCursor) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// A request that has ended returns that, and never half of an answer. Other errors keep their meaning.
+func TestErrorsOfRequests(t *testing.T) {
+	s := parcels(t).(*source)
+	ctx, cancel := context.WithCancel(t.Context())
+	r := reader{source: s, plan: &plan{}}
+	err := r.each(ctx, s.current.Load().db, "SELECT fid, geom FROM parcels", nil, func([]any) (bool, error) {
+		cancel()
+		return false, nil
+	})
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("after the last row that was needed: %v", err)
+	}
+	if err := s.failed(ctx, errors.New("interrupted (9)")); !errors.Is(err, context.Canceled) {
+		t.Errorf("of SQLite: %v", err)
+	}
+	for _, known := range []error{registry.ErrUnavailable, registry.ErrCRS, registry.ErrCursor, registry.ErrFeatureNotFound} {
+		if err := s.failed(t.Context(), known); err != known {
+			t.Errorf("%v became %v", known, err)
+		}
+	}
+	if err := s.failed(t.Context(), errors.New("disk I/O error")); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), `"parcels.gpkg"`) {
+		t.Errorf("%v", err)
+	}
 }

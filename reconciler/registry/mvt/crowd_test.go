@@ -5,6 +5,10 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/paulmach/orb"
+
+	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // The result is the same as if the spots were doubled step by step.
@@ -44,5 +48,34 @@ func TestOnePerSpot(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("%+v: %d features, not %d", test, len(got), len(want))
 		}
+	}
+}
+
+// A long wall and a high tower are larger than a pixel, so a crowded tile shows them as well.
+func TestCrowdKeepsWhatIsLargeInOneDirection(t *testing.T) {
+	crowd := NewCrowd(registry.Tile{Limit: 1})
+	pixel := 2 * edge / Pixels
+	boxes := map[uint64]orb.Bound{
+		1: {Max: orb.Point{3 * pixel, 0}},
+		2: {Max: orb.Point{0, 3 * pixel}},
+		3: {},
+		4: {Max: orb.Point{pixel / 2, pixel / 2}},
+	}
+	for key := range uint64(4) {
+		if small := crowd.Add(key+1, boxes[key+1]); small != (key >= 2) {
+			t.Errorf("%d is small: %v", key+1, small)
+		}
+	}
+	if chosen := crowd.Choose(); len(chosen) != 1 {
+		t.Errorf("%d small features are shown", len(chosen))
+	}
+	shown := 0
+	for key, box := range boxes {
+		if crowd.Has(key, box) {
+			shown++
+		}
+	}
+	if shown != 3 || !crowd.Has(1, boxes[1]) || !crowd.Has(2, boxes[2]) {
+		t.Errorf("%d features are shown", shown)
 	}
 }

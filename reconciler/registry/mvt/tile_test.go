@@ -93,3 +93,37 @@ func TestAreasWithoutArea(t *testing.T) {
 		}
 	}
 }
+
+func TestLinesAtTheEdgeOfATile(t *testing.T) {
+	const far = 1000 * Extent * unit
+	for name, test := range map[string]struct {
+		line orb.LineString
+		want string
+	}{
+		"leaves to the east":     {orb.LineString{{0, 0}, {far, 0}}, fmt.Sprintf("[[[2048 2048] [%d 2048]]]", Extent+Buffer)},
+		"comes from the west":    {orb.LineString{{-far, 0}, {0, 0}}, fmt.Sprintf("[[[%d 2048] [2048 2048]]]", -Buffer)},
+		"has no end in the east": {orb.LineString{{0, 0}, {math.Inf(1), 0}}, ""},
+	} {
+		tile := New(registry.Tile{Name: "lines"})
+		tile.Add(int64(1), test.line)
+		got := ""
+		for _, f := range tiles.Decode(t, tile.Bytes()).Features {
+			got += fmt.Sprint(f.Paths)
+		}
+		if got != test.want {
+			t.Errorf("a line that %s: %s, not %s", name, got, test.want)
+		}
+	}
+}
+
+// A hole without an area is left out, because programs cannot fill such a ring.
+func TestFlatHole(t *testing.T) {
+	tile := New(registry.Tile{Name: "areas"})
+	tile.Add(int64(1), orb.Polygon{
+		{{0, 0}, {100 * unit, 0}, {100 * unit, 100 * unit}, {0, 100 * unit}, {0, 0}},
+		{{10 * unit, 10 * unit}, {20 * unit, 10 * unit}, {15 * unit, 10 * unit}, {10 * unit, 10 * unit}},
+	})
+	if f := tiles.Decode(t, tile.Bytes()).Features; len(f) != 1 || len(f[0].Paths) != 1 {
+		t.Errorf("%+v", f)
+	}
+}

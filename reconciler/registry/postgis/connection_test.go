@@ -2,6 +2,7 @@ package postgis
 
 import (
 	"errors"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -121,4 +122,29 @@ func FuzzParseConnection(f *testing.F) {
 			t.Fatalf("%q: %v", text, err)
 		}
 	})
+}
+
+func TestSettings(t *testing.T) {
+	good := Config{Logger: slog.New(slog.DiscardHandler)}
+	for name, spoil := range map[string]func(*Config){
+		"": func(*Config) {}, "no logger": func(c *Config) { c.Logger = nil },
+		"a negative wait": func(c *Config) { c.AcquireTimeout = -1 }, "a negative interval": func(c *Config) { c.RefreshInterval = -1 },
+	} {
+		config := good
+		spoil(&config)
+		if err := config.Validate(); errors.Is(err, ErrConfig) != (name != "") {
+			t.Errorf("%q: %v", name, err)
+		}
+	}
+}
+
+// Values that people leave empty, or set to 0, mean what they mean in Npgsql.
+func TestValuesOfConnectionStrings(t *testing.T) {
+	c, err := parseConnection("Host=db;Port=;SSL Mode=;Connection Idle Lifetime=0")
+	if err != nil || c.ConnConfig.Port != 5432 || c.MaxConnIdleTime < 24*time.Hour {
+		t.Errorf("port %d, idle for %v, %v", c.ConnConfig.Port, c.MaxConnIdleTime, err)
+	}
+	if _, err := parseConnection("Host=db;Password=half;hidden;Port=5433"); err == nil || !strings.Contains(err.Error(), "put a value that holds ; into quotes") {
+		t.Error(err)
+	}
 }

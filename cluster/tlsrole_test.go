@@ -1,0 +1,35 @@
+package cluster
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"testing"
+
+	"google.golang.org/grpc/peer"
+)
+
+// The authority of the nodes also signs the certificates of people, and a certificate counts only if the authority signed it.
+func TestCertificatesOfNodes(t *testing.T) {
+	node, person := &x509.Certificate{DNSNames: []string{"node.gis"}}, &x509.Certificate{DNSNames: []string{"eve"}}
+	for name, test := range map[string]struct {
+		state tls.ConnectionState
+		ok    bool
+	}{
+		"a node":         {tls.ConnectionState{PeerCertificates: []*x509.Certificate{node}, VerifiedChains: [][]*x509.Certificate{{node}}}, true},
+		"a person":       {tls.ConnectionState{PeerCertificates: []*x509.Certificate{person}, VerifiedChains: [][]*x509.Certificate{{person}}}, false},
+		"not verified":   {tls.ConnectionState{PeerCertificates: []*x509.Certificate{node}}, false},
+		"no certificate": {tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{{node}}}, false},
+		"nothing at all": {tls.ConnectionState{}, false},
+	} {
+		if err := checkRole(test.state, "node.gis"); (err == nil) != test.ok || err != nil && !errors.Is(err, errStranger) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	for name, ctx := range map[string]context.Context{"nobody": t.Context(), "without TLS": peer.NewContext(t.Context(), &peer.Peer{})} {
+		if err := checkCaller(ctx, "node.gis"); !errors.Is(err, errStranger) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
