@@ -13,8 +13,11 @@ const (
 	Lenient Dialect = 2
 	// WithData also reads data sources whose files are in the repository. Nodes know it from format 3 of the log on.
 	WithData Dialect = 3
+	// WithAccess also reads private layers, included files, and data files of more formats anywhere in the
+	// configuration. Nodes know it from format 4 of the log on.
+	WithAccess Dialect = 4
 	// NewestDialect is the latest that this build reads.
-	NewestDialect = WithData
+	NewestDialect = WithAccess
 )
 
 // Parsed is the result of reading files in a dialect.

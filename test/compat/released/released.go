@@ -20,12 +20,14 @@ const (
 	First = "e30fa6ff97ae696eebe0f41a8e2c8bf8e993a740"
 	// Second brought format 2.
 	Second = "fff651a534cfd3d7efbad4a741e07aacb2a99bd9"
+	// Third brought format 3.
+	Third = "1bf313d7066b7e062faec3ce9391648d583cf745"
 	// Newest is the newest release.
-	Newest = Second
+	Newest = Third
 )
 
 // Commits returns the released builds, the oldest first.
-func Commits() []string { return []string{First, Second} }
+func Commits() []string { return []string{First, Second, Third} }
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
 
