@@ -46,7 +46,8 @@ func TestManyCollections(t *testing.T) {
 			t.Errorf("%s: the list is not whole", host)
 		}
 		kept, _ := b.handler.documentCaches.Load("production")
-		return kept.(*documentCache).pages[pageKey{base: "http://" + host + "/environments/production/ogc", route: routeCollections}]
+		cached, _ := kept.(*documentCache).pages.Get(pageKey{base: "http://" + host + "/environments/production/ogc", route: routeCollections})
+		return cached
 	}
 	made := map[string]*page{}
 	for range 3 {

@@ -2,9 +2,9 @@ package ogc
 
 import (
 	"fmt"
-	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/lru"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -27,17 +27,14 @@ type documentCache struct {
 	vary    []string
 	control []string // Cache-Control of successful responses; nil for none
 	cors    cors
-
-	mu    sync.RWMutex
-	pages map[pageKey]*page
-	bytes int
+	pages   *lru.Cache[pageKey, *page]
 }
 
 // pageKey names a rendered document; collection is empty for documents that belong to no single collection.
 type pageKey struct{ base, route, collection string }
 
-// documentCacheOf returns the edition of a catalog and keeps it as the latest of the environment. A request that began before an
-// activation may put back the earlier edition for a moment; that only costs another rendering.
+// documentCacheOf returns the cache of a catalog and keeps it as the latest of the environment. A request that began before an
+// activation may put back the earlier cache for a moment; that only costs another rendering.
 func (h *Handler) documentCacheOf(c *registry.Catalog) *documentCache {
 	if kept, ok := h.documentCaches.Load(c.Environment()); ok {
 		if e, ok := kept.(*documentCache); ok && e.catalog == c {
@@ -47,7 +44,7 @@ func (h *Handler) documentCacheOf(c *registry.Catalog) *documentCache {
 	settings := c.Model().Settings
 	e := &documentCache{
 		catalog: c, digest: []string{c.Digest()}, vary: []string{"Accept, Accept-Encoding"},
-		control: cacheControl(settings.ResponseCaching), cors: newCORS(settings.Cors), pages: make(map[pageKey]*page),
+		control: cacheControl(settings.ResponseCaching), cors: newCORS(settings.Cors), pages: lru.New[pageKey, *page](maxPages, maxPageBytes),
 	}
 	if e.cors.varies() {
 		e.vary = []string{"Accept, Accept-Encoding, Origin"}
@@ -70,9 +67,7 @@ func cacheControl(s catalog.CacheSettings) []string {
 // page returns the kept document if it has the given version or was rendered a short time ago (see pageShare).
 // Otherwise it renders the document and keeps it.
 func (e *documentCache) page(key pageKey, version uint64, render func() (*page, error)) (*page, error) {
-	e.mu.RLock()
-	kept := e.pages[key]
-	e.mu.RUnlock()
+	kept, _ := e.pages.Get(key)
 	begun := time.Now()
 	if kept != nil && (kept.version == version || begun.Before(kept.until)) {
 		return kept, nil
@@ -84,16 +79,6 @@ func (e *documentCache) page(key pageKey, version uint64, render func() (*page, 
 	}
 	now := time.Now()
 	rendered.version, rendered.until = version, now.Add(pageShare*now.Sub(begun))
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if len(e.pages) >= maxPages || e.bytes+rendered.size() > maxPageBytes {
-		clear(e.pages)
-		e.bytes = 0
-	}
-	if old := e.pages[key]; old != nil {
-		e.bytes -= old.size()
-	}
-	e.bytes += rendered.size()
-	e.pages[key] = rendered
+	e.pages.Add(key, rendered, rendered.size()+len(key.base))
 	return rendered, nil
 }

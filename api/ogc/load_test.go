@@ -251,8 +251,8 @@ func TestKeptPagesAreBounded(t *testing.T) {
 	}
 	kept, _ := b.handler.documentCaches.Load("production")
 	e := kept.(*documentCache)
-	if len(e.pages) > maxPages || e.bytes > maxPageBytes {
-		t.Errorf("%d pages, %d bytes", len(e.pages), e.bytes)
+	if e.pages.Len() > maxPages || e.pages.Bytes() > maxPageBytes {
+		t.Errorf("%d pages, %d bytes", e.pages.Len(), e.pages.Bytes())
 	}
 }
 

@@ -30,8 +30,8 @@ func TestFeaturesAreReadBeforeTheFirstTile(t *testing.T) {
 			c := mustBuild(t, r, "1", Structural, model)
 			r.Swap("production", c)
 			synctest.Wait()
-			if s.loads.Load() != want || r.tiles.loaded.bytes != int(want)*r.tiles.loaded.limit/loadsAtOnce {
-				t.Errorf("in the state %q, %d layers were read, which take %d bytes", state, s.loads.Load(), r.tiles.loaded.bytes)
+			if s.loads.Load() != want || r.tiles.loaded.all.Bytes() != int(want)*r.tiles.loaded.limit/loadsAtOnce {
+				t.Errorf("in the state %q, %d layers were read, which take %d bytes", state, s.loads.Load(), r.tiles.loaded.all.Bytes())
 			}
 			if state != "" {
 				s.load = func(context.Context, int) int { return 1 }

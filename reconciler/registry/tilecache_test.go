@@ -92,8 +92,8 @@ func TestTilesAreKept(t *testing.T) {
 		t.Errorf("%d tiles are kept, and one activation that has one is left", kept)
 	}
 	next.Release()
-	if r.tiles.tiles.Len() != 0 || r.tiles.bytes != 0 {
-		t.Errorf("%d tiles with %d bytes are left", r.tiles.tiles.Len(), r.tiles.bytes)
+	if r.tiles.tiles.Len() != 0 || r.tiles.tiles.Bytes() != 0 {
+		t.Errorf("%d tiles with %d bytes are left", r.tiles.tiles.Len(), r.tiles.tiles.Bytes())
 	}
 }
 
@@ -119,16 +119,17 @@ func TestTilesOfChangingDataAreNotKept(t *testing.T) {
 
 // The tiles that nobody has asked for the longest time make room for others.
 func TestKeptTilesHaveALimit(t *testing.T) {
-	k := newTileCache(10 * (tileOverhead + 1000))
+	const limit = 10 * (tileOverhead + 1000)
+	k := newTileCache(limit)
 	for i := range 100 {
-		k.keep(tileKey{row: i}, make([]byte, 1000))
-		k.get(tileKey{row: 0})
+		k.add(tileKey{row: i}, make([]byte, 1000))
+		k.tiles.Get(tileKey{row: 0})
 	}
-	if _, first := k.get(tileKey{row: 0}); !first || k.bytes > k.limit || k.tiles.Len() != 10 {
-		t.Errorf("%d tiles with %d bytes; the one in use is kept: %v", k.tiles.Len(), k.bytes, first)
+	if _, first := k.tiles.Get(tileKey{row: 0}); !first || k.tiles.Bytes() > limit || k.tiles.Len() != 10 {
+		t.Errorf("%d tiles with %d bytes; the one in use is kept: %v", k.tiles.Len(), k.tiles.Bytes(), first)
 	}
-	if k.keep(tileKey{row: 101}, make([]byte, k.limit)); k.bytes > k.limit {
-		t.Errorf("one large tile takes %d bytes", k.bytes)
+	if k.add(tileKey{row: 101}, make([]byte, limit)); k.tiles.Bytes() > limit {
+		t.Errorf("one large tile takes %d bytes", k.tiles.Bytes())
 	}
 }
 
