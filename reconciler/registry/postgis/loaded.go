@@ -52,7 +52,10 @@ func (s *source) Load(ctx context.Context, layer *catalog.Layer, t registry.Tile
 		if err != nil || c.none {
 			return err
 		}
-		all, err = s.allPoints(ctx, conn, p, p.selectPoints(c, known, limit/mvt.PointBytes+1), int(known.rows), limit)
+		err = s.readTile(ctx, conn, t, func() (err error) {
+			all, err = s.allPoints(ctx, conn, p, p.selectPoints(c, known, limit/mvt.PointBytes+1), int(known.rows), limit)
+			return err
+		})
 		if errors.Is(err, errHeavy) {
 			s.tables.setHeavy(p)
 		}

@@ -12,7 +12,7 @@ import (
 // statements are prepared. Everything is sent in one round trip.
 type poolerMode struct{ timeout, lockTimeout string }
 
-// share makes the source use sharing from now on.
+// share makes the source use poolerMode from now on.
 func (s *source) share(ctx context.Context) {
 	if s.shared.CompareAndSwap(nil, &poolerMode{s.timeout, s.lockTimeout}) {
 		s.config.Logger.InfoContext(ctx, "a connection pooler stands before the database: each statement brings its settings along", "place", s.where)
@@ -27,12 +27,19 @@ const (
 )
 
 func (s *poolerMode) run(ctx context.Context, conn *pgconn.PgConn, st *statement) (answer, error) {
+	ownTransaction := conn.TxStatus() != 'T'
+	unused := 1 // results before that of the statement
 	pipeline := conn.StartPipeline(ctx)
-	pipeline.SendQueryParams("BEGIN READ ONLY", nil, nil, nil, nil)
+	if ownTransaction {
+		pipeline.SendQueryParams("BEGIN READ ONLY", nil, nil, nil, nil)
+		unused++
+	}
 	pipeline.SendQueryParams("SELECT pg_catalog.set_config('statement_timeout', $1, true), pg_catalog.set_config('lock_timeout', $2, true), "+
 		"pg_catalog.set_config('intervalstyle', 'iso_8601', true)", [][]byte{[]byte(s.timeout), []byte(s.lockTimeout)}, nil, nil, nil)
 	pipeline.SendQueryParams(string(st.sql), st.values, nil, st.formats, st.results)
-	pipeline.SendQueryParams("COMMIT", nil, nil, nil, nil)
+	if ownTransaction {
+		pipeline.SendQueryParams("COMMIT", nil, nil, nil, nil)
+	}
 	if err := pipeline.Sync(); err != nil {
 		return answer{}, errors.Join(err, pipeline.Close())
 	}
@@ -42,7 +49,7 @@ func (s *poolerMode) run(ctx context.Context, conn *pgconn.PgConn, st *statement
 		if err == nil && !isReader {
 			err = errors.New("the pooler answers out of order")
 		}
-		if err == nil && i < 2 { // the results of BEGIN and of the settings are not needed
+		if err == nil && i < unused {
 			_, err = reader.Close()
 		} else if err == nil {
 			return answer{ResultReader: reader, pipeline: pipeline}, nil

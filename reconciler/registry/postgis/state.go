@@ -2,10 +2,13 @@ package postgis
 
 import (
 	"context"
+	"errors"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // selectState names the state of all data of the server. A snapshot lists the transactions whose changes can be seen. It
@@ -15,17 +18,56 @@ const selectState = `
 SELECT CASE WHEN pg_catalog.pg_is_in_recovery() THEN pg_catalog.pg_last_wal_replay_lsn()::text ELSE pg_catalog.txid_current_snapshot()::text END ||
        ' ' || pg_catalog.pg_postmaster_start_time()::text`
 
-// State names the state of a table whose rows change only with transactions of its own server.
-func (s *source) State(ctx context.Context, layer *catalog.Layer) (string, error) {
-	var state []byte
-	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) (err error) {
+// codeNotSupported is the SQLSTATE of a function that the server does not support.
+const codeNotSupported = "0A000"
+
+// State names the state of a table whose rows change only with transactions of its own server. It is empty if the server
+// refuses the question, as the readers of Amazon Aurora do.
+func (s *source) State(ctx context.Context, layer *catalog.Layer) (state string, err error) {
+	if until := s.stateRefusedUntil.Load(); until != nil && time.Now().Before(*until) {
+		return "", nil
+	}
+	err = s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) (err error) {
 		if t.settled {
-			st := newStatement()
-			st.add(selectState)
-			st.results = []int16{textFormat}
-			state, err = s.first(ctx, conn, st)
+			state, err = s.stateAt(ctx, conn)
 		}
 		return err
 	})
-	return string(state), err
+	return state, err
+}
+
+// stateAt returns the state of the server behind a connection, or "" if that server refuses the question.
+func (s *source) stateAt(ctx context.Context, conn *pgxpool.Conn) (string, error) {
+	st := newStatement()
+	st.add(selectState)
+	st.results = []int16{textFormat}
+	state, err := s.first(ctx, conn, st)
+	if ctx.Err() != nil || !errors.As(err, &refused{}) && !hasCode(err, codeNotSupported) {
+		return string(state), err
+	}
+	if s.stateRefusedUntil.Swap(new(time.Now().Add(s.config.RefreshInterval))) == nil {
+		s.config.Logger.WarnContext(ctx, "tiles are not cached, because the database does not tell whether its data have changed", "place", s.where)
+	}
+	return "", nil
+}
+
+// readTile runs read, and then passes the state of the same server to the tile's ReadAt. One address may lead to several
+// replicas, so another connection could tell the state of another server. Behind a pooler, so could another transaction.
+func (s *source) readTile(ctx context.Context, conn *pgxpool.Conn, t registry.Tile, read func() error) error {
+	if t.ReadAt == nil {
+		return read()
+	}
+	if s.shared.Load() != nil {
+		if _, err := conn.Exec(ctx, "BEGIN READ ONLY"); err != nil {
+			return s.classify(ctx, err)
+		}
+		// If this fails, the pool discards the connection.
+		defer func() { _, _ = conn.Exec(ctx, "ROLLBACK") }()
+	}
+	if err := read(); err != nil {
+		return err
+	}
+	state, _ := s.stateAt(ctx, conn) // without a state, the tile is served but not cached
+	t.ReadAt(state)
+	return nil
 }

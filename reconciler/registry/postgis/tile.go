@@ -33,19 +33,21 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile
 				return s.classify(ctx, err)
 			}
 			c.add(func(s *statement) { p.overlaps(s, t, known) })
-			shown, err := s.crowd(ctx, conn, p, t, c)
-			if err != nil {
+			return s.readTile(ctx, conn, t, func() error {
+				shown, err := s.crowd(ctx, conn, p, t, c)
+				if err != nil {
+					return err
+				}
+				if shown != nil {
+					c.add(shown)
+				}
+				if p.geometry.geometry == "Point" {
+					tile, err = s.points(ctx, conn, p, t, p.selectPoints(c, known, mvt.MostFeatures*max(1, t.Limit)))
+					return err
+				}
+				tile, err = s.first(ctx, conn, p.selectTile(t, c, known))
 				return err
-			}
-			if shown != nil {
-				c.add(shown)
-			}
-			if p.geometry.geometry == "Point" {
-				tile, err = s.points(ctx, conn, p, t, p.selectPoints(c, known, mvt.MostFeatures*max(1, t.Limit)))
-				return err
-			}
-			tile, err = s.first(ctx, conn, p.selectTile(t, c, known))
-			return err
+			})
 		})
 		if !isUnconvertible(err) || attempt == 2 {
 			return tile, err
