@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -75,12 +76,16 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 		return nil, fmt.Errorf("data source %q: %w", b.spec.ID, err)
 	}
 	key := expanded.value
+	if strings.Contains(b.spec.ConnectionString, "${file:") {
+		key += "\x00" + b.spec.ConnectionString // files that are equal now can rotate apart
+	}
 	if b.spec.Data.SHA256 != "" {
 		key = "sha256:" + b.spec.Data.SHA256
 	}
 	entry, err := b.registry.pool.acquire(ctx, b.spec.Type, key, func() (Source, error) {
 		return b.driver.Open(ctx, Spec{
 			ID: b.spec.ID, Type: b.spec.Type, ConnectionString: expanded.value, Template: b.spec.ConnectionString, Data: b.spec.Data,
+			Secrets: &b.registry.expander,
 		})
 	})
 	if err != nil {

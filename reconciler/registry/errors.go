@@ -1,10 +1,15 @@
 package registry
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+)
 
 var (
 	// ErrUnavailable says that a data source cannot be read now. It may be readable later.
 	ErrUnavailable = errors.New("data source unavailable")
+	// ErrBusy is the ErrUnavailable of a source that works, but had no free connection in time.
+	ErrBusy = fmt.Errorf("%w", ErrUnavailable)
 	// ErrFeatureNotFound says that a layer has no feature with that id.
 	ErrFeatureNotFound = errors.New("feature not found")
 	// ErrConnectionString says that a connection string cannot be understood or expanded on this node.

@@ -54,6 +54,12 @@ func (e expander) expand(text string) (expansion, error) {
 	}
 }
 
+// Expand implements Secrets.
+func (e expander) Expand(template string) (string, error) {
+	expanded, err := e.expand(template)
+	return expanded.value, err
+}
+
 func (e expander) resolve(name string) (string, error) {
 	if e.private(name) {
 		return "", fmt.Errorf("%w: ${%s} is the node's own: name a secret that is made for this data source", ErrConnectionString, name)
@@ -128,7 +134,7 @@ func (x expansion) redactError(err error) error {
 		return err
 	}
 	var kind error
-	sentinels := []error{ErrUnavailable, ErrConnectionString, ErrFeatureNotFound, ErrCRS, ErrCursor, context.Canceled, context.DeadlineExceeded}
+	sentinels := []error{ErrBusy, ErrUnavailable, ErrConnectionString, ErrFeatureNotFound, ErrCRS, ErrCursor, context.Canceled, context.DeadlineExceeded}
 	for _, sentinel := range sentinels {
 		if errors.Is(err, sentinel) {
 			kind = sentinel

@@ -22,6 +22,14 @@ type Spec struct {
 	Template         string // the connection string as it is written, with placeholders; errors may show it
 	// Data is the file of the repository that is the source, or zero. There is no connection string then.
 	Data catalog.DataFile
+	// Secrets expands the template again, for a source that connects more than once. It may be nil.
+	Secrets Secrets
+}
+
+// Secrets gives the present values of secrets, which can rotate while a source is open.
+type Secrets interface {
+	// Expand replaces the placeholders of a connection string. Its error wraps ErrConnectionString.
+	Expand(template string) (string, error)
 }
 
 // Source is an open data source. Layers of several catalogs may share it, so its methods are called concurrently. Only Close is

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -58,6 +60,12 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 	if err != nil {
 		return nil, err
 	}
+	if spec.Secrets != nil {
+		config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
+			refreshLogin(c, spec)
+			return nil
+		}
+	}
 	where := place(config, spec.Template)
 	schemas := searchPath(config)
 	timeout, lockTimeout := config.ConnConfig.RuntimeParams["statement_timeout"], config.ConnConfig.RuntimeParams["lock_timeout"]
@@ -72,4 +80,20 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 		s.share(ctx)
 	}
 	return s, nil
+}
+
+// refreshLogin gives a new connection the present user, password and certificates, together with the servers that they are
+// meant for. If these cannot be read, as while a file is replaced, the connection tries those that opened the source.
+func refreshLogin(c *pgx.ConnConfig, spec registry.Spec) {
+	text, err := spec.Secrets.Expand(spec.Template)
+	if err != nil {
+		return
+	}
+	config, err := parseConnection(text)
+	if err != nil {
+		return
+	}
+	now := config.ConnConfig
+	c.Host, c.Port, c.Fallbacks, c.Database = now.Host, now.Port, now.Fallbacks, now.Database
+	c.User, c.Password, c.TLSConfig = now.User, now.Password, now.TLSConfig
 }
