@@ -31,6 +31,9 @@ const (
 // standardPrefix is the path at which the first configured environment is served.
 const standardPrefix = "/ogc"
 
+// versionedPrefix is the same for clients of a Honua.Server.
+const versionedPrefix = "/v1/ogc"
+
 // allowed are the methods of every resource.
 const allowed = "GET, HEAD, OPTIONS"
 
@@ -55,6 +58,8 @@ func parseTarget(path, standard string) (target, bool) {
 			return at, false
 		}
 		at.environment, at.prefix = environment, "/environments/"+name+"/ogc"
+	} else if strings.HasPrefix(path, versionedPrefix) {
+		at.prefix = versionedPrefix
 	}
 	rest, ok := strings.CutPrefix(path, at.prefix)
 	if !ok {
@@ -79,9 +84,18 @@ func parseTarget(path, standard string) (target, bool) {
 	return at, true
 }
 
-// within reads the part of a path that begins with /collections/.
+// isStandard reports whether the path names no environment.
+func (at target) isStandard() bool {
+	return at.prefix == standardPrefix || at.prefix == versionedPrefix
+}
+
+// within reads the part of a path that begins with /collections/, or with /{service}/collections/ as in Honua.Server.
 func (at target) within(rest string) (target, bool) {
-	rest, ok := strings.CutPrefix(rest, "/collections/")
+	service, rest, ok := strings.Cut(rest, "/collections/")
+	if service != "" {
+		ok = ok && strings.LastIndex(service, "/") == 0
+		rest = service[1:] + "::" + rest
+	}
 	if !ok {
 		return at, false
 	}

@@ -30,6 +30,8 @@ func (c Config) features(mux *http.ServeMux) {
 	if c.Features != nil {
 		mux.Handle("/ogc", c.Features)
 		mux.Handle("/ogc/", c.Features)
+		mux.Handle("/v1/ogc", c.Features)
+		mux.Handle("/v1/ogc/", c.Features)
 		mux.Handle("/environments/", c.Features)
 	}
 }

@@ -98,10 +98,12 @@ func withoutPrefix(u *url.URL, prefix string) *url.URL {
 // isNodePath reports whether a path begins with one that nodes answer. It decides whether a proxy has left its prefix in
 // the path, if the prefix itself looks like a path of a node.
 func isNodePath(path string) bool {
-	begin, _, _ := strings.Cut(strings.TrimLeft(path, "/"), "/")
+	begin, rest, _ := strings.Cut(strings.TrimLeft(path, "/"), "/")
 	switch begin {
 	case "ogc", "environments", "ui", "health", "metrics", "webhooks":
 		return true
+	case "v1":
+		return rest == "ogc" || strings.HasPrefix(rest, "ogc/")
 	}
 	return false
 }
