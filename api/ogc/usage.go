@@ -21,10 +21,11 @@ func Usages(base, layer string) []Usage {
 		{"QGIS", "Layer, Add Layer, Add WFS / OGC API - Features Layer, New, URL:\n" + base, false},
 		{"curl", "curl " + shellQuoted(at+"/items?f=json&limit=100"), false},
 		{"GDAL", "ogr2ogr " + shellQuoted(name+".gpkg") + " " + shellQuoted("OAPIF:"+base) + " " + shellQuoted(layer), false},
-		{"Python", "import geopandas\nlayer = geopandas.read_file(" + quotedText(at+"/items?f=json&limit=1000") + ")", false},
+		{"Python", "import geopandas\nlayer = geopandas.read_file(" + quotedText("OAPIF:"+base) + ", layer=" + quotedText(layer) + ")", false},
 		{"MapLibre", "map.addSource(" + quotedText(layer) + ", {type: 'vector', url: " + quotedText(at+"/tiles/"+webMercatorQuad+"?f=tilejson") + "})", true},
 		{"OpenLayers", "new VectorTileSource({format: new MVT(), url: " + quotedText(at+"/tiles/"+webMercatorQuad+"/{z}/{y}/{x}") + "})", true},
-		{"Leaflet", "fetch(" + quotedText(at+"/items?f=json&limit=1000") + ").then(r => r.json()).then(d => L.geoJSON(d).addTo(map))", true},
+		{"Leaflet", "async function addLayer(url) {\n  const layer = L.geoJSON().addTo(map)\n  while (url) {\n    const page = await (await fetch(url)).json()\n" +
+			"    layer.addData(page)\n    url = page.links.find(link => link.rel === 'next')?.href\n  }\n  return layer\n}\naddLayer(" + quotedText(at+"/items?f=json&limit=1000") + ")", true},
 	}
 }
 
