@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+
+	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // collections answers with the list of layers: all of them, or the part that the parameters limit and offset select.
@@ -36,21 +38,24 @@ func (x *exchange) collections(ctx context.Context) {
 	from := min(offset, len(layers))
 	part := layers[from : from+min(limit, len(layers)-from)]
 	x.documents.catalog.Locate(ctx, part...)
+	x.sendRendered(chosen, func() (*page, error) {
+		return x.render(func() any { return x.collectionsPart(part, offset, limit, len(layers)) })
+	})
+}
+
+// collectionsPart returns a part of the list of layers, with links to the parts before and after it.
+func (x *exchange) collectionsPart(part []*registry.Layer, offset, limit, total int) collections {
+	from := min(offset, total)
 	document := collectionsDocument(x.base, part)
 	at := func(offset int) string {
 		return string(x.params.without("f").appendWith([]byte(x.base+"/collections"), "offset", strconv.Itoa(offset)))
 	}
 	document.Links[0].Href = at(offset)
-	if next := from + len(part); next < len(layers) {
+	if next := from + len(part); next < total {
 		document.Links = append(document.Links, link{Href: at(next), Rel: "next", Type: typeJSON, Title: "Next page"})
 	}
 	if from > 0 {
 		document.Links = append(document.Links, link{Href: at(max(0, from-limit)), Rel: "prev", Type: typeJSON, Title: "Previous page"})
 	}
-	rendered, err := newPage(x.withPages(document))
-	if err != nil {
-		x.internal(err)
-		return
-	}
-	x.writePage(rendered, chosen)
+	return document
 }

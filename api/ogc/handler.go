@@ -9,30 +9,33 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/admission"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // Handler answers /ogc/… for the first configured environment, and /environments/{environment}/ogc/… for every
 // environment that is served.
 type Handler struct {
+	capacity
+
 	config         Config
 	retry          string // seconds, for Retry-After
 	offers         offers
-	documentCaches sync.Map  // from an environment's name to its latest *edition
+	documentCaches sync.Map  // from an environment's name to its latest *documentCache
 	buffers        sync.Pool // of *stream
 	zippers        sync.Pool // of *gzip.Writer
 	logged         atomic.Int64
 
-	pageBytes int           // the greatest size of a document from which an HTML page is made
-	downloads chan struct{} // holds one element for each file that is being made
+	pageBytes int // the greatest size of a document from which an HTML page is made
 }
 
-// New returns a handler, or an error that wraps ErrConfig. Mount it at /ogc, /ogc/ and /environments/.
+// New returns a handler, or an error that wraps ErrConfig. Mount it at /ogc, /ogc/, /v1/ogc, /v1/ogc/ and /environments/.
 func New(config Config) (*Handler, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
-	h := &Handler{config: config.withDefaults(), offers: newOffers(), pageBytes: maxDocumentBytes, downloads: make(chan struct{}, downloadsAtOnce)}
+	h := &Handler{config: config.withDefaults(), offers: newOffers(), pageBytes: maxDocumentBytes}
+	h.capacity = newCapacity(h.config)
 	if h.config.Pages != nil {
 		h.offers.features = append(h.offers.features, newFormat("html", typeHTML))
 		h.offers.items = append(h.offers.items, newFormat("html", typeHTML))
@@ -58,10 +61,12 @@ type exchange struct {
 	columns    map[string]bool // the properties that features have in the response; nil: all
 	status     int
 	aborted    bool
+	release    func() // frees the slot; nil without one
 }
 
 // ServeHTTP answers one request.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	r = r.WithContext(admission.WithClient(r.Context(), r.RemoteAddr))
 	if h.wantsPage(r) {
 		h.servePage(w, r)
 		return
@@ -92,7 +97,7 @@ func (x *exchange) answer(ctx context.Context) {
 		return
 	}
 	catalog, release, active := x.h.config.Registry.Current(at.environment)
-	if instead := x.h.config.Instead; !active && instead != nil && at.prefix == standardPrefix {
+	if instead := x.h.config.Instead; !active && instead != nil && at.isStandard() {
 		if name := instead(); name != "" {
 			at.environment = name
 			catalog, release, active = x.h.config.Registry.Current(name)
@@ -148,6 +153,7 @@ func (x *exchange) answerFrom(ctx context.Context, catalog *registry.Catalog) {
 }
 
 func (x *exchange) dispatch(ctx context.Context) {
+	defer x.releaseSlot()
 	switch x.at.route {
 	case routeCollection, routeQueryables, routeSortables, routeSchema, routeFeatureSchema, routeItems, routeItem,
 		routeTilesets, routeTileset, routeTile:

@@ -1,10 +1,10 @@
 package ogc
 
 import (
-	"bytes"
+	"bufio"
 	"cmp"
 	"embed"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"html/template"
 	"maps"
@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/admission"
+	"github.com/honua-io/honua-gitops/internal/spool"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -98,34 +100,6 @@ func (x *exchange) withPages(document any) any {
 	return document
 }
 
-// responseBuffer is a response that is collected in memory instead of being sent, so that a page can be made from it.
-type responseBuffer struct {
-	header http.Header
-	status int
-	body   bytes.Buffer
-	// full means that the response was larger than limit.
-	full bool
-	// limit is the greatest size of the body, bytes.
-	limit int
-}
-
-func (k *responseBuffer) Header() http.Header { return k.header }
-
-func (k *responseBuffer) WriteHeader(status int) {
-	if k.status == 0 {
-		k.status = status
-	}
-}
-
-func (k *responseBuffer) Write(part []byte) (int, error) {
-	k.WriteHeader(http.StatusOK)
-	if k.body.Len()+len(part) > k.limit {
-		k.full = true
-		return 0, fmt.Errorf("%w: a page is made of %d bytes at most", http.ErrContentLength, k.limit)
-	}
-	return k.body.Write(part)
-}
-
 // pageData is the input of the templates.
 type pageData struct {
 	Route, Title, Environment, Collection string
@@ -180,7 +154,8 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	asked := h.asProgram(r)
-	answer := &responseBuffer{header: http.Header{}, limit: h.pageBytes}
+	answer := h.newResponseBuffer(r)
+	defer answer.body.Close()
 	x := h.serve(answer, asked)
 	if x.aborted {
 		x.replaceByProblem(answer)
@@ -193,18 +168,26 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		Assets: prefix + h.config.Pages.Assets, BaseMap: h.config.Pages.BaseMap, Attribution: h.config.Pages.Attribution,
 		Status: answer.status, Self: prefix + withFormat(r.URL, "json"), Filter: filterOf(r.URL.Query()),
 	}
-	if err := json.Unmarshal(answer.body.Bytes(), &data.Document); err != nil && answer.status < http.StatusMultipleChoices {
-		answer.status = http.StatusInternalServerError
-	}
 	if len(data.Chips) > 0 && at.route == routeItems && answer.status == http.StatusOK {
 		data.All = h.countAll(r)
 	}
 	if x.collection != "" {
 		data.Usages = Usages(h.originOf(r).URL()+h.config.Mount+at.prefix, x.collection)
 	}
-	data.complete(r.URL.Query(), about.properties)
-	var page bytes.Buffer
-	if err := pageTemplates.ExecuteTemplate(&page, "page.html", data); err != nil {
+	page := h.spool.NewBuffer(admission.Client(r.Context()))
+	defer page.Close()
+	err := h.decode(r.Context(), answer, func(document map[string]any) error {
+		filled := data // the document must not stay in memory while the page is sent
+		filled.Document = document
+		filled.complete(r.URL.Query(), about.properties)
+		out := bufio.NewWriter(page)
+		return errors.Join(pageTemplates.ExecuteTemplate(out, "page.html", filled), out.Flush())
+	})
+	if errors.Is(err, admission.ErrBusy) || errors.Is(err, spool.ErrFull) {
+		(&exchange{h: h, w: w, r: r}).busy()
+		return
+	}
+	if err != nil {
 		h.config.Logger.Error("a page cannot be made", "path", r.URL.Path, "error", err)
 		http.Error(w, "The page could not be made.", http.StatusInternalServerError)
 		return
@@ -221,14 +204,14 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	header.Set("Referrer-Policy", "same-origin")
 	w.WriteHeader(max(answer.status, http.StatusOK))
 	if r.Method != http.MethodHead {
-		_, _ = w.Write(page.Bytes()) // fails only if the browser has closed the connection
+		_, _ = page.WriteTo(w) // fails only if the browser has closed the connection
 	}
 }
 
 // replaceByProblem replaces a response that ended in the middle by the reason.
 func (x *exchange) replaceByProblem(answer *responseBuffer) {
 	answer.status = 0
-	answer.body.Reset()
+	answer.body.Close()
 	if answer.full {
 		x.problem(http.StatusNotAcceptable, fmt.Sprintf("These features have more than %d MiB, which is too much for a page. "+
 			"Show fewer of them with a smaller limit, or read them as JSON.", answer.limit>>20))
@@ -373,12 +356,16 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 func (h *Handler) countAll(r *http.Request) any {
 	asked := h.asProgram(r)
 	asked.URL.RawQuery = "limit=1"
-	answer := &responseBuffer{header: http.Header{}, limit: h.pageBytes}
+	answer := h.newResponseBuffer(r)
+	defer answer.body.Close()
 	x := &exchange{h: h, w: answer, r: asked}
 	x.answer(r.Context())
-	var document map[string]any
-	_ = json.Unmarshal(answer.body.Bytes(), &document) // a document that is cut off has no members
-	return document["numberMatched"]
+	var count any
+	_ = h.decode(r.Context(), answer, func(document map[string]any) error { // a busy node shows the page without the number
+		count = document["numberMatched"]
+		return nil
+	})
+	return count
 }
 
 // others returns the landing pages of the environments besides one.

@@ -42,7 +42,7 @@ func testPagesForBrowsers(t *testing.T) {
 	if missing := b.get("/ogc/collections/none?f=html"); missing.StatusCode != http.StatusNotFound || !strings.Contains(string(missing.body), "There is no such collection.") {
 		t.Errorf("a missing layer: %d %s", missing.StatusCode, missing.body)
 	}
-	b.handler.pageBytes = 2000
+	b.handler.pageBytes = 1000
 	if large := b.get("/ogc/collections/towns/items?f=html"); large.StatusCode != http.StatusNotAcceptable || !strings.Contains(string(large.body), "Show fewer of them") {
 		t.Errorf("features that are too large for a page: %d %s", large.StatusCode, large.body)
 	}

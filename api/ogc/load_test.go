@@ -162,14 +162,14 @@ func scriptedHandler(t testing.TB, source scripted) *Handler {
 	return h
 }
 
-// If the data source fails early, the response has an error status. If it fails after the status was sent, the
-// connection is broken, so that clients do not take half a page for a whole one.
+// If the data source fails, the response has an error status. Without room in the spool, the status may have been sent
+// already. Then the connection is broken, so that clients do not take half a page for a whole one.
 func TestFailureWhileStreaming(t *testing.T) {
-	early := httptest.NewServer(scriptedHandler(t, scripted{failAfter: 5}))
+	early := httptest.NewServer(scriptedHandler(t, scripted{failAfter: 500}))
 	defer early.Close()
-	late := httptest.NewServer(scriptedHandler(t, scripted{failAfter: 500}))
+	late := httptest.NewServer(withoutSpool(scriptedHandler(t, scripted{failAfter: 500})))
 	defer late.Close()
-	got, err := http.Get(early.URL + "/ogc/collections/towns/items?limit=10")
+	got, err := http.Get(early.URL + "/ogc/collections/towns/items?limit=1000")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
+	"github.com/honua-io/honua-gitops/internal/admission"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -28,6 +30,10 @@ type page struct {
 	zip            sync.Once
 	version        uint64    // of the extents in it
 	until          time.Time // used until then even if the extents change
+
+	mu      sync.Mutex
+	senders int    // responses that are being sent from it
+	payer   string // the client for whose quota it counts meanwhile
 }
 
 // newPage renders a document. Its ETag is a hash of the text.
@@ -78,14 +84,14 @@ func (x *exchange) sharedPage() {
 		offers = x.h.offers.api
 	}
 	x.send(offers, func() (*page, error) {
-		return x.documents.page(pageKey{base: x.base, route: x.at.route}, 0, func() (*page, error) { return newPage(x.withPages(x.document())) })
+		return x.documents.page(pageKey{base: x.base, route: x.at.route}, 0, func() (*page, error) { return x.render(x.document) })
 	})
 }
 
 // page answers with a document of one collection, and keeps it for later requests.
 func (x *exchange) page(offers []format, document func() any) {
 	x.send(offers, func() (*page, error) {
-		return x.documents.page(pageKey{x.base, x.at.route, x.collection}, 0, func() (*page, error) { return newPage(x.withPages(document())) })
+		return x.documents.page(pageKey{x.base, x.at.route, x.collection}, 0, func() (*page, error) { return x.render(document) })
 	})
 }
 
@@ -93,7 +99,7 @@ func (x *exchange) page(offers []format, document func() any) {
 func (x *exchange) located(ctx context.Context, document func() any, layers ...*registry.Layer) {
 	x.send(x.h.offers.document, func() (*page, error) {
 		version := x.documents.catalog.Locate(ctx, layers...)
-		return x.documents.page(pageKey{x.base, x.at.route, x.collection}, version, func() (*page, error) { return newPage(x.withPages(document())) })
+		return x.documents.page(pageKey{x.base, x.at.route, x.collection}, version, func() (*page, error) { return x.render(document) })
 	})
 }
 
@@ -120,12 +126,23 @@ func (x *exchange) send(offers []format, render func() (*page, error)) {
 	if !ok {
 		return
 	}
-	p, err := render()
-	if err != nil {
+	x.sendRendered(chosen, render)
+}
+
+func (x *exchange) sendRendered(chosen format, render func() (*page, error)) {
+	switch p, err := render(); {
+	case errors.Is(err, admission.ErrBusy):
+		x.busy()
+	case err != nil:
 		x.internal(err)
-		return
+	case p.size() < largeDocument:
+		x.writePage(p, chosen)
+	case p.pin(x.h.sentDocuments, admission.Client(x.r.Context())):
+		defer p.unpin(x.h.sentDocuments)
+		x.writePage(p, chosen)
+	default:
+		x.busy()
 	}
-	x.writePage(p, chosen)
 }
 
 func (x *exchange) writePage(p *page, chosen format) {

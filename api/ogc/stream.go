@@ -1,26 +1,32 @@
 package ogc
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"strconv"
 
 	"github.com/klauspost/compress/gzip"
+
+	"github.com/honua-io/honua-gitops/internal/admission"
+	"github.com/honua-io/honua-gitops/internal/spool"
 )
 
-// streamBytes is how much of a response is held back at first, so that a failure before that point still gets a proper
-// status.
+// streamBytes is the size up to which a response needs no spool.
 const streamBytes = 32 << 10
 
-// stream writes a response through a buffer of fixed size, compressed if asked for. The header goes out with the
-// first full buffer, or at the end.
+// stream collects a response, compressed if asked for, and sends it when it is complete. So a failure gets a proper
+// status, and the data source never waits for the client. Only a response that the spool has no room for is sent while
+// it is made.
 type stream struct {
 	x       *exchange
 	buffer  []byte
-	tail    []byte       // buffer for the members that follow the features
-	zipper  *gzip.Writer // nil: not compressed
+	tail    []byte        // buffer for the members that follow the features
+	zipper  *gzip.Writer  // nil: not compressed
+	spooled *spool.Buffer // nil while all is in buffer
 	zip     bool
-	started bool
+	// started means that the status is sent, and unspooled that this happened before the response was complete.
+	started, unspooled bool
 }
 
 func (h *Handler) newStream(x *exchange) *stream {
@@ -28,17 +34,41 @@ func (h *Handler) newStream(x *exchange) *stream {
 	if !ok {
 		s = &stream{buffer: make([]byte, 0, streamBytes)}
 	}
-	s.x, s.buffer, s.started, s.zip = x, s.buffer[:0], false, acceptsGzip(x.r) && x.r.Method != http.MethodHead
+	s.x, s.zip = x, acceptsGzip(x.r) && x.r.Method != http.MethodHead
 	return s
 }
 
 // freeStream returns the buffers to their pools.
 func (h *Handler) freeStream(s *stream) {
-	if s.zipper != nil {
-		h.zippers.Put(s.zipper)
+	s.freeZipper()
+	if s.spooled != nil {
+		s.spooled.Close()
 	}
-	s.x, s.zipper = nil, nil
+	if s.unspooled {
+		h.unspooled.Release(1)
+	}
+	*s = stream{buffer: s.buffer[:0], tail: s.tail}
 	h.buffers.Put(s)
+}
+
+func (s *stream) freeZipper() {
+	if s.zipper != nil {
+		s.x.h.zippers.Put(s.zipper)
+		s.zipper = nil
+	}
+}
+
+// sendBody answers with a body that is in memory, and does not hold on to it while the client reads.
+func (x *exchange) sendBody(body []byte) {
+	s := x.h.newStream(x)
+	defer x.h.freeStream(s)
+	err := s.write(body)
+	if err == nil {
+		err = s.finish()
+	}
+	if x.aborted = err != nil && s.started; !s.started {
+		x.busy()
+	}
 }
 
 func (s *stream) write(part []byte) error {
@@ -54,51 +84,81 @@ func (s *stream) write(part []byte) error {
 	return nil
 }
 
-// finish sends the rest of the response. If nothing was sent before and it is not compressed, it also sets
-// Content-Length.
+// finish frees the request's slot and sends the response. A small one that is not compressed has a Content-Length.
 func (s *stream) finish() error {
-	if !s.started && len(s.buffer) < minGzipBytes {
+	if s.spooled == nil && (!s.zip || len(s.buffer) < minGzipBytes) {
 		s.zip = false
-	}
-	if !s.started && !s.zip {
 		s.x.w.Header().Set("Content-Length", strconv.Itoa(len(s.buffer)))
-	}
-	if err := s.flush(); err != nil {
+		s.x.releaseSlot()
+		s.start()
+		_, err := s.x.w.Write(s.buffer)
 		return err
 	}
-	if s.zipper != nil {
-		return s.zipper.Close()
+	err := s.flush()
+	if err == nil && s.zipper != nil {
+		err = s.zipper.Close()
 	}
-	return nil
+	s.freeZipper()
+	s.x.releaseSlot()
+	if err != nil || s.started {
+		return err
+	}
+	return s.sendSpooled()
 }
 
 func (s *stream) flush() error {
-	s.start()
 	err := s.pass(s.buffer)
 	s.buffer = s.buffer[:0]
 	return err
 }
 
-func (s *stream) start() {
-	if s.started {
-		return
-	}
-	s.started = true
-	if s.zip {
-		s.x.w.Header().Set("Content-Encoding", "gzip")
-		s.zipper = s.x.h.newZipper(s.x.w)
-	}
-	s.x.status = http.StatusOK
-	s.x.w.WriteHeader(s.x.status)
-}
-
 func (s *stream) pass(part []byte) error {
-	target := io.Writer(s.x.w)
+	if s.spooled == nil {
+		s.spooled = s.x.h.spool.NewBuffer(admission.Client(s.x.r.Context()))
+		if s.zip {
+			s.zipper = s.x.h.newZipper(encodedWriter{s})
+		}
+	}
+	target := io.Writer(encodedWriter{s})
 	if s.zipper != nil {
 		target = s.zipper
 	}
 	_, err := target.Write(part)
 	return err
+}
+
+func (s *stream) start() {
+	s.started = true
+	if s.zip {
+		s.x.w.Header().Set("Content-Encoding", "gzip")
+	}
+	s.x.status = http.StatusOK
+	s.x.w.WriteHeader(s.x.status)
+}
+
+func (s *stream) sendSpooled() error {
+	defer s.spooled.Close()
+	s.start()
+	_, err := s.spooled.WriteTo(s.x.w)
+	return err
+}
+
+// encodedWriter takes the bytes of a stream as the client gets them.
+type encodedWriter struct{ *stream }
+
+func (w encodedWriter) Write(part []byte) (n int, err error) {
+	if !w.started {
+		n, err = w.spooled.Write(part)
+		if !errors.Is(err, spool.ErrFull) || !w.x.h.unspooled.TryAcquire(1) {
+			return n, err
+		}
+		w.unspooled = true
+		if err := w.sendSpooled(); err != nil {
+			return n, err
+		}
+	}
+	rest, err := w.x.w.Write(part[n:])
+	return n + rest, err
 }
 
 // newZipper returns a writer that compresses fast rather than well, because each response is compressed for one client

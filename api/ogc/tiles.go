@@ -61,7 +61,7 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 		return
 	}
 	chosen, ok := x.chooseFormat(x.h.offers.tile)
-	if !ok || x.answeredByValidator(ctx, layer, chosen) {
+	if !ok || x.answeredByValidator(ctx, layer, chosen) || !x.admit(ctx, layer) {
 		return
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, x.h.config.FilterTime, errFilterTime)
@@ -70,7 +70,7 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 	switch {
 	case err == nil:
 		x.sendTile(withColumns(encoded, columns), chosen)
-	case errors.Is(context.Cause(ctx), errFilterTime):
+	case errors.Is(context.Cause(ctx), errFilterTime) && !errors.Is(err, registry.ErrBusy):
 		x.problem(http.StatusBadRequest, fmt.Sprintf("The tile could not be made within %v. Zoom in, or add a filter.", x.h.config.FilterTime))
 	default:
 		x.fail(layer.Definition(), err)
@@ -96,9 +96,5 @@ func (x *exchange) sendTile(encoded []byte, chosen format) {
 		return
 	}
 	header["Content-Type"] = chosen.header
-	s := x.h.newStream(x)
-	defer x.h.freeStream(s)
-	if err := errors.Join(s.write(encoded), s.finish()); err != nil {
-		x.aborted = true
-	}
+	x.sendBody(encoded)
 }

@@ -70,7 +70,7 @@ const (
 	headerTimeout  = 10 * time.Second
 	readTimeout    = 30 * time.Second
 	idleTimeout    = 2 * time.Minute
-	maxHeaderBytes = 32 << 10
+	maxHeaderBytes = 96 << 10 // a filter of 64 KiB in the address, and the cookies of a session
 )
 
 // Server is a node's HTTP server.

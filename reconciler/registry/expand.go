@@ -134,7 +134,7 @@ func (x expansion) redactError(err error) error {
 		return err
 	}
 	var kind error
-	sentinels := []error{ErrBusy, ErrUnavailable, ErrConnectionString, ErrFeatureNotFound, ErrCRS, ErrCursor, context.Canceled, context.DeadlineExceeded}
+	sentinels := []error{context.Canceled, ErrBusy, ErrUnavailable, ErrConnectionString, ErrFeatureNotFound, ErrCRS, ErrCursor, context.DeadlineExceeded}
 	for _, sentinel := range sentinels {
 		if errors.Is(err, sentinel) {
 			kind = sentinel

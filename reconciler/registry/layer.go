@@ -30,6 +30,9 @@ func (l *Layer) Definition() *catalog.Layer { return l.definition }
 // InMemory reports whether the node has all features of the layer in its memory, so that reading many of them costs little.
 func (l *Layer) InMemory() bool { return l.binding.spec.Type == catalog.TypeGeoJSON }
 
+// Remote reports whether a database server answers the queries of the layer, and not this process.
+func (l *Layer) Remote() bool { return l.binding.spec.Type == catalog.TypePostgreSQL }
+
 // Origin names the table of the layer and the server or file that has it, as far as the connection string names that without a
 // secret.
 func (l *Layer) Origin() string {

@@ -1,6 +1,7 @@
 package postgis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -9,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/admission"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -25,6 +27,7 @@ const (
 
 // fairLimiter decides which request may take the next connection to a database. A table never gets all of them, and the request
 // whose table has the fewest comes first. So a slow table, or one that an import has locked, does not take the others away.
+// Between equal tables, clients take turns.
 type fairLimiter struct {
 	total int        // connections of the pool
 	limit int        // that one table may have
@@ -33,6 +36,7 @@ type fairLimiter struct {
 	mu      sync.Mutex
 	held    map[string]int // by table
 	taken   int
+	round   int              // the latest in which a request went on
 	blocked map[string]error // tables that another session has locked, with the error of the last request
 	waiting []*waiter        // in the order of their arrival
 	crowded time.Time        // since when requests wait for an open connection, or since when another was opened; zero if none waits
@@ -40,8 +44,9 @@ type fairLimiter struct {
 
 // waiter is a request that waits.
 type waiter struct {
-	table string
-	ready chan error // nil if the request may go on
+	table, client string
+	round         int        // each client has one request in a round
+	ready         chan error // nil if the request may go on
 }
 
 func newFairLimiter(total int, open func() int) *fairLimiter {
@@ -57,7 +62,13 @@ func (t *fairLimiter) take(ctx context.Context, table string) error {
 		defer t.mu.Unlock()
 		return t.busy()
 	}
-	one := &waiter{table: table, ready: make(chan error, 1)}
+	one := &waiter{table: table, client: admission.Client(ctx), round: t.round, ready: make(chan error, 1)}
+	for _, other := range t.waiting {
+		if other.client == one.client {
+			one.round = max(one.round, other.round)
+		}
+	}
+	one.round++
 	t.waiting = append(t.waiting, one)
 	t.next()
 	t.mu.Unlock()
@@ -91,7 +102,7 @@ func (t *fairLimiter) take(ctx context.Context, table string) error {
 		t.release(table)
 	}
 	if ctx.Err() != nil {
-		return ctx.Err()
+		return fmt.Errorf("%w: %w", t.busy(), ctx.Err())
 	}
 	return t.busy()
 }
@@ -133,7 +144,7 @@ func (t *fairLimiter) next() {
 			if t.blocked[one.table] != nil {
 				limit = 1
 			}
-			if held := t.held[one.table]; held < limit && (chosen < 0 || held < t.held[t.waiting[chosen].table]) {
+			if held := t.held[one.table]; held < limit && (chosen < 0 || cmp.Or(held-t.held[t.waiting[chosen].table], one.round-t.waiting[chosen].round) < 0) {
 				chosen = i
 			}
 		}
@@ -147,6 +158,7 @@ func (t *fairLimiter) next() {
 		}
 		t.waiting = slices.Delete(t.waiting, chosen, chosen+1)
 		t.taken++
+		t.round = max(t.round, one.round)
 		t.held[one.table]++
 		one.ready <- nil
 	}
@@ -170,5 +182,5 @@ func (t *fairLimiter) busy() error {
 		users = append(users, fmt.Sprintf("%s %d", table, t.held[table]))
 	}
 	return fmt.Errorf("%w: the database answers, but all connections of this node are in use (%s), and %d requests wait; "+
-		"Maximum Pool Size or pool_max_conns in the connection string allows more than %d", registry.ErrUnavailable, strings.Join(users, ", "), len(t.waiting), t.total)
+		"Maximum Pool Size or pool_max_conns in the connection string allows more than %d", registry.ErrBusy, strings.Join(users, ", "), len(t.waiting), t.total)
 }

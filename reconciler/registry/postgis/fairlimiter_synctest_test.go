@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/honua-io/honua-gitops/internal/admission"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -134,5 +135,34 @@ func TestConnectionsAreOpenedSlowly(t *testing.T) {
 			t.Errorf("a slow table has %d connections, not %d", used(), limiter.limit)
 		}
 		slow.Wait()
+	})
+}
+
+func TestClientsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limiter := newFairLimiter(1, func() int { return 1 })
+		admitted := make(chan rune)
+		ask := func(clients string) {
+			for _, client := range clients {
+				go func() {
+					if err := limiter.take(admission.WithClient(t.Context(), string(client)), "towns"); err != nil {
+						t.Error(err)
+					}
+					admitted <- client
+				}()
+				synctest.Wait()
+			}
+		}
+		ask("aaaaabb")
+		order := ""
+		for i := range 9 {
+			if order += string(<-admitted); i == 4 {
+				ask("cc") // a newcomer gets no credit for the rounds before it
+			}
+			limiter.done("towns", nil)
+		}
+		if order != "aababacac" {
+			t.Errorf("the order is %s", order)
+		}
 	})
 }

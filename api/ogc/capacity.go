@@ -1,0 +1,122 @@
+package ogc
+
+import (
+	"context"
+	"runtime"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/honua-io/honua-gitops/internal/admission"
+	"github.com/honua-io/honua-gitops/internal/spool"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+const (
+	// admissionTimeout is how long a request waits while others are worked on.
+	admissionTimeout = 20 * time.Second
+	// Responses that clients have not read yet may take this much memory and disk.
+	spoolMemoryBytes = 32 << 20
+	spoolDiskBytes   = 1 << 30
+	// sentDocumentBytes and sentDownloadBytes are the same for large documents in memory, and for downloads on disk.
+	sentDocumentBytes = 64 << 20
+	sentDownloadBytes = 2 << 30
+	// diskReserve is the room that responses leave to the node's own files.
+	diskReserve = 128 << 20
+	// unspooledAtOnce limits the responses that are sent while they are made, because the spool has no room for them. Their
+	// clients decide how long they occupy a slot or a connection to a database.
+	unspooledAtOnce = 2
+)
+
+// capacity is what all requests share. A response is made in a slot, is spooled, and is sent without a slot.
+type capacity struct {
+	slots     *admission.Limiter
+	downloads *admission.Limiter
+	spool     *spool.Pool
+	unspooled *semaphore.Weighted
+	// decoded counts the bytes of the JSON documents from which HTML pages are being made.
+	decoded                      *semaphore.Weighted
+	sentDocuments, sentDownloads *admission.Quota
+}
+
+func newCapacity(config Config) capacity {
+	// More slots than processors let short requests pass long ones. Many more would delay the heartbeats of the cluster.
+	n := max(2, runtime.GOMAXPROCS(0))
+	return capacity{
+		slots: admission.NewLimiter(admission.Limits{Total: 4 * n, PerClient: 3 * n, PerResource: 2 * n, Timeout: admissionTimeout}),
+		downloads: admission.NewLimiter(admission.Limits{
+			Total: downloadsAtOnce, PerClient: downloadsAtOnce, PerResource: downloadsAtOnce, Timeout: admissionTimeout,
+		}),
+		spool: &spool.Pool{
+			Memory: admission.NewQuota(spoolMemoryBytes), Disk: admission.NewQuota(spoolDiskBytes),
+			Directory: config.Scratch, Available: func() int64 { return config.FreeBytes() - diskReserve },
+		},
+		unspooled: semaphore.NewWeighted(unspooledAtOnce), decoded: semaphore.NewWeighted(maxDocumentBytes),
+		sentDocuments: admission.NewQuota(sentDocumentBytes), sentDownloads: admission.NewQuota(sentDownloadBytes),
+	}
+}
+
+// admit waits for a slot to read a layer. Without one it answers, and returns false. A database limits its requests by
+// its connections instead, so that one which hangs takes no slots from other layers.
+func (x *exchange) admit(ctx context.Context, layer *registry.Layer) bool {
+	if layer.Remote() {
+		return true
+	}
+	var err error
+	if x.release, err = x.h.slots.Acquire(ctx, x.collection); err != nil {
+		x.busy()
+	}
+	return err == nil
+}
+
+// releaseSlot frees the request's slot, if it has one.
+func (x *exchange) releaseSlot() {
+	if x.release != nil {
+		x.release()
+	}
+}
+
+// render makes a document in a slot.
+func (x *exchange) render(document func() any) (*page, error) {
+	release, err := x.h.slots.Acquire(x.r.Context(), x.collection)
+	if err != nil {
+		return nil, admission.ErrBusy
+	}
+	defer release()
+	return newPage(x.withPages(document()))
+}
+
+// busy answers a request for which the node has no capacity.
+func (x *exchange) busy() {
+	if x.r.Context().Err() != nil {
+		x.aborted = true // the client has closed the connection
+		return
+	}
+	x.unavailable("The server is busy. Try again in a moment.")
+}
+
+// largeDocument is the size from which a document counts for the memory of responses.
+const largeDocument = 64 << 10
+
+// pin counts the memory of a large document while it is sent, because it may not be in the cache. It counts once for
+// all clients that read it. If pin returns true, call unpin.
+func (p *page) pin(quota *admission.Quota, client string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.senders == 0 {
+		if !quota.Take(client, int64(p.size())) {
+			return false
+		}
+		p.payer = client
+	}
+	p.senders++
+	return true
+}
+
+func (p *page) unpin(quota *admission.Quota) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.senders--; p.senders == 0 {
+		quota.Return(p.payer, int64(p.size()))
+	}
+}

@@ -1,0 +1,84 @@
+package ogc
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	"github.com/honua-io/honua-gitops/internal/admission"
+	"github.com/honua-io/honua-gitops/internal/spool"
+)
+
+// responseBuffer collects a JSON response instead of sending it, so that an HTML page can be made from it.
+type responseBuffer struct {
+	header http.Header
+	status int
+	body   *spool.Buffer
+	limit  int  // of the body, in bytes
+	full   bool // the response was larger than limit
+	failed bool // the spool had no room for the last part
+}
+
+func (h *Handler) newResponseBuffer(r *http.Request) *responseBuffer {
+	return &responseBuffer{header: http.Header{}, limit: h.pageBytes, body: h.spool.NewBuffer(admission.Client(r.Context()))}
+}
+
+func (b *responseBuffer) Header() http.Header { return b.header }
+
+func (b *responseBuffer) WriteHeader(status int) {
+	if b.status == 0 {
+		b.status = status
+	}
+}
+
+func (b *responseBuffer) Write(part []byte) (int, error) {
+	b.WriteHeader(http.StatusOK)
+	if int(b.body.Len())+len(part) > b.limit {
+		b.full = true
+		return 0, fmt.Errorf("%w: a page is made of %d bytes at most", http.ErrContentLength, b.limit)
+	}
+	n, err := b.body.Write(part)
+	b.failed = err != nil
+	return n, err
+}
+
+// decode passes the document of a response to use, and empties the buffer. A decoded document is many times as large as
+// its text, so few are decoded at once. If the response is no document, use gets nil and the status becomes an error.
+func (h *Handler) decode(ctx context.Context, b *responseBuffer, use func(document map[string]any) error) error {
+	defer b.body.Close()
+	ctx, cancel := context.WithTimeout(ctx, admissionTimeout)
+	defer cancel()
+	release, err := h.slots.Acquire(ctx, "")
+	if err != nil {
+		return admission.ErrBusy
+	}
+	defer release()
+	size := b.body.Len()
+	if b.failed || h.decoded.Acquire(ctx, size) != nil {
+		return admission.ErrBusy
+	}
+	defer h.decoded.Release(size)
+	text := bytes.NewBuffer(make([]byte, 0, size+bytes.MinRead))
+	if _, err := b.body.WriteTo(text); err != nil {
+		return err
+	}
+	var document map[string]any
+	if err := json.Unmarshal(text.Bytes(), &document); err != nil && b.status < http.StatusMultipleChoices {
+		b.status = http.StatusInternalServerError
+	}
+	return use(document)
+}
+
+// forPage returns a feature without its geometry if the response is for an HTML page, whose map loads geometries itself.
+func (x *exchange) forPage(feature []byte) []byte {
+	if _, page := x.w.(*responseBuffer); !page {
+		return feature
+	}
+	shown := struct{ ID, Properties json.RawMessage }{[]byte("null"), []byte("null")}
+	if json.Unmarshal(feature, &shown) != nil {
+		return feature // decode reports it
+	}
+	return fmt.Appendf(nil, `{"type":"Feature","id":%s,"geometry":null,"properties":%s}`, shown.ID, shown.Properties)
+}

@@ -1,0 +1,137 @@
+// Package admission shares the processors, memory and disk of a node between its clients, so that none of them can
+// exhaust the node or block the others.
+package admission
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+)
+
+// ErrBusy means that a request was not admitted in time, or that its client has too many waiting already.
+var ErrBusy = errors.New("too many requests")
+
+// maxQueued limits the waiting requests of one client.
+const maxQueued = 1024
+
+// Limits say how many requests may work at once.
+type Limits struct {
+	// Total counts all requests, PerClient those of one client, and PerResource those of one client for one resource. All
+	// clients behind a proxy can look like one, and PerResource then keeps a slow resource from blocking the others.
+	Total, PerClient, PerResource int
+	// Timeout is how long a request waits.
+	Timeout time.Duration
+}
+
+// Limiter admits a bounded number of requests. A free slot goes to the client that has the fewest.
+type Limiter struct {
+	limits Limits
+
+	mu      sync.Mutex
+	running int
+	clients map[string]*client
+	waiting []*waiter // in the order of their arrival
+}
+
+type client struct {
+	running, queued int
+	resources       map[string]int // running requests
+}
+
+type waiter struct {
+	client   *client
+	resource string
+	admitted chan struct{}
+}
+
+// NewLimiter returns a limiter without requests.
+func NewLimiter(limits Limits) *Limiter {
+	return &Limiter{limits: limits, clients: make(map[string]*client)}
+}
+
+// Acquire waits for a slot for the client of ctx. It fails with ErrBusy or the error of ctx. After a success, call release;
+// later calls of it do nothing.
+func (l *Limiter) Acquire(ctx context.Context, resource string) (release func(), err error) {
+	name := Client(ctx)
+	w := l.enqueue(name, resource)
+	if w == nil {
+		return nil, ErrBusy
+	}
+	release = sync.OnceFunc(func() { l.leave(name, w) })
+	select {
+	case <-w.admitted:
+		return release, nil
+	case <-time.After(l.limits.Timeout):
+		err = ErrBusy
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	release()
+	return nil, err
+}
+
+// enqueue adds a request, or returns nil if its client has too many.
+func (l *Limiter) enqueue(name, resource string) *waiter {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := l.clients[name]
+	if c == nil {
+		c = &client{resources: make(map[string]int)}
+		l.clients[name] = c
+	}
+	if c.queued == maxQueued {
+		return nil
+	}
+	w := &waiter{client: c, resource: resource, admitted: make(chan struct{})}
+	c.queued++
+	l.waiting = append(l.waiting, w)
+	l.admit()
+	return w
+}
+
+// leave removes a request, whether it waits or works.
+func (l *Limiter) leave(name string, w *waiter) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := w.client
+	if i := slices.Index(l.waiting, w); i >= 0 {
+		l.waiting = slices.Delete(l.waiting, i, i+1)
+		c.queued--
+	} else {
+		l.running--
+		c.running--
+		if c.resources[w.resource]--; c.resources[w.resource] == 0 {
+			delete(c.resources, w.resource)
+		}
+	}
+	if c.running+c.queued == 0 {
+		delete(l.clients, name)
+	}
+	l.admit()
+}
+
+// admit lets the next request work, if one may.
+func (l *Limiter) admit() {
+	if l.running == l.limits.Total {
+		return
+	}
+	next := -1
+	for i, w := range l.waiting {
+		c := w.client
+		if (next < 0 || c.running < l.waiting[next].client.running) && c.running < l.limits.PerClient && c.resources[w.resource] < l.limits.PerResource {
+			next = i
+		}
+	}
+	if next < 0 {
+		return
+	}
+	w := l.waiting[next]
+	l.waiting = slices.Delete(l.waiting, next, next+1)
+	l.running++
+	w.client.queued--
+	w.client.running++
+	w.client.resources[w.resource]++
+	close(w.admitted)
+}
