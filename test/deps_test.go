@@ -49,6 +49,7 @@ func folderRules() []folderRule {
 		{"api", []string{"fsm", "proto", "reconciler/catalog", "reconciler/content", "reconciler/policy", "reconciler/registry"},
 			"the API answers from the state; it reaches cluster and control loops through interfaces of its own"},
 		{"internal", []string{"proto"}, "what everybody may import can import nobody"},
+		{"internal/dataset", []string{"reconciler/catalog", "reconciler/registry"}, "data files are read and indexed without a cluster"},
 		{"internal/scaffold", []string{"gitsync"}, "it makes a repository, and knows nothing of clusters"},
 		{"internal/server", []string{anything}, "the parts of a node are wired here, and only here"},
 		{"cmd", []string{anything}, "commands drive all of it"},

@@ -1,0 +1,101 @@
+// Package reader defines how the reader of a file format hands its features to the importer. The readers are in the
+// folders below.
+//
+// A reader only decodes. The importer converts positions to WGS 84, repairs rings, joins files and builds the index, so
+// that all formats get the same treatment.
+package reader
+
+import (
+	"context"
+	"io"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Func reads one file. It calls Begin once, and then Add for each feature, in the order of the file. It may read the file
+// several times, but never holds it whole in memory.
+//
+// Its error says why the file cannot be served: the line, and the option that helps. The importer adds the file's path.
+// An error of the sink is returned unchanged or wrapped.
+type Func func(ctx context.Context, in Input, out Sink) error
+
+// File is an open file.
+type File struct {
+	io.ReaderAt
+
+	Size int64
+	// Path is the file's name for people: its path in the repository.
+	Path string
+	// DiskPath is where it is on this machine, for libraries that open files themselves. Messages never show it.
+	DiskPath string
+}
+
+// Stream returns a reader that begins at the start of the file.
+func (f File) Stream() *io.SectionReader { return io.NewSectionReader(f, 0, f.Size) }
+
+// Input is a file and the way to read it.
+type Input struct {
+	File
+	Options
+
+	// Companions are the files beside a .shp that have its name, by their ending in lower case, such as ".dbf".
+	Companions map[string]File
+}
+
+// Options are what the configuration says about a file. What is zero has to be detected.
+type Options struct {
+	// Dialect fixes the rules of detection, so that every build reads a version in the same way.
+	Dialect catalog.Dialect
+
+	X, Y, WKT, Delimiter, Encoding string // of the data source
+	Table, GeometryColumn          string // of the layer
+	// SRID is the layer's srid. The importer uses it if the Schema names no system.
+	SRID int
+	// Types are the types that the layer lists, by column. They win over detected ones.
+	Types map[string]string
+}
+
+// Sink takes what a reader finds.
+type Sink interface {
+	// Begin describes the features that follow.
+	Begin(Schema) error
+	// Add takes the next feature, and keeps none of its memory. It fails when the context of the import has ended.
+	Add(*Feature) error
+	// Warn reports something about the whole file. Plans store the message, so it holds no value of a feature.
+	Warn(message string)
+	// Incomplete reports that the file says that it lacks features.
+	Incomplete()
+}
+
+// Schema describes the features of a file.
+type Schema struct {
+	// Columns are the properties in their order, with types of catalog.PropertyTypes. The importer finds the type of a
+	// column that has none, and further columns, from the values.
+	Columns []catalog.Property
+	// System is the reference system that the file names. If it is zero, Options.SRID counts, or else WGS 84.
+	System System
+	// Detected has the options that the reader found out, by their names in the configuration, such as "delimiter".
+	Detected map[string]string
+}
+
+// System is a reference system. The importer tries the code first, and then the definition.
+type System struct {
+	EPSG       int
+	Definition string // well-known text
+	Name       string // for messages
+}
+
+// Feature is one feature. Its JSON is valid, in UTF-8, and has no space between tokens.
+type Feature struct {
+	// ID is a JSON string or number. It is empty if the format gives the feature no id.
+	ID []byte
+	// Properties is a JSON object, or empty.
+	Properties []byte
+	// WKB or GeoJSON is the geometry in the system of the file, with the easting first. Both are empty if there is none.
+	// A geometry that is malformed costs a warning, and the feature is served without it.
+	WKB, GeoJSON []byte
+	// Line is the line of a text file on which the feature begins, for messages; 0 if lines mean nothing.
+	Line int
+	// Flaws say which parts the reader left out, and why. They hold no value of the feature.
+	Flaws []string
+}
