@@ -72,6 +72,8 @@ type Deployment struct {
 	First bool
 	// Crossing is what is known at the gate, or nil.
 	Crossing *Crossing
+	// Tag named the commit, if the environment follows tags.
+	Tag string
 }
 
 var deploymentCodec = codec[Deployment]{
@@ -128,6 +130,7 @@ var deploymentCodec = codec[Deployment]{
 	flagField(51, func(d *Deployment) *bool { return &d.Reminded }),
 	flagField(52, func(d *Deployment) *bool { return &d.First }),
 	optionalField(53, crossingCodec, func(d *Deployment) **Crossing { return &d.Crossing }),
+	textField(54, func(d *Deployment) *string { return &d.Tag }),
 }
 
 var signatureCodec = codec[Signature]{

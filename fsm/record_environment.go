@@ -56,6 +56,10 @@ type Environment struct {
 	// HealthySince is the time since which the environment has been healthy, apart from short troubles; 0 if it never was
 	// since something broke. AilingSince is the time since which it is not healthy, or 0. Earlier formats have neither.
 	HealthySince, AilingSince int64
+	// LatestTag is the highest tag that was found, if the environment follows tags. No lower one is deployed.
+	LatestTag string
+	// TaggedCommit is the commit that LatestTag has always named; empty once the tag has moved.
+	TaggedCommit string
 }
 
 var environmentCodec = codec[Environment]{
@@ -91,6 +95,8 @@ var environmentCodec = codec[Environment]{
 	numberField(30, func(e *Environment) *int64 { return &e.TurnedAt }),
 	numberField(31, func(e *Environment) *int64 { return &e.HealthySince }),
 	numberField(32, func(e *Environment) *int64 { return &e.AilingSince }),
+	textField(33, func(e *Environment) *string { return &e.LatestTag }),
+	textField(34, func(e *Environment) *string { return &e.TaggedCommit }),
 }
 
 var faultCodec = codec[Fault]{

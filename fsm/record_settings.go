@@ -40,6 +40,14 @@ type Settings struct {
 	MaxDataBytes int64
 	// FileDigest is the digest of the files that were followed or overruled last.
 	FileDigest string
+	// Directory is the folder of the repository that has the configuration; empty for its root.
+	Directory string
+	// MaxDataFileBytes limits one data file; 0 means the default.
+	MaxDataFileBytes int64
+	// MaxMirrorBytes limits a mirror on disk; 0 means the default.
+	MaxMirrorBytes int64
+	// MaxHistoryBytes limits what one fetch unpacks; 0 means the default.
+	MaxHistoryBytes int64
 }
 
 // Environment returns the settings of an environment, or nil.
@@ -70,6 +78,10 @@ var settingsCodec = codec[Settings]{
 	textField(12, func(s *Settings) *string { return &s.FileDigest }),
 	listField(13, notificationCodec, func(s *Settings) *[]Notification { return &s.Notifications }),
 	numberField(14, func(s *Settings) *int64 { return &s.MaxDataBytes }),
+	textField(15, func(s *Settings) *string { return &s.Directory }),
+	numberField(16, func(s *Settings) *int64 { return &s.MaxDataFileBytes }),
+	numberField(17, func(s *Settings) *int64 { return &s.MaxMirrorBytes }),
+	numberField(18, func(s *Settings) *int64 { return &s.MaxHistoryBytes }),
 }
 
 // EnvironmentSettings is one environment of the settings.

@@ -1616,9 +1616,17 @@ type SettingsValue struct {
 	// Who gets messages, sorted by name. Before the second format there is nobody.
 	Notifications []*NotificationValue `protobuf:"bytes,12,rep,name=notifications,proto3" json:"notifications,omitempty"`
 	// All data files together; 0 means the default. Before the third format it has no effect.
-	MaxDataBytes  int64 `protobuf:"varint,13,opt,name=max_data_bytes,json=maxDataBytes,proto3" json:"max_data_bytes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MaxDataBytes int64 `protobuf:"varint,13,opt,name=max_data_bytes,json=maxDataBytes,proto3" json:"max_data_bytes,omitempty"`
+	// The folder of the repository that has the configuration; empty for its root. From format 4 on.
+	Directory string `protobuf:"bytes,14,opt,name=directory,proto3" json:"directory,omitempty"`
+	// Limits one data file; 0 means the default. From format 4 on.
+	MaxDataFileBytes int64 `protobuf:"varint,15,opt,name=max_data_file_bytes,json=maxDataFileBytes,proto3" json:"max_data_file_bytes,omitempty"`
+	// Limits a mirror on disk; 0 means the default. From format 4 on.
+	MaxMirrorBytes int64 `protobuf:"varint,16,opt,name=max_mirror_bytes,json=maxMirrorBytes,proto3" json:"max_mirror_bytes,omitempty"`
+	// Limits what one fetch unpacks; 0 means the default. From format 4 on.
+	MaxHistoryBytes int64 `protobuf:"varint,17,opt,name=max_history_bytes,json=maxHistoryBytes,proto3" json:"max_history_bytes,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SettingsValue) Reset() {
@@ -1738,6 +1746,34 @@ func (x *SettingsValue) GetNotifications() []*NotificationValue {
 func (x *SettingsValue) GetMaxDataBytes() int64 {
 	if x != nil {
 		return x.MaxDataBytes
+	}
+	return 0
+}
+
+func (x *SettingsValue) GetDirectory() string {
+	if x != nil {
+		return x.Directory
+	}
+	return ""
+}
+
+func (x *SettingsValue) GetMaxDataFileBytes() int64 {
+	if x != nil {
+		return x.MaxDataFileBytes
+	}
+	return 0
+}
+
+func (x *SettingsValue) GetMaxMirrorBytes() int64 {
+	if x != nil {
+		return x.MaxMirrorBytes
+	}
+	return 0
+}
+
+func (x *SettingsValue) GetMaxHistoryBytes() int64 {
+	if x != nil {
+		return x.MaxHistoryBytes
 	}
 	return 0
 }
@@ -1976,8 +2012,10 @@ type ObservePoll struct {
 	Error      string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
 	NextPollMs int64  `protobuf:"varint,5,opt,name=next_poll_ms,json=nextPollMs,proto3" json:"next_poll_ms,omitempty"`
 	// The poll generation that this poll answers.
-	Generation    uint64         `protobuf:"varint,6,opt,name=generation,proto3" json:"generation,omitempty"`
-	Findings      []*PollFinding `protobuf:"bytes,7,rep,name=findings,proto3" json:"findings,omitempty"`
+	Generation uint64         `protobuf:"varint,6,opt,name=generation,proto3" json:"generation,omitempty"`
+	Findings   []*PollFinding `protobuf:"bytes,7,rep,name=findings,proto3" json:"findings,omitempty"`
+	// The tag that names the head, if tags are followed. From format 4 on.
+	Tag           string `protobuf:"bytes,8,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2059,6 +2097,13 @@ func (x *ObservePoll) GetFindings() []*PollFinding {
 		return x.Findings
 	}
 	return nil
+}
+
+func (x *ObservePoll) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // PollFinding is what the head means for one environment of the branch.
@@ -2487,8 +2532,10 @@ type CreateDeployment struct {
 	// When the approved deployment that waits already will begin by itself; 0 if that is not known, or if there is none.
 	// Third format.
 	EarlierBeginsMs int64 `protobuf:"varint,27,opt,name=earlier_begins_ms,json=earlierBeginsMs,proto3" json:"earlier_begins_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The tag that names the commit, if tags are followed. From format 4 on.
+	Tag           string `protobuf:"bytes,28,opt,name=tag,proto3" json:"tag,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateDeployment) Reset() {
@@ -2708,6 +2755,13 @@ func (x *CreateDeployment) GetEarlierBeginsMs() int64 {
 		return x.EarlierBeginsMs
 	}
 	return 0
+}
+
+func (x *CreateDeployment) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // SignatureValue is what the check of signatures found.
@@ -5556,7 +5610,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\fverification\x18\x04 \x01(\v2\".honua.gitops.v1.VerificationValueR\fverification\"J\n" +
 	"\x11VerificationValue\x12\x12\n" +
 	"\x04mode\x18\x01 \x01(\tR\x04mode\x12!\n" +
-	"\fevery_commit\x18\x02 \x01(\bR\veveryCommit\"\xa9\x05\n" +
+	"\fevery_commit\x18\x02 \x01(\bR\veveryCommit\"\xcc\x06\n" +
 	"\rSettingsValue\x12%\n" +
 	"\x0erepository_url\x18\x01 \x01(\tR\rrepositoryUrl\x12E\n" +
 	"\fenvironments\x18\x02 \x03(\v2!.honua.gitops.v1.EnvironmentValueR\fenvironments\x12(\n" +
@@ -5573,7 +5627,11 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"identities\x18\v \x03(\v2..honua.gitops.v1.SettingsValue.IdentitiesEntryR\n" +
 	"identities\x12H\n" +
 	"\rnotifications\x18\f \x03(\v2\".honua.gitops.v1.NotificationValueR\rnotifications\x12$\n" +
-	"\x0emax_data_bytes\x18\r \x01(\x03R\fmaxDataBytes\x1a=\n" +
+	"\x0emax_data_bytes\x18\r \x01(\x03R\fmaxDataBytes\x12\x1c\n" +
+	"\tdirectory\x18\x0e \x01(\tR\tdirectory\x12-\n" +
+	"\x13max_data_file_bytes\x18\x0f \x01(\x03R\x10maxDataFileBytes\x12(\n" +
+	"\x10max_mirror_bytes\x18\x10 \x01(\x03R\x0emaxMirrorBytes\x12*\n" +
+	"\x11max_history_bytes\x18\x11 \x01(\x03R\x0fmaxHistoryBytes\x1a=\n" +
 	"\x0fIdentitiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe4\x02\n" +
@@ -5601,7 +5659,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\n" +
 	"supporters\x18\x03 \x03(\tR\n" +
 	"supporters\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xea\x01\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xfc\x01\n" +
 	"\vObservePoll\x12\x16\n" +
 	"\x06branch\x18\x01 \x01(\tR\x06branch\x12\x12\n" +
 	"\x04head\x18\x02 \x01(\tR\x04head\x12\x1d\n" +
@@ -5613,7 +5671,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\n" +
 	"generation\x18\x06 \x01(\x04R\n" +
 	"generation\x128\n" +
-	"\bfindings\x18\a \x03(\v2\x1c.honua.gitops.v1.PollFindingR\bfindings\"\x94\x01\n" +
+	"\bfindings\x18\a \x03(\v2\x1c.honua.gitops.v1.PollFindingR\bfindings\x12\x10\n" +
+	"\x03tag\x18\b \x01(\tR\x03tag\"\x94\x01\n" +
 	"\vPollFinding\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -5644,7 +5703,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
 	"\x04role\x18\x03 \x01(\tR\x04role\x12\x16\n" +
-	"\x06commit\x18\x04 \x01(\tR\x06commit\"\x80\b\n" +
+	"\x06commit\x18\x04 \x01(\tR\x06commit\"\x92\b\n" +
 	"\x10CreateDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x17\n" +
@@ -5675,7 +5734,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\bservices\x18\x18 \x01(\rR\bservices\x12=\n" +
 	"\tsignature\x18\x19 \x01(\v2\x1f.honua.gitops.v1.SignatureValueR\tsignature\x121\n" +
 	"\x14contributors_unknown\x18\x1a \x01(\bR\x13contributorsUnknown\x12*\n" +
-	"\x11earlier_begins_ms\x18\x1b \x01(\x03R\x0fearlierBeginsMs\"\x82\x01\n" +
+	"\x11earlier_begins_ms\x18\x1b \x01(\x03R\x0fearlierBeginsMs\x12\x10\n" +
+	"\x03tag\x18\x1c \x01(\tR\x03tag\"\x82\x01\n" +
 	"\x0eSignatureValue\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +

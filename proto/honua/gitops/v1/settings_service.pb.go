@@ -46,9 +46,17 @@ type Settings struct {
 	// Who gets messages, sorted by name in what is read. It needs the second format of the log.
 	Notifications []*NotificationSettings `protobuf:"bytes,12,rep,name=notifications,proto3" json:"notifications,omitempty"`
 	// All data files that the cluster keeps, each counted once; 0 means the default.
-	MaxDataBytes  int64 `protobuf:"varint,13,opt,name=max_data_bytes,json=maxDataBytes,proto3" json:"max_data_bytes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MaxDataBytes int64 `protobuf:"varint,13,opt,name=max_data_bytes,json=maxDataBytes,proto3" json:"max_data_bytes,omitempty"`
+	// The folder of the repository that has the configuration; empty for its root.
+	Directory string `protobuf:"bytes,14,opt,name=directory,proto3" json:"directory,omitempty"`
+	// Limits one data file; 0 means the default.
+	MaxDataFileBytes int64 `protobuf:"varint,15,opt,name=max_data_file_bytes,json=maxDataFileBytes,proto3" json:"max_data_file_bytes,omitempty"`
+	// Limits a mirror on disk; 0 means the default.
+	MaxMirrorBytes int64 `protobuf:"varint,16,opt,name=max_mirror_bytes,json=maxMirrorBytes,proto3" json:"max_mirror_bytes,omitempty"`
+	// Limits what one fetch unpacks; 0 means the default.
+	MaxHistoryBytes int64 `protobuf:"varint,17,opt,name=max_history_bytes,json=maxHistoryBytes,proto3" json:"max_history_bytes,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Settings) Reset() {
@@ -168,6 +176,34 @@ func (x *Settings) GetNotifications() []*NotificationSettings {
 func (x *Settings) GetMaxDataBytes() int64 {
 	if x != nil {
 		return x.MaxDataBytes
+	}
+	return 0
+}
+
+func (x *Settings) GetDirectory() string {
+	if x != nil {
+		return x.Directory
+	}
+	return ""
+}
+
+func (x *Settings) GetMaxDataFileBytes() int64 {
+	if x != nil {
+		return x.MaxDataFileBytes
+	}
+	return 0
+}
+
+func (x *Settings) GetMaxMirrorBytes() int64 {
+	if x != nil {
+		return x.MaxMirrorBytes
+	}
+	return 0
+}
+
+func (x *Settings) GetMaxHistoryBytes() int64 {
+	if x != nil {
+		return x.MaxHistoryBytes
 	}
 	return 0
 }
@@ -338,8 +374,10 @@ type EnvironmentSettings struct {
 	VerificationMode string `protobuf:"bytes,4,opt,name=verification_mode,json=verificationMode,proto3" json:"verification_mode,omitempty"`
 	// Every commit since the deployed one has to be signed, not the newest alone.
 	VerifyEveryCommit bool `protobuf:"varint,5,opt,name=verify_every_commit,json=verifyEveryCommit,proto3" json:"verify_every_commit,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Instead of a branch: the name of a tag, or a range of versions.
+	Tag           string `protobuf:"bytes,6,opt,name=tag,proto3" json:"tag,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EnvironmentSettings) Reset() {
@@ -405,6 +443,13 @@ func (x *EnvironmentSettings) GetVerifyEveryCommit() bool {
 		return x.VerifyEveryCommit
 	}
 	return false
+}
+
+func (x *EnvironmentSettings) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 type GetSettingsRequest struct {
@@ -639,7 +684,7 @@ var File_honua_gitops_v1_settings_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_settings_service_proto_rawDesc = "" +
 	"\n" +
-	"&honua/gitops/v1/settings_service.proto\x12\x0fhonua.gitops.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bhonua/gitops/v1/types.proto\"\xd1\x05\n" +
+	"&honua/gitops/v1/settings_service.proto\x12\x0fhonua.gitops.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1bhonua/gitops/v1/types.proto\"\xf4\x06\n" +
 	"\bSettings\x12%\n" +
 	"\x0erepository_url\x18\x01 \x01(\tR\rrepositoryUrl\x12H\n" +
 	"\fenvironments\x18\x02 \x03(\v2$.honua.gitops.v1.EnvironmentSettingsR\fenvironments\x12>\n" +
@@ -656,7 +701,11 @@ const file_honua_gitops_v1_settings_service_proto_rawDesc = "" +
 	"identities\x18\v \x03(\v2).honua.gitops.v1.Settings.IdentitiesEntryR\n" +
 	"identities\x12K\n" +
 	"\rnotifications\x18\f \x03(\v2%.honua.gitops.v1.NotificationSettingsR\rnotifications\x12$\n" +
-	"\x0emax_data_bytes\x18\r \x01(\x03R\fmaxDataBytes\x1a=\n" +
+	"\x0emax_data_bytes\x18\r \x01(\x03R\fmaxDataBytes\x12\x1c\n" +
+	"\tdirectory\x18\x0e \x01(\tR\tdirectory\x12-\n" +
+	"\x13max_data_file_bytes\x18\x0f \x01(\x03R\x10maxDataFileBytes\x12(\n" +
+	"\x10max_mirror_bytes\x18\x10 \x01(\x03R\x0emaxMirrorBytes\x12*\n" +
+	"\x11max_history_bytes\x18\x11 \x01(\x03R\x0fmaxHistoryBytes\x1a=\n" +
 	"\x0fIdentitiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe7\x02\n" +
@@ -676,14 +725,15 @@ const file_honua_gitops_v1_settings_service_proto_rawDesc = "" +
 	"\fenvironments\x18\f \x03(\tR\fenvironments\x12\x16\n" +
 	"\x06events\x18\r \x03(\tR\x06events\x12\x1d\n" +
 	"\n" +
-	"on_unknown\x18\x0e \x01(\tR\tonUnknown\"\xbf\x01\n" +
+	"on_unknown\x18\x0e \x01(\tR\tonUnknown\"\xd1\x01\n" +
 	"\x13EnvironmentSettings\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12\x1f\n" +
 	"\vpolicy_json\x18\x03 \x01(\tR\n" +
 	"policyJson\x12+\n" +
 	"\x11verification_mode\x18\x04 \x01(\tR\x10verificationMode\x12.\n" +
-	"\x13verify_every_commit\x18\x05 \x01(\bR\x11verifyEveryCommit\"T\n" +
+	"\x13verify_every_commit\x18\x05 \x01(\bR\x11verifyEveryCommit\x12\x10\n" +
+	"\x03tag\x18\x06 \x01(\tR\x03tag\"T\n" +
 	"\x12GetSettingsRequest\x12>\n" +
 	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\x92\x01\n" +
 	"\x13GetSettingsResponse\x125\n" +

@@ -936,9 +936,13 @@ type SettingsRecord struct {
 	FileDigest       string                       `protobuf:"bytes,12,opt,name=file_digest,json=fileDigest,proto3" json:"file_digest,omitempty"`
 	Notifications    []*NotificationRecord        `protobuf:"bytes,13,rep,name=notifications,proto3" json:"notifications,omitempty"`
 	// All data files together; 0 means the default.
-	MaxDataBytes  int64 `protobuf:"varint,14,opt,name=max_data_bytes,json=maxDataBytes,proto3" json:"max_data_bytes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MaxDataBytes     int64  `protobuf:"varint,14,opt,name=max_data_bytes,json=maxDataBytes,proto3" json:"max_data_bytes,omitempty"`
+	Directory        string `protobuf:"bytes,15,opt,name=directory,proto3" json:"directory,omitempty"`
+	MaxDataFileBytes int64  `protobuf:"varint,16,opt,name=max_data_file_bytes,json=maxDataFileBytes,proto3" json:"max_data_file_bytes,omitempty"`
+	MaxMirrorBytes   int64  `protobuf:"varint,17,opt,name=max_mirror_bytes,json=maxMirrorBytes,proto3" json:"max_mirror_bytes,omitempty"`
+	MaxHistoryBytes  int64  `protobuf:"varint,18,opt,name=max_history_bytes,json=maxHistoryBytes,proto3" json:"max_history_bytes,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SettingsRecord) Reset() {
@@ -1065,6 +1069,34 @@ func (x *SettingsRecord) GetNotifications() []*NotificationRecord {
 func (x *SettingsRecord) GetMaxDataBytes() int64 {
 	if x != nil {
 		return x.MaxDataBytes
+	}
+	return 0
+}
+
+func (x *SettingsRecord) GetDirectory() string {
+	if x != nil {
+		return x.Directory
+	}
+	return ""
+}
+
+func (x *SettingsRecord) GetMaxDataFileBytes() int64 {
+	if x != nil {
+		return x.MaxDataFileBytes
+	}
+	return 0
+}
+
+func (x *SettingsRecord) GetMaxMirrorBytes() int64 {
+	if x != nil {
+		return x.MaxMirrorBytes
+	}
+	return 0
+}
+
+func (x *SettingsRecord) GetMaxHistoryBytes() int64 {
+	if x != nil {
+		return x.MaxHistoryBytes
 	}
 	return 0
 }
@@ -1563,6 +1595,8 @@ type EnvironmentRecord struct {
 	TurnedAt        int64                  `protobuf:"varint,30,opt,name=turned_at,json=turnedAt,proto3" json:"turned_at,omitempty"`
 	HealthySince    int64                  `protobuf:"varint,31,opt,name=healthy_since,json=healthySince,proto3" json:"healthy_since,omitempty"`
 	AilingSince     int64                  `protobuf:"varint,32,opt,name=ailing_since,json=ailingSince,proto3" json:"ailing_since,omitempty"`
+	LatestTag       string                 `protobuf:"bytes,33,opt,name=latest_tag,json=latestTag,proto3" json:"latest_tag,omitempty"`
+	TaggedCommit    string                 `protobuf:"bytes,34,opt,name=tagged_commit,json=taggedCommit,proto3" json:"tagged_commit,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1819,6 +1853,20 @@ func (x *EnvironmentRecord) GetAilingSince() int64 {
 		return x.AilingSince
 	}
 	return 0
+}
+
+func (x *EnvironmentRecord) GetLatestTag() string {
+	if x != nil {
+		return x.LatestTag
+	}
+	return ""
+}
+
+func (x *EnvironmentRecord) GetTaggedCommit() string {
+	if x != nil {
+		return x.TaggedCommit
+	}
+	return ""
 }
 
 type FaultRecord struct {
@@ -2589,6 +2637,7 @@ type DeploymentRecord struct {
 	Reminded            bool                   `protobuf:"varint,51,opt,name=reminded,proto3" json:"reminded,omitempty"`
 	First               bool                   `protobuf:"varint,52,opt,name=first,proto3" json:"first,omitempty"`
 	Crossing            *CrossingRecord        `protobuf:"bytes,53,opt,name=crossing,proto3" json:"crossing,omitempty"`
+	Tag                 string                 `protobuf:"bytes,54,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -2992,6 +3041,13 @@ func (x *DeploymentRecord) GetCrossing() *CrossingRecord {
 		return x.Crossing
 	}
 	return nil
+}
+
+func (x *DeploymentRecord) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 type SignatureRecord struct {
@@ -5412,7 +5468,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"audit_head\x18\r \x01(\fR\tauditHead\x12!\n" +
 	"\faudit_anchor\x18\x0e \x01(\fR\vauditAnchor\x12'\n" +
 	"\x0fpoll_generation\x18\x0f \x01(\x04R\x0epollGeneration\x12\x16\n" +
-	"\x06events\x18\x10 \x01(\x04R\x06events\"\xcc\x05\n" +
+	"\x06events\x18\x10 \x01(\x04R\x06events\"\xef\x06\n" +
 	"\x0eSettingsRecord\x12%\n" +
 	"\x0erepository_url\x18\x01 \x01(\tR\rrepositoryUrl\x12N\n" +
 	"\fenvironments\x18\x02 \x03(\v2*.honua.gitops.v1.EnvironmentSettingsRecordR\fenvironments\x12#\n" +
@@ -5431,7 +5487,11 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\vfile_digest\x18\f \x01(\tR\n" +
 	"fileDigest\x12I\n" +
 	"\rnotifications\x18\r \x03(\v2#.honua.gitops.v1.NotificationRecordR\rnotifications\x12$\n" +
-	"\x0emax_data_bytes\x18\x0e \x01(\x03R\fmaxDataBytes\x1a=\n" +
+	"\x0emax_data_bytes\x18\x0e \x01(\x03R\fmaxDataBytes\x12\x1c\n" +
+	"\tdirectory\x18\x0f \x01(\tR\tdirectory\x12-\n" +
+	"\x13max_data_file_bytes\x18\x10 \x01(\x03R\x10maxDataFileBytes\x12(\n" +
+	"\x10max_mirror_bytes\x18\x11 \x01(\x03R\x0emaxMirrorBytes\x12*\n" +
+	"\x11max_history_bytes\x18\x12 \x01(\x03R\x0fmaxHistoryBytes\x1a=\n" +
 	"\x0fIdentitiesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe5\x02\n" +
@@ -5479,7 +5539,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"GateRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vhealthy_for\x18\x02 \x01(\x03R\n" +
-	"healthyFor\"\xce\t\n" +
+	"healthyFor\"\x92\n" +
+	"\n" +
 	"\x11EnvironmentRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12\x1a\n" +
@@ -5515,7 +5576,10 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\btroubled\x18\x1d \x01(\bR\btroubled\x12\x1b\n" +
 	"\tturned_at\x18\x1e \x01(\x03R\bturnedAt\x12#\n" +
 	"\rhealthy_since\x18\x1f \x01(\x03R\fhealthySince\x12!\n" +
-	"\failing_since\x18  \x01(\x03R\vailingSince\"K\n" +
+	"\failing_since\x18  \x01(\x03R\vailingSince\x12\x1d\n" +
+	"\n" +
+	"latest_tag\x18! \x01(\tR\tlatestTag\x12#\n" +
+	"\rtagged_commit\x18\" \x01(\tR\ftaggedCommit\"K\n" +
 	"\vFaultRecord\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x12\n" +
@@ -5577,7 +5641,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\ttarget_id\x18\x04 \x01(\tR\btargetId\x12\x0e\n" +
 	"\x02ok\x18\x05 \x01(\bR\x02ok\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12\x0e\n" +
-	"\x02at\x18\a \x01(\x03R\x02at\"\xe1\x0f\n" +
+	"\x02at\x18\a \x01(\x03R\x02at\"\xf3\x0f\n" +
 	"\x10DeploymentRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aordinal\x18\x02 \x01(\x04R\aordinal\x12 \n" +
@@ -5639,7 +5703,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\fparticipants\x182 \x03(\v2\".honua.gitops.v1.ParticipantRecordR\fparticipants\x12\x1a\n" +
 	"\breminded\x183 \x01(\bR\breminded\x12\x14\n" +
 	"\x05first\x184 \x01(\bR\x05first\x12;\n" +
-	"\bcrossing\x185 \x01(\v2\x1f.honua.gitops.v1.CrossingRecordR\bcrossing\"\x83\x01\n" +
+	"\bcrossing\x185 \x01(\v2\x1f.honua.gitops.v1.CrossingRecordR\bcrossing\x12\x10\n" +
+	"\x03tag\x186 \x01(\tR\x03tag\"\x83\x01\n" +
 	"\x0fSignatureRecord\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +

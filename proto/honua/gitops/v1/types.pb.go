@@ -673,6 +673,8 @@ type Deployment struct {
 	ContributorsUnknown bool `protobuf:"varint,40,opt,name=contributors_unknown,json=contributorsUnknown,proto3" json:"contributors_unknown,omitempty"`
 	// The contributors with the commits that make them one. Contributors has the same people as text.
 	Contributions []*Contribution `protobuf:"bytes,41,rep,name=contributions,proto3" json:"contributions,omitempty"`
+	// The tag that named the commit, if the environment follows tags.
+	Tag           string `protobuf:"bytes,42,opt,name=tag,proto3" json:"tag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -992,6 +994,13 @@ func (x *Deployment) GetContributions() []*Contribution {
 		return x.Contributions
 	}
 	return nil
+}
+
+func (x *Deployment) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
 }
 
 // Contribution says how a person contributed to a deployment.
@@ -2692,7 +2701,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\bverified\x18\x05 \x01(\bR\bverified\x12 \n" +
 	"\vunavailable\x18\x06 \x01(\bR\vunavailable\x12!\n" +
 	"\fserved_index\x18\a \x01(\x04R\vservedIndex\x12\x1a\n" +
-	"\bproblems\x18\b \x03(\tR\bproblems\"\xfb\r\n" +
+	"\bproblems\x18\b \x03(\tR\bproblems\"\x8d\x0e\n" +
 	"\n" +
 	"Deployment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -2742,7 +2751,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"mayBeginAt\x12>\n" +
 	"\tsignature\x18' \x01(\v2 .honua.gitops.v1.CommitSignatureR\tsignature\x121\n" +
 	"\x14contributors_unknown\x18( \x01(\bR\x13contributorsUnknown\x12C\n" +
-	"\rcontributions\x18) \x03(\v2\x1d.honua.gitops.v1.ContributionR\rcontributions\"\x88\x01\n" +
+	"\rcontributions\x18) \x03(\v2\x1d.honua.gitops.v1.ContributionR\rcontributions\x12\x10\n" +
+	"\x03tag\x18* \x01(\tR\x03tag\"\x88\x01\n" +
 	"\fContribution\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
