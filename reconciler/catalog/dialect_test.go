@@ -235,7 +235,7 @@ func TestDataFileInTheRepository(t *testing.T) {
 		`"path": "data/../metadata.json"`:                           "must be a path like data/cities.geojson",
 		`"path": "data/c.geojson"`:                                  `did you mean "data/a.geojson"?`,
 		`"path": 7`:                                                 "must be a string",
-		`"path": "data/a.gpkg", "Type": "GeoPackage"`:               "only GeoJSON can be in the repository",
+		`"path": "data/a.db", "Type": "SQLite"`:                     "SQLite cannot be in the repository",
 	} {
 		_, problems := Parse("production", dataSourceFiles(place, own, common))
 		if len(problems) == 0 || !strings.Contains(problems[0].Message, want) {

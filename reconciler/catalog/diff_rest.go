@@ -26,6 +26,12 @@ func (d *differ) dataSources(before, after *Model) {
 		fields.check("type", earlier.Type != source.Type)
 		fields.check("connectionString", earlier.ConnectionString != source.ConnectionString)
 		fields.check("path", earlier.Data.Path != source.Data.Path)
+		was := earlier.Options.all()
+		for i, option := range source.Options.all() {
+			if *option.value != *was[i].value {
+				fields = append(fields, fieldChange{field: option.name, rule: changeFileOption})
+			}
+		}
 		fields.check("description", earlier.Description != source.Description)
 		fields.extras(earlier.Extra, source.Extra)
 		d.modified(subject, fields)

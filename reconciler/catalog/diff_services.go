@@ -20,6 +20,7 @@ func (d *differ) services(before, after *Model) {
 		fields.check("id", earlier.ID != service.ID)
 		fields.check("title", earlier.Title != service.Title)
 		fields.check("description", earlier.Description != service.Description)
+		fields.terms(earlier.Terms, service.Terms)
 		fields.extras(earlier.Extra, service.Extra)
 		d.modified(subject, fields)
 	}
@@ -67,6 +68,7 @@ func layerFields(old, next *Layer) []fieldChange {
 	fields.check("service", fold(old.Service) != fold(next.Service))
 	fields.check("title", old.Title != next.Title)
 	fields.check("description", old.Description != next.Description)
+	fields.terms(old.Terms, next.Terms)
 	fields.check("datasource", fold(old.DataSource) != fold(next.DataSource))
 	fields.check("table", old.Table != next.Table)
 	fields.check("geometryColumn", old.GeometryColumn != next.GeometryColumn)
@@ -78,6 +80,11 @@ func layerFields(old, next *Layer) []fieldChange {
 	fields.check("bbox", !slices.Equal(old.BBox, next.BBox))
 	fields.extras(old.Extra, next.Extra)
 	return fields
+}
+
+func (l *fieldList) terms(old, next Terms) {
+	l.check("license", old.License != next.License)
+	l.check("attribution", old.Attribution != next.Attribution)
 }
 
 // propertyChanges compares properties by name. A name in another case is another property, because clients see it like

@@ -67,6 +67,10 @@ func (p *parser) honuaDefaults(v value, l *Layer, of *serviceParts) {
 	case of.index >= 0:
 		v.missing("datasource", "is required, here or as dataSourceId of the service")
 	}
+	// A GeoJSON layer with a geometryType keeps the default that it has in earlier dialects.
+	if p.describesItself(l.DataSource) && !(p.isGeoJSON(l.DataSource) && v.has("geometryType")) {
+		return
+	}
 	if l.SRID == 0 && !v.has("srid") {
 		l.SRID = 4326
 	}

@@ -17,6 +17,7 @@ type FileDigest struct {
 // Model is the parsed configuration of an environment. It may be shared, and must not be changed.
 type Model struct {
 	Environment string
+	About       About
 	Services    []Service    // in the order of metadata.json
 	DataSources []DataSource // of the environment, then shared ones not overridden
 	Settings    Settings     // from appsettings.json over shared-config.json
@@ -28,6 +29,7 @@ type Model struct {
 // Service is a named group of layers.
 type Service struct {
 	ID, Title, Description string
+	Terms                  Terms
 	Layers                 []Layer
 	Extra                  map[string]json.RawMessage // properties this version does not know, as written
 	Pos                    Position
@@ -36,11 +38,12 @@ type Service struct {
 // Layer is one collection of features.
 type Layer struct {
 	ID, Title, Description string
+	Terms                  Terms
 	DataSource             string // id as the data source itself spells it
 	Table                  string // table or schema.table; for GeoJSON the file's collection, may be empty
 	GeometryColumn         string
 	GeometryType           string // as in GeometryTypes, in their spelling
-	SRID                   int    // EPSG code, positive
+	SRID                   int    // EPSG code; 0 if it is left to a file of the repository
 	Properties             []Property
 	IDColumn               string    // empty: the source's primary key
 	Filter                 string    // in CQL2 text: only what it selects is public; empty: everything is
@@ -61,8 +64,12 @@ type Property struct {
 // DataSource is a database or file with the features of layers.
 type DataSource struct {
 	ID, Type         string
-	ConnectionString string   // unexpanded: ${NAME} and ${file:PATH} stand as written; empty if Data names a file
-	Data             DataFile // the file of the repository that the property path names, or zero
+	ConnectionString string     // unexpanded: ${NAME} and ${file:PATH} stand as written; empty if Data names a file
+	Data             DataFile   // the file of the repository that the property path names, or zero
+	Path             string     // the property path as it is written
+	Files            []DataFile // all files that Path names, in the order of their names; each .shp is followed by its companions
+	Dialect          Dialect    // in which the files are read; zero without a Path
+	Options          FileOptions
 	Description      string
 	Shared           bool     // it comes from shared-config.json
 	Overrides        Position // where shared-config.json defines the same id; zero if it does not

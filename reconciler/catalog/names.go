@@ -39,6 +39,11 @@ func namesOf(dialect Dialect) names {
 	if dialect >= WithData {
 		n.dataSource = append(n.dataSource, "path")
 	}
+	if dialect >= WithAccess {
+		n.service = append(n.service, "license", "attribution")
+		n.layer = append(n.layer, "license", "attribution")
+		n.dataSource = append(n.dataSource, "x", "y", "wkt", "delimiter", "encoding", "fileColumn")
+	}
 	return n
 }
 

@@ -31,8 +31,8 @@ func AppSettingsPath(environment string) string {
 // it.
 //
 // Required are: the file metadata.json with "services"; of a service id, title, layers; of a layer id, title,
-// datasource, geometryType, srid, and, unless its data source is GeoJSON, table and geometryColumn; of a property name
-// and type; of a data source id, type, connectionString.
+// datasource; unless its file is in the repository also geometryType, srid, and, except for GeoJSON, table and
+// geometryColumn; of a property name and type; of a data source id, type, and connectionString or path.
 func Parse(environment string, files []File) (*Model, []Problem) {
 	parsed := ParseIn(NewestDialect, environment, files)
 	return parsed.Model, parsed.Problems
@@ -54,6 +54,7 @@ func ParseWith(dialect Dialect, environment string, files []File, data []DataFil
 	p.leaveOutData()
 	p.readSettings()
 	p.readMetadata()
+	p.readAbout()
 	p.applyPageLimit()
 	p.checkLimits()
 	p.checkCors()
@@ -85,6 +86,8 @@ type parser struct {
 	names    map[string]string // column names, which repeat from layer to layer, stored once
 	missing  bool              // the absence of datasources.json has been reported
 
+	selfDescribing map[string]bool // by folded id: the data sources whose files tell their geometry
+
 	metadata   value                    // the root of metadata.json; without a document if it could not be read
 	flat       bool                     // metadata.json is in Honua.Server's own format
 	parts      map[string]*serviceParts // by folded id of the service
@@ -97,7 +100,7 @@ func newParser(dialect Dialect, environment string) *parser {
 	return &parser{
 		problems: problems{dialect: dialect},
 		known:    namesOf(dialect), described: described(), inert: inert(),
-		parts: map[string]*serviceParts{}, effectless: map[string]*effectless{},
+		parts: map[string]*serviceParts{}, effectless: map[string]*effectless{}, selfDescribing: map[string]bool{},
 		model:    &Model{Environment: environment, Settings: DefaultSettings()},
 		files:    map[string]File{},
 		data:     map[string]DataFile{},

@@ -88,7 +88,7 @@ func (p *parser) dataFile(v value, sourceType string) DataFile {
 		return DataFile{}
 	}
 	name := v.text()
-	if problem := dataPathProblem(name, sourceType); problem != "" {
+	if problem := p.dataPathProblem(name, sourceType); problem != "" {
 		v.fail(CodeInvalid, "%s", problem)
 		return DataFile{}
 	}
@@ -109,14 +109,17 @@ func (p *parser) dataFile(v value, sourceType string) DataFile {
 }
 
 // dataPathProblem says why a path cannot name a data file of the repository, or returns "".
-func dataPathProblem(name, sourceType string) string {
+func (p *parser) dataPathProblem(name, sourceType string) string {
 	switch {
 	case sourceType == "":
 		return "" // the type is wrong, which is reported already
 	case sourceType == TypePostgreSQL:
 		return "a database is not a file of this repository; use connectionString"
-	case sourceType != TypeGeoJSON:
-		return "only GeoJSON can be in the repository; convert the file with `ogr2ogr cities.geojson cities.gpkg`, or put it into the data " +
+	case sourceType == TypeSQLite && p.problems.dialect >= WithAccess:
+		return "SQLite cannot be in the repository; convert the file with `ogr2ogr -preserve_fid cities.gpkg cities.db`, or put it into the data " +
+			"directory of every node (Registry.DataDirectory) and name it in connectionString"
+	case sourceType != TypeGeoJSON && p.problems.dialect < WithAccess:
+		return "only GeoJSON can be in the repository; convert the file with `ogr2ogr -preserve_fid cities.geojson cities.gpkg`, or put it into the data " +
 			"directory of every node (Registry.DataDirectory) and name it in connectionString"
 	case strings.ContainsAny(name, "\x00\\"):
 		return "the path must be written with forward slashes"

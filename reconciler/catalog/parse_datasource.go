@@ -58,6 +58,7 @@ func (p *parser) dataSources(list value, taken map[string]Position, shared bool)
 			continue
 		}
 		source.Shared = shared
+		p.selfDescribing[fold(source.ID)] = p.problems.dialect >= WithAccess && v.has("path")
 		p.sources[fold(source.ID)] = len(p.model.DataSources)
 		p.model.DataSources = append(p.model.DataSources, source)
 	}
@@ -88,12 +89,14 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 			connection = member
 		case "path":
 			file = member
+		case "x", "y", "wkt", "delimiter", "encoding", "fileColumn": // they depend on the type
 		case "description":
 			s.Description = member.text()
 		default:
 			s.Extra = p.keep(member, s.Extra, p.known.dataSource)
 		}
 	}
+	p.fileOptions(v, &s)
 	if file.doc != nil {
 		s.Data = p.dataFile(file, s.Type)
 	}
@@ -112,6 +115,9 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 // sourceType reads a type, from Lenient on also as the provider's name in Honua.Server's format.
 func (p *parser) sourceType(v value) string {
 	known := DataSourceTypes()
+	if p.problems.dialect < WithAccess {
+		known = slices.DeleteFunc(known, func(name string) bool { return name == TypeCSV || name == TypeShapefile })
+	}
 	if !v.lenient() {
 		return p.word(v, "data-source type", slices.DeleteFunc(known, func(name string) bool { return name == TypeSQLite }))
 	}

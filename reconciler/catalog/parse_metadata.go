@@ -65,7 +65,7 @@ func (p *parser) readMetadata() {
 
 // service reads a service with the layers that stand in it, and adds it to the model as long as there is no error.
 func (p *parser) service(v value) {
-	s := Service{Pos: v.position()}
+	s := Service{Pos: v.position(), Terms: p.terms(v)}
 	if p.flat {
 		v.require("id")
 	} else {
@@ -85,6 +85,7 @@ func (p *parser) service(v value) {
 			s.Description = member.text()
 		case "layers":
 			layers = member
+		case "license", "attribution": // terms reads them
 		case "dataSourceId":
 			parts.dataSource = member
 			member.need("dataSourceId")

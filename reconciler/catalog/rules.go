@@ -22,6 +22,7 @@ const (
 	changePropertyType    = "property type"
 	changePropertyOrder   = "property order"
 	changeContent         = "content"
+	changeFileOption      = "option" // one of the FileOptions
 	changeValue           = "value"
 	changeFeatures        = "features"
 )
@@ -45,6 +46,8 @@ func Rules() []Rule {
 		{KindService, "id", RiskHigh, true, "the id is spelled differently"},
 		{KindService, "title", RiskLow, false, ""},
 		{KindService, "description", RiskLow, false, ""},
+		{KindService, "license", RiskMedium, false, ""},
+		{KindService, "attribution", RiskLow, false, ""},
 		{KindService, changeUnknown, RiskMedium, false, ""},
 
 		{KindLayer, changeAdded, RiskLow, false, ""},
@@ -53,6 +56,8 @@ func Rules() []Rule {
 		{KindLayer, "service", RiskHigh, true, "the layer moves to another service"},
 		{KindLayer, "title", RiskLow, false, ""},
 		{KindLayer, "description", RiskLow, false, ""},
+		{KindLayer, "license", RiskMedium, false, ""},
+		{KindLayer, "attribution", RiskLow, false, ""},
 		{KindLayer, "datasource", RiskHigh, true, "the data source changes"},
 		{KindLayer, "table", RiskHigh, true, "the table changes"},
 		{KindLayer, "geometryColumn", RiskHigh, true, "the geometry column changes"},
@@ -74,6 +79,7 @@ func Rules() []Rule {
 		{KindDataSource, "type", RiskHigh, false, ""},
 		{KindDataSource, "connectionString", RiskMedium, false, ""},
 		{KindDataSource, "path", RiskLow, false, ""}, // what changes in the data has a risk of its own
+		{KindDataSource, changeFileOption, RiskMedium, false, ""},
 		{KindDataSource, "description", RiskLow, false, ""},
 		{KindDataSource, changeUnknown, RiskMedium, false, ""},
 

@@ -32,32 +32,38 @@ func object(names []string, types Schema, required ...string) Schema {
 
 // MetadataSchema describes metadata.json.
 func MetadataSchema() Schema {
-	n := namesOf(Lenient)
+	n := namesOf(NewestDialect)
 	property := object(n.property, Schema{"type": suggested(PropertyTypes()), "dataType": suggested(PropertyTypes())}, "name")
+	license := Schema{"type": []string{"string", "object"}}
+	about := object([]string{"title", "description", "license", "attribution"}, Schema{"license": license})
 	layer := object(n.layer, Schema{
 		"geometryType": suggested(GeometryTypes()), "srid": Schema{"type": "integer", "minimum": 0, "maximum": MaxSRID},
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
-		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"),
+		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
 	}, "id")
-	service := object(n.service, Schema{"layers": listOf(layer), "enabled": typed("boolean"), "ogc": typed("object")}, "id")
-	return object(n.metadata, Schema{
+	service := object(n.service, Schema{"layers": listOf(layer), "enabled": typed("boolean"), "ogc": typed("object"), "license": license}, "id")
+	return object(append(n.metadata, "catalog"), Schema{
+		"catalog":  about,
 		"services": listOf(service), "layers": listOf(layer), "dataSources": listOf(dataSourceSchema(n)), "server": typed("object"),
 	})
 }
 
 func dataSourceSchema(n names) Schema {
-	return object(n.dataSource, Schema{"type": suggested(DataSourceTypes())}, "id")
+	return object(n.dataSource, Schema{
+		"type": suggested(DataSourceTypes()), "delimiter": suggested([]string{",", ";", "tab", "|"}),
+		"encoding": suggested([]string{"utf-8", "utf-16le", "windows-1252"}),
+	}, "id")
 }
 
 // DataSourcesSchema describes datasources.json.
 func DataSourcesSchema() Schema {
-	n := namesOf(Lenient)
+	n := namesOf(NewestDialect)
 	return object(n.dataSources, Schema{"datasources": listOf(dataSourceSchema(n))}, "datasources")
 }
 
 // SettingsSchema describes the appsettings.json of an environment.
 func SettingsSchema() Schema {
-	n := namesOf(Lenient)
+	n := namesOf(NewestDialect)
 	whole, flag, texts := typed("integer"), typed("boolean"), listOf(typed("string"))
 	return object(n.settings, Schema{
 		"Ogc": object(n.ogc, Schema{"DefaultLimit": whole, "MaxLimit": whole}),

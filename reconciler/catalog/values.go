@@ -83,6 +83,7 @@ func fieldsOf(m *Model, item Item) map[string]string {
 			"id": l.ID, "service": l.Service, "title": l.Title, "description": l.Description, "datasource": l.DataSource, "table": l.Table,
 			"geometryColumn": l.GeometryColumn, "geometryType": l.GeometryType, "srid": strconv.Itoa(l.SRID), "idColumn": l.IDColumn,
 			"filter": l.Filter, "bbox": strings.Trim(fmt.Sprint(l.BBox), "[]"),
+			"license": l.Terms.License.String(), "attribution": l.Terms.Attribution,
 		} {
 			fields[name] = value
 		}
@@ -91,11 +92,15 @@ func fieldsOf(m *Model, item Item) map[string]string {
 			s := m.Services[i]
 			extras(s.Extra)
 			fields["id"], fields["title"], fields["description"] = s.ID, s.Title, s.Description
+			fields["license"], fields["attribution"] = s.Terms.License.String(), s.Terms.Attribution
 		}
 	case KindDataSource:
 		if s, found := m.DataSource(item.ID); found {
 			extras(s.Extra)
 			fields["id"], fields["type"], fields["connectionString"], fields["description"] = s.ID, s.Type, s.ConnectionString, s.Description
+			for _, option := range s.Options.all() {
+				fields[option.name] = *option.value
+			}
 		}
 	case KindSetting:
 		fields[changeValue] = valueText(m.Settings.values()[item.ID])

@@ -5,9 +5,11 @@ import "strings"
 // The types of data sources.
 const (
 	TypePostgreSQL = "PostgreSQL" // PostGIS
-	TypeGeoPackage = "GeoPackage" // a file under the data directory
-	TypeGeoJSON    = "GeoJSON"    // a file under the data directory
+	TypeGeoPackage = "GeoPackage" // a file of the repository, or under the data directory
+	TypeGeoJSON    = "GeoJSON"    // a file of the repository, or under the data directory
 	TypeSQLite     = "SQLite"     // a file under the data directory whose tables hold geometries
+	TypeCSV        = "CSV"        // a table of the repository with coordinates or WKT
+	TypeShapefile  = "Shapefile"  // a .shp of the repository with its companions, or a .zip
 )
 
 // MaxSRID is the largest code that PostGIS stores.
@@ -15,7 +17,7 @@ const MaxSRID = 998_999
 
 // DataSourceTypes returns the types of data sources that are known.
 func DataSourceTypes() []string {
-	return []string{TypePostgreSQL, TypeGeoPackage, TypeGeoJSON, TypeSQLite}
+	return []string{TypePostgreSQL, TypeGeoPackage, TypeGeoJSON, TypeSQLite, TypeCSV, TypeShapefile}
 }
 
 // provider returns the type of data source for a provider of Honua.Server, or the name of a product that is not

@@ -1,0 +1,107 @@
+package catalog
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"strings"
+)
+
+// Terms say under which licence data may be used, and who has to be credited. Layers inherit each of the two from their
+// service, and services from the catalog.
+type Terms struct {
+	License     License
+	Attribution string // plain text
+}
+
+// License is zero if the files name none.
+type License struct {
+	Name string // an SPDX id, any other name, or the URL again
+	URL  string // of its text, with http or https; empty if it is not known
+}
+
+// String returns the name, and the URL if that says more.
+func (l License) String() string {
+	if l.URL == "" || l.URL == l.Name {
+		return l.Name
+	}
+	return l.Name + " (" + l.URL + ")"
+}
+
+// About is what the property catalog of metadata.json says about all services.
+type About struct {
+	Title, Description string
+	Terms              Terms
+}
+
+func (t Terms) or(inherited Terms) Terms {
+	return Terms{License: cmp.Or(t.License, inherited.License), Attribution: cmp.Or(t.Attribution, inherited.Attribution)}
+}
+
+// readAbout reads the catalog, and passes its terms and those of services on.
+func (p *parser) readAbout() {
+	if p.problems.dialect < WithAccess {
+		return
+	}
+	about := p.metadata.get("catalog")
+	p.model.About = About{Title: caption(about.get("title")), Description: caption(about.get("description")), Terms: p.terms(about)}
+	for s := range p.model.Services {
+		service := &p.model.Services[s]
+		service.Terms = service.Terms.or(p.model.About.Terms)
+		for i := range service.Layers {
+			service.Layers[i].Terms = service.Layers[i].Terms.or(service.Terms)
+		}
+	}
+}
+
+// terms reads license and attribution of a layer, a service or the catalog.
+func (p *parser) terms(v value) Terms {
+	if p.problems.dialect < WithAccess {
+		return Terms{}
+	}
+	return Terms{License: license(v.get("license")), Attribution: caption(v.get("attribution"))}
+}
+
+// caption reads a text for readers. Anything else is only a warning, because earlier dialects accept it.
+func caption(v value) string {
+	if v.doc == nil {
+		return ""
+	}
+	if v.kind() != kindString {
+		v.warn(CodeNoEffect, "is not shown: it must be %s, not %s%s", kindString, v.kind(), v.quoteHint(kindString))
+		return ""
+	}
+	v.needAccessDialect(v.name())
+	return strings.TrimSpace(v.text())
+}
+
+// spdxID matches the form of SPDX ids: a name with a version, or one of the usual ids without. Words such as
+// "proprietary" have no page to link to.
+var spdxID = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*-[0-9][A-Za-z0-9.-]*|MIT|ISC|0BSD|Unlicense|CC-PDDC|WTFPL|Zlib)$`)
+
+// license reads an SPDX id, an address, or an object with name and url, as Honua.Server has it.
+func license(v value) License {
+	var l License
+	if v.doc != nil && v.kind() == kindObject {
+		l = License{Name: caption(v.get("name")), URL: caption(v.get("url"))}
+	} else {
+		l.Name = caption(v)
+	}
+	l.Name = cmp.Or(l.Name, l.URL)
+	switch {
+	case l.Name == "" || isWebAddress(l.URL):
+	case isWebAddress(l.Name):
+		l.URL = l.Name
+	case spdxID.MatchString(l.Name) && !strings.HasPrefix(l.Name, "LicenseRef-"):
+		l.URL = "https://spdx.org/licenses/" + l.Name + ".html"
+	default:
+		l.URL = ""
+		v.warn(CodeNoEffect, "is shown without a link; write an SPDX id, such as CC-BY-4.0, or an address that begins with https://")
+	}
+	return l
+}
+
+func isWebAddress(text string) bool {
+	address, err := url.Parse(text)
+	return err == nil && (address.Scheme == "https" || address.Scheme == "http") && address.Host != "" && !strings.ContainsAny(text, ` <>"`)
+}
