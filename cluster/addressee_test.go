@@ -3,9 +3,11 @@ package cluster
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -63,4 +65,30 @@ func TestCallsForOthersAreRefused(t *testing.T) {
 			t.Errorf("%v: %v", c.sent, err)
 		}
 	}
+}
+
+// A connection that leads to another node of the same cluster is given up before anything is asked for.
+func TestConnectionsToAnotherNode(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		for name, begin := range map[string]func(*grpc.ClientConn) error{
+			"a call": func(c *grpc.ClientConn) error {
+				return second(pb.NewPeerServiceClient(c).Propose(l.t.Context(), &pb.ProposeRequest{}))
+			},
+			"a stream": func(c *grpc.ClientConn) error {
+				return second(c.NewStream(l.t.Context(), &grpc.StreamDesc{ServerStreams: true}, "/a.Service/Method"))
+			},
+		} {
+			conn, err := ms[0].node.peers.conn("b", ms[2].cfg.GRPCAdvertise)
+			if err != nil {
+				l.t.Fatal(err)
+			}
+			if err := begin(conn); err == nil || !strings.Contains(err.Error(), "c is at the address of b") {
+				l.t.Errorf("%s: %v", name, err)
+			}
+		}
+		if _, err := ms[0].node.askPeer(l.t.Context(), Member{ID: "b", GRPC: ms[2].cfg.GRPCAdvertise}); !errors.Is(err, ErrUnknownNode) {
+			l.t.Errorf("the state of c is taken for that of b: %v", err)
+		}
+	})
 }

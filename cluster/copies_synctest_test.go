@@ -3,8 +3,12 @@ package cluster
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // clone returns a new machine with a copy of a stopped node's disk.
@@ -167,6 +171,51 @@ func TestReplacedDiskHasNoSay(t *testing.T) {
 		l.eventually(5*time.Second, "the old disk is refused", func() bool { return errors.Is(leader.node.admits(before), errReplaced) })
 		if err := leader.node.admits(m.node.self()); err != nil {
 			l.t.Errorf("the new one is refused: %v", err)
+		}
+	})
+}
+
+// I15: a process that accepts a connection and says nothing may only be slow, so nobody takes its place.
+func TestI15SilentProcessIsNotReplaced(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		silent, err := l.net.Host("10.0.0.9").Listen("10.0.0.9:7700")
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		defer silent.Close()
+		n, start := l.awaitLeader().node, identity.Start{Incarnation: "1", StartID: "1", GRPC: "10.0.0.9:7700"}
+		if _, err := n.running(l.t.Context(), "d", start); !errors.Is(err, errOtherProcess) {
+			l.t.Errorf("%v", err)
+		}
+		n.peers.mu.Lock()
+		_ = n.peers.conns["start/d"].Close()
+		n.peers.mu.Unlock()
+		if _, err := n.running(l.t.Context(), "d", start); !errors.Is(err, errOtherProcess) {
+			l.t.Errorf("over a connection that is being closed: %v", err)
+		}
+	})
+}
+
+// A node that runs on a copy also finds out from a node without a vote, while there is no leader (I15).
+func TestI15CopyWithoutALeader(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		var copied atomic.Pointer[pb.PeerIdentity]
+		learner := l.machine("d", joiner, func(c *Config) { c.Voter = false })
+		learner.answers = func(answer any) {
+			if state, ok := answer.(*pb.GetPeerStateResponse); ok {
+				state.Rival = copied.Load()
+			}
+		}
+		learner.start()
+		l.settle(learner)
+		ms[1].kill()
+		ms[2].kill()
+		copied.Store(&pb.PeerIdentity{NodeId: "a", Incarnation: ms[0].node.Incarnation(), StartId: "the original"})
+		l.eventually(30*time.Second, "it ends", func() bool { return ms[0].ended() != nil })
+		if err := ms[0].ended(); !errors.Is(err, ErrCopy) {
+			l.t.Errorf("it ends with %v", err)
 		}
 	})
 }

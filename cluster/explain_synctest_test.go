@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -104,5 +105,21 @@ func TestALearnerWithTheStateIsNamed(t *testing.T) {
 		}
 		ms[0].says("a has the state", recoverCommand)
 		ms[1].says("a has the state", recoverCommand)
+	})
+}
+
+func TestWhyNoLeaderAnswers(t *testing.T) {
+	bubble(t, func(l *lab) {
+		refused := func(c *Config) { c.Refused = func() string { return "its certificate has expired" } }
+		ms := []*machine{l.machine("a", refused), l.machine("b"), l.machine("c")}
+		for _, m := range ms {
+			m.start()
+		}
+		l.settle(ms...)
+		ms[1].kill()
+		ms[2].kill()
+		if _, err := ms[0].propose(5*time.Second, poll("r")); !errors.Is(err, ErrNoLeader) || !strings.Contains(err.Error(), "its certificate has expired") {
+			l.t.Errorf("%v", err)
+		}
 	})
 }

@@ -140,3 +140,16 @@ func TestCommandWaitsForTheBarrier(t *testing.T) {
 		}
 	})
 }
+
+// I14: a command that was on its way to a leader that died is sent to the next one, long before its caller gives up.
+func TestI14CommandOnItsWayToADeadLeader(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader, via := l.awaitLeader(), l.followers()[0]
+		via.mustPropose("before")                             // the connection is there
+		l.net.Isolate(leader.ip, via.ip, l.followers()[1].ip) // what is sent is lost, and no connection ends
+		if _, err := via.propose(5*time.Second, poll("meanwhile")); err != nil {
+			l.t.Error(err)
+		}
+	})
+}

@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
 	"log/slog"
 	"net"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/memnet"
 )
 
@@ -228,3 +231,26 @@ type addresses map[raft.ServerID]raft.ServerAddress
 func (a addresses) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) { return a[id], nil }
 func (a addresses) configured(id raft.ServerID) bool                        { return a[id] != "" }
 func (addresses) heard(raft.ServerID, identity.Position)                    {}
+
+// ends is a connection that reads one thing and writes another.
+type ends struct {
+	io.Reader
+	io.Writer
+}
+
+type brokenPipe struct{}
+
+func (brokenPipe) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
+
+func TestGreetingsThatFail(t *testing.T) {
+	var welcome, answer bytes.Buffer
+	if err := writeGreeting(&welcome, &pb.RaftWelcome{From: &pb.PeerIdentity{NodeId: "b"}}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := greet(ends{&welcome, brokenPipe{}}, "b", quiet()); !errors.Is(err, io.ErrClosedPipe) {
+		t.Errorf("a greeting that did not leave: %v", err)
+	}
+	if err := answerGreeting(ends{strings.NewReader("GET / HTTP/1.1\r\n"), &answer}, quiet()); err == nil || answer.Len() > 0 {
+		t.Errorf("it answers %q to what is no greeting: %v", &answer, err)
+	}
+}

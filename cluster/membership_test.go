@@ -3,6 +3,9 @@ package cluster
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -380,4 +383,91 @@ func TestWhoMayJoin(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+// Nodes without a vote can be there from the beginning, and found nothing.
+func TestLearnerAtTheBeginning(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := []*machine{l.machine("a"), l.machine("b"), l.machine("c"), l.machine("d", joiner, func(c *Config) { c.Voter = false })}
+		for _, m := range []*machine{ms[3], ms[0], ms[1]} {
+			m.start()
+		}
+		time.Sleep(10 * time.Second) // until the others know of it, too
+		ms[2].start()
+		l.settle(ms...)
+		if got := l.awaitLeader().suffrage("d"); got != "nonvoter" {
+			l.t.Errorf("it is %q", got)
+		}
+		replies, all := ms[0].node.askVoters(l.t.Context())
+		if asked := names(replies); !all || !slices.Equal(asked, []string{"b", "c"}) {
+			l.t.Errorf("a asked %q about its disk", asked)
+		}
+	})
+}
+
+// When the leader admits a node, it records the address that the node names. If the node does not answer there, the leader
+// corrects the address later.
+func TestAddressOfAnAdmittedNode(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader, follower := l.awaitLeader(), l.followers()[0]
+		recorded := func() raft.ServerAddress {
+			server, _ := leader.node.server(follower.cfg.NodeID)
+			return server.Address
+		}
+		request, before := follower.node.joinRequest(), recorded()
+		request.RaftAddress = "10.0.0.9:7701"
+		if err := leader.node.admit(l.t.Context(), request); err != nil || recorded() != "10.0.0.9:7701" {
+			l.t.Errorf("it is at %s, %v", recorded(), err)
+		}
+		l.eventually(10*time.Second, "the address is corrected", func() bool { return recorded() == before })
+	})
+}
+
+// A node that comes back with another data directory, or with none, begins as a learner. The leader itself cannot.
+func TestWhoReturnsEmpty(t *testing.T) {
+	a := initialised(t)
+	for i, id := range []string{"a", "b"} {
+		payload := &pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: id, Incarnation: "old", Voter: true}}}
+		if got := a.Apply(entry(t, uint64(i+2), payload)).(applied); got.err != nil || got.result.Err() != nil {
+			t.Fatal(got.err, got.result.Err())
+		}
+	}
+	n := quiet()
+	n.store = a.store
+	for name, test := range map[string]struct {
+		request *pb.JoinRequest
+		want    bool
+	}{
+		"the same": {&pb.JoinRequest{NodeId: "b", Incarnation: "old", ClusterId: "id"}, false}, "another directory": {&pb.JoinRequest{NodeId: "b", Incarnation: "new", ClusterId: "id"}, true},
+		"an empty one": {&pb.JoinRequest{NodeId: "b", Incarnation: "old"}, true}, "a node that is not on record": {&pb.JoinRequest{NodeId: "c", Incarnation: "new", ClusterId: "id"}, false},
+		"the leader": {&pb.JoinRequest{NodeId: "a", Incarnation: "new", ClusterId: "id"}, false},
+	} {
+		if n.returnsEmpty(test.request) != test.want {
+			t.Errorf("%s: %t", name, !test.want)
+		}
+	}
+}
+
+// A node that starts knows whether it could ask all voters: one that it cannot reach may know of a recovery (I3).
+func TestVotersWithoutAnAddress(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		m := ms[0]
+		m.kill()
+		if err := os.Remove(filepath.Join(m.cfg.DataDirectory, "starts.json")); err != nil {
+			l.t.Fatal(err)
+		}
+		l.net.Isolate(m.ip, ms[1].ip, ms[2].ip)
+		m.start()
+		l.eventually(10*time.Second, "its log is open", func() bool { return m.node.raft.Load() != nil })
+		if _, all := m.node.askVoters(l.t.Context()); all {
+			l.t.Error("it asked voters of which it knows no address")
+		}
+		l.net.Heal()
+		l.settle(m)
+		if _, all := m.node.askVoters(l.t.Context()); !all {
+			l.t.Error("it does not know the addresses that all others know")
+		}
+	})
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -271,6 +273,69 @@ func TestSettingsOfManyEnvironments(t *testing.T) {
 		result, err := l.followers()[0].node.Propose(l.t.Context(), command)
 		if err != nil || result.Err() != nil {
 			l.t.Fatalf("%v, %v", err, result.Err())
+		}
+	})
+}
+
+func TestWhatOnlyTheLeaderDoes(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader, follower := l.awaitLeader(), l.followers()[0]
+		if !leader.node.disk.Leads() || follower.node.disk.Leads() {
+			l.t.Error("the disk of the leader does not know it, or that of a follower believes it")
+		}
+		if heard := leader.node.contacts.get(raft.ServerID(follower.cfg.NodeID)); heard.asked.IsZero() || heard.at.IsZero() {
+			l.t.Errorf("the leader sends heartbeats, and does not know of them: %+v", heard)
+		}
+		command, err := fsm.Encode(fsm.Header{RequestID: "r", IssuedAt: time.Now().UnixMilli(), ProposedAt: time.Now().UnixMilli()}, poll("").Payload)
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		if _, err := follower.node.proposeHere(l.t.Context(), command, 0); !errors.Is(err, ErrNotLeader) {
+			l.t.Errorf("a follower: %v", err)
+		}
+		// Whoever asked has to decide about another attempt if the first one may have been executed.
+		attempts := 0
+		err = leader.node.onLeader(l.t.Context(), func(context.Context) error { attempts++; return executedMaybe(ErrNotLeader) }, nil)
+		if !errors.Is(err, ErrUnknownOutcome) || attempts != 1 {
+			l.t.Errorf("%d attempts: %v", attempts, err)
+		}
+		for range maxInFlight {
+			leader.node.proposals.slots <- struct{}{}
+		}
+		if _, err := leader.node.proposeHere(l.t.Context(), command, 0); !errors.Is(err, ErrOverloaded) {
+			l.t.Errorf("one too many: %v", err)
+		}
+		for range maxInFlight {
+			<-leader.node.proposals.slots
+		}
+		if err := leader.node.Transfer(l.t.Context(), nil, follower.cfg.NodeID); err != nil {
+			l.t.Fatal(err)
+		}
+		l.eventually(10*time.Second, "the other one leads", func() bool { return follower.node.leading.Load() != nil && leader.node.leading.Load() == nil })
+		if stats := leader.node.Stats(); stats.Leader || len(stats.PeerContact) > 0 {
+			l.t.Errorf("the leader before reports %+v", stats)
+		}
+	})
+}
+
+// A vote is asked for a second time only if the first request failed at once, as it does on a dead connection.
+func TestRequestsThatAreRepeated(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for name, test := range map[string]struct {
+			err   error
+			takes time.Duration
+			calls int
+		}{"it succeeds": {nil, 0, 1}, "it fails at once": {io.ErrClosedPipe, 0, 2}, "it fails late": {io.ErrClosedPipe, heartbeatTimeout, 1}} {
+			calls := 0
+			err := twice(func() error {
+				calls++
+				time.Sleep(test.takes)
+				return test.err
+			})
+			if calls != test.calls || !errors.Is(err, test.err) {
+				t.Errorf("%s: %d calls, %v", name, calls, err)
+			}
 		}
 	})
 }

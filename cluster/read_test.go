@@ -162,3 +162,17 @@ func TestNewestCommandBefore(t *testing.T) {
 		}
 	}
 }
+
+// I8: a leader that reaches nobody confirms no read, also as long as it still takes itself for the leader.
+func TestI8LeaderAloneConfirmsNothing(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader := l.awaitLeader()
+		l.net.Down(leader.ip)
+		ctx, cancel := context.WithTimeout(l.t.Context(), leaseTimeout/4)
+		defer cancel()
+		if index, err := leader.node.verifiedIndex(ctx); err == nil {
+			l.t.Errorf("it confirms index %d", index)
+		}
+	})
+}

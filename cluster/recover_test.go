@@ -88,3 +88,14 @@ func TestSkip(t *testing.T) {
 		t.Fatal("another entry at that index was passed over")
 	}
 }
+
+func TestRecoveryOfOneNode(t *testing.T) {
+	bubble(t, func(l *lab) {
+		m := l.machine("a", func(c *Config) { c.BootstrapExpect, c.Join = 1, nil }).start()
+		l.settle(m)
+		m.kill()
+		if err := CheckRecovery(l.t.Context(), m.cfg); !errors.Is(err, ErrRecoveryNotNeeded) || !strings.Contains(err.Error(), "its only voter") {
+			l.t.Errorf("%v", err)
+		}
+	})
+}

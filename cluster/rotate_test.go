@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"bytes"
 	"errors"
+	"strings"
 	"testing"
 )
 
@@ -28,4 +30,23 @@ func TestStepsOfARotation(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+// A step of a rotation has failed if one node has not made it.
+func TestRotationNeedsEveryNode(t *testing.T) {
+	bubble(t, func(l *lab) {
+		var ms [3]*machine
+		for i, id := range []string{"a", "b", "c"} {
+			ms[i] = l.machine(id, func(c *Config) { c.GossipKey = make([]byte, 32) }).start()
+		}
+		l.settle(ms[:]...)
+		change := KeyChange{Operation: InstallKey, Key: bytes.Repeat([]byte{1}, 32)}
+		if nodes, err := ms[0].node.ChangeGossipKey(l.t.Context(), change); err != nil || len(nodes) != 3 {
+			l.t.Errorf("%+v, %v", nodes, err)
+		}
+		ms[2].kill()
+		if _, err := ms[0].node.ChangeGossipKey(l.t.Context(), change); err == nil || !strings.HasPrefix(err.Error(), "c: ") {
+			l.t.Errorf("without c: %v", err)
+		}
+	})
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 )
@@ -126,6 +127,25 @@ func TestRollingRestartLosesNothing(t *testing.T) {
 		}
 		if _, _, requests := state.Counts(); requests != 6 {
 			l.t.Errorf("I3: %d of 6 writes are there", requests)
+		}
+	})
+}
+
+// A node whose disk hangs ends all the same, and leaves the files alone that raft may still write.
+func TestStopWithAHungDisk(t *testing.T) {
+	bubble(t, func(l *lab) {
+		m, disk := l.hanging()
+		if _, err := m.propose(100*time.Millisecond, poll("r")); !errors.Is(err, ErrUnknownOutcome) {
+			l.t.Errorf("a write to a hung disk: %v", err)
+		}
+		err := m.stop()
+		disk.release()
+		if !errors.Is(err, ErrStalled) || !strings.Contains(err.Error(), "raft does not end") {
+			l.t.Errorf("it ends with %v", err)
+		}
+		time.Sleep(time.Second)
+		if err := m.node.disk.Close(); err != nil {
+			l.t.Error(err)
 		}
 	})
 }
