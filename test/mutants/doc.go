@@ -1,9 +1,10 @@
 // Command mutants removes checks from a package, one at a time, and lists those whose absence no test of the package notices.
 //
-// It knows three kinds of removed checks:
+// It knows these kinds of removed checks:
 //
 //   - a condition that leads to a refusal, or hides something, is never true;
-//   - an operand of a predicate such as "owner && published" is always true;
+//   - one operand of && or || is dropped;
+//   - an assignment is dropped, or a field of a literal is not set;
 //   - a loop that checks its items stops after the first one.
 //
 // All of them are built into one test program per package, which asks an environment variable which check to remove.

@@ -15,9 +15,11 @@ import (
 type kind string
 
 const (
-	never kind = "Never" // the condition is never true
-	holds kind = "Holds" // the condition is always true
-	first kind = "First" // the loop ends after its first item
+	never   kind = "Never"   // the condition is never true
+	holds   kind = "Holds"   // the condition is always true
+	first   kind = "First"   // the loop ends after its first item
+	dropped kind = "Dropped" // the assignment is not made
+	unset   kind = "Unset"   // the field of a literal keeps its zero value
 )
 
 // check is one place of the source that can be removed.
@@ -32,7 +34,7 @@ type check struct {
 }
 
 func (c check) String() string {
-	what := map[kind]string{never: "never true", holds: "always true", first: "only the first item"}[c.kind]
+	what := map[kind]string{never: "never true", holds: "always true", first: "only the first item", dropped: "dropped", unset: "not set"}[c.kind]
 	return fmt.Sprintf("%s:%d: %s: %s: %s", c.file, c.line, c.function, what, c.condition)
 }
 
@@ -62,11 +64,14 @@ type finder struct {
 	asked   string
 	results *ast.FieldList
 	edits   []edit
+	// removable are the operands that have their edits already.
+	removable map[ast.Expr]bool
+	imports   map[string]bool // the names of the packages that the file imports
 }
 
 // find returns the package's checks, and its changed files by their absolute path.
 func find(p pkg) ([]check, map[string][]byte, error) {
-	f := &finder{fset: token.NewFileSet(), refusing: map[string]bool{}, sources: map[string][]byte{}}
+	f := &finder{fset: token.NewFileSet(), refusing: map[string]bool{}, sources: map[string][]byte{}, removable: map[ast.Expr]bool{}}
 	files := map[string]*ast.File{}
 	for _, name := range p.GoFiles {
 		path := filepath.Join(p.Dir, name)
@@ -94,7 +99,7 @@ func find(p pkg) ([]check, map[string][]byte, error) {
 		if files[path] == nil {
 			continue
 		}
-		f.path, f.edits = p.relative(name), nil
+		f.path, f.edits, f.imports = p.relative(name), nil, importedNames(files[path])
 		for _, d := range files[path].Decls {
 			if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil {
 				f.function = fn.Name.Name
@@ -173,21 +178,28 @@ func (f *finder) body(signature *ast.FuncType, body *ast.BlockStmt) {
 			if n.Tag == nil {
 				f.cases(n)
 			}
-		case *ast.ReturnStmt:
-			if len(n.Results) == 1 && lastResult(f.results) == "bool" && len(f.results.List) == 1 {
-				if and, ok := n.Results[0].(*ast.BinaryExpr); ok && and.Op == token.LAND {
-					f.operands(and, token.LAND, holds)
-				}
+		case *ast.GenDecl:
+			return n.Tok != token.CONST
+		case *ast.BinaryExpr:
+			if k, ok := map[token.Token]kind{token.LAND: holds, token.LOR: never}[n.Op]; ok {
+				f.operands(n, n.Op, k)
 			}
+		case *ast.KeyValueExpr:
+			f.field(n)
 		case *ast.BlockStmt:
-			f.loops(n.List)
+			f.statements(n.List)
 		case *ast.CaseClause:
-			f.loops(n.Body)
+			f.statements(n.Body)
 		case *ast.CommClause:
-			f.loops(n.Body)
+			f.statements(n.Body)
 		}
 		return true
 	})
+}
+
+func (f *finder) statements(block []ast.Stmt) {
+	f.loops(block)
+	f.assignments(block)
 }
 
 func (f *finder) cases(s *ast.SwitchStmt) {
@@ -307,6 +319,10 @@ func (f *finder) operands(e ast.Expr, operator token.Token, k kind) {
 		f.operands(chain.Y, operator, k)
 		return
 	}
+	if f.removable[e] {
+		return
+	}
+	f.removable[e] = true
 	condition := f.text(e)
 	if condition == "err != nil" && f.asked != "" {
 		condition = f.asked + " != nil"

@@ -34,6 +34,8 @@ func run(ctx context.Context, out io.Writer, args []string) (left int, err error
 	only := flags.String("run", "", "try only the checks whose line in the list matches this regular expression")
 	tests := flags.String("tests", everyTest, "use only the tests whose names match this regular expression, because a package has slow ones")
 	workers := flags.Int("p", runtime.NumCPU(), "how many test programs run at once")
+	size := flags.Int("sample", 0, "try only so many checks, drawn at random from all packages")
+	seed := flags.Uint64("seed", 1, "decides which checks are in the sample")
 	if err := flags.Parse(args); err != nil {
 		return 0, err
 	}
@@ -63,8 +65,14 @@ func run(ctx context.Context, out io.Writer, args []string) (left int, err error
 	if err != nil {
 		return 0, err
 	}
+	chosen := choice{touched: touched, wanted: wanted, known: known, tests: *tests, workers: *workers}
+	if *size > 0 {
+		if chosen.drawn, err = chosen.sample(packages, *size, *seed); err != nil {
+			return 0, err
+		}
+	}
 	for _, p := range packages {
-		n, err := choice{touched, wanted, known, *tests, *workers}.try(ctx, out, p)
+		n, err := chosen.try(ctx, out, p)
 		if err != nil {
 			return left, err
 		}
@@ -82,6 +90,15 @@ type choice struct {
 	known   accepted
 	tests   string
 	workers int
+	drawn   map[check]bool // the sample; nil without one
+}
+
+// among returns those of the checks that are to be tried.
+func (o choice) among(checks []check) []check {
+	if o.touched != nil {
+		checks = o.touched.in(checks)
+	}
+	return slices.DeleteFunc(slices.Clone(checks), func(c check) bool { return !o.wanted.MatchString(c.String()) || o.drawn != nil && !o.drawn[c] })
 }
 
 // try removes the checks of one package, and returns how many no test notices.
@@ -91,11 +108,7 @@ func (o choice) try(ctx context.Context, out io.Writer, p pkg) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	checks := all
-	if o.touched != nil {
-		checks = o.touched.in(all)
-	}
-	checks = slices.DeleteFunc(slices.Clone(checks), func(c check) bool { return !o.wanted.MatchString(c.String()) })
+	checks := o.among(all)
 	if len(checks) == 0 {
 		return 0, nil
 	}

@@ -53,6 +53,13 @@ func visible(orders []order, to string) (found []order) {
 }
 
 func may(o order, who string) bool { return who != "" && o.owner == who }
+
+func copied(o order, sealed, late bool) order {
+	c := order{owner: o.owner, items: o.items}
+	c.hidden = sealed || late
+	c.owner += ""
+	return c
+}
 `
 
 const tests = `package shop
@@ -65,6 +72,12 @@ func TestAccept(t *testing.T) {
 	}
 	if accept(order{owner: "a", items: []int{1, 2}}) != nil {
 		t.Error("refused")
+	}
+}
+
+func TestCopied(t *testing.T) {
+	if c := copied(order{owner: "a"}, true, false); c.owner != "a" || !c.hidden {
+		t.Error(c)
 	}
 }
 
@@ -96,13 +109,14 @@ func TestRemovedChecks(t *testing.T) {
 	for _, missed := range []string{
 		"check: never true: len(o.items) == 0 (reached by 0 tests)",
 		"check: only the first item: range o.items (reached by 1 tests)",
+		"copied: not set: items: o.items", "copied: never true: late", `copied: dropped: c.owner += ""`,
 		`may: always true: who != "" (reached by 0 tests)`,
 	} {
 		if !strings.Contains(out.String(), missed) {
 			t.Errorf("the list lacks %q", missed)
 		}
 	}
-	if left != 3 || !strings.Contains(out.String(), "of 9 removed checks are noticed, 1 are accepted") {
+	if left != 6 || !strings.Contains(out.String(), "9 of 16 removed checks are noticed, 1 are accepted") {
 		t.Errorf("%d are left:\n%s", left, out.String())
 	}
 	out.Reset()
@@ -110,12 +124,12 @@ func TestRemovedChecks(t *testing.T) {
 		t.Errorf("the check of another function's error does not name it, %v:\n%s", err, out.String())
 	}
 	out.Reset()
-	if left, err := run(t.Context(), &out, []string{"-accepted", "accepted.txt", "-p", "1", "-run", "visible", "."}); err != nil || left != 0 || !strings.Contains(out.String(), "1 of 2 removed checks are noticed, 1 are accepted") {
+	if left, err := run(t.Context(), &out, []string{"-accepted", "accepted.txt", "-p", "1", "-run", "visible", "."}); err != nil || left != 0 || !strings.Contains(out.String(), "2 of 3 removed checks are noticed, 1 are accepted") {
 		t.Errorf("of one function %d are left, %v:\n%s", left, err, out.String())
 	}
 	out.Reset()
-	if left, err := run(t.Context(), &out, []string{"-accepted", "accepted.txt", "-p", "1", "-run", "visible", "-tests", "none", "."}); err != nil || left != 1 {
-		t.Errorf("without any test %d are left, %v:\n%s", left, err, out.String())
+	if left, err := run(t.Context(), &out, []string{"-accepted", "accepted.txt", "-p", "1", "-run", "copied", "-sample", "4", "-tests", "none", "."}); err != nil || left != 4 {
+		t.Errorf("of a sample of four without any test, %d are left, %v:\n%s", left, err, out.String())
 	}
 	write("accepted.txt", "Nobody has such items.\n  shop.go:check: item < 0\n  shop.go:gone: true\n")
 	out.Reset()

@@ -60,6 +60,13 @@ func mutantFirst(n int, second bool) bool {
 	return second && mutantRemoved == n
 }
 
+func mutantUnset[T any](n int, value T) (zero T) {
+	if mutantNever(n, true) {
+		return value
+	}
+	return zero
+}
+
 var _, _, _ = mutantNever, mutantHolds, mutantFirst
 `, name, removeVariable, recordVariable, checks+1)
 }
