@@ -92,3 +92,24 @@ func TestConnectionsToAnotherNode(t *testing.T) {
 		}
 	})
 }
+
+func TestEachNewConnectionIsAsked(t *testing.T) {
+	bubble(t, func(l *lab) {
+		all := l.three()
+		conn, err := all[0].node.peers.conn(all[1].cfg.NodeID, all[1].cfg.GRPCAdvertise)
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		// The first connection led to the third node. The second node has its address now.
+		a := &addressee{id: all[2].cfg.NodeID, clusterName: "test", who: all[0].node, leave: func() {}}
+		a.opened.Store(1)
+		a.met.Store(1)
+		if err := a.meet(l.t.Context(), conn); err != nil {
+			l.t.Errorf("the same connection is asked again: %v", err)
+		}
+		a.opened.Store(2)
+		if err := a.meet(l.t.Context(), conn); err == nil || !strings.Contains(err.Error(), "is at the address of") {
+			l.t.Errorf("a new connection to another node: %v", err)
+		}
+	})
+}

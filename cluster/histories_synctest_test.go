@@ -176,3 +176,23 @@ func TestRecoveryIsRefusedWhereNoneIsNeeded(t *testing.T) {
 		}
 	})
 }
+
+// Of the leaders of two histories, one yields even if both reach as many voters.
+func TestWhichHistoryYields(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader, follower := l.awaitLeader().node, l.followers()[0].node
+		for _, test := range []struct {
+			other  selfID
+			voters int
+			yields bool
+		}{
+			{selfID{Node: "0"}, 4, true}, {selfID{Node: "z", Recovery: 1}, 2, false},
+			{selfID{Node: "0", Recovery: 1}, 3, true}, {selfID{Node: "z"}, 3, true}, {selfID{Node: "0"}, 3, false},
+		} {
+			if leader.mustYield(test.other, test.voters) != test.yields || follower.mustYield(test.other, test.voters) {
+				l.t.Errorf("want %+v, and that no follower yields", test)
+			}
+		}
+	})
+}

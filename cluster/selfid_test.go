@@ -20,3 +20,15 @@ func TestAdmitsItsOwnCluster(t *testing.T) {
 		t.Errorf("it says that it is %+v", own)
 	}
 }
+
+// Of two copies of one data directory, exactly one comes first, so exactly one of them ends (I15).
+func TestOrderOfCopies(t *testing.T) {
+	ordered := []selfID{{Start: 1, StartID: "b"}, {Start: 1, StartID: "c"}, {Start: 2, StartID: "a"}}
+	for i, one := range ordered {
+		for j, other := range ordered {
+			if one.before(other) != (i < j) {
+				t.Errorf("%+v before %+v: want %v", one, other, i < j)
+			}
+		}
+	}
+}

@@ -476,3 +476,22 @@ func TestWhatIsNotRepeated(t *testing.T) {
 		}
 	}
 }
+
+// A message never goes to an address that nobody configured.
+func TestRedirectsAreNotFollowed(t *testing.T) {
+	for _, code := range []int{http.StatusFound, http.StatusTemporaryRedirect} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
+			if q.URL.Path == "/hook" {
+				http.Redirect(w, q, "/elsewhere", code)
+			}
+		}))
+		t.Cleanup(server.Close)
+		answer, err := newSender(Config{}).client.Post(server.URL+"/hook", "application/json", strings.NewReader("{}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _ = answer.Body.Close(); answer.StatusCode != code {
+			t.Errorf("after %d, the message went to %s", code, answer.Request.URL)
+		}
+	}
+}
