@@ -163,3 +163,48 @@ func TestOneTileForManyClients(t *testing.T) {
 	close(goOn)
 	clients.Wait()
 }
+
+// replicas is a source whose state comes from one server, and whose features may come from another.
+type replicas struct {
+	drawing
+	reader string // the state of the server from which features are read
+	loads  bool
+}
+
+type loadedFrom string
+
+func (l loadedFrom) Tile(Tile) ([]byte, bool) { return []byte(l), true }
+func (loadedFrom) Size() int                  { return 1 }
+
+func (r *replicas) Open(context.Context, Spec) (Source, error) { return r, nil }
+
+func (r *replicas) Tile(_ context.Context, _ *catalog.Layer, t Tile) ([]byte, error) {
+	t.ReadAt(r.reader)
+	return []byte(r.reader), nil
+}
+
+func (r *replicas) Load(_ context.Context, _ *catalog.Layer, t Tile, _ int) Loaded {
+	if !r.loads {
+		return nil
+	}
+	t.ReadAt(r.reader)
+	return loadedFrom(r.reader)
+}
+
+func TestTilesOfALaggingReplicaAreNotCached(t *testing.T) {
+	for _, loads := range []bool{false, true} {
+		source := &replicas{loads: loads}
+		source.state.Store("new")
+		r, _ := newTestRegistry(t, source, nil)
+		c := mustBuild(t, r, "1", Structural, testModel(fakeSourceOf("cities", "a")))
+		for _, step := range [][2]string{{"old", "old"}, {"new", "new"}, {"old", "new"}} {
+			source.reader = step[0]
+			for row := range 2 {
+				if got := tileOf(t, c, "cities", Tile{Matrix: 1, Row: row}); got != step[1] {
+					t.Errorf("loads %v: with the %s server, tile %d is %s", loads, step[0], row, got)
+				}
+			}
+		}
+		c.Release()
+	}
+}

@@ -31,6 +31,7 @@ type serving struct {
 	t        testing.TB
 	registry *registry.Registry
 	server   *httptest.Server
+	template string // the connection string in datasources.json
 }
 
 func serve(t testing.TB, connection string) *serving {
@@ -51,7 +52,7 @@ func serve(t testing.TB, connection string) *serving {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &serving{t: t, registry: r, server: httptest.NewServer(handler)}
+	s := &serving{t: t, registry: r, server: httptest.NewServer(handler), template: "${DB_CONNECTION_STRING}"}
 	t.Cleanup(func() {
 		s.server.Close()
 		if err := r.Close(context.WithoutCancel(t.Context())); err != nil {
@@ -71,7 +72,7 @@ func (s *serving) deploy(digest, title string, properties ...string) {
 	metadata := fmt.Sprintf(`{"services": [{"id": "gis", "title": "GIS", "layers": [{"id": "cities", "title": %q, "datasource": "main-db",
 		"table": "public.cities", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326, "properties": [%s]}]}]}`,
 		title, strings.Join(shown, ","))
-	sources := `{"datasources": [{"id": "main-db", "type": "PostgreSQL", "connectionString": "${DB_CONNECTION_STRING}"}]}`
+	sources := fmt.Sprintf(`{"datasources": [{"id": "main-db", "type": "PostgreSQL", "connectionString": %q}]}`, s.template)
 	settings := `{"Ogc": {"MaxLimit": 10000}}`
 	model, problems := catalog.Parse("production", []catalog.File{
 		{Path: "environments/production/metadata.json", Content: []byte(metadata)},

@@ -88,3 +88,27 @@ CREATE FOREIGN TABLE mixed_1 PARTITION OF mixed FOR VALUES FROM (0) TO (100) SER
 	}
 	changed("a crash")
 }
+
+func TestTilesTellTheStateOfTheirServer(t *testing.T) {
+	d := newDatabase(t, postgres.ForTest(t), "told", oneCity)
+	for _, connection := range []string{d.connection(), startPooler(t, d, "transaction", "")} {
+		source, err := openSource(t, connection)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got string
+		tile, err := source.(registry.Tiler).Tile(t.Context(), pointLayer("cities"), registry.Tile{Name: "c", Limit: 10, ReadAt: func(state string) { got = state }})
+		if want, _ := source.(registry.Dated).State(t.Context(), pointLayer("cities")); err != nil || len(tile) == 0 || got == "" || got != want {
+			t.Errorf("a tile of %d bytes was read at %q, want %q: %v", len(tile), got, want, err)
+		}
+	}
+}
+
+func TestTilesOfAServerThatHidesItsState(t *testing.T) {
+	d := newDatabase(t, postgres.ForTest(t), "hides", oneCity+"REVOKE EXECUTE ON FUNCTION pg_last_wal_replay_lsn FROM PUBLIC")
+	s := serve(t, d.connection())
+	s.deploy("1", "Cities", "name")
+	s.expect("/tiles/WebMercatorQuad/0/0/0", "Aosta")
+	d.run("UPDATE cities SET name = 'Biella'")
+	s.expect("/tiles/WebMercatorQuad/0/0/0", "Biella")
+}
