@@ -2,10 +2,9 @@ package confined
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"runtime/debug"
-	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -57,21 +56,18 @@ func LimitMemory(ctx context.Context, bytes int64) Watchdog {
 	return w
 }
 
-// residentBytes returns the memory that this process has in use; 0 if that cannot be read.
+// residentBytes returns the memory that this process has in use; 0 if that cannot be read. Mapped files do not count,
+// because the kernel takes their pages back when it needs them.
 func residentBytes() int64 {
 	text, err := os.ReadFile("/proc/self/statm")
 	if err != nil {
 		return 0
 	}
-	fields := strings.Fields(string(text))
-	if len(fields) < 2 {
+	var size, resident, mapped int64
+	if _, err := fmt.Sscan(string(text), &size, &resident, &mapped); err != nil {
 		return 0
 	}
-	pages, err := strconv.ParseInt(fields[1], 10, 64)
-	if err != nil {
-		return 0
-	}
-	return pages * int64(os.Getpagesize())
+	return (resident - mapped) * int64(os.Getpagesize())
 }
 
 // attributes put a child into a process group of its own, to be killed as a whole, and

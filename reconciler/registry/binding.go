@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -17,6 +18,10 @@ type binding struct {
 	spec     catalog.DataSource
 	driver   Driver
 	registry *Registry
+	index    int // of the source in its model
+	// dataset and key are set for an Importer. A source has one binding for each way in which layers read its files.
+	dataset Dataset
+	key     string
 
 	open atomic.Pointer[opened]
 
@@ -33,8 +38,42 @@ type opened struct {
 	hidden expansion
 }
 
-func newBinding(r *Registry, spec catalog.DataSource) *binding {
-	return &binding{spec: spec, driver: r.config.Drivers[spec.Type], registry: r, token: make(chan struct{}, 1)}
+// binder makes the bindings of a catalog.
+type binder struct {
+	registry *Registry
+	model    *catalog.Model
+	sources  map[string]int         // positions in the model, by id
+	shared   map[[2]string]*binding // by id of the source and key of the dataset
+	all      []*binding
+}
+
+func newBinder(r *Registry, model *catalog.Model) *binder {
+	sources := make(map[string]int, len(model.DataSources))
+	for i := range model.DataSources {
+		sources[model.DataSources[i].ID] = i
+	}
+	return &binder{registry: r, model: model, sources: sources, shared: make(map[[2]string]*binding)}
+}
+
+// bind returns the binding from which a layer reads, or nil if its data source is not defined.
+func (m *binder) bind(layer *catalog.Layer) *binding {
+	index, defined := m.sources[layer.DataSource]
+	if !defined {
+		return nil
+	}
+	source := &m.model.DataSources[index]
+	driver, dataset, key := m.registry.config.Drivers[source.Type], Dataset{}, ""
+	if importer := m.registry.config.Importer; importer != nil && isCommitted(source) {
+		driver, dataset = importer, Dataset{Source: source, Layer: layer}
+		key, _ = importer.Identify(dataset)
+	}
+	b := m.shared[[2]string{source.ID, key}]
+	if b == nil {
+		b = &binding{spec: *source, driver: driver, registry: m.registry, index: index, dataset: dataset, key: key, token: make(chan struct{}, 1)}
+		m.shared[[2]string{source.ID, key}] = b
+		m.all = append(m.all, b)
+	}
+	return b
 }
 
 // source returns the open source. If the last attempt to open it failed a moment ago, it returns the same error.
@@ -79,13 +118,14 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 	if strings.Contains(b.spec.ConnectionString, "${file:") {
 		key += "\x00" + b.spec.ConnectionString // files that are equal now can rotate apart
 	}
-	if b.spec.Data.SHA256 != "" {
-		key = "sha256:" + b.spec.Data.SHA256
+	kind := b.spec.Type
+	if isCommitted(&b.spec) { // a kind of their own, so that no connection string can name them
+		kind, key = "committed "+kind, cmp.Or(b.key, b.spec.Data.SHA256)
 	}
-	entry, err := b.registry.pool.acquire(ctx, b.spec.Type, key, func() (Source, error) {
+	entry, err := b.registry.pool.acquire(ctx, kind, key, func() (Source, error) {
 		return b.driver.Open(ctx, Spec{
 			ID: b.spec.ID, Type: b.spec.Type, ConnectionString: expanded.value, Template: b.spec.ConnectionString, Data: b.spec.Data,
-			Secrets: &b.registry.expander,
+			Dataset: b.dataset, Secrets: &b.registry.expander,
 		})
 	})
 	if err != nil {

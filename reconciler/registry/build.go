@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -36,13 +37,10 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 	}
 	c.users.Store(1)
 	c.extents.replaced = make(chan struct{})
-	bindings := make(map[string]*binding, len(in.Model.DataSources))
-	for i := range in.Model.DataSources {
-		b := newBinding(r, in.Model.DataSources[i])
-		bindings[b.spec.ID] = b
-		c.bindings = append(c.bindings, b)
-	}
+	bindings := newBinder(r, in.Model)
 	problems := c.addLayers(bindings)
+	c.bindings = bindings.all
+	slices.SortStableFunc(c.bindings, func(a, b *binding) int { return a.index - b.index })
 	r.adopt(c)
 	if in.Checks == Strict && !catalog.HasErrors(problems) {
 		problems = append(problems, r.checkSources(ctx, c)...)
@@ -55,13 +53,13 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 }
 
 // addLayers connects each layer with its source. A validated model causes no problems here.
-func (c *Catalog) addLayers(bindings map[string]*binding) []catalog.Problem {
+func (c *Catalog) addLayers(bindings *binder) []catalog.Problem {
 	var problems []catalog.Problem
 	for s := range c.model.Services {
 		service := &c.model.Services[s]
 		for l := range service.Layers {
 			layer := &Layer{definition: &service.Layers[l], index: layerIndex{s, l}}
-			layer.binding = bindings[layer.definition.DataSource]
+			layer.binding = bindings.bind(layer.definition)
 			if layer.binding == nil {
 				problems = append(problems, layer.problem(Finding{
 					Field: "datasource", Code: CodeSourceUnavailable,

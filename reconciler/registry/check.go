@@ -64,16 +64,16 @@ func (r *Registry) checkSources(ctx context.Context, c *Catalog) []catalog.Probl
 		}
 	}
 	var unavailable []catalog.Problem
-	for i, b := range c.bindings {
+	for _, b := range c.bindings {
 		if checks := failed[b]; len(checks) > 0 {
-			unavailable = append(unavailable, b.problem(i, checks))
+			unavailable = append(unavailable, b.problem(checks))
 		}
 	}
 	return append(unavailable, problems...)
 }
 
 // problem reports that the source cannot be read, at the place where the source is defined.
-func (b *binding) problem(index int, checks []layerCheck) catalog.Problem {
+func (b *binding) problem(checks []layerCheck) catalog.Problem {
 	err := checks[0].err
 	code, field := CodeSourceUnavailable, "connectionString"
 	switch {
@@ -81,14 +81,14 @@ func (b *binding) problem(index int, checks []layerCheck) catalog.Problem {
 		code, field = CodeSourceType, "type"
 	case errors.Is(err, ErrConnectionString):
 		code = CodeConnectionString
-	case b.spec.Data.SHA256 != "":
+	case isCommitted(&b.spec):
 		field = "path"
 	}
 	switch {
 	case b.spec.Field != "":
 		field = b.spec.Field + "." + field
 	case !b.spec.Shared:
-		field = fmt.Sprintf("datasources[%d].%s", index, field)
+		field = fmt.Sprintf("datasources[%d].%s", b.index, field)
 	}
 	return catalog.Problem{
 		Position: b.spec.Pos, Field: field, Code: code, Severity: catalog.Error,

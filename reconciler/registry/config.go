@@ -10,6 +10,8 @@ import (
 type Config struct {
 	// Drivers are the drivers by the type of data source in datasources.json. Required.
 	Drivers map[string]Driver
+	// Importer opens the data sources of every type whose files are in the repository. If it is nil, Drivers do.
+	Importer Importer
 	// LookupEnv returns the value of ${NAME} in a connection string. Required; os.LookupEnv outside tests.
 	LookupEnv func(name string) (string, bool)
 	// ReadFile returns the content of the file of ${file:PATH}, which may have at most 64 KiB. Required; os.ReadFile

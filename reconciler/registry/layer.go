@@ -27,8 +27,19 @@ type layerIndex struct{ service, layer int }
 // Definition returns the layer as the configuration defines it. Do not change it.
 func (l *Layer) Definition() *catalog.Layer { return l.definition }
 
-// InMemory reports whether the node has all features of the layer in its memory, so that reading many of them costs little.
-func (l *Layer) InMemory() bool { return l.binding.spec.Type == catalog.TypeGeoJSON }
+// InMemory reports whether the node has all features of the layer in an index of its own, so that reading many of them costs little.
+func (l *Layer) InMemory() bool {
+	return l.binding.spec.Type == catalog.TypeGeoJSON || isCommitted(&l.binding.spec)
+}
+
+// Source returns the open source of the layer, which does not apply the layer's own filter. It fails like Query.
+func (l *Layer) Source(ctx context.Context) (Source, error) {
+	open, err := l.binding.source(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return open.entry.source, nil
+}
 
 // Remote reports whether a database server answers the queries of the layer, and not this process.
 func (l *Layer) Remote() bool { return l.binding.spec.Type == catalog.TypePostgreSQL }

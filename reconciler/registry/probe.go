@@ -39,8 +39,12 @@ func (r *Registry) Probe(ctx context.Context, environment string) ([]ProbeResult
 	return results, true
 }
 
-// damaged names the features that the source cannot show completely.
+// damaged names the features that the source cannot show completely. Those of a committed file were in the plan, and
+// nothing has happened to them since.
 func (c layerCheck) damaged() string {
+	if isCommitted(&c.layer.binding.spec) {
+		return ""
+	}
 	for _, finding := range c.findings {
 		if finding.Code == CodeFeature {
 			return c.layer.placed(finding)

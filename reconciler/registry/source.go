@@ -22,6 +22,8 @@ type Spec struct {
 	Template         string // the connection string as it is written, with placeholders; errors may show it
 	// Data is the file of the repository that is the source, or zero. There is no connection string then.
 	Data catalog.DataFile
+	// Dataset has all files of such a source, and the way to read them. It is set for an Importer.
+	Dataset Dataset
 	// Secrets expands the template again, for a source that connects more than once. It may be nil.
 	Secrets Secrets
 }
@@ -117,6 +119,7 @@ const (
 	CodeID                = "source_id"          // the id column is missing or not unique
 	CodeProperty          = "source_property"    // a declared property is missing or has another type
 	CodeFeature           = "source_feature"     // some features are shown without their faulty part
+	CodeData              = "source_data"        // something about a data file as a whole deserves a look
 	CodeHidden            = "source_hidden"      // the source has columns that features cannot show
 	CodeOrder             = "source_order"       // pages cannot continue from a feature, because the layer has no unique key
 	CodeFilter            = "source_filter"      // the layer's own filter does not fit its properties

@@ -1,0 +1,102 @@
+package registry
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Dataset is a data source with files of the repository, as one layer reads it. The layer takes part because it chooses
+// the table, the reference system and the types of columns.
+type Dataset struct {
+	Source *catalog.DataSource
+	Layer  *catalog.Layer
+}
+
+// Importer is the Driver of all files of the repository. It serves them from indexes, which it keeps as a cache. Its Open
+// builds an index that is missing, however long that takes.
+type Importer interface {
+	Driver
+
+	// Identify returns a key that is equal for datasets with the same index, and the size of the files in bytes.
+	Identify(Dataset) (key string, size int64)
+	// Import builds the index unless it exists. progress is told about how many bytes of the files are done.
+	Import(ctx context.Context, d Dataset, progress func(done int64)) error
+	// Prune deletes the indexes that are neither kept nor in use, and all that were made from a removed file.
+	Prune(keep []Dataset, removed func(sha256 string) bool) error
+}
+
+// isCommitted reports whether the data of a source are files of the repository.
+func isCommitted(source *catalog.DataSource) bool { return source.Data.SHA256 != "" }
+
+// datasets returns the dataset of each layer that reads files of the repository.
+func datasets(model *catalog.Model) []Dataset {
+	sources := make(map[string]*catalog.DataSource)
+	for i := range model.DataSources {
+		if source := &model.DataSources[i]; isCommitted(source) {
+			sources[source.ID] = source
+		}
+	}
+	var found []Dataset
+	for _, service := range model.Services {
+		for i := range service.Layers {
+			if source := sources[service.Layers[i].DataSource]; source != nil {
+				found = append(found, Dataset{Source: source, Layer: &service.Layers[i]})
+			}
+		}
+	}
+	return found
+}
+
+// Prepare builds the missing indexes of a model whose files are on disk, so that neither Build nor a request waits for
+// them. It goes on after a failure, and returns the first one. progress counts bytes, and may be nil.
+func (r *Registry) Prepare(ctx context.Context, model *catalog.Model, progress func(done, total int64)) error {
+	if r.config.Importer == nil {
+		return nil
+	}
+	if progress == nil {
+		progress = func(_, _ int64) {}
+	}
+	var distinct []Dataset
+	var sizes []int64
+	var done, total int64
+	seen := make(map[string]bool)
+	for _, d := range datasets(model) {
+		if key, size := r.config.Importer.Identify(d); !seen[key] {
+			seen[key] = true
+			distinct, sizes, total = append(distinct, d), append(sizes, size), total+size
+		}
+	}
+	var first error
+	for i, d := range distinct {
+		err := r.config.Importer.Import(ctx, d, func(part int64) { progress(done+part, total) })
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil && first == nil {
+			first = fmt.Errorf("layer %q, data source %q: %w", d.Layer.ID, d.Source.ID, err)
+		}
+		done += sizes[i]
+		progress(done, total)
+	}
+	return first
+}
+
+// Prune deletes the indexes that neither a catalog nor one of the models needs. An index of a removed file is deleted in
+// any case, and its layers become unavailable. removed may be nil.
+func (r *Registry) Prune(keep []*catalog.Model, removed func(sha256 string) bool) error {
+	if r.config.Importer == nil {
+		return nil
+	}
+	var kept []Dataset
+	for _, model := range keep {
+		kept = append(kept, datasets(model)...)
+	}
+	r.mu.Lock()
+	for c := range r.live {
+		kept = append(kept, datasets(c.model)...)
+	}
+	r.mu.Unlock()
+	return r.config.Importer.Prune(kept, removed)
+}
