@@ -152,6 +152,10 @@ lint: ## golangci-lint (with its gofmt check), buf lint, and buf breaking agains
 	$(BUF) lint
 	$(BUF) breaking --against $(RELEASED_API)
 
+.PHONY: lint-js
+lint-js: ## ESLint and tsc --checkJs on the console's JavaScript; Debian packages needed
+	@bash $(TOOLS)/javascript/check.sh
+
 .PHONY: proto
 proto: ## generate the Go beside proto/honua/gitops/v1
 	$(BUF) lint
