@@ -72,11 +72,22 @@ func (m *Metrics) Register(c prometheus.Collector) error {
 // Handler answers scrapes, at most four at once. It never speaks OpenMetrics,
 // which would add _total to counters that alert rules name without it.
 func (m *Metrics) Handler() http.Handler {
-	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
+	scrape := promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{
 		MaxRequestsInFlight: 4,
 		Timeout:             10 * time.Second,
 		ErrorHandling:       promhttp.ContinueOnError,
 	})
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { scrape.ServeHTTP(retryAfterWriter{w}, r) })
+}
+
+// retryAfterWriter tells a client that is turned away when to come back.
+type retryAfterWriter struct{ http.ResponseWriter }
+
+func (w retryAfterWriter) WriteHeader(status int) {
+	if status == http.StatusServiceUnavailable {
+		w.Header().Set("Retry-After", "2")
+	}
+	w.ResponseWriter.WriteHeader(status)
 }
 
 func newDenied() *prometheus.CounterVec {
