@@ -4,31 +4,20 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strconv"
 	"sync"
 	"testing"
 	"time"
 
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 	"github.com/honua-io/honua-gitops/test/harness"
-
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// seed returns the source of a test's random choices. HONUA_TEST_SEED repeats a run.
+// seed returns the source of a test's random choices.
 func seed(t *testing.T) *rand.Rand {
 	t.Helper()
-	value := rand.Uint64()
-	if text := os.Getenv("HONUA_TEST_SEED"); text != "" {
-		parsed, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			t.Fatal(err)
-		}
-		value = parsed
-	}
-	t.Logf("HONUA_TEST_SEED=%d", value)
-	return rand.New(rand.NewPCG(value, 0))
+	return rand.New(rand.NewPCG(harness.Seed(t), 0))
 }
 
 func between(random *rand.Rand, least, limit time.Duration) time.Duration {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/failpoint"
+	"github.com/honua-io/honua-gitops/test/harness"
 )
 
 // How often a short run of the chaos program does each fault. There are as many pauses as partitions.
@@ -54,7 +55,7 @@ func chaos(t *testing.T, args ...string) {
 	must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), chaosWithin)
 	defer cancel()
-	command := exec.CommandContext(ctx, program, append([]string{"run", "--honua", honua, "--dir", left}, args...)...)
+	command := exec.CommandContext(ctx, program, append([]string{"run", "--honua", honua, "--dir", left, "--seed", strconv.FormatUint(harness.Seed(t), 10)}, args...)...)
 	out, err := command.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), " lost=0 double=0\n") {
 		t.Fatalf("%v: see %s\n%s", err, left, out)

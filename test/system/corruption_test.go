@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/honua-io/honua-gitops/cluster"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -23,8 +22,7 @@ import (
 )
 
 var (
-	corruptions    = flag.Int("corruptions", 0, "how many files TestCorruptions damages; 0 is one of each kind")
-	corruptionSeed = flag.Uint64("corruption-seed", uint64(time.Now().UnixNano()), "where its randomness comes from")
+	corruptions = flag.Int("corruptions", 0, "how many files TestCorruptions damages; 0 is one of each kind")
 )
 
 // kept is a kind of file that a node keeps.
@@ -101,8 +99,7 @@ type rot struct {
 // whenever the cluster is at rest (I11).
 func TestCorruptions(t *testing.T) {
 	t.Parallel()
-	t.Logf("-corruption-seed=%d", *corruptionSeed)
-	r := &rot{t: t, random: rand.New(rand.NewPCG(*corruptionSeed, 0)), counts: map[string]int{}}
+	r := &rot{t: t, random: rand.New(rand.NewPCG(harness.Seed(t), 0)), counts: map[string]int{}}
 	r.Cluster = harness.Start(t, harness.Options{
 		Nodes: 5, Environments: []string{development, "production"}, Unready: true,
 		Program:  buildFor(t, t.TempDir(), "honua", "-tags", "chaos", "github.com/honua-io/honua-gitops/cmd/honua"), // this build makes snapshots often
