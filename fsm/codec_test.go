@@ -40,6 +40,7 @@ func recordKinds() []recordKind {
 		kindOf(auditCodec, &pb.AuditEntryRecord{}),
 		kindOf(dataFileCodec, &pb.DataFileRecord{}),
 		kindOf(tokenCodec, &pb.TokenRecord{}),
+		kindOf(restrictionsCodec, &pb.RestrictionsRecord{}),
 		kindOf(sessionCodec, &pb.SessionRecord{}),
 		kindOf(eventCodec, &pb.EventRecord{}),
 		kindOf(deliveryCodec, &pb.DeliveryRecord{}),

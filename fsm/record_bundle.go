@@ -13,6 +13,8 @@ type Bundle struct {
 	Refs uint32
 	// Data are the hashes of the data files to which it refers.
 	Data []string
+	// Restrictions name what it serves only privately.
+	Restrictions []string
 }
 
 var bundleCodec = codec[Bundle]{
@@ -23,6 +25,7 @@ var bundleCodec = codec[Bundle]{
 	numberField(5, func(b *Bundle) *uint64 { return &b.StoredAt }),
 	numberField(6, func(b *Bundle) *uint32 { return &b.Refs }),
 	textsField(7, func(b *Bundle) *[]string { return &b.Data }),
+	textsField(8, func(b *Bundle) *[]string { return &b.Restrictions }),
 }
 
 // Upload is a bundle of which not all parts have arrived.

@@ -19,6 +19,7 @@ var metaCodec = codec[Meta]{
 	sumField(14, func(m *Meta) *[32]byte { return &m.AuditAnchor }),
 	numberField(15, func(m *Meta) *uint64 { return &m.PollGeneration }),
 	numberField(16, func(m *Meta) *uint64 { return &m.Events }),
+	textField(17, func(m *Meta) *string { return &m.DefaultEnvironment }),
 }
 
 // Settings are the shared settings, which are the same on all nodes.

@@ -9,6 +9,7 @@ var tokenCodec = codec[Token]{
 	textField(6, func(t *Token) *string { return &t.CreatedBy }),
 	numberField(7, func(t *Token) *int64 { return &t.Expires }),
 	textField(8, func(t *Token) *string { return &t.Description }),
+	textsField(9, func(t *Token) *[]string { return &t.Reads }),
 }
 
 var grantCodec = codec[Grant]{

@@ -43,6 +43,7 @@ func populated(records int) *State {
 		c.requests.put(filled[Request](from))
 		c.audits.put(filled[AuditRecord](from))
 		c.tokens.put(filled[Token](from))
+		c.restrictions.put(filled[Restrictions](from))
 		c.sessions.put(filled[SessionRecord](from))
 		c.events.put(filled[Event](from))
 		c.deliveries.put(filled[Delivery](from))

@@ -35,6 +35,8 @@ type Meta struct {
 	PollGeneration uint64
 	// Events is the number of the newest event.
 	Events uint64
+	// DefaultEnvironment is empty while it is the first by name; see State.DefaultEnvironment.
+	DefaultEnvironment string
 }
 
 // State is everything that the cluster has decided. It is immutable.

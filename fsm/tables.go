@@ -19,6 +19,7 @@ type tables struct {
 	dataFiles    table[DataFile]
 	sessions     table[SessionRecord]
 	tokens       table[Token]
+	restrictions table[Restrictions]
 }
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
@@ -87,6 +88,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[Token] { return &t.tokens }, schema[Token]{
 		id: 20, kind: pb.SnapshotKind_SNAPSHOT_KIND_TOKEN, codec: tokenCodec,
 		key: func(t *Token) string { return t.ID },
+	}),
+	declare(func(t *tables) *table[Restrictions] { return &t.restrictions }, schema[Restrictions]{
+		id: 25, kind: pb.SnapshotKind_SNAPSHOT_KIND_RESTRICTIONS, codec: restrictionsCodec,
+		key: func(r *Restrictions) string { return r.Environment },
 	}),
 }
 

@@ -50,6 +50,8 @@ type Token struct {
 	CreatedBy   string
 	Expires     int64
 	Description string
+	// Reads says where its bearer has the role reader: EveryEnvironment, an environment, or environment/service.
+	Reads []string
 }
 
 // Limits for tokens. The lifetime is in milliseconds.
@@ -99,10 +101,13 @@ func (c *change) createToken(command *pb.CreateTokenCommand) (Result, error) {
 	if t.Identity == "" {
 		t.Identity = c.actor()
 	}
+	if c.meta.Format >= FourthFormat {
+		t.Reads = command.GetReads()
+	}
 	if err := t.check(); err != nil {
 		return Result{}, err
 	}
-	grants, err := grantsOf(command.GetGrants())
+	grants, err := grantsOf(command.GetGrants(), len(t.Reads))
 	if err != nil {
 		return Result{}, err
 	}
@@ -115,7 +120,7 @@ func (c *change) createToken(command *pb.CreateTokenCommand) (Result, error) {
 	}
 	c.tokens.put(t)
 	c.audit("token.create", "", t.ID, t.Description,
-		"identity="+t.Identity+" grants="+grantsText(t.Grants)+" expires_ms="+strconv.FormatInt(t.Expires, 10))
+		"identity="+t.Identity+" grants="+grantsText(t.Grants, t.Reads)+" expires_ms="+strconv.FormatInt(t.Expires, 10))
 	return Result{Message: t.ID}, nil
 }
 
@@ -128,6 +133,8 @@ func (t *Token) check() error {
 		return refuse(ClassInvalid, "bad_identity", "an identity has at most %d bytes and no control characters", maxTokenName)
 	case len(t.Description) > 4*maxTokenName || !printable(t.Description):
 		return refuse(ClassInvalid, "bad_description", "a description has at most %d bytes and no control characters", 4*maxTokenName)
+	case slices.ContainsFunc(t.Reads, func(scope string) bool { return scope == "" || len(scope) > 2*maxTokenName || !printable(scope) }):
+		return refuse(ClassInvalid, "bad_environment", "the role reader is in one service, in one environment, or in %s", EveryEnvironment)
 	case t.Expires <= t.Created:
 		return refuse(ClassInvalid, "expired", "the token would have expired already")
 	case t.Expires > t.Created+maxTokenLifetime:
@@ -136,8 +143,8 @@ func (t *Token) check() error {
 	return nil
 }
 
-func grantsOf(values []*pb.GrantValue) ([]Grant, error) {
-	if len(values) == 0 || len(values) > maxGrants {
+func grantsOf(values []*pb.GrantValue, reads int) ([]Grant, error) {
+	if n := len(values) + reads; n == 0 || n > maxGrants {
 		return nil, refuse(ClassInvalid, "bad_grants", "a token needs a role, and has at most %d", maxGrants)
 	}
 	grants := make([]Grant, 0, len(values))
@@ -160,10 +167,13 @@ func grantsOf(values []*pb.GrantValue) ([]Grant, error) {
 	return grants, nil
 }
 
-func grantsText(grants []Grant) string {
-	texts := make([]string, len(grants))
-	for i, g := range grants {
-		texts[i] = g.Role.String() + "@" + g.Environment
+func grantsText(grants []Grant, reads []string) string {
+	var texts []string
+	for _, g := range grants {
+		texts = append(texts, g.Role.String()+"@"+g.Environment)
+	}
+	for _, scope := range reads {
+		texts = append(texts, "reader@"+scope)
 	}
 	return strings.Join(texts, ",")
 }

@@ -94,7 +94,7 @@ func (c *change) storeBundle(upload *Upload) error {
 	}
 	c.bundles.put(&Bundle{
 		Digest: upload.Digest, Compressed: compressed, RawSize: upload.RawSize,
-		Term: c.entry.Term, StoredAt: c.entry.Index, Data: data,
+		Term: c.entry.Term, StoredAt: c.entry.Index, Data: data, Restrictions: c.restrictionsOf(raw),
 	})
 	return nil
 }

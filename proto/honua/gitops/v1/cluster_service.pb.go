@@ -1537,7 +1537,10 @@ type RestoreSnapshotResponse struct {
 	// The new epoch: what was decided before the restore is of an earlier one.
 	Epoch uint64 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// How many environments are activated again.
-	Environments  uint32 `protobuf:"varint,3,opt,name=environments,proto3" json:"environments,omitempty"`
+	Environments uint32 `protobuf:"varint,3,opt,name=environments,proto3" json:"environments,omitempty"`
+	// After a restore into a cluster that served nothing: the layers that everybody
+	// can read, as environment/layer.
+	PublicLayers  []string `protobuf:"bytes,4,rep,name=public_layers,json=publicLayers,proto3" json:"public_layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1591,6 +1594,13 @@ func (x *RestoreSnapshotResponse) GetEnvironments() uint32 {
 		return x.Environments
 	}
 	return 0
+}
+
+func (x *RestoreSnapshotResponse) GetPublicLayers() []string {
+	if x != nil {
+		return x.PublicLayers
+	}
+	return nil
 }
 
 var File_honua_gitops_v1_cluster_service_proto protoreflect.FileDescriptor
@@ -1706,11 +1716,12 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x04size\x18\x03 \x01(\x04R\x04size\x12\x14\n" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x06 \x01(\tR\x05actor\"x\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\"\x9d\x01\n" +
 	"\x17RestoreSnapshotResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\"\n" +
-	"\fenvironments\x18\x03 \x01(\rR\fenvironments*\x9b\x01\n" +
+	"\fenvironments\x18\x03 \x01(\rR\fenvironments\x12#\n" +
+	"\rpublic_layers\x18\x04 \x03(\tR\fpublicLayers*\x9b\x01\n" +
 	"\x12GossipKeyOperation\x12$\n" +
 	" GOSSIP_KEY_OPERATION_UNSPECIFIED\x10\x00\x12 \n" +
 	"\x1cGOSSIP_KEY_OPERATION_INSTALL\x10\x01\x12\x1c\n" +

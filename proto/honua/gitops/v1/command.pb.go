@@ -3133,8 +3133,11 @@ type Activate struct {
 	ExpectedSequence uint64                 `protobuf:"varint,2,opt,name=expected_sequence,json=expectedSequence,proto3" json:"expected_sequence,omitempty"`
 	Operation        uint64                 `protobuf:"varint,3,opt,name=operation,proto3" json:"operation,omitempty"`
 	Voters           []string               `protobuf:"bytes,4,rep,name=voters,proto3" json:"voters,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// From format 4 on: the restrictions that a deployment lifts. Bit i%8 of byte
+	// i/8 stands for entry i of the environment's RestrictionsRecord.
+	Lifted        []byte `protobuf:"bytes,5,opt,name=lifted,proto3" json:"lifted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Activate) Reset() {
@@ -3191,6 +3194,13 @@ func (x *Activate) GetOperation() uint64 {
 func (x *Activate) GetVoters() []string {
 	if x != nil {
 		return x.Voters
+	}
+	return nil
+}
+
+func (x *Activate) GetLifted() []byte {
+	if x != nil {
+		return x.Lifted
 	}
 	return nil
 }
@@ -4908,10 +4918,13 @@ type CreateTokenCommand struct {
 	// SHA-256 of the token.
 	Hash []byte `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
 	// Who its bearer is; empty: whoever asks for it.
-	Identity      string        `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"`
-	Grants        []*GrantValue `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`
-	ExpiresAtMs   int64         `protobuf:"varint,4,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
-	Description   string        `protobuf:"bytes,5,opt,name=description,proto3" json:"description,omitempty"`
+	Identity    string        `protobuf:"bytes,2,opt,name=identity,proto3" json:"identity,omitempty"`
+	Grants      []*GrantValue `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`
+	ExpiresAtMs int64         `protobuf:"varint,4,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
+	Description string        `protobuf:"bytes,5,opt,name=description,proto3" json:"description,omitempty"`
+	// From format 4 on: where the bearer reads private layers without a role:
+	// "*", an environment, or environment/service.
+	Reads         []string `protobuf:"bytes,6,rep,name=reads,proto3" json:"reads,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4979,6 +4992,13 @@ func (x *CreateTokenCommand) GetDescription() string {
 		return x.Description
 	}
 	return ""
+}
+
+func (x *CreateTokenCommand) GetReads() []string {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
 }
 
 type RevokeTokenCommand struct {
@@ -5762,12 +5782,13 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\toperation\x18\x03 \x01(\x04R\toperation\x126\n" +
 	"\aanswers\x18\x04 \x03(\v2\x1c.honua.gitops.v1.AnswerValueR\aanswers\x12\x1a\n" +
 	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x1a\n" +
-	"\bservices\x18\x06 \x01(\rR\bservices\"\x8f\x01\n" +
+	"\bservices\x18\x06 \x01(\rR\bservices\"\xa7\x01\n" +
 	"\bActivate\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
 	"\toperation\x18\x03 \x01(\x04R\toperation\x12\x16\n" +
-	"\x06voters\x18\x04 \x03(\tR\x06voters\"\xd3\x01\n" +
+	"\x06voters\x18\x04 \x03(\tR\x06voters\x12\x16\n" +
+	"\x06lifted\x18\x05 \x01(\fR\x06lifted\"\xd3\x01\n" +
 	"\x10FinishDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -5898,13 +5919,14 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\n" +
 	"GrantValue\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12.\n" +
-	"\x04role\x18\x02 \x01(\x0e2\x1a.honua.gitops.v1.RoleValueR\x04role\"\xbf\x01\n" +
+	"\x04role\x18\x02 \x01(\x0e2\x1a.honua.gitops.v1.RoleValueR\x04role\"\xd5\x01\n" +
 	"\x12CreateTokenCommand\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x123\n" +
 	"\x06grants\x18\x03 \x03(\v2\x1b.honua.gitops.v1.GrantValueR\x06grants\x12\"\n" +
 	"\rexpires_at_ms\x18\x04 \x01(\x03R\vexpiresAtMs\x12 \n" +
-	"\vdescription\x18\x05 \x01(\tR\vdescription\"G\n" +
+	"\vdescription\x18\x05 \x01(\tR\vdescription\x12\x14\n" +
+	"\x05reads\x18\x06 \x03(\tR\x05reads\"G\n" +
 	"\x12RevokeTokenCommand\x12\x19\n" +
 	"\btoken_id\x18\x01 \x01(\tR\atokenId\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"u\n" +

@@ -37,24 +37,25 @@ const (
 type SnapshotKind int32
 
 const (
-	SnapshotKind_SNAPSHOT_KIND_UNSPECIFIED SnapshotKind = 0
-	SnapshotKind_SNAPSHOT_KIND_HEADER      SnapshotKind = 1
-	SnapshotKind_SNAPSHOT_KIND_META        SnapshotKind = 2
-	SnapshotKind_SNAPSHOT_KIND_ENVIRONMENT SnapshotKind = 3
-	SnapshotKind_SNAPSHOT_KIND_DEPLOYMENT  SnapshotKind = 4
-	SnapshotKind_SNAPSHOT_KIND_ACTIVATION  SnapshotKind = 5
-	SnapshotKind_SNAPSHOT_KIND_BUNDLE      SnapshotKind = 6
-	SnapshotKind_SNAPSHOT_KIND_UPLOAD      SnapshotKind = 7
-	SnapshotKind_SNAPSHOT_KIND_NODE        SnapshotKind = 8
-	SnapshotKind_SNAPSHOT_KIND_HOLD        SnapshotKind = 9
-	SnapshotKind_SNAPSHOT_KIND_REQUEST     SnapshotKind = 10
-	SnapshotKind_SNAPSHOT_KIND_AUDIT       SnapshotKind = 11
-	SnapshotKind_SNAPSHOT_KIND_EVENT       SnapshotKind = 12
-	SnapshotKind_SNAPSHOT_KIND_DELIVERY    SnapshotKind = 13
-	SnapshotKind_SNAPSHOT_KIND_DATA_FILE   SnapshotKind = 14
-	SnapshotKind_SNAPSHOT_KIND_SESSION     SnapshotKind = 17
-	SnapshotKind_SNAPSHOT_KIND_TOKEN       SnapshotKind = 20
-	SnapshotKind_SNAPSHOT_KIND_TRAILER     SnapshotKind = 127
+	SnapshotKind_SNAPSHOT_KIND_UNSPECIFIED  SnapshotKind = 0
+	SnapshotKind_SNAPSHOT_KIND_HEADER       SnapshotKind = 1
+	SnapshotKind_SNAPSHOT_KIND_META         SnapshotKind = 2
+	SnapshotKind_SNAPSHOT_KIND_ENVIRONMENT  SnapshotKind = 3
+	SnapshotKind_SNAPSHOT_KIND_DEPLOYMENT   SnapshotKind = 4
+	SnapshotKind_SNAPSHOT_KIND_ACTIVATION   SnapshotKind = 5
+	SnapshotKind_SNAPSHOT_KIND_BUNDLE       SnapshotKind = 6
+	SnapshotKind_SNAPSHOT_KIND_UPLOAD       SnapshotKind = 7
+	SnapshotKind_SNAPSHOT_KIND_NODE         SnapshotKind = 8
+	SnapshotKind_SNAPSHOT_KIND_HOLD         SnapshotKind = 9
+	SnapshotKind_SNAPSHOT_KIND_REQUEST      SnapshotKind = 10
+	SnapshotKind_SNAPSHOT_KIND_AUDIT        SnapshotKind = 11
+	SnapshotKind_SNAPSHOT_KIND_EVENT        SnapshotKind = 12
+	SnapshotKind_SNAPSHOT_KIND_DELIVERY     SnapshotKind = 13
+	SnapshotKind_SNAPSHOT_KIND_DATA_FILE    SnapshotKind = 14
+	SnapshotKind_SNAPSHOT_KIND_SESSION      SnapshotKind = 17
+	SnapshotKind_SNAPSHOT_KIND_TOKEN        SnapshotKind = 20
+	SnapshotKind_SNAPSHOT_KIND_RESTRICTIONS SnapshotKind = 25
+	SnapshotKind_SNAPSHOT_KIND_TRAILER      SnapshotKind = 127
 )
 
 // Enum value maps for SnapshotKind.
@@ -77,27 +78,29 @@ var (
 		14:  "SNAPSHOT_KIND_DATA_FILE",
 		17:  "SNAPSHOT_KIND_SESSION",
 		20:  "SNAPSHOT_KIND_TOKEN",
+		25:  "SNAPSHOT_KIND_RESTRICTIONS",
 		127: "SNAPSHOT_KIND_TRAILER",
 	}
 	SnapshotKind_value = map[string]int32{
-		"SNAPSHOT_KIND_UNSPECIFIED": 0,
-		"SNAPSHOT_KIND_HEADER":      1,
-		"SNAPSHOT_KIND_META":        2,
-		"SNAPSHOT_KIND_ENVIRONMENT": 3,
-		"SNAPSHOT_KIND_DEPLOYMENT":  4,
-		"SNAPSHOT_KIND_ACTIVATION":  5,
-		"SNAPSHOT_KIND_BUNDLE":      6,
-		"SNAPSHOT_KIND_UPLOAD":      7,
-		"SNAPSHOT_KIND_NODE":        8,
-		"SNAPSHOT_KIND_HOLD":        9,
-		"SNAPSHOT_KIND_REQUEST":     10,
-		"SNAPSHOT_KIND_AUDIT":       11,
-		"SNAPSHOT_KIND_EVENT":       12,
-		"SNAPSHOT_KIND_DELIVERY":    13,
-		"SNAPSHOT_KIND_DATA_FILE":   14,
-		"SNAPSHOT_KIND_SESSION":     17,
-		"SNAPSHOT_KIND_TOKEN":       20,
-		"SNAPSHOT_KIND_TRAILER":     127,
+		"SNAPSHOT_KIND_UNSPECIFIED":  0,
+		"SNAPSHOT_KIND_HEADER":       1,
+		"SNAPSHOT_KIND_META":         2,
+		"SNAPSHOT_KIND_ENVIRONMENT":  3,
+		"SNAPSHOT_KIND_DEPLOYMENT":   4,
+		"SNAPSHOT_KIND_ACTIVATION":   5,
+		"SNAPSHOT_KIND_BUNDLE":       6,
+		"SNAPSHOT_KIND_UPLOAD":       7,
+		"SNAPSHOT_KIND_NODE":         8,
+		"SNAPSHOT_KIND_HOLD":         9,
+		"SNAPSHOT_KIND_REQUEST":      10,
+		"SNAPSHOT_KIND_AUDIT":        11,
+		"SNAPSHOT_KIND_EVENT":        12,
+		"SNAPSHOT_KIND_DELIVERY":     13,
+		"SNAPSHOT_KIND_DATA_FILE":    14,
+		"SNAPSHOT_KIND_SESSION":      17,
+		"SNAPSHOT_KIND_TOKEN":        20,
+		"SNAPSHOT_KIND_RESTRICTIONS": 25,
+		"SNAPSHOT_KIND_TRAILER":      127,
 	}
 )
 
@@ -774,8 +777,10 @@ type MetaRecord struct {
 	AuditAnchor    []byte                 `protobuf:"bytes,14,opt,name=audit_anchor,json=auditAnchor,proto3" json:"audit_anchor,omitempty"`
 	PollGeneration uint64                 `protobuf:"varint,15,opt,name=poll_generation,json=pollGeneration,proto3" json:"poll_generation,omitempty"`
 	Events         uint64                 `protobuf:"varint,16,opt,name=events,proto3" json:"events,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Empty: the first by name.
+	DefaultEnvironment string `protobuf:"bytes,17,opt,name=default_environment,json=defaultEnvironment,proto3" json:"default_environment,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *MetaRecord) Reset() {
@@ -918,6 +923,13 @@ func (x *MetaRecord) GetEvents() uint64 {
 		return x.Events
 	}
 	return 0
+}
+
+func (x *MetaRecord) GetDefaultEnvironment() string {
+	if x != nil {
+		return x.DefaultEnvironment
+	}
+	return ""
 }
 
 type SettingsRecord struct {
@@ -3515,7 +3527,9 @@ type BundleRecord struct {
 	StoredAt   uint64                 `protobuf:"varint,5,opt,name=stored_at,json=storedAt,proto3" json:"stored_at,omitempty"`
 	Refs       uint32                 `protobuf:"varint,6,opt,name=refs,proto3" json:"refs,omitempty"`
 	// The SHA-256 of each data file to which the content refers.
-	Data          []string `protobuf:"bytes,7,rep,name=data,proto3" json:"data,omitempty"`
+	Data []string `protobuf:"bytes,7,rep,name=data,proto3" json:"data,omitempty"`
+	// What the content serves only privately.
+	Restrictions  []string `protobuf:"bytes,8,rep,name=restrictions,proto3" json:"restrictions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3595,6 +3609,13 @@ func (x *BundleRecord) GetRefs() uint32 {
 func (x *BundleRecord) GetData() []string {
 	if x != nil {
 		return x.Data
+	}
+	return nil
+}
+
+func (x *BundleRecord) GetRestrictions() []string {
+	if x != nil {
+		return x.Restrictions
 	}
 	return nil
 }
@@ -5288,6 +5309,7 @@ type TokenRecord struct {
 	CreatedBy     string                 `protobuf:"bytes,6,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	Expires       int64                  `protobuf:"varint,7,opt,name=expires,proto3" json:"expires,omitempty"`
 	Description   string                 `protobuf:"bytes,8,opt,name=description,proto3" json:"description,omitempty"`
+	Reads         []string               `protobuf:"bytes,9,rep,name=reads,proto3" json:"reads,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5378,6 +5400,13 @@ func (x *TokenRecord) GetDescription() string {
 	return ""
 }
 
+func (x *TokenRecord) GetReads() []string {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
+}
+
 type GrantRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
@@ -5430,6 +5459,59 @@ func (x *GrantRecord) GetRole() RecordedRole {
 	return RecordedRole_RECORDED_ROLE_UNSPECIFIED
 }
 
+// RestrictionsRecord names what an environment serves only privately.
+type RestrictionsRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Entries       []string               `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestrictionsRecord) Reset() {
+	*x = RestrictionsRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestrictionsRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestrictionsRecord) ProtoMessage() {}
+
+func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
+func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *RestrictionsRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *RestrictionsRecord) GetEntries() []string {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
 var File_honua_gitops_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
@@ -5447,7 +5529,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0fSnapshotTrailer\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x1d\n" +
 	"\n" +
-	"state_hash\x18\x02 \x01(\fR\tstateHash\"\x98\x04\n" +
+	"state_hash\x18\x02 \x01(\fR\tstateHash\"\xc9\x04\n" +
 	"\n" +
 	"MetaRecord\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x1d\n" +
@@ -5468,7 +5550,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"audit_head\x18\r \x01(\fR\tauditHead\x12!\n" +
 	"\faudit_anchor\x18\x0e \x01(\fR\vauditAnchor\x12'\n" +
 	"\x0fpoll_generation\x18\x0f \x01(\x04R\x0epollGeneration\x12\x16\n" +
-	"\x06events\x18\x10 \x01(\x04R\x06events\"\xef\x06\n" +
+	"\x06events\x18\x10 \x01(\x04R\x06events\x12/\n" +
+	"\x13default_environment\x18\x11 \x01(\tR\x12defaultEnvironment\"\xef\x06\n" +
 	"\x0eSettingsRecord\x12%\n" +
 	"\x0erepository_url\x18\x01 \x01(\tR\rrepositoryUrl\x12N\n" +
 	"\fenvironments\x18\x02 \x03(\v2*.honua.gitops.v1.EnvironmentSettingsRecordR\fenvironments\x12#\n" +
@@ -5742,7 +5825,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05actor\x18\n" +
 	" \x01(\tR\x05actor\x12\x1d\n" +
 	"\n" +
-	"raft_index\x18\v \x01(\x04R\traftIndex\"\xba\x01\n" +
+	"raft_index\x18\v \x01(\x04R\traftIndex\"\xde\x01\n" +
 	"\fBundleRecord\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x1e\n" +
 	"\n" +
@@ -5752,7 +5835,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x1b\n" +
 	"\tstored_at\x18\x05 \x01(\x04R\bstoredAt\x12\x12\n" +
 	"\x04refs\x18\x06 \x01(\rR\x04refs\x12\x12\n" +
-	"\x04data\x18\a \x03(\tR\x04data\"\xfc\x02\n" +
+	"\x04data\x18\a \x03(\tR\x04data\x12\"\n" +
+	"\frestrictions\x18\b \x03(\tR\frestrictions\"\xfc\x02\n" +
 	"\x0eDataFileRecord\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -5914,7 +5998,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\rSessionRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at\"\xf8\x01\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\"\x8e\x02\n" +
 	"\vTokenRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\fR\x04hash\x12\x1a\n" +
@@ -5924,10 +6008,14 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
 	"created_by\x18\x06 \x01(\tR\tcreatedBy\x12\x18\n" +
 	"\aexpires\x18\a \x01(\x03R\aexpires\x12 \n" +
-	"\vdescription\x18\b \x01(\tR\vdescription\"b\n" +
+	"\vdescription\x18\b \x01(\tR\vdescription\x12\x14\n" +
+	"\x05reads\x18\t \x03(\tR\x05reads\"b\n" +
 	"\vGrantRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x121\n" +
-	"\x04role\x18\x02 \x01(\x0e2\x1d.honua.gitops.v1.RecordedRoleR\x04role*\xf3\x03\n" +
+	"\x04role\x18\x02 \x01(\x0e2\x1d.honua.gitops.v1.RecordedRoleR\x04role\"P\n" +
+	"\x12RestrictionsRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x18\n" +
+	"\aentries\x18\x02 \x03(\tR\aentries*\x93\x04\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -5946,7 +6034,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x16SNAPSHOT_KIND_DELIVERY\x10\r\x12\x1b\n" +
 	"\x17SNAPSHOT_KIND_DATA_FILE\x10\x0e\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_SESSION\x10\x11\x12\x17\n" +
-	"\x13SNAPSHOT_KIND_TOKEN\x10\x14\x12\x19\n" +
+	"\x13SNAPSHOT_KIND_TOKEN\x10\x14\x12\x1e\n" +
+	"\x1aSNAPSHOT_KIND_RESTRICTIONS\x10\x19\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_TRAILER\x10\x7f*\x86\x02\n" +
 	"\rRecordedState\x12\x1e\n" +
 	"\x1aRECORDED_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
@@ -6021,7 +6110,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -6077,13 +6166,14 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*SessionRecord)(nil),             // 51: honua.gitops.v1.SessionRecord
 	(*TokenRecord)(nil),               // 52: honua.gitops.v1.TokenRecord
 	(*GrantRecord)(nil),               // 53: honua.gitops.v1.GrantRecord
-	nil,                               // 54: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	(*RestrictionsRecord)(nil),        // 54: honua.gitops.v1.RestrictionsRecord
+	nil,                               // 55: honua.gitops.v1.SettingsRecord.IdentitiesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	12, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	23, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	14, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	54, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	55, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	13, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	16, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	15, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -6153,7 +6243,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -31,6 +31,8 @@ const (
 	Role_ROLE_DEPLOYER    Role = 2
 	Role_ROLE_APPROVER    Role = 3
 	Role_ROLE_ADMIN       Role = 4
+	// Outside the order: it reads private layers, as all others do, and nothing of this API.
+	Role_ROLE_READER Role = 5
 )
 
 // Enum value maps for Role.
@@ -41,6 +43,7 @@ var (
 		2: "ROLE_DEPLOYER",
 		3: "ROLE_APPROVER",
 		4: "ROLE_ADMIN",
+		5: "ROLE_READER",
 	}
 	Role_value = map[string]int32{
 		"ROLE_UNSPECIFIED": 0,
@@ -48,6 +51,7 @@ var (
 		"ROLE_DEPLOYER":    2,
 		"ROLE_APPROVER":    3,
 		"ROLE_ADMIN":       4,
+		"ROLE_READER":      5,
 	}
 )
 
@@ -80,9 +84,11 @@ func (Role) EnumDescriptor() ([]byte, []int) {
 
 // Grant is a role in one environment; in all of them if none is named.
 type Grant struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Role          Role                   `protobuf:"varint,2,opt,name=role,proto3,enum=honua.gitops.v1.Role" json:"role,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Role        Role                   `protobuf:"varint,2,opt,name=role,proto3,enum=honua.gitops.v1.Role" json:"role,omitempty"`
+	// Limits ROLE_READER to one service of the environment.
+	Service       string `protobuf:"bytes,3,opt,name=service,proto3" json:"service,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -129,6 +135,13 @@ func (x *Grant) GetRole() Role {
 		return x.Role
 	}
 	return Role_ROLE_UNSPECIFIED
+}
+
+func (x *Grant) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
 }
 
 // Token is what is known of a token; never its secret.
@@ -569,10 +582,11 @@ var File_honua_gitops_v1_token_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_token_service_proto_rawDesc = "" +
 	"\n" +
-	"#honua/gitops/v1/token_service.proto\x12\x0fhonua.gitops.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1bhonua/gitops/v1/types.proto\"T\n" +
+	"#honua/gitops/v1/token_service.proto\x12\x0fhonua.gitops.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1bhonua/gitops/v1/types.proto\"n\n" +
 	"\x05Grant\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12)\n" +
-	"\x04role\x18\x02 \x01(\x0e2\x15.honua.gitops.v1.RoleR\x04role\"\x9a\x02\n" +
+	"\x04role\x18\x02 \x01(\x0e2\x15.honua.gitops.v1.RoleR\x04role\x12\x18\n" +
+	"\aservice\x18\x03 \x01(\tR\aservice\"\x9a\x02\n" +
 	"\x05Token\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x12.\n" +
@@ -607,14 +621,15 @@ const file_honua_gitops_v1_token_service_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\":\n" +
 	"\x13RevokeTokenResponse\x12#\n" +
-	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex*c\n" +
+	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex*t\n" +
 	"\x04Role\x12\x14\n" +
 	"\x10ROLE_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vROLE_VIEWER\x10\x01\x12\x11\n" +
 	"\rROLE_DEPLOYER\x10\x02\x12\x11\n" +
 	"\rROLE_APPROVER\x10\x03\x12\x0e\n" +
 	"\n" +
-	"ROLE_ADMIN\x10\x042\x99\x02\n" +
+	"ROLE_ADMIN\x10\x04\x12\x0f\n" +
+	"\vROLE_READER\x10\x052\x99\x02\n" +
 	"\fTokenService\x12X\n" +
 	"\vCreateToken\x12#.honua.gitops.v1.CreateTokenRequest\x1a$.honua.gitops.v1.CreateTokenResponse\x12U\n" +
 	"\n" +

@@ -1454,7 +1454,10 @@ type Environment struct {
 	// The content of the latest commit, as far as it is known. A hold of this digest keeps it from being deployed.
 	LatestDigest string `protobuf:"bytes,25,opt,name=latest_digest,json=latestDigest,proto3" json:"latest_digest,omitempty"`
 	// The deployments that have not begun, the oldest first. Those that are Pending begin by themselves.
-	Waiting       []*Deployment `protobuf:"bytes,26,rep,name=waiting,proto3" json:"waiting,omitempty"`
+	Waiting []*Deployment `protobuf:"bytes,26,rep,name=waiting,proto3" json:"waiting,omitempty"`
+	// The layers that stay private after a rollback or a restore, although the active
+	// version calls them public. Only GetEnvironment and ListEnvironments set it.
+	KeptPrivate   []string `protobuf:"bytes,27,rep,name=kept_private,json=keptPrivate,proto3" json:"kept_private,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1667,6 +1670,13 @@ func (x *Environment) GetLatestDigest() string {
 func (x *Environment) GetWaiting() []*Deployment {
 	if x != nil {
 		return x.Waiting
+	}
+	return nil
+}
+
+func (x *Environment) GetKeptPrivate() []string {
+	if x != nil {
+		return x.KeptPrivate
 	}
 	return nil
 }
@@ -2786,7 +2796,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xbb\t\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xde\t\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -2816,7 +2826,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\toperation\x18\x17 \x01(\v2\x1a.honua.gitops.v1.OperationR\toperation\x12;\n" +
 	"\flast_outcome\x18\x18 \x01(\v2\x18.honua.gitops.v1.OutcomeR\vlastOutcome\x12#\n" +
 	"\rlatest_digest\x18\x19 \x01(\tR\flatestDigest\x125\n" +
-	"\awaiting\x18\x1a \x03(\v2\x1b.honua.gitops.v1.DeploymentR\awaiting\"\xca\x03\n" +
+	"\awaiting\x18\x1a \x03(\v2\x1b.honua.gitops.v1.DeploymentR\awaiting\x12!\n" +
+	"\fkept_private\x18\x1b \x03(\tR\vkeptPrivate\"\xca\x03\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12#\n" +
