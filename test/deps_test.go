@@ -51,6 +51,8 @@ func folderRules() []folderRule {
 		{"internal", []string{"proto"}, "what everybody may import can import nobody"},
 		{"internal/dataset", []string{"reconciler/catalog", "reconciler/registry"}, "data files are read and indexed without a cluster"},
 		{"internal/scaffold", []string{"gitsync"}, "it makes a repository, and knows nothing of clusters"},
+		{"internal/planning", []string{"fsm", "reconciler/catalog", "reconciler/content", "reconciler/policy"}, "a plan follows from two versions, with or without a cluster"},
+		{"internal/pairing", []string{"reconciler/catalog"}, "features are paired by what they hold, wherever they come from"},
 		{"internal/server", []string{anything}, "the parts of a node are wired here, and only here"},
 		{"cmd", []string{anything}, "commands drive all of it"},
 		{"deploy", []string{anything}, "checks of what is deployed look at all of it"},

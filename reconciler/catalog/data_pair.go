@@ -9,6 +9,8 @@ type DataPair struct {
 	Before, After *Layer
 	// Old and New are the files that it reads. One of them is zero if the layer does not exist then, or reads other data.
 	Old, New DataFile
+	// OldSource and NewSource are its data sources. They are nil where the layer is.
+	OldSource, NewSource *DataSource
 }
 
 // Layer returns the layer as it will be, or as it was if it is removed.
@@ -37,52 +39,76 @@ func (p DataPair) Columns() []string {
 	return columns
 }
 
-// DataPairs returns the layers of two models whose features may differ: first those of the new model, then those that are
-// removed. Either model may be nil.
+// DataPairs returns the layers of two models that read a file of the repository, and whose features or columns may differ
+// or have to be checked again: first those of the new model, then those that are removed. Either model may be nil.
 func DataPairs(old, next *Model) []DataPair {
+	return slices.DeleteFunc(ChangedLayers(old, next), func(p DataPair) bool { return p.Old.SHA256 == "" && p.New.SHA256 == "" })
+}
+
+// ChangedLayers is DataPairs for the layers of all data sources.
+func ChangedLayers(old, next *Model) []DataPair {
 	before, after := orEmpty(old), orEmpty(next)
 	earlier, later := layersByID(before), layersByID(after)
-	oldFile, newFile := before.dataFiles(), after.dataFiles()
+	pairOf := pairer(before, after)
 	var pairs []DataPair
 	for s := range after.Services {
 		for i := range after.Services[s].Layers {
 			layer := &after.Services[s].Layers[i]
-			pair := DataPair{Before: earlier[fold(layer.ID)], After: layer, New: newFile(layer)}
-			if pair.Before != nil {
-				pair.Old = oldFile(pair.Before)
-			}
-			if !pair.same() {
+			if pair := pairOf(earlier[fold(layer.ID)], layer); !pair.same() {
 				pairs = append(pairs, pair)
 			}
 		}
 	}
 	for s := range before.Services {
 		for i := range before.Services[s].Layers {
-			layer := &before.Services[s].Layers[i]
-			if pair := (DataPair{Before: layer, Old: oldFile(layer)}); later[fold(layer.ID)] == nil && !pair.same() {
-				pairs = append(pairs, pair)
+			if layer := &before.Services[s].Layers[i]; later[fold(layer.ID)] == nil {
+				pairs = append(pairs, pairOf(layer, nil))
 			}
 		}
 	}
 	return pairs
 }
 
-// same reports whether the layer shows the same features of a file before and after, or never reads one.
-func (p DataPair) same() bool {
-	if p.Old.SHA256 != p.New.SHA256 || p.Old.SHA256 == "" {
-		return p.Old.SHA256 == p.New.SHA256
+// pairer returns a function that pairs a layer of each model, or nil, and finds their data.
+func pairer(before, after *Model) func(old, next *Layer) DataPair {
+	oldSources, newSources := byID(before.DataSources, sourceID), byID(after.DataSources, sourceID)
+	find := func(sources map[string]*DataSource, layer *Layer) (*DataSource, DataFile) {
+		if layer != nil {
+			if source := sources[fold(layer.DataSource)]; source != nil {
+				return source, source.Data
+			}
+		}
+		return nil, DataFile{}
 	}
-	return p.Before.IDColumn == p.After.IDColumn && p.Before.Filter == p.After.Filter
+	return func(old, next *Layer) DataPair {
+		p := DataPair{Before: old, After: next}
+		p.OldSource, p.Old = find(oldSources, old)
+		p.NewSource, p.New = find(newSources, next)
+		return p
+	}
 }
 
-// dataFiles returns a function that finds the file of the repository that a layer reads, or the zero value if the layer reads
-// none.
-func (m *Model) dataFiles() func(*Layer) DataFile {
-	sources := byID(m.DataSources, sourceID)
-	return func(layer *Layer) DataFile {
-		if source := sources[fold(layer.DataSource)]; source != nil {
-			return source.Data
-		}
-		return DataFile{}
+// committed reports whether the data are in the repository.
+func (s *DataSource) committed() bool { return s.Data.SHA256 != "" }
+
+// committed reports whether the layer reads a file of the repository both before and after.
+func (p DataPair) committed() bool { return p.Old.SHA256 != "" && p.New.SHA256 != "" }
+
+// sameTable reports whether the layer reads the same table or file before and after.
+func (p DataPair) sameTable() bool {
+	a, b := p.OldSource, p.NewSource
+	return a != nil && b != nil && a.Type == b.Type && a.ConnectionString == b.ConnectionString && p.Old.SHA256 == p.New.SHA256 &&
+		p.Before.Table == p.After.Table
+}
+
+// same reports whether the layer reads the same data in the same way, and shows the same of them.
+func (p DataPair) same() bool {
+	if !p.sameTable() || p.OldSource.Options != p.NewSource.Options || p.OldSource.Dialect != p.NewSource.Dialect ||
+		p.NewSource.Options.FileColumn != "" && p.Old.Path != p.New.Path {
+		return false
 	}
+	a, b := p.Before, p.After
+	return a.IDColumn == b.IDColumn && a.Filter == b.Filter && a.SRID == b.SRID && a.GeometryType == b.GeometryType &&
+		a.GeometryColumn == b.GeometryColumn &&
+		slices.EqualFunc(a.Properties, b.Properties, func(x, y Property) bool { return x.Name == y.Name && x.Type == y.Type })
 }

@@ -10,6 +10,7 @@ import (
 // fieldChange is one difference: its field, the rule that judges it, and a text if that of the rule does not fit.
 type fieldChange struct {
 	field, rule, detail string
+	before, after       string // the values, if the plan shows them
 }
 
 // fieldList collects the changed fields of one subject.

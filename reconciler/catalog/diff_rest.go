@@ -50,14 +50,15 @@ func (d *differ) settings(before, after Settings) {
 	for _, name := range slices.Sorted(maps.Keys(after.Sources)) {
 		subject := subject{kind: KindSetting, id: name, at: after.Sources[name]}
 		if _, found := before.Sources[name]; !found {
+			subject.detail = valuesText(settingValues(name, old[name], now[name]))
 			d.added(subject)
 		} else if !sameJSON(old[name], now[name]) {
-			d.modified(subject, []fieldChange{{field: changeValue, rule: changeValue}})
+			d.modified(subject, valueChanges(changeValue, settingValues(name, old[name], now[name])))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(before.Sources)) {
 		if _, found := after.Sources[name]; !found {
-			d.removed(subject{kind: KindSetting, id: name, at: before.Sources[name]})
+			d.removed(subject{kind: KindSetting, id: name, at: before.Sources[name], detail: valuesText(settingValues(name, old[name], now[name]))})
 		}
 	}
 }

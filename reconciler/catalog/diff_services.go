@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"fmt"
 	"slices"
 )
 
@@ -35,13 +34,16 @@ func (d *differ) services(before, after *Model) {
 
 func (d *differ) layers(before, after *Model) {
 	old, now := layersByID(before), layersByID(after)
+	pair := pairer(before, after)
 	d.plan.Removal.LayersBefore = before.LayerCount()
 	for s := range after.Services {
 		for i := range after.Services[s].Layers {
 			layer := &after.Services[s].Layers[i]
 			subject := layerSubject(layer)
 			if earlier, found := old[fold(layer.ID)]; found {
-				d.modified(subject, layerFields(earlier, layer))
+				columns, words := pair(earlier, layer).columnChanges()
+				subject.detail = words
+				d.modified(subject, layerFields(earlier, layer, columns))
 			} else {
 				d.added(subject)
 			}
@@ -62,7 +64,7 @@ func layerSubject(l *Layer) subject {
 	return subject{kind: KindLayer, id: l.ID, service: l.Service, at: l.Pos}
 }
 
-func layerFields(old, next *Layer) []fieldChange {
+func layerFields(old, next *Layer, columns []fieldChange) []fieldChange {
 	var fields fieldList
 	fields.check("id", old.ID != next.ID)
 	fields.check("service", fold(old.Service) != fold(next.Service))
@@ -76,7 +78,7 @@ func layerFields(old, next *Layer) []fieldChange {
 	fields.check("srid", old.SRID != next.SRID)
 	fields.check("idColumn", old.IDColumn != next.IDColumn)
 	fields.check("filter", old.Filter != next.Filter)
-	fields = append(fields, propertyChanges(old.Properties, next.Properties)...)
+	fields = append(fields, columns...)
 	fields.check("bbox", !slices.Equal(old.BBox, next.BBox))
 	fields.extras(old.Extra, next.Extra)
 	return fields
@@ -85,40 +87,6 @@ func layerFields(old, next *Layer) []fieldChange {
 func (l *fieldList) terms(old, next Terms) {
 	l.check("license", old.License != next.License)
 	l.check("attribution", old.Attribution != next.Attribution)
-}
-
-// propertyChanges compares properties by name. A name in another case is another property, because clients see it like
-// that.
-func propertyChanges(old, next []Property) []fieldChange {
-	if slices.EqualFunc(old, next, sameProperty) {
-		return nil
-	}
-	before := make(map[string]*Property, len(old))
-	for i := range old {
-		before[old[i].Name] = &old[i]
-	}
-	var changes []fieldChange
-	for i := range next {
-		earlier, found := before[next[i].Name]
-		delete(before, next[i].Name)
-		switch {
-		case !found || (earlier.Type == next[i].Type && !sameProperty(*earlier, next[i])):
-			changes = append(changes, fieldChange{field: "properties", rule: "properties"})
-		case earlier.Type != next[i].Type:
-			detail := fmt.Sprintf("property %s changes from %s to %s", next[i].Name, earlier.Type, next[i].Type)
-			changes = append(changes, fieldChange{"properties", changePropertyType, detail})
-		}
-	}
-	for i := range old {
-		if _, left := before[old[i].Name]; left {
-			detail := fmt.Sprintf("property %s is removed", old[i].Name)
-			changes = append(changes, fieldChange{"properties", changePropertyRemoved, detail})
-		}
-	}
-	if len(changes) == 0 {
-		changes = append(changes, fieldChange{field: "properties", rule: changePropertyOrder})
-	}
-	return changes
 }
 
 func sameProperty(a, b Property) bool {

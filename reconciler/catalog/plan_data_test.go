@@ -87,7 +87,7 @@ func TestDataInThePlan(t *testing.T) {
 		}
 	}
 	encoded, err := json.Marshal(plan.Modified[2])
-	if err != nil || !strings.Contains(string(encoded), `"data":{"added":0,"removed":0,"moved":0,"changed":3,"before":null,"after":null,"compared":true}`) {
+	if err != nil || !strings.Contains(string(encoded), `"data":{"added":0,"removed":0,"moved":0,"changed":3,"edited":0,"renumbered":0,"rounded":0,"lostGeometry":0,"before":null,"after":null,"compared":true}`) {
 		t.Errorf("%s, %v", encoded, err)
 	}
 }

@@ -7,8 +7,11 @@ import (
 	"strings"
 )
 
-// maxMarkdownItems is the number of lines that each list shows, because comments on pull requests are limited to 64 KB.
-const maxMarkdownItems = 100
+// Each list ends after so many lines or bytes, because comments on pull requests are limited to 64 KB.
+const (
+	maxMarkdownItems = 100
+	maxMarkdownBytes = 8 << 10
+)
 
 // WriteMarkdown prints a plan as a comment for a pull request.
 func WriteMarkdown(w io.Writer, p Plan) error {
@@ -31,9 +34,9 @@ func WriteMarkdown(w io.Writer, p Plan) error {
 	})
 	markdownList(out, "Added", p.Added, markdownItem)
 	markdownList(out, "Modified", p.Modified, func(c Change) string {
-		fields := make([]string, len(c.Fields))
+		fields := c.fieldTexts()
 		for i := range fields {
-			fields[i] = code(c.Fields[i])
+			fields[i] = code(fields[i])
 		}
 		return fmt.Sprintf("%s %s: %s%s%s", c.Kind, code(c.ID), strings.Join(fields, ", "), placeText(c.Item), dataMarkdown(c.Item))
 	})
@@ -48,15 +51,16 @@ func markdownItem(i Item) string {
 	return fmt.Sprintf("%s %s", i.Kind, code(i.ID)) + placeText(i) + dataMarkdown(i)
 }
 
-// dataMarkdown says how the features of a layer change, or nothing.
+// dataMarkdown returns the summary as the end of a line, or nothing.
 func dataMarkdown(i Item) string {
+	summary := i.Summary()
 	switch {
-	case i.Data == nil:
+	case summary == "":
 		return ""
-	case i.Data.Reason != "": // it can quote the repository
-		return ": " + code(i.Data.String())
+	case strings.Trim(summary, "abcdefghijklmnopqrstuvwxyz0123456789 ,;()") != "": // names of columns could have an effect
+		return ": " + code(summary)
 	}
-	return ": **" + i.Data.String() + "**"
+	return ": **" + summary + "**"
 }
 
 // placeText says in which file an item stands, and in which line if that is known; nothing for a whole file.
@@ -75,8 +79,9 @@ func markdownList[T any](w *bytes.Buffer, title string, list []T, line func(T) s
 		return
 	}
 	fmt.Fprintf(w, "\n### %s\n\n", title)
+	start := w.Len()
 	for i, item := range list {
-		if i == maxMarkdownItems {
+		if i == maxMarkdownItems || w.Len()-start > maxMarkdownBytes {
 			fmt.Fprintf(w, "- … and %d more\n", len(list)-i)
 			return
 		}

@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -66,18 +67,42 @@ func itemText(i Item) string {
 	return fmt.Sprintf("%s: %s (%s)", i.Kind, printable(i.ID), printable(i.File)) + dataText(i)
 }
 
-// dataText says how the features of a layer change, or nothing.
-func dataText(i Item) string {
-	if i.Data == nil {
-		return ""
+// Summary says in words how columns, features or values change. It is empty if the item says nothing about them.
+func (i Item) Summary() string {
+	switch {
+	case i.Data == nil:
+		return i.Detail
+	case i.Detail == "":
+		return i.Data.String()
 	}
-	return ": " + printable(i.Data.String())
+	return i.Detail + "; " + i.Data.String()
+}
+
+// dataText returns the summary as the end of a line, or nothing.
+func dataText(i Item) string {
+	if summary := i.Summary(); summary != "" {
+		return ": " + printable(summary)
+	}
+	return ""
+}
+
+// fieldTexts returns the fields, each with its values if the plan has them.
+func (c Change) fieldTexts() []string {
+	values := make(map[string]string, len(c.Values))
+	for _, v := range c.Values {
+		values[v.Field] = v.String()
+	}
+	texts := make([]string, len(c.Fields))
+	for i, field := range c.Fields {
+		texts[i] = cmp.Or(values[field], field)
+	}
+	return texts
 }
 
 func changeText(c Change) string { return fieldsText(c) + dataText(c.Item) }
 
 func fieldsText(c Change) string {
-	return fmt.Sprintf("%s: %s (%s)", c.Kind, printable(c.ID), printable(strings.Join(c.Fields, ", ")))
+	return fmt.Sprintf("%s: %s (%s)", c.Kind, printable(c.ID), printable(strings.Join(c.fieldTexts(), ", ")))
 }
 
 func breakingText(b Breaking) string {

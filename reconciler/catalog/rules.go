@@ -21,6 +21,8 @@ const (
 	changePropertyRemoved = "property removed"
 	changePropertyType    = "property type"
 	changePropertyOrder   = "property order"
+	changeUnlistedColumn  = "unlisted column" // it is published although nobody added it to a list
+	changeBrokenExport    = "broken export"
 	changeContent         = "content"
 	changeFileOption      = "option" // one of the FileOptions
 	changeValue           = "value"
@@ -69,6 +71,8 @@ func Rules() []Rule {
 		{KindLayer, changePropertyRemoved, RiskHigh, true, "a property is removed"},
 		{KindLayer, changePropertyType, RiskHigh, true, "a property's type changes"},
 		{KindLayer, changePropertyOrder, RiskLow, false, ""},
+		{KindLayer, changeUnlistedColumn, RiskHigh, false, ""},
+		{KindLayer, changeBrokenExport, RiskHigh, false, ""},
 		{KindLayer, "bbox", RiskLow, false, ""},
 		{KindLayer, changeFeatures, RiskLow, false, ""}, // the policy says from which loss on the risk is higher
 		{KindLayer, changeUnknown, RiskMedium, false, ""},

@@ -2092,7 +2092,11 @@ type PlanChange struct {
 	Line   uint32 `protobuf:"varint,8,opt,name=line,proto3" json:"line,omitempty"`
 	Column uint32 `protobuf:"varint,9,opt,name=column,proto3" json:"column,omitempty"`
 	// How the features of a layer change. It is missing if they do not, or if the layer reads no file of the repository.
-	Data          *DataChange `protobuf:"bytes,10,opt,name=data,proto3" json:"data,omitempty"`
+	Data *DataChange `protobuf:"bytes,10,opt,name=data,proto3" json:"data,omitempty"`
+	// In words: the columns that a layer publishes, or the values of a setting that is added or removed.
+	Detail string `protobuf:"bytes,11,opt,name=detail,proto3" json:"detail,omitempty"`
+	// The values of some of the fields, such as those of the policy and of settings. They have no secrets.
+	Values        []*FieldChange `protobuf:"bytes,12,rep,name=values,proto3" json:"values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2197,6 +2201,177 @@ func (x *PlanChange) GetData() *DataChange {
 	return nil
 }
 
+func (x *PlanChange) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+func (x *PlanChange) GetValues() []*FieldChange {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+// A field with its two values. A value is empty if the field is not there.
+type FieldChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Field         string                 `protobuf:"bytes,1,opt,name=field,proto3" json:"field,omitempty"`
+	Before        string                 `protobuf:"bytes,2,opt,name=before,proto3" json:"before,omitempty"`
+	After         string                 `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FieldChange) Reset() {
+	*x = FieldChange{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FieldChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FieldChange) ProtoMessage() {}
+
+func (x *FieldChange) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FieldChange.ProtoReflect.Descriptor instead.
+func (*FieldChange) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *FieldChange) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *FieldChange) GetBefore() string {
+	if x != nil {
+		return x.Before
+	}
+	return ""
+}
+
+func (x *FieldChange) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+// How the columns change that a layer publishes.
+type ColumnChanges struct {
+	state   protoimpl.MessageState   `protogen:"open.v1"`
+	Added   []string                 `protobuf:"bytes,1,rep,name=added,proto3" json:"added,omitempty"`
+	Removed []string                 `protobuf:"bytes,2,rep,name=removed,proto3" json:"removed,omitempty"`
+	Renamed []*ColumnChanges_Renamed `protobuf:"bytes,3,rep,name=renamed,proto3" json:"renamed,omitempty"`
+	Retyped []*ColumnChanges_Retyped `protobuf:"bytes,4,rep,name=retyped,proto3" json:"retyped,omitempty"`
+	// The number of features that get another value, by column.
+	Changed map[string]uint64 `protobuf:"bytes,5,rep,name=changed,proto3" json:"changed,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// They lose more than half of their values.
+	Emptied []string `protobuf:"bytes,6,rep,name=emptied,proto3" json:"emptied,omitempty"`
+	// They are new in the file, and not among the layer's properties.
+	Unpublished   []string `protobuf:"bytes,7,rep,name=unpublished,proto3" json:"unpublished,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ColumnChanges) Reset() {
+	*x = ColumnChanges{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ColumnChanges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ColumnChanges) ProtoMessage() {}
+
+func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ColumnChanges.ProtoReflect.Descriptor instead.
+func (*ColumnChanges) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ColumnChanges) GetAdded() []string {
+	if x != nil {
+		return x.Added
+	}
+	return nil
+}
+
+func (x *ColumnChanges) GetRemoved() []string {
+	if x != nil {
+		return x.Removed
+	}
+	return nil
+}
+
+func (x *ColumnChanges) GetRenamed() []*ColumnChanges_Renamed {
+	if x != nil {
+		return x.Renamed
+	}
+	return nil
+}
+
+func (x *ColumnChanges) GetRetyped() []*ColumnChanges_Retyped {
+	if x != nil {
+		return x.Retyped
+	}
+	return nil
+}
+
+func (x *ColumnChanges) GetChanged() map[string]uint64 {
+	if x != nil {
+		return x.Changed
+	}
+	return nil
+}
+
+func (x *ColumnChanges) GetEmptied() []string {
+	if x != nil {
+		return x.Emptied
+	}
+	return nil
+}
+
+func (x *ColumnChanges) GetUnpublished() []string {
+	if x != nil {
+		return x.Unpublished
+	}
+	return nil
+}
+
 // DataChange says how the features of a layer change, as the layer shows them.
 type DataChange struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -2218,14 +2393,33 @@ type DataChange struct {
 	// The least risk of a plan that removes so many features. Unspecified if the policy says nothing.
 	Risk RiskLevel `protobuf:"varint,11,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
 	// All of this in words, such as "12 added, 3 removed".
-	Summary       string `protobuf:"bytes,12,opt,name=summary,proto3" json:"summary,omitempty"`
+	Summary string `protobuf:"bytes,12,opt,name=summary,proto3" json:"summary,omitempty"`
+	// The features to look at: added, removed, moved, or changed in a column that does not change nearly everywhere.
+	Edited uint64 `protobuf:"varint,13,opt,name=edited,proto3" json:"edited,omitempty"`
+	// They get another id.
+	Renumbered uint64 `protobuf:"varint,14,opt,name=renumbered,proto3" json:"renumbered,omitempty"`
+	// Their geometry is written differently, but is the same within a millionth of a degree.
+	Rounded uint64 `protobuf:"varint,15,opt,name=rounded,proto3" json:"rounded,omitempty"`
+	// Those of moved that have no geometry any more.
+	LostGeometry uint64 `protobuf:"varint,16,opt,name=lost_geometry,json=lostGeometry,proto3" json:"lost_geometry,omitempty"`
+	// Missing if the columns are not known.
+	Columns *ColumnChanges `protobuf:"bytes,17,opt,name=columns,proto3" json:"columns,omitempty"`
+	// How the features were paired: id or content.
+	MatchedBy string `protobuf:"bytes,18,opt,name=matched_by,json=matchedBy,proto3" json:"matched_by,omitempty"`
+	// Those of moved that move by a tenth of the extent's diagonal or more, and the median of their ways in metres.
+	Displaced uint64  `protobuf:"varint,19,opt,name=displaced,proto3" json:"displaced,omitempty"`
+	Distance  float64 `protobuf:"fixed64,20,opt,name=distance,proto3" json:"distance,omitempty"`
+	// Those of moved that keep none of their values.
+	Replaced uint64 `protobuf:"varint,21,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	// The new file says of itself that features are missing.
+	Incomplete    bool `protobuf:"varint,22,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DataChange) Reset() {
 	*x = DataChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2431,7 @@ func (x *DataChange) String() string {
 func (*DataChange) ProtoMessage() {}
 
 func (x *DataChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2444,7 @@ func (x *DataChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataChange.ProtoReflect.Descriptor instead.
 func (*DataChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DataChange) GetAdded() uint64 {
@@ -2337,6 +2531,76 @@ func (x *DataChange) GetSummary() string {
 	return ""
 }
 
+func (x *DataChange) GetEdited() uint64 {
+	if x != nil {
+		return x.Edited
+	}
+	return 0
+}
+
+func (x *DataChange) GetRenumbered() uint64 {
+	if x != nil {
+		return x.Renumbered
+	}
+	return 0
+}
+
+func (x *DataChange) GetRounded() uint64 {
+	if x != nil {
+		return x.Rounded
+	}
+	return 0
+}
+
+func (x *DataChange) GetLostGeometry() uint64 {
+	if x != nil {
+		return x.LostGeometry
+	}
+	return 0
+}
+
+func (x *DataChange) GetColumns() *ColumnChanges {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *DataChange) GetMatchedBy() string {
+	if x != nil {
+		return x.MatchedBy
+	}
+	return ""
+}
+
+func (x *DataChange) GetDisplaced() uint64 {
+	if x != nil {
+		return x.Displaced
+	}
+	return 0
+}
+
+func (x *DataChange) GetDistance() float64 {
+	if x != nil {
+		return x.Distance
+	}
+	return 0
+}
+
+func (x *DataChange) GetReplaced() uint64 {
+	if x != nil {
+		return x.Replaced
+	}
+	return 0
+}
+
+func (x *DataChange) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
 // Plan is the difference between what is deployed and what is asked for.
 type Plan struct {
 	state                    protoimpl.MessageState `protogen:"open.v1"`
@@ -2360,7 +2624,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2372,7 +2636,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2385,7 +2649,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Plan) GetEnvironment() string {
@@ -2497,7 +2761,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2509,7 +2773,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2522,7 +2786,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AuditRecord) GetSequence() uint64 {
@@ -2632,7 +2896,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2644,7 +2908,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2657,7 +2921,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *BackupStatus) GetDirectory() string {
@@ -2684,6 +2948,120 @@ func (x *BackupStatus) GetLastSuccessMs() int64 {
 func (x *BackupStatus) GetError() string {
 	if x != nil {
 		return x.Error
+	}
+	return ""
+}
+
+// The same values under another name.
+type ColumnChanges_Renamed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ColumnChanges_Renamed) Reset() {
+	*x = ColumnChanges_Renamed{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ColumnChanges_Renamed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ColumnChanges_Renamed) ProtoMessage() {}
+
+func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ColumnChanges_Renamed.ProtoReflect.Descriptor instead.
+func (*ColumnChanges_Renamed) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16, 0}
+}
+
+func (x *ColumnChanges_Renamed) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *ColumnChanges_Renamed) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+// A column that gets another type.
+type ColumnChanges_Retyped struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
+	To            string                 `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ColumnChanges_Retyped) Reset() {
+	*x = ColumnChanges_Retyped{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ColumnChanges_Retyped) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ColumnChanges_Retyped) ProtoMessage() {}
+
+func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ColumnChanges_Retyped.ProtoReflect.Descriptor instead.
+func (*ColumnChanges_Retyped) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16, 1}
+}
+
+func (x *ColumnChanges_Retyped) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ColumnChanges_Retyped) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *ColumnChanges_Retyped) GetTo() string {
+	if x != nil {
+		return x.To
 	}
 	return ""
 }
@@ -2862,7 +3240,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
 	"\x06object\x18\x02 \x01(\tR\x06object\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
-	"\tcorrected\x18\x04 \x01(\bR\tcorrected\"\x89\x02\n" +
+	"\tcorrected\x18\x04 \x01(\bR\tcorrected\"\xd7\x02\n" +
 	"\n" +
 	"PlanChange\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
@@ -2875,7 +3253,31 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x04line\x18\b \x01(\rR\x04line\x12\x16\n" +
 	"\x06column\x18\t \x01(\rR\x06column\x12/\n" +
 	"\x04data\x18\n" +
-	" \x01(\v2\x1b.honua.gitops.v1.DataChangeR\x04data\"\xff\x02\n" +
+	" \x01(\v2\x1b.honua.gitops.v1.DataChangeR\x04data\x12\x16\n" +
+	"\x06detail\x18\v \x01(\tR\x06detail\x124\n" +
+	"\x06values\x18\f \x03(\v2\x1c.honua.gitops.v1.FieldChangeR\x06values\"Q\n" +
+	"\vFieldChange\x12\x14\n" +
+	"\x05field\x18\x01 \x01(\tR\x05field\x12\x16\n" +
+	"\x06before\x18\x02 \x01(\tR\x06before\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\tR\x05after\"\xf4\x03\n" +
+	"\rColumnChanges\x12\x14\n" +
+	"\x05added\x18\x01 \x03(\tR\x05added\x12\x18\n" +
+	"\aremoved\x18\x02 \x03(\tR\aremoved\x12@\n" +
+	"\arenamed\x18\x03 \x03(\v2&.honua.gitops.v1.ColumnChanges.RenamedR\arenamed\x12@\n" +
+	"\aretyped\x18\x04 \x03(\v2&.honua.gitops.v1.ColumnChanges.RetypedR\aretyped\x12E\n" +
+	"\achanged\x18\x05 \x03(\v2+.honua.gitops.v1.ColumnChanges.ChangedEntryR\achanged\x12\x18\n" +
+	"\aemptied\x18\x06 \x03(\tR\aemptied\x12 \n" +
+	"\vunpublished\x18\a \x03(\tR\vunpublished\x1a-\n" +
+	"\aRenamed\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\tR\x02to\x1aA\n" +
+	"\aRetyped\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\tR\x04from\x12\x0e\n" +
+	"\x02to\x18\x03 \x01(\tR\x02to\x1a:\n" +
+	"\fChangedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xc5\x05\n" +
 	"\n" +
 	"DataChange\x12\x14\n" +
 	"\x05added\x18\x01 \x01(\x04R\x05added\x12\x18\n" +
@@ -2890,7 +3292,22 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\fextent_after\x18\n" +
 	" \x03(\x01R\vextentAfter\x12.\n" +
 	"\x04risk\x18\v \x01(\x0e2\x1a.honua.gitops.v1.RiskLevelR\x04risk\x12\x18\n" +
-	"\asummary\x18\f \x01(\tR\asummaryB\t\n" +
+	"\asummary\x18\f \x01(\tR\asummary\x12\x16\n" +
+	"\x06edited\x18\r \x01(\x04R\x06edited\x12\x1e\n" +
+	"\n" +
+	"renumbered\x18\x0e \x01(\x04R\n" +
+	"renumbered\x12\x18\n" +
+	"\arounded\x18\x0f \x01(\x04R\arounded\x12#\n" +
+	"\rlost_geometry\x18\x10 \x01(\x04R\flostGeometry\x128\n" +
+	"\acolumns\x18\x11 \x01(\v2\x1e.honua.gitops.v1.ColumnChangesR\acolumns\x12\x1d\n" +
+	"\n" +
+	"matched_by\x18\x12 \x01(\tR\tmatchedBy\x12\x1c\n" +
+	"\tdisplaced\x18\x13 \x01(\x04R\tdisplaced\x12\x1a\n" +
+	"\bdistance\x18\x14 \x01(\x01R\bdistance\x12\x1a\n" +
+	"\breplaced\x18\x15 \x01(\x04R\breplaced\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\x16 \x01(\bR\n" +
+	"incompleteB\t\n" +
 	"\a_beforeB\b\n" +
 	"\x06_after\"\xf2\x03\n" +
 	"\x04Plan\x12 \n" +
@@ -2985,7 +3402,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -3008,41 +3425,46 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*ServedBy)(nil),              // 18: honua.gitops.v1.ServedBy
 	(*DriftFinding)(nil),          // 19: honua.gitops.v1.DriftFinding
 	(*PlanChange)(nil),            // 20: honua.gitops.v1.PlanChange
-	(*DataChange)(nil),            // 21: honua.gitops.v1.DataChange
-	(*Plan)(nil),                  // 22: honua.gitops.v1.Plan
-	(*AuditRecord)(nil),           // 23: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 24: honua.gitops.v1.BackupStatus
-	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
+	(*FieldChange)(nil),           // 21: honua.gitops.v1.FieldChange
+	(*ColumnChanges)(nil),         // 22: honua.gitops.v1.ColumnChanges
+	(*DataChange)(nil),            // 23: honua.gitops.v1.DataChange
+	(*Plan)(nil),                  // 24: honua.gitops.v1.Plan
+	(*AuditRecord)(nil),           // 25: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 26: honua.gitops.v1.BackupStatus
+	(*ColumnChanges_Renamed)(nil), // 27: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 28: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 29: honua.gitops.v1.ColumnChanges.ChangedEntry
+	(*timestamppb.Timestamp)(nil), // 30: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	25, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	30, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	25, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	30, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
 	0,  // 5: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 6: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 7: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 8: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	25, // 9: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	25, // 10: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	25, // 11: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	30, // 9: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	30, // 10: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	30, // 11: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	6,  // 12: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 13: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	7,  // 14: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	25, // 15: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	30, // 15: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	8,  // 16: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	25, // 17: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	30, // 17: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
 	11, // 18: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	10, // 19: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
-	25, // 20: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	25, // 21: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	25, // 22: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	25, // 23: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	30, // 20: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	30, // 21: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	30, // 22: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	30, // 23: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
 	9,  // 24: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
 	2,  // 25: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
 	3,  // 26: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	25, // 27: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	30, // 27: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
 	14, // 28: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
 	13, // 29: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
 	18, // 30: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
@@ -3051,21 +3473,26 @@ var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	9,  // 33: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
 	1,  // 34: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	7,  // 35: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	25, // 36: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	25, // 37: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	25, // 38: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	21, // 39: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	4,  // 40: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	4,  // 41: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	20, // 42: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	20, // 43: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	20, // 44: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	25, // 45: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	46, // [46:46] is the sub-list for method output_type
-	46, // [46:46] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	30, // 36: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	30, // 37: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	30, // 38: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	23, // 39: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	21, // 40: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	27, // 41: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	28, // 42: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	29, // 43: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 44: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	22, // 45: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	4,  // 46: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	20, // 47: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	20, // 48: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	20, // 49: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	30, // 50: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	51, // [51:51] is the sub-list for method output_type
+	51, // [51:51] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -3073,14 +3500,14 @@ func file_honua_gitops_v1_types_proto_init() {
 	if File_honua_gitops_v1_types_proto != nil {
 		return
 	}
-	file_honua_gitops_v1_types_proto_msgTypes[15].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[17].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   19,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,105 @@
+// Package planning makes the plan that leads from one version of an environment to another. The leader, the API and
+// `honua plan` all use it, so that they say the same (I19).
+package planning
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/reconciler/policy"
+)
+
+// Version is one side of a plan. The zero value is an environment that serves nothing.
+type Version struct {
+	Commit string
+	Model  *catalog.Model
+	// Policy is the normalised policy; nil if the repository has none for the environment.
+	Policy []byte
+	// Warnings are those about the configuration files.
+	Warnings []string
+}
+
+// VersionOf parses a bundle. The error is its first catalog.Problem.
+func VersionOf(environment, commit string, b content.Bundle) (Version, error) {
+	parsed := b.Parse(environment)
+	v := Version{Commit: commit, Model: parsed.Model, Policy: b.Policy}
+	for _, problem := range parsed.Problems {
+		if problem.Severity == catalog.Error {
+			return Version{}, problem
+		}
+		v.Warnings = append(v.Warnings, problem.Error())
+	}
+	return v, nil
+}
+
+// Request says what to plan.
+type Request struct {
+	Environment   string
+	Before, After Version
+	// Fallback is the normalised policy of a version that has none. If it is empty, that is the environment's default.
+	Fallback []byte
+	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
+	Compare func(before, after *catalog.Model) []catalog.LayerData
+}
+
+// FallbackPolicy returns the normalised policy that the settings of a cluster give to an environment, or nil.
+func FallbackPolicy(state *fsm.State, environment string) []byte {
+	if settings := state.Settings().Environment(environment); settings != nil && settings.Policy != nil {
+		return settings.Policy.Canonical
+	}
+	return nil
+}
+
+// Make returns the plan, and the errors that keep the new version from being served. The caller sets the list of commits
+// and the duration.
+func Make(r Request) (catalog.Plan, []catalog.Problem) {
+	plan := catalog.Diff(r.Before.Model, r.After.Model)
+	plan.Environment = r.Environment
+	if !bytes.Equal(r.Before.Policy, r.After.Policy) {
+		plan.AddPolicy(r.Environment, policy.File, catalog.DiffJSON(r.policyOf(r.Before), r.policyOf(r.After)))
+	}
+	return r.complete(plan)
+}
+
+// Promotion is Make for two environments: After is the one whose configuration Before gets. Policies are not compared.
+func Promotion(r Request) (catalog.Plan, []catalog.Problem) {
+	return r.complete(catalog.Promotion(r.After.Model, r.Before.Model))
+}
+
+// complete adds the commits, the warnings and the data to the difference of the configurations.
+func (r Request) complete(plan catalog.Plan) (catalog.Plan, []catalog.Problem) {
+	plan.FromCommit, plan.ToCommit = r.Before.Commit, r.After.Commit
+	plan.Warnings = slices.Concat(plan.Warnings, r.After.Warnings)
+	if r.Compare == nil {
+		return plan, nil
+	}
+	changes := r.Compare(r.Before.Model, r.After.Model)
+	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes) // a commit cannot relax the policy for itself
+	plan.AddData(changes)
+	var errs []catalog.Problem
+	for _, change := range changes {
+		for _, problem := range change.Problems {
+			if problem.Severity == catalog.Error {
+				errs = append(errs, problem)
+			} else {
+				plan.Warnings = append(plan.Warnings, problem.Error())
+			}
+		}
+	}
+	return plan, errs
+}
+
+// policyOf returns the normalised policy that is in force while a version is active.
+func (r Request) policyOf(v Version) []byte {
+	switch {
+	case len(v.Policy) > 0:
+		return v.Policy
+	case len(r.Fallback) > 0:
+		return r.Fallback
+	}
+	normalised, _ := policy.Default(policy.LongName(r.Environment)).Normalise() // never fails for a default
+	return normalised
+}
