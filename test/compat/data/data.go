@@ -19,7 +19,7 @@ import (
 )
 
 // Clusters returns the names of all recorded clusters.
-func Clusters() []string { return []string{Single, Three, Informed} }
+func Clusters() []string { return []string{Single, Three, Informed, Gated} }
 
 // These are the recorded clusters.
 const (
@@ -29,6 +29,8 @@ const (
 	Three = "three"
 	// Informed has one node of the second release, with targets of notifications and the other news of format 2.
 	Informed = "informed"
+	// Gated has one node of the third release, with data files in its log, a removed one, and a deployment at a gate.
+	Gated = "gated"
 )
 
 // Placeholder is in the nodes' settings in place of the cluster's folder.
@@ -50,7 +52,7 @@ func File(t testing.TB, cluster, name string) []byte {
 
 // Host returns the addresses of a cluster's nodes. They cannot change, because they are in the nodes' directories.
 func Host(cluster string) func(i int) string {
-	third := map[string]int{Single: 1, Informed: 2, Three: 3}[cluster]
+	third := map[string]int{Single: 1, Informed: 2, Three: 3, Gated: 4}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
 

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"path/filepath"
 	"testing"
@@ -34,6 +35,7 @@ func clusters() map[string]recorded {
 		data.Single:   {released.First, single},
 		data.Three:    {released.First, three},
 		data.Informed: {released.Second, informed},
+		data.Gated:    {released.Third, gated},
 	}
 }
 
@@ -113,6 +115,38 @@ func informed(t testing.TB) *harness.Cluster {
 	awaiting(t, c, commit(t, c, production, "roads"))
 	c.CLI("deployment", "rollback", "-e", development, "--reason", "the cities are wrong").Expect(t, 0)
 	c.CLI("environment", "pause", development, "--reason", "a change of the network").Expect(t, 0)
+	return c
+}
+
+// gated starts a cluster of one node that uses what format 3 brought: data files in the repository, and a gate.
+func gated(t testing.TB) *harness.Cluster {
+	c := harness.Start(t, harness.Options{
+		Nodes: 1, Host: data.Host(data.Gated), Environments: []string{development, production}, PollSeconds: hourly, Unready: true,
+		Policies: map[string]harness.Section{production: {
+			"RequiresApproval": true, "ApprovalTimeout": late, "MinimumApprovers": 1, "After": harness.Section{"Environment": development, "HealthyFor": "00:00:01"},
+		}},
+	})
+	c.AwaitServed(development, c.Repo.Commits()[0])
+	approve(t, c, c.Repo.Commits()[0])
+	town := func(name string) string {
+		return `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"properties":{"name":"` + name +
+			`","population":7},"geometry":{"type":"Point","coordinates":[1,2]}}]}`
+	}
+	publish := func(name string) string {
+		c.Repo.Write("environments/common/data/towns.geojson", town(name))
+		for _, environment := range c.Environments {
+			c.Repo.Write("environments/"+environment+"/datasources.json", `{"datasources":[{"id":"files","type":"GeoJSON","path":"data/towns.geojson"}]}`)
+		}
+		changed := c.Repo.Commit("Publish " + name)
+		c.CLI("environment", "sync", development).Expect(t, 0)
+		c.AwaitServed(development, changed)
+		return changed
+	}
+	for _, name := range []string{"Aosta", "Biella", "Cuneo"} {
+		approve(t, c, publish(name))
+	}
+	c.CLI("data", "remove", fmt.Sprintf("%x", sha256.Sum256([]byte(town("Aosta")))), "--reason", "personal data").Expect(t, 0)
+	awaiting(t, c, publish("Domodossola")) // the removal wrote a snapshot, and this file is in the log after it
 	return c
 }
 
