@@ -1,0 +1,48 @@
+package blobstore
+
+import "io"
+
+// Lease keeps files from being pruned while nothing else refers to them. It is safe for concurrent use.
+type Lease struct {
+	store  *Store
+	hashes map[string]struct{} // guarded by the store's lock
+}
+
+// Lease returns a lease without files. The caller releases it.
+func (s *Store) Lease() *Lease { return &Lease{store: s, hashes: map[string]struct{}{}} }
+
+// Add keeps a file, whether the store has it already or gets it later.
+func (l *Lease) Add(hash string) {
+	l.store.mu.Lock()
+	defer l.store.mu.Unlock()
+	if _, known := l.hashes[hash]; !known {
+		l.hashes[hash] = struct{}{}
+		l.store.pins[hash]++
+	}
+}
+
+// Has keeps a file, and reports whether the store has it whole.
+func (l *Lease) Has(hash string) bool {
+	l.Add(hash)
+	return l.store.Verify(hash) == nil
+}
+
+// Put is like Store.Put, and keeps the file.
+func (l *Lease) Put(size int64, content io.Reader) (string, error) {
+	return l.store.put(l, size, content)
+}
+
+// Release gives up all files. A nil lease has none.
+func (l *Lease) Release() {
+	if l == nil {
+		return
+	}
+	l.store.mu.Lock()
+	defer l.store.mu.Unlock()
+	for hash := range l.hashes {
+		if l.store.pins[hash]--; l.store.pins[hash] == 0 {
+			delete(l.store.pins, hash)
+		}
+	}
+	clear(l.hashes)
+}
