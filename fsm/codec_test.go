@@ -44,6 +44,8 @@ func recordKinds() []recordKind {
 		kindOf(sessionCodec, &pb.SessionRecord{}),
 		kindOf(eventCodec, &pb.EventRecord{}),
 		kindOf(deliveryCodec, &pb.DeliveryRecord{}),
+		kindOf(manifestCodec, &pb.ManifestRecord{}),
+		kindOf(trialCodec, &pb.TrialRecord{}),
 	}
 }
 

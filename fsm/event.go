@@ -74,6 +74,8 @@ type Event struct {
 	// EarlierBegins the time if it is known. Earlier formats have none.
 	EarlierID, EarlierSummary string
 	EarlierBegins             int64
+	// AskedAgain says why people are asked for an approval once more.
+	AskedAgain string
 }
 
 const (

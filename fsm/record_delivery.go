@@ -37,6 +37,7 @@ var eventCodec = codec[Event]{
 	textField(17, func(e *Event) *string { return &e.EarlierID }),
 	textField(18, func(e *Event) *string { return &e.EarlierSummary }),
 	numberField(19, func(e *Event) *int64 { return &e.EarlierBegins }),
+	textField(20, func(e *Event) *string { return &e.AskedAgain }),
 }
 
 var deliveryCodec = codec[Delivery]{

@@ -74,6 +74,18 @@ type Deployment struct {
 	Crossing *Crossing
 	// Tag named the commit, if the environment follows tags.
 	Tag string
+	// Base is what the plan was computed against (I18). Records of earlier formats have none.
+	Base *Base
+	// Risks has digests of the plan's changes of Medium or more. Only the leader reads them.
+	Risks []byte
+	// AskedAgain says why earlier approvals do not count any more.
+	AskedAgain string
+	// Evidence is what the environment at the gate has made of its changes; nil until that is known.
+	Evidence *Evidence
+	// AfterReplaced means that its time at the gate is over, and that it needs an approval because of Evidence.Replaced.
+	AfterReplaced bool
+	// Head is the newest head of the branch that is known not to have dropped its commit. It is followed only at a gate.
+	Head string
 }
 
 var deploymentCodec = codec[Deployment]{
@@ -131,6 +143,23 @@ var deploymentCodec = codec[Deployment]{
 	flagField(52, func(d *Deployment) *bool { return &d.First }),
 	optionalField(53, crossingCodec, func(d *Deployment) **Crossing { return &d.Crossing }),
 	textField(54, func(d *Deployment) *string { return &d.Tag }),
+	optionalField(55, baseCodec, func(d *Deployment) **Base { return &d.Base }),
+	blobField(56, func(d *Deployment) *[]byte { return &d.Risks }),
+	textField(57, func(d *Deployment) *string { return &d.AskedAgain }),
+	optionalField(58, evidenceCodec, func(d *Deployment) **Evidence { return &d.Evidence }),
+	flagField(59, func(d *Deployment) *bool { return &d.AfterReplaced }),
+	textField(60, func(d *Deployment) *string { return &d.Head }),
+}
+
+// Base is the activation against which a plan was computed. It is zero if nothing was active.
+type Base struct {
+	Activation uint64
+	Digest     string
+}
+
+var baseCodec = codec[Base]{
+	numberField(1, func(b *Base) *uint64 { return &b.Activation }),
+	textField(2, func(b *Base) *string { return &b.Digest }),
 }
 
 var signatureCodec = codec[Signature]{

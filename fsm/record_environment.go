@@ -60,6 +60,8 @@ type Environment struct {
 	LatestTag string
 	// TaggedCommit is the commit that LatestTag has always named; empty once the tag has moved.
 	TaggedCommit string
+	// TrialIndex is the newest activation that the environment's trials include; 0 if no gate ever named it.
+	TrialIndex uint64
 }
 
 var environmentCodec = codec[Environment]{
@@ -97,6 +99,7 @@ var environmentCodec = codec[Environment]{
 	numberField(32, func(e *Environment) *int64 { return &e.AilingSince }),
 	textField(33, func(e *Environment) *string { return &e.LatestTag }),
 	textField(34, func(e *Environment) *string { return &e.TaggedCommit }),
+	numberField(35, func(e *Environment) *uint64 { return &e.TrialIndex }),
 }
 
 var faultCodec = codec[Fault]{

@@ -44,6 +44,8 @@ func populated(records int) *State {
 		c.audits.put(filled[AuditRecord](from))
 		c.tokens.put(filled[Token](from))
 		c.restrictions.put(filled[Restrictions](from))
+		c.manifests.put(filled[Manifest](from))
+		c.trials.put(filled[Trial](from))
 		c.sessions.put(filled[SessionRecord](from))
 		c.events.put(filled[Event](from))
 		c.deliveries.put(filled[Delivery](from))

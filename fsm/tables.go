@@ -20,6 +20,8 @@ type tables struct {
 	sessions     table[SessionRecord]
 	tokens       table[Token]
 	restrictions table[Restrictions]
+	manifests    table[Manifest]
+	trials       table[Trial]
 }
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
@@ -92,6 +94,14 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[Restrictions] { return &t.restrictions }, schema[Restrictions]{
 		id: 25, kind: pb.SnapshotKind_SNAPSHOT_KIND_RESTRICTIONS, codec: restrictionsCodec,
 		key: func(r *Restrictions) string { return r.Environment },
+	}),
+	declare(func(t *tables) *table[Manifest] { return &t.manifests }, schema[Manifest]{
+		id: 30, kind: pb.SnapshotKind_SNAPSHOT_KIND_MANIFEST, codec: manifestCodec,
+		key: func(m *Manifest) string { return join(m.Environment, m.Digest) },
+	}),
+	declare(func(t *tables) *table[Trial] { return &t.trials }, schema[Trial]{
+		id: 31, kind: pb.SnapshotKind_SNAPSHOT_KIND_TRIAL, codec: trialCodec,
+		key: func(t *Trial) string { return join(t.Environment, t.Name) },
 	}),
 }
 

@@ -1256,7 +1256,9 @@ type FinishUpgradeResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	AppliedIndex uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The format of commands and state that is in force.
-	Format        uint32 `protobuf:"varint,2,opt,name=format,proto3" json:"format,omitempty"`
+	Format uint32 `protobuf:"varint,2,opt,name=format,proto3" json:"format,omitempty"`
+	// What an operator has to do because of the new format.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1303,6 +1305,13 @@ func (x *FinishUpgradeResponse) GetFormat() uint32 {
 		return x.Format
 	}
 	return 0
+}
+
+func (x *FinishUpgradeResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 type SaveSnapshotRequest struct {
@@ -1698,10 +1707,11 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\"5\n" +
 	"\x14FinishUpgradeRequest\x12\x1d\n" +
 	"\n" +
-	"request_id\x18\x01 \x01(\tR\trequestId\"T\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\"p\n" +
 	"\x15FinishUpgradeResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x16\n" +
-	"\x06format\x18\x02 \x01(\rR\x06format\"U\n" +
+	"\x06format\x18\x02 \x01(\rR\x06format\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"U\n" +
 	"\x13SaveSnapshotRequest\x12>\n" +
 	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"*\n" +
 	"\x14SaveSnapshotResponse\x12\x12\n" +

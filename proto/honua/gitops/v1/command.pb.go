@@ -463,6 +463,10 @@ type Payload struct {
 	//	*Payload_EndSession
 	//	*Payload_StoreData
 	//	*Payload_RemoveData
+	//	*Payload_ReplanDeployment
+	//	*Payload_StoreManifest
+	//	*Payload_ObserveAncestry
+	//	*Payload_ObserveGates
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -865,6 +869,42 @@ func (x *Payload) GetRemoveData() *RemoveData {
 	return nil
 }
 
+func (x *Payload) GetReplanDeployment() *ReplanDeployment {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_ReplanDeployment); ok {
+			return x.ReplanDeployment
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetStoreManifest() *StoreManifest {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_StoreManifest); ok {
+			return x.StoreManifest
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetObserveAncestry() *ObserveAncestry {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_ObserveAncestry); ok {
+			return x.ObserveAncestry
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetObserveGates() *ObserveGates {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_ObserveGates); ok {
+			return x.ObserveGates
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1029,6 +1069,22 @@ type Payload_RemoveData struct {
 	RemoveData *RemoveData `protobuf:"bytes,38,opt,name=remove_data,json=removeData,proto3,oneof"`
 }
 
+type Payload_ReplanDeployment struct {
+	ReplanDeployment *ReplanDeployment `protobuf:"bytes,70,opt,name=replan_deployment,json=replanDeployment,proto3,oneof"`
+}
+
+type Payload_StoreManifest struct {
+	StoreManifest *StoreManifest `protobuf:"bytes,71,opt,name=store_manifest,json=storeManifest,proto3,oneof"`
+}
+
+type Payload_ObserveAncestry struct {
+	ObserveAncestry *ObserveAncestry `protobuf:"bytes,72,opt,name=observe_ancestry,json=observeAncestry,proto3,oneof"`
+}
+
+type Payload_ObserveGates struct {
+	ObserveGates *ObserveGates `protobuf:"bytes,73,opt,name=observe_gates,json=observeGates,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1108,6 +1164,14 @@ func (*Payload_EndSession) isPayload_Command() {}
 func (*Payload_StoreData) isPayload_Command() {}
 
 func (*Payload_RemoveData) isPayload_Command() {}
+
+func (*Payload_ReplanDeployment) isPayload_Command() {}
+
+func (*Payload_StoreManifest) isPayload_Command() {}
+
+func (*Payload_ObserveAncestry) isPayload_Command() {}
+
+func (*Payload_ObserveGates) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -1423,9 +1487,11 @@ func (x *PolicyValue) GetAfter() *GateValue {
 
 // GateValue makes an environment wait until another one has served the same commit.
 type GateValue struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	HealthyForMs  int64                  `protobuf:"varint,2,opt,name=healthy_for_ms,json=healthyForMs,proto3" json:"healthy_for_ms,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Environment  string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	HealthyForMs int64                  `protobuf:"varint,2,opt,name=healthy_for_ms,json=healthyForMs,proto3" json:"healthy_for_ms,omitempty"`
+	// The layers that change more often than the gate lasts. From format 4 on.
+	Feeds         []string `protobuf:"bytes,3,rep,name=feeds,proto3" json:"feeds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1472,6 +1538,13 @@ func (x *GateValue) GetHealthyForMs() int64 {
 		return x.HealthyForMs
 	}
 	return 0
+}
+
+func (x *GateValue) GetFeeds() []string {
+	if x != nil {
+		return x.Feeds
+	}
+	return nil
 }
 
 type EnvironmentValue struct {
@@ -2533,7 +2606,9 @@ type CreateDeployment struct {
 	// Third format.
 	EarlierBeginsMs int64 `protobuf:"varint,27,opt,name=earlier_begins_ms,json=earlierBeginsMs,proto3" json:"earlier_begins_ms,omitempty"`
 	// The tag that names the commit, if tags are followed. From format 4 on.
-	Tag           string `protobuf:"bytes,28,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag string `protobuf:"bytes,28,opt,name=tag,proto3" json:"tag,omitempty"`
+	// Digests of the changes of the plan whose risk is Medium or more. From format 4 on.
+	Risks         []byte `protobuf:"bytes,29,opt,name=risks,proto3" json:"risks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2764,6 +2839,456 @@ func (x *CreateDeployment) GetTag() string {
 	return ""
 }
 
+func (x *CreateDeployment) GetRisks() []byte {
+	if x != nil {
+		return x.Risks
+	}
+	return nil
+}
+
+// ReplanDeployment replaces the plan of a deployment that waits, because another version is active.
+type ReplanDeployment struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	DeploymentId string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// The plan that is replaced, and the activation against which the new one was computed.
+	ExpectedPlanId string `protobuf:"bytes,2,opt,name=expected_plan_id,json=expectedPlanId,proto3" json:"expected_plan_id,omitempty"`
+	Activation     uint64 `protobuf:"varint,3,opt,name=activation,proto3" json:"activation,omitempty"`
+	// As in CreateDeployment.
+	Plan  []byte    `protobuf:"bytes,4,opt,name=plan,proto3" json:"plan,omitempty"`
+	Risk  RiskValue `protobuf:"varint,5,opt,name=risk,proto3,enum=honua.gitops.v1.RiskValue" json:"risk,omitempty"`
+	Risks []byte    `protobuf:"bytes,6,opt,name=risks,proto3" json:"risks,omitempty"`
+	// The first few changes of Medium or more that the replaced plan lacked.
+	NewRisks []string `protobuf:"bytes,7,rep,name=new_risks,json=newRisks,proto3" json:"new_risks,omitempty"`
+	// Absent if the deployed commit is still the same.
+	Lineage       *LineageValue `protobuf:"bytes,8,opt,name=lineage,proto3" json:"lineage,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplanDeployment) Reset() {
+	*x = ReplanDeployment{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplanDeployment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplanDeployment) ProtoMessage() {}
+
+func (x *ReplanDeployment) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplanDeployment.ProtoReflect.Descriptor instead.
+func (*ReplanDeployment) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *ReplanDeployment) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *ReplanDeployment) GetExpectedPlanId() string {
+	if x != nil {
+		return x.ExpectedPlanId
+	}
+	return ""
+}
+
+func (x *ReplanDeployment) GetActivation() uint64 {
+	if x != nil {
+		return x.Activation
+	}
+	return 0
+}
+
+func (x *ReplanDeployment) GetPlan() []byte {
+	if x != nil {
+		return x.Plan
+	}
+	return nil
+}
+
+func (x *ReplanDeployment) GetRisk() RiskValue {
+	if x != nil {
+		return x.Risk
+	}
+	return RiskValue_RISK_VALUE_UNSPECIFIED
+}
+
+func (x *ReplanDeployment) GetRisks() []byte {
+	if x != nil {
+		return x.Risks
+	}
+	return nil
+}
+
+func (x *ReplanDeployment) GetNewRisks() []string {
+	if x != nil {
+		return x.NewRisks
+	}
+	return nil
+}
+
+func (x *ReplanDeployment) GetLineage() *LineageValue {
+	if x != nil {
+		return x.Lineage
+	}
+	return nil
+}
+
+// LineageValue says how a commit follows the deployed one, as CreateDeployment does.
+type LineageValue struct {
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	PreviousCommit      string                 `protobuf:"bytes,1,opt,name=previous_commit,json=previousCommit,proto3" json:"previous_commit,omitempty"`
+	ChangedFiles        uint32                 `protobuf:"varint,2,opt,name=changed_files,json=changedFiles,proto3" json:"changed_files,omitempty"`
+	RelevantFiles       uint32                 `protobuf:"varint,3,opt,name=relevant_files,json=relevantFiles,proto3" json:"relevant_files,omitempty"`
+	Contributors        []*ContributorValue    `protobuf:"bytes,4,rep,name=contributors,proto3" json:"contributors,omitempty"`
+	ContributorsUnknown bool                   `protobuf:"varint,5,opt,name=contributors_unknown,json=contributorsUnknown,proto3" json:"contributors_unknown,omitempty"`
+	Rewritten           bool                   `protobuf:"varint,6,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
+	RewrittenAway       []string               `protobuf:"bytes,7,rep,name=rewritten_away,json=rewrittenAway,proto3" json:"rewritten_away,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *LineageValue) Reset() {
+	*x = LineageValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LineageValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LineageValue) ProtoMessage() {}
+
+func (x *LineageValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LineageValue.ProtoReflect.Descriptor instead.
+func (*LineageValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *LineageValue) GetPreviousCommit() string {
+	if x != nil {
+		return x.PreviousCommit
+	}
+	return ""
+}
+
+func (x *LineageValue) GetChangedFiles() uint32 {
+	if x != nil {
+		return x.ChangedFiles
+	}
+	return 0
+}
+
+func (x *LineageValue) GetRelevantFiles() uint32 {
+	if x != nil {
+		return x.RelevantFiles
+	}
+	return 0
+}
+
+func (x *LineageValue) GetContributors() []*ContributorValue {
+	if x != nil {
+		return x.Contributors
+	}
+	return nil
+}
+
+func (x *LineageValue) GetContributorsUnknown() bool {
+	if x != nil {
+		return x.ContributorsUnknown
+	}
+	return false
+}
+
+func (x *LineageValue) GetRewritten() bool {
+	if x != nil {
+		return x.Rewritten
+	}
+	return false
+}
+
+func (x *LineageValue) GetRewrittenAway() []string {
+	if x != nil {
+		return x.RewrittenAway
+	}
+	return nil
+}
+
+// StoreManifest stores a part of the list of what a bundle consists of.
+type StoreManifest struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Digest      string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The number of components before this part, and in all parts.
+	Offset        uint32            `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	Total         uint32            `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
+	Components    []*ComponentValue `protobuf:"bytes,5,rep,name=components,proto3" json:"components,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreManifest) Reset() {
+	*x = StoreManifest{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoreManifest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoreManifest) ProtoMessage() {}
+
+func (x *StoreManifest) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoreManifest.ProtoReflect.Descriptor instead.
+func (*StoreManifest) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *StoreManifest) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *StoreManifest) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *StoreManifest) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *StoreManifest) GetTotal() uint32 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *StoreManifest) GetComponents() []*ComponentValue {
+	if x != nil {
+		return x.Components
+	}
+	return nil
+}
+
+// ComponentValue has the digests of a layer, or of another part of a configuration.
+type ComponentValue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Definition    string                 `protobuf:"bytes,2,opt,name=definition,proto3" json:"definition,omitempty"`
+	Data          string                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ComponentValue) Reset() {
+	*x = ComponentValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ComponentValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ComponentValue) ProtoMessage() {}
+
+func (x *ComponentValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ComponentValue.ProtoReflect.Descriptor instead.
+func (*ComponentValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ComponentValue) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ComponentValue) GetDefinition() string {
+	if x != nil {
+		return x.Definition
+	}
+	return ""
+}
+
+func (x *ComponentValue) GetData() string {
+	if x != nil {
+		return x.Data
+	}
+	return ""
+}
+
+// ObserveAncestry says whether the commit of a deployment that waits at a gate is still on the branch.
+type ObserveAncestry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	DeploymentId  string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Head          string                 `protobuf:"bytes,2,opt,name=head,proto3" json:"head,omitempty"`
+	OnBranch      bool                   `protobuf:"varint,3,opt,name=on_branch,json=onBranch,proto3" json:"on_branch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObserveAncestry) Reset() {
+	*x = ObserveAncestry{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObserveAncestry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObserveAncestry) ProtoMessage() {}
+
+func (x *ObserveAncestry) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObserveAncestry.ProtoReflect.Descriptor instead.
+func (*ObserveAncestry) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ObserveAncestry) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *ObserveAncestry) GetHead() string {
+	if x != nil {
+		return x.Head
+	}
+	return ""
+}
+
+func (x *ObserveAncestry) GetOnBranch() bool {
+	if x != nil {
+		return x.OnBranch
+	}
+	return false
+}
+
+// ObserveGates says that a leader watches the environments at the gates, and that a time has come.
+type ObserveGates struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	DueMs         int64                  `protobuf:"varint,1,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObserveGates) Reset() {
+	*x = ObserveGates{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObserveGates) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObserveGates) ProtoMessage() {}
+
+func (x *ObserveGates) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObserveGates.ProtoReflect.Descriptor instead.
+func (*ObserveGates) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *ObserveGates) GetDueMs() int64 {
+	if x != nil {
+		return x.DueMs
+	}
+	return 0
+}
+
 // SignatureValue is what the check of signatures found.
 type SignatureValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2781,7 +3306,7 @@ type SignatureValue struct {
 
 func (x *SignatureValue) Reset() {
 	*x = SignatureValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2793,7 +3318,7 @@ func (x *SignatureValue) String() string {
 func (*SignatureValue) ProtoMessage() {}
 
 func (x *SignatureValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2806,7 +3331,7 @@ func (x *SignatureValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignatureValue.ProtoReflect.Descriptor instead.
 func (*SignatureValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SignatureValue) GetStatus() string {
@@ -2854,7 +3379,7 @@ type ParticipantValue struct {
 
 func (x *ParticipantValue) Reset() {
 	*x = ParticipantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +3391,7 @@ func (x *ParticipantValue) String() string {
 func (*ParticipantValue) ProtoMessage() {}
 
 func (x *ParticipantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +3404,7 @@ func (x *ParticipantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParticipantValue.ProtoReflect.Descriptor instead.
 func (*ParticipantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ParticipantValue) GetNodeId() string {
@@ -2910,7 +3435,7 @@ type BeginStaging struct {
 
 func (x *BeginStaging) Reset() {
 	*x = BeginStaging{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2922,7 +3447,7 @@ func (x *BeginStaging) String() string {
 func (*BeginStaging) ProtoMessage() {}
 
 func (x *BeginStaging) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2935,7 +3460,7 @@ func (x *BeginStaging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginStaging.ProtoReflect.Descriptor instead.
 func (*BeginStaging) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BeginStaging) GetEnvironment() string {
@@ -2985,7 +3510,7 @@ type AnswerValue struct {
 
 func (x *AnswerValue) Reset() {
 	*x = AnswerValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2997,7 +3522,7 @@ func (x *AnswerValue) String() string {
 func (*AnswerValue) ProtoMessage() {}
 
 func (x *AnswerValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3010,7 +3535,7 @@ func (x *AnswerValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerValue.ProtoReflect.Descriptor instead.
 func (*AnswerValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AnswerValue) GetNodeId() string {
@@ -3057,7 +3582,7 @@ type RecordStaging struct {
 
 func (x *RecordStaging) Reset() {
 	*x = RecordStaging{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3069,7 +3594,7 @@ func (x *RecordStaging) String() string {
 func (*RecordStaging) ProtoMessage() {}
 
 func (x *RecordStaging) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3082,7 +3607,7 @@ func (x *RecordStaging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordStaging.ProtoReflect.Descriptor instead.
 func (*RecordStaging) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RecordStaging) GetEnvironment() string {
@@ -3142,7 +3667,7 @@ type Activate struct {
 
 func (x *Activate) Reset() {
 	*x = Activate{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3154,7 +3679,7 @@ func (x *Activate) String() string {
 func (*Activate) ProtoMessage() {}
 
 func (x *Activate) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3167,7 +3692,7 @@ func (x *Activate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activate.ProtoReflect.Descriptor instead.
 func (*Activate) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Activate) GetEnvironment() string {
@@ -3220,7 +3745,7 @@ type FinishDeployment struct {
 
 func (x *FinishDeployment) Reset() {
 	*x = FinishDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3232,7 +3757,7 @@ func (x *FinishDeployment) String() string {
 func (*FinishDeployment) ProtoMessage() {}
 
 func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3245,7 +3770,7 @@ func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishDeployment.ProtoReflect.Descriptor instead.
 func (*FinishDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *FinishDeployment) GetEnvironment() string {
@@ -3294,7 +3819,7 @@ type ExpireApproval struct {
 
 func (x *ExpireApproval) Reset() {
 	*x = ExpireApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3306,7 +3831,7 @@ func (x *ExpireApproval) String() string {
 func (*ExpireApproval) ProtoMessage() {}
 
 func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3319,7 +3844,7 @@ func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireApproval.ProtoReflect.Descriptor instead.
 func (*ExpireApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExpireApproval) GetEnvironment() string {
@@ -3353,7 +3878,7 @@ type ExpirePause struct {
 
 func (x *ExpirePause) Reset() {
 	*x = ExpirePause{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3365,7 +3890,7 @@ func (x *ExpirePause) String() string {
 func (*ExpirePause) ProtoMessage() {}
 
 func (x *ExpirePause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3378,7 +3903,7 @@ func (x *ExpirePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpirePause.ProtoReflect.Descriptor instead.
 func (*ExpirePause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ExpirePause) GetEnvironment() string {
@@ -3402,7 +3927,7 @@ type ServedValue struct {
 
 func (x *ServedValue) Reset() {
 	*x = ServedValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3414,7 +3939,7 @@ func (x *ServedValue) String() string {
 func (*ServedValue) ProtoMessage() {}
 
 func (x *ServedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3427,7 +3952,7 @@ func (x *ServedValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedValue.ProtoReflect.Descriptor instead.
 func (*ServedValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ServedValue) GetEnvironment() string {
@@ -3492,7 +4017,7 @@ type ObserveNode struct {
 
 func (x *ObserveNode) Reset() {
 	*x = ObserveNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3504,7 +4029,7 @@ func (x *ObserveNode) String() string {
 func (*ObserveNode) ProtoMessage() {}
 
 func (x *ObserveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3517,7 +4042,7 @@ func (x *ObserveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveNode.ProtoReflect.Descriptor instead.
 func (*ObserveNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ObserveNode) GetNodeId() string {
@@ -3613,7 +4138,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3625,7 +4150,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3638,7 +4163,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RegisterNode) GetNodeId() string {
@@ -3707,7 +4232,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3719,7 +4244,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3732,7 +4257,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ForgetNode) GetNodeId() string {
@@ -3763,7 +4288,7 @@ type RequestPoll struct {
 
 func (x *RequestPoll) Reset() {
 	*x = RequestPoll{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3775,7 +4300,7 @@ func (x *RequestPoll) String() string {
 func (*RequestPoll) ProtoMessage() {}
 
 func (x *RequestPoll) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3788,7 +4313,7 @@ func (x *RequestPoll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPoll.ProtoReflect.Descriptor instead.
 func (*RequestPoll) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RequestPoll) GetEnvironment() string {
@@ -3821,13 +4346,15 @@ type ApproveCommand struct {
 	ExpectedPolicyDigest string                 `protobuf:"bytes,5,opt,name=expected_policy_digest,json=expectedPolicyDigest,proto3" json:"expected_policy_digest,omitempty"`
 	Override             bool                   `protobuf:"varint,6,opt,name=override,proto3" json:"override,omitempty"`
 	Reason               string                 `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// From format 4 on.
+	ExpectedPlanId string `protobuf:"bytes,8,opt,name=expected_plan_id,json=expectedPlanId,proto3" json:"expected_plan_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ApproveCommand) Reset() {
 	*x = ApproveCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3839,7 +4366,7 @@ func (x *ApproveCommand) String() string {
 func (*ApproveCommand) ProtoMessage() {}
 
 func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3852,7 +4379,7 @@ func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveCommand.ProtoReflect.Descriptor instead.
 func (*ApproveCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ApproveCommand) GetDeploymentId() string {
@@ -3904,6 +4431,13 @@ func (x *ApproveCommand) GetReason() string {
 	return ""
 }
 
+func (x *ApproveCommand) GetExpectedPlanId() string {
+	if x != nil {
+		return x.ExpectedPlanId
+	}
+	return ""
+}
+
 type RejectCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeploymentId  string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
@@ -3914,7 +4448,7 @@ type RejectCommand struct {
 
 func (x *RejectCommand) Reset() {
 	*x = RejectCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3926,7 +4460,7 @@ func (x *RejectCommand) String() string {
 func (*RejectCommand) ProtoMessage() {}
 
 func (x *RejectCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3939,7 +4473,7 @@ func (x *RejectCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectCommand.ProtoReflect.Descriptor instead.
 func (*RejectCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RejectCommand) GetDeploymentId() string {
@@ -3966,7 +4500,7 @@ type CancelCommand struct {
 
 func (x *CancelCommand) Reset() {
 	*x = CancelCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3978,7 +4512,7 @@ func (x *CancelCommand) String() string {
 func (*CancelCommand) ProtoMessage() {}
 
 func (x *CancelCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3991,7 +4525,7 @@ func (x *CancelCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCommand.ProtoReflect.Descriptor instead.
 func (*CancelCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CancelCommand) GetDeploymentId() string {
@@ -4019,7 +4553,7 @@ type RetryCommand struct {
 
 func (x *RetryCommand) Reset() {
 	*x = RetryCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4031,7 +4565,7 @@ func (x *RetryCommand) String() string {
 func (*RetryCommand) ProtoMessage() {}
 
 func (x *RetryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4044,7 +4578,7 @@ func (x *RetryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCommand.ProtoReflect.Descriptor instead.
 func (*RetryCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RetryCommand) GetDeploymentId() string {
@@ -4079,7 +4613,7 @@ type RollbackCommand struct {
 
 func (x *RollbackCommand) Reset() {
 	*x = RollbackCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4091,7 +4625,7 @@ func (x *RollbackCommand) String() string {
 func (*RollbackCommand) ProtoMessage() {}
 
 func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4104,7 +4638,7 @@ func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackCommand.ProtoReflect.Descriptor instead.
 func (*RollbackCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RollbackCommand) GetEnvironment() string {
@@ -4140,7 +4674,7 @@ type PauseCommand struct {
 
 func (x *PauseCommand) Reset() {
 	*x = PauseCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4152,7 +4686,7 @@ func (x *PauseCommand) String() string {
 func (*PauseCommand) ProtoMessage() {}
 
 func (x *PauseCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4165,7 +4699,7 @@ func (x *PauseCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseCommand.ProtoReflect.Descriptor instead.
 func (*PauseCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PauseCommand) GetEnvironment() string {
@@ -4207,7 +4741,7 @@ type ResumeCommand struct {
 
 func (x *ResumeCommand) Reset() {
 	*x = ResumeCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4219,7 +4753,7 @@ func (x *ResumeCommand) String() string {
 func (*ResumeCommand) ProtoMessage() {}
 
 func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4232,7 +4766,7 @@ func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCommand.ProtoReflect.Descriptor instead.
 func (*ResumeCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ResumeCommand) GetEnvironment() string {
@@ -4272,7 +4806,7 @@ type StoreBackup struct {
 
 func (x *StoreBackup) Reset() {
 	*x = StoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4284,7 +4818,7 @@ func (x *StoreBackup) String() string {
 func (*StoreBackup) ProtoMessage() {}
 
 func (x *StoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4297,7 +4831,7 @@ func (x *StoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreBackup.ProtoReflect.Descriptor instead.
 func (*StoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StoreBackup) GetUploadId() string {
@@ -4350,7 +4884,7 @@ type RestoreBackup struct {
 
 func (x *RestoreBackup) Reset() {
 	*x = RestoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4362,7 +4896,7 @@ func (x *RestoreBackup) String() string {
 func (*RestoreBackup) ProtoMessage() {}
 
 func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4375,7 +4909,7 @@ func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackup.ProtoReflect.Descriptor instead.
 func (*RestoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RestoreBackup) GetUploadId() string {
@@ -4416,7 +4950,7 @@ type RaiseFormat struct {
 
 func (x *RaiseFormat) Reset() {
 	*x = RaiseFormat{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4428,7 +4962,7 @@ func (x *RaiseFormat) String() string {
 func (*RaiseFormat) ProtoMessage() {}
 
 func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4441,7 +4975,7 @@ func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFormat.ProtoReflect.Descriptor instead.
 func (*RaiseFormat) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RaiseFormat) GetFormat() uint32 {
@@ -4469,7 +5003,7 @@ type ImportHistory struct {
 
 func (x *ImportHistory) Reset() {
 	*x = ImportHistory{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4481,7 +5015,7 @@ func (x *ImportHistory) String() string {
 func (*ImportHistory) ProtoMessage() {}
 
 func (x *ImportHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4494,7 +5028,7 @@ func (x *ImportHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportHistory.ProtoReflect.Descriptor instead.
 func (*ImportHistory) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ImportHistory) GetEnvironment() string {
@@ -4552,7 +5086,7 @@ type ImportedDeployment struct {
 
 func (x *ImportedDeployment) Reset() {
 	*x = ImportedDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4564,7 +5098,7 @@ func (x *ImportedDeployment) String() string {
 func (*ImportedDeployment) ProtoMessage() {}
 
 func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4577,7 +5111,7 @@ func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedDeployment.ProtoReflect.Descriptor instead.
 func (*ImportedDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ImportedDeployment) GetId() string {
@@ -4661,7 +5195,7 @@ type RecordDenials struct {
 
 func (x *RecordDenials) Reset() {
 	*x = RecordDenials{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4673,7 +5207,7 @@ func (x *RecordDenials) String() string {
 func (*RecordDenials) ProtoMessage() {}
 
 func (x *RecordDenials) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4686,7 +5220,7 @@ func (x *RecordDenials) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDenials.ProtoReflect.Descriptor instead.
 func (*RecordDenials) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RecordDenials) GetNodeId() string {
@@ -4717,7 +5251,7 @@ type DenialValue struct {
 
 func (x *DenialValue) Reset() {
 	*x = DenialValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4729,7 +5263,7 @@ func (x *DenialValue) String() string {
 func (*DenialValue) ProtoMessage() {}
 
 func (x *DenialValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4742,7 +5276,7 @@ func (x *DenialValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialValue.ProtoReflect.Descriptor instead.
 func (*DenialValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DenialValue) GetIdentity() string {
@@ -4802,7 +5336,7 @@ type RecordFault struct {
 
 func (x *RecordFault) Reset() {
 	*x = RecordFault{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4814,7 +5348,7 @@ func (x *RecordFault) String() string {
 func (*RecordFault) ProtoMessage() {}
 
 func (x *RecordFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +5361,7 @@ func (x *RecordFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordFault.ProtoReflect.Descriptor instead.
 func (*RecordFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RecordFault) GetEnvironment() string {
@@ -4869,7 +5403,7 @@ type GrantValue struct {
 
 func (x *GrantValue) Reset() {
 	*x = GrantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4881,7 +5415,7 @@ func (x *GrantValue) String() string {
 func (*GrantValue) ProtoMessage() {}
 
 func (x *GrantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4894,7 +5428,7 @@ func (x *GrantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
 func (*GrantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *GrantValue) GetEnvironment() string {
@@ -4931,7 +5465,7 @@ type CreateTokenCommand struct {
 
 func (x *CreateTokenCommand) Reset() {
 	*x = CreateTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4943,7 +5477,7 @@ func (x *CreateTokenCommand) String() string {
 func (*CreateTokenCommand) ProtoMessage() {}
 
 func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4956,7 +5490,7 @@ func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenCommand.ProtoReflect.Descriptor instead.
 func (*CreateTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *CreateTokenCommand) GetHash() []byte {
@@ -5011,7 +5545,7 @@ type RevokeTokenCommand struct {
 
 func (x *RevokeTokenCommand) Reset() {
 	*x = RevokeTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5023,7 +5557,7 @@ func (x *RevokeTokenCommand) String() string {
 func (*RevokeTokenCommand) ProtoMessage() {}
 
 func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5036,7 +5570,7 @@ func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenCommand.ProtoReflect.Descriptor instead.
 func (*RevokeTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RevokeTokenCommand) GetTokenId() string {
@@ -5067,7 +5601,7 @@ type RecordActionCommand struct {
 
 func (x *RecordActionCommand) Reset() {
 	*x = RecordActionCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5079,7 +5613,7 @@ func (x *RecordActionCommand) String() string {
 func (*RecordActionCommand) ProtoMessage() {}
 
 func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5092,7 +5626,7 @@ func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordActionCommand.ProtoReflect.Descriptor instead.
 func (*RecordActionCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RecordActionCommand) GetAction() string {
@@ -5141,7 +5675,7 @@ type RecordDelivery struct {
 
 func (x *RecordDelivery) Reset() {
 	*x = RecordDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5153,7 +5687,7 @@ func (x *RecordDelivery) String() string {
 func (*RecordDelivery) ProtoMessage() {}
 
 func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5166,7 +5700,7 @@ func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDelivery.ProtoReflect.Descriptor instead.
 func (*RecordDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RecordDelivery) GetTarget() string {
@@ -5222,7 +5756,7 @@ type ReportHealth struct {
 
 func (x *ReportHealth) Reset() {
 	*x = ReportHealth{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5234,7 +5768,7 @@ func (x *ReportHealth) String() string {
 func (*ReportHealth) ProtoMessage() {}
 
 func (x *ReportHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5247,7 +5781,7 @@ func (x *ReportHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportHealth.ProtoReflect.Descriptor instead.
 func (*ReportHealth) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ReportHealth) GetEnvironment() string {
@@ -5267,7 +5801,7 @@ type RemindApproval struct {
 
 func (x *RemindApproval) Reset() {
 	*x = RemindApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5279,7 +5813,7 @@ func (x *RemindApproval) String() string {
 func (*RemindApproval) ProtoMessage() {}
 
 func (x *RemindApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5292,7 +5826,7 @@ func (x *RemindApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindApproval.ProtoReflect.Descriptor instead.
 func (*RemindApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RemindApproval) GetDeploymentId() string {
@@ -5315,7 +5849,7 @@ type ChangeDelivery struct {
 
 func (x *ChangeDelivery) Reset() {
 	*x = ChangeDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5327,7 +5861,7 @@ func (x *ChangeDelivery) String() string {
 func (*ChangeDelivery) ProtoMessage() {}
 
 func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5340,7 +5874,7 @@ func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeDelivery.ProtoReflect.Descriptor instead.
 func (*ChangeDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ChangeDelivery) GetTarget() string {
@@ -5375,7 +5909,7 @@ type CorrectTime struct {
 
 func (x *CorrectTime) Reset() {
 	*x = CorrectTime{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5387,7 +5921,7 @@ func (x *CorrectTime) String() string {
 func (*CorrectTime) ProtoMessage() {}
 
 func (x *CorrectTime) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5400,7 +5934,7 @@ func (x *CorrectTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectTime.ProtoReflect.Descriptor instead.
 func (*CorrectTime) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CorrectTime) GetTimeMs() int64 {
@@ -5430,7 +5964,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5442,7 +5976,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5455,7 +5989,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CommandResult) GetIndex() uint64 {
@@ -5546,7 +6080,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xc0\x15\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xf0\x17\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -5592,7 +6126,11 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\n" +
 	"store_data\x18% \x01(\v2\x1a.honua.gitops.v1.StoreDataH\x00R\tstoreData\x12>\n" +
 	"\vremove_data\x18& \x01(\v2\x1b.honua.gitops.v1.RemoveDataH\x00R\n" +
-	"removeDataB\t\n" +
+	"removeData\x12P\n" +
+	"\x11replan_deployment\x18F \x01(\v2!.honua.gitops.v1.ReplanDeploymentH\x00R\x10replanDeployment\x12G\n" +
+	"\x0estore_manifest\x18G \x01(\v2\x1e.honua.gitops.v1.StoreManifestH\x00R\rstoreManifest\x12M\n" +
+	"\x10observe_ancestry\x18H \x01(\v2 .honua.gitops.v1.ObserveAncestryH\x00R\x0fobserveAncestry\x12D\n" +
+	"\robserve_gates\x18I \x01(\v2\x1d.honua.gitops.v1.ObserveGatesH\x00R\fobserveGatesB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -5619,10 +6157,11 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	" \x01(\x03R\x14healthCheckTimeoutMs\x12,\n" +
 	"\x12staging_timeout_ms\x18\v \x01(\x03R\x10stagingTimeoutMs\x12\x1c\n" +
 	"\tcanonical\x18\f \x01(\fR\tcanonical\x120\n" +
-	"\x05after\x18\r \x01(\v2\x1a.honua.gitops.v1.GateValueR\x05after\"S\n" +
+	"\x05after\x18\r \x01(\v2\x1a.honua.gitops.v1.GateValueR\x05after\"i\n" +
 	"\tGateValue\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12$\n" +
-	"\x0ehealthy_for_ms\x18\x02 \x01(\x03R\fhealthyForMs\"\xbc\x01\n" +
+	"\x0ehealthy_for_ms\x18\x02 \x01(\x03R\fhealthyForMs\x12\x14\n" +
+	"\x05feeds\x18\x03 \x03(\tR\x05feeds\"\xbc\x01\n" +
 	"\x10EnvironmentValue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x124\n" +
@@ -5723,7 +6262,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
 	"\x04role\x18\x03 \x01(\tR\x04role\x12\x16\n" +
-	"\x06commit\x18\x04 \x01(\tR\x06commit\"\x92\b\n" +
+	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xa8\b\n" +
 	"\x10CreateDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x17\n" +
@@ -5755,7 +6294,47 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\tsignature\x18\x19 \x01(\v2\x1f.honua.gitops.v1.SignatureValueR\tsignature\x121\n" +
 	"\x14contributors_unknown\x18\x1a \x01(\bR\x13contributorsUnknown\x12*\n" +
 	"\x11earlier_begins_ms\x18\x1b \x01(\x03R\x0fearlierBeginsMs\x12\x10\n" +
-	"\x03tag\x18\x1c \x01(\tR\x03tag\"\x82\x01\n" +
+	"\x03tag\x18\x1c \x01(\tR\x03tag\x12\x14\n" +
+	"\x05risks\x18\x1d \x01(\fR\x05risks\"\xb1\x02\n" +
+	"\x10ReplanDeployment\x12#\n" +
+	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12(\n" +
+	"\x10expected_plan_id\x18\x02 \x01(\tR\x0eexpectedPlanId\x12\x1e\n" +
+	"\n" +
+	"activation\x18\x03 \x01(\x04R\n" +
+	"activation\x12\x12\n" +
+	"\x04plan\x18\x04 \x01(\fR\x04plan\x12.\n" +
+	"\x04risk\x18\x05 \x01(\x0e2\x1a.honua.gitops.v1.RiskValueR\x04risk\x12\x14\n" +
+	"\x05risks\x18\x06 \x01(\fR\x05risks\x12\x1b\n" +
+	"\tnew_risks\x18\a \x03(\tR\bnewRisks\x127\n" +
+	"\alineage\x18\b \x01(\v2\x1d.honua.gitops.v1.LineageValueR\alineage\"\xc2\x02\n" +
+	"\fLineageValue\x12'\n" +
+	"\x0fprevious_commit\x18\x01 \x01(\tR\x0epreviousCommit\x12#\n" +
+	"\rchanged_files\x18\x02 \x01(\rR\fchangedFiles\x12%\n" +
+	"\x0erelevant_files\x18\x03 \x01(\rR\rrelevantFiles\x12E\n" +
+	"\fcontributors\x18\x04 \x03(\v2!.honua.gitops.v1.ContributorValueR\fcontributors\x121\n" +
+	"\x14contributors_unknown\x18\x05 \x01(\bR\x13contributorsUnknown\x12\x1c\n" +
+	"\trewritten\x18\x06 \x01(\bR\trewritten\x12%\n" +
+	"\x0erewritten_away\x18\a \x03(\tR\rrewrittenAway\"\xb8\x01\n" +
+	"\rStoreManifest\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\rR\x06offset\x12\x14\n" +
+	"\x05total\x18\x04 \x01(\rR\x05total\x12?\n" +
+	"\n" +
+	"components\x18\x05 \x03(\v2\x1f.honua.gitops.v1.ComponentValueR\n" +
+	"components\"X\n" +
+	"\x0eComponentValue\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"definition\x18\x02 \x01(\tR\n" +
+	"definition\x12\x12\n" +
+	"\x04data\x18\x03 \x01(\tR\x04data\"g\n" +
+	"\x0fObserveAncestry\x12#\n" +
+	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x12\n" +
+	"\x04head\x18\x02 \x01(\tR\x04head\x12\x1b\n" +
+	"\ton_branch\x18\x03 \x01(\bR\bonBranch\"%\n" +
+	"\fObserveGates\x12\x15\n" +
+	"\x06due_ms\x18\x01 \x01(\x03R\x05dueMs\"\x82\x01\n" +
 	"\x0eSignatureValue\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -5837,7 +6416,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\vRequestPoll\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1b\n" +
 	"\tlift_hold\x18\x02 \x01(\bR\bliftHold\x12\x16\n" +
-	"\x06branch\x18\x03 \x01(\tR\x06branch\"\x8b\x02\n" +
+	"\x06branch\x18\x03 \x01(\tR\x06branch\"\xb5\x02\n" +
 	"\x0eApproveCommand\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x18\n" +
 	"\acomment\x18\x02 \x01(\tR\acomment\x12'\n" +
@@ -5845,7 +6424,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0fexpected_digest\x18\x04 \x01(\tR\x0eexpectedDigest\x124\n" +
 	"\x16expected_policy_digest\x18\x05 \x01(\tR\x14expectedPolicyDigest\x12\x1a\n" +
 	"\boverride\x18\x06 \x01(\bR\boverride\x12\x16\n" +
-	"\x06reason\x18\a \x01(\tR\x06reason\"L\n" +
+	"\x06reason\x18\a \x01(\tR\x06reason\x12(\n" +
+	"\x10expected_plan_id\x18\b \x01(\tR\x0eexpectedPlanId\"L\n" +
 	"\rRejectCommand\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"L\n" +
@@ -5995,7 +6575,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),              // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),              // 1: honua.gitops.v1.RoleValue
@@ -6020,117 +6600,131 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*UploadChunk)(nil),         // 20: honua.gitops.v1.UploadChunk
 	(*ContributorValue)(nil),    // 21: honua.gitops.v1.ContributorValue
 	(*CreateDeployment)(nil),    // 22: honua.gitops.v1.CreateDeployment
-	(*SignatureValue)(nil),      // 23: honua.gitops.v1.SignatureValue
-	(*ParticipantValue)(nil),    // 24: honua.gitops.v1.ParticipantValue
-	(*BeginStaging)(nil),        // 25: honua.gitops.v1.BeginStaging
-	(*AnswerValue)(nil),         // 26: honua.gitops.v1.AnswerValue
-	(*RecordStaging)(nil),       // 27: honua.gitops.v1.RecordStaging
-	(*Activate)(nil),            // 28: honua.gitops.v1.Activate
-	(*FinishDeployment)(nil),    // 29: honua.gitops.v1.FinishDeployment
-	(*ExpireApproval)(nil),      // 30: honua.gitops.v1.ExpireApproval
-	(*ExpirePause)(nil),         // 31: honua.gitops.v1.ExpirePause
-	(*ServedValue)(nil),         // 32: honua.gitops.v1.ServedValue
-	(*ObserveNode)(nil),         // 33: honua.gitops.v1.ObserveNode
-	(*RegisterNode)(nil),        // 34: honua.gitops.v1.RegisterNode
-	(*ForgetNode)(nil),          // 35: honua.gitops.v1.ForgetNode
-	(*RequestPoll)(nil),         // 36: honua.gitops.v1.RequestPoll
-	(*ApproveCommand)(nil),      // 37: honua.gitops.v1.ApproveCommand
-	(*RejectCommand)(nil),       // 38: honua.gitops.v1.RejectCommand
-	(*CancelCommand)(nil),       // 39: honua.gitops.v1.CancelCommand
-	(*RetryCommand)(nil),        // 40: honua.gitops.v1.RetryCommand
-	(*RollbackCommand)(nil),     // 41: honua.gitops.v1.RollbackCommand
-	(*PauseCommand)(nil),        // 42: honua.gitops.v1.PauseCommand
-	(*ResumeCommand)(nil),       // 43: honua.gitops.v1.ResumeCommand
-	(*StoreBackup)(nil),         // 44: honua.gitops.v1.StoreBackup
-	(*RestoreBackup)(nil),       // 45: honua.gitops.v1.RestoreBackup
-	(*RaiseFormat)(nil),         // 46: honua.gitops.v1.RaiseFormat
-	(*ImportHistory)(nil),       // 47: honua.gitops.v1.ImportHistory
-	(*ImportedDeployment)(nil),  // 48: honua.gitops.v1.ImportedDeployment
-	(*RecordDenials)(nil),       // 49: honua.gitops.v1.RecordDenials
-	(*DenialValue)(nil),         // 50: honua.gitops.v1.DenialValue
-	(*RecordFault)(nil),         // 51: honua.gitops.v1.RecordFault
-	(*GrantValue)(nil),          // 52: honua.gitops.v1.GrantValue
-	(*CreateTokenCommand)(nil),  // 53: honua.gitops.v1.CreateTokenCommand
-	(*RevokeTokenCommand)(nil),  // 54: honua.gitops.v1.RevokeTokenCommand
-	(*RecordActionCommand)(nil), // 55: honua.gitops.v1.RecordActionCommand
-	(*RecordDelivery)(nil),      // 56: honua.gitops.v1.RecordDelivery
-	(*ReportHealth)(nil),        // 57: honua.gitops.v1.ReportHealth
-	(*RemindApproval)(nil),      // 58: honua.gitops.v1.RemindApproval
-	(*ChangeDelivery)(nil),      // 59: honua.gitops.v1.ChangeDelivery
-	(*CorrectTime)(nil),         // 60: honua.gitops.v1.CorrectTime
-	(*CommandResult)(nil),       // 61: honua.gitops.v1.CommandResult
-	nil,                         // 62: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	(*ReplanDeployment)(nil),    // 23: honua.gitops.v1.ReplanDeployment
+	(*LineageValue)(nil),        // 24: honua.gitops.v1.LineageValue
+	(*StoreManifest)(nil),       // 25: honua.gitops.v1.StoreManifest
+	(*ComponentValue)(nil),      // 26: honua.gitops.v1.ComponentValue
+	(*ObserveAncestry)(nil),     // 27: honua.gitops.v1.ObserveAncestry
+	(*ObserveGates)(nil),        // 28: honua.gitops.v1.ObserveGates
+	(*SignatureValue)(nil),      // 29: honua.gitops.v1.SignatureValue
+	(*ParticipantValue)(nil),    // 30: honua.gitops.v1.ParticipantValue
+	(*BeginStaging)(nil),        // 31: honua.gitops.v1.BeginStaging
+	(*AnswerValue)(nil),         // 32: honua.gitops.v1.AnswerValue
+	(*RecordStaging)(nil),       // 33: honua.gitops.v1.RecordStaging
+	(*Activate)(nil),            // 34: honua.gitops.v1.Activate
+	(*FinishDeployment)(nil),    // 35: honua.gitops.v1.FinishDeployment
+	(*ExpireApproval)(nil),      // 36: honua.gitops.v1.ExpireApproval
+	(*ExpirePause)(nil),         // 37: honua.gitops.v1.ExpirePause
+	(*ServedValue)(nil),         // 38: honua.gitops.v1.ServedValue
+	(*ObserveNode)(nil),         // 39: honua.gitops.v1.ObserveNode
+	(*RegisterNode)(nil),        // 40: honua.gitops.v1.RegisterNode
+	(*ForgetNode)(nil),          // 41: honua.gitops.v1.ForgetNode
+	(*RequestPoll)(nil),         // 42: honua.gitops.v1.RequestPoll
+	(*ApproveCommand)(nil),      // 43: honua.gitops.v1.ApproveCommand
+	(*RejectCommand)(nil),       // 44: honua.gitops.v1.RejectCommand
+	(*CancelCommand)(nil),       // 45: honua.gitops.v1.CancelCommand
+	(*RetryCommand)(nil),        // 46: honua.gitops.v1.RetryCommand
+	(*RollbackCommand)(nil),     // 47: honua.gitops.v1.RollbackCommand
+	(*PauseCommand)(nil),        // 48: honua.gitops.v1.PauseCommand
+	(*ResumeCommand)(nil),       // 49: honua.gitops.v1.ResumeCommand
+	(*StoreBackup)(nil),         // 50: honua.gitops.v1.StoreBackup
+	(*RestoreBackup)(nil),       // 51: honua.gitops.v1.RestoreBackup
+	(*RaiseFormat)(nil),         // 52: honua.gitops.v1.RaiseFormat
+	(*ImportHistory)(nil),       // 53: honua.gitops.v1.ImportHistory
+	(*ImportedDeployment)(nil),  // 54: honua.gitops.v1.ImportedDeployment
+	(*RecordDenials)(nil),       // 55: honua.gitops.v1.RecordDenials
+	(*DenialValue)(nil),         // 56: honua.gitops.v1.DenialValue
+	(*RecordFault)(nil),         // 57: honua.gitops.v1.RecordFault
+	(*GrantValue)(nil),          // 58: honua.gitops.v1.GrantValue
+	(*CreateTokenCommand)(nil),  // 59: honua.gitops.v1.CreateTokenCommand
+	(*RevokeTokenCommand)(nil),  // 60: honua.gitops.v1.RevokeTokenCommand
+	(*RecordActionCommand)(nil), // 61: honua.gitops.v1.RecordActionCommand
+	(*RecordDelivery)(nil),      // 62: honua.gitops.v1.RecordDelivery
+	(*ReportHealth)(nil),        // 63: honua.gitops.v1.ReportHealth
+	(*RemindApproval)(nil),      // 64: honua.gitops.v1.RemindApproval
+	(*ChangeDelivery)(nil),      // 65: honua.gitops.v1.ChangeDelivery
+	(*CorrectTime)(nil),         // 66: honua.gitops.v1.CorrectTime
+	(*CommandResult)(nil),       // 67: honua.gitops.v1.CommandResult
+	nil,                         // 68: honua.gitops.v1.SettingsValue.IdentitiesEntry
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,  // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
 	16, // 1: honua.gitops.v1.Payload.observe_poll:type_name -> honua.gitops.v1.ObservePoll
 	20, // 2: honua.gitops.v1.Payload.upload_chunk:type_name -> honua.gitops.v1.UploadChunk
 	22, // 3: honua.gitops.v1.Payload.create_deployment:type_name -> honua.gitops.v1.CreateDeployment
-	25, // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
-	27, // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
-	28, // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
-	29, // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
-	30, // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
-	33, // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
+	31, // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
+	33, // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
+	34, // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
+	35, // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
+	36, // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
+	39, // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
 	15, // 10: honua.gitops.v1.Payload.set_settings:type_name -> honua.gitops.v1.SetSettings
-	34, // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
-	35, // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
-	36, // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
-	37, // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
-	38, // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
-	39, // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
-	40, // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
-	41, // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
-	42, // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
-	43, // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
+	40, // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
+	41, // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
+	42, // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
+	43, // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
+	44, // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
+	45, // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
+	46, // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
+	47, // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
+	48, // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
+	49, // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
 	8,  // 21: honua.gitops.v1.Payload.init_cluster:type_name -> honua.gitops.v1.InitCluster
-	31, // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
-	49, // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
-	51, // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
-	53, // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
-	54, // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
-	55, // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
-	47, // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
-	44, // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
-	45, // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
-	46, // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
-	56, // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
-	57, // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
-	58, // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
-	59, // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
-	60, // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
+	37, // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
+	55, // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
+	57, // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
+	59, // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
+	60, // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
+	61, // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
+	53, // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
+	50, // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
+	51, // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
+	52, // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
+	62, // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
+	63, // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
+	64, // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
+	65, // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
+	66, // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
 	6,  // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
 	7,  // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
 	18, // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
 	19, // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	13, // 41: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,  // 42: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10, // 43: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,  // 44: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12, // 45: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11, // 46: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	62, // 47: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14, // 48: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13, // 49: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	17, // 50: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	21, // 51: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,  // 52: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,  // 53: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	23, // 54: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	24, // 55: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	26, // 56: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	26, // 57: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	32, // 58: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	48, // 59: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	50, // 60: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,  // 61: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	52, // 62: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,  // 63: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	64, // [64:64] is the sub-list for method output_type
-	64, // [64:64] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	23, // 41: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
+	25, // 42: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
+	27, // 43: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
+	28, // 44: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
+	13, // 45: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,  // 46: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10, // 47: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,  // 48: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12, // 49: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11, // 50: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	68, // 51: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14, // 52: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13, // 53: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	17, // 54: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	21, // 55: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,  // 56: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,  // 57: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	29, // 58: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	0,  // 59: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	24, // 60: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	21, // 61: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	26, // 62: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	30, // 63: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	32, // 64: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	32, // 65: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	38, // 66: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	54, // 67: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	56, // 68: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,  // 69: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	58, // 70: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,  // 71: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	72, // [72:72] is the sub-list for method output_type
+	72, // [72:72] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -6179,6 +6773,10 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_EndSession)(nil),
 		(*Payload_StoreData)(nil),
 		(*Payload_RemoveData)(nil),
+		(*Payload_ReplanDeployment)(nil),
+		(*Payload_StoreManifest)(nil),
+		(*Payload_ObserveAncestry)(nil),
+		(*Payload_ObserveGates)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -6186,7 +6784,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   60,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

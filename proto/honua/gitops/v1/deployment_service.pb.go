@@ -395,8 +395,10 @@ type PlanDeploymentRequest struct {
 	// Say instead what changes if the environment gets the configuration that this other environment has at the same
 	// commit, as honua plan --between does. It needs an id.
 	ConfigurationOf string `protobuf:"bytes,6,opt,name=configuration_of,json=configurationOf,proto3" json:"configuration_of,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Say instead what a rollback of the environment changes: to the deployment id, or to the default target.
+	Rollback      bool `protobuf:"varint,7,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlanDeploymentRequest) Reset() {
@@ -471,6 +473,13 @@ func (x *PlanDeploymentRequest) GetConfigurationOf() string {
 	return ""
 }
 
+func (x *PlanDeploymentRequest) GetRollback() bool {
+	if x != nil {
+		return x.Rollback
+	}
+	return false
+}
+
 type PlanDeploymentResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Plan         *Plan                  `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
@@ -483,7 +492,9 @@ type PlanDeploymentResponse struct {
 	// The values that change; empty unless asked for.
 	Values []*ChangedValue `protobuf:"bytes,6,rep,name=values,proto3" json:"values,omitempty"`
 	// The commits that the deployment brings, newest first and at most 50.
-	Commits       []*PlannedCommit `protobuf:"bytes,7,rep,name=commits,proto3" json:"commits,omitempty"`
+	Commits []*PlannedCommit `protobuf:"bytes,7,rep,name=commits,proto3" json:"commits,omitempty"`
+	// The plan is that of a rollback, and deployment is its target.
+	Rollback      bool `protobuf:"varint,8,opt,name=rollback,proto3" json:"rollback,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -565,6 +576,13 @@ func (x *PlanDeploymentResponse) GetCommits() []*PlannedCommit {
 		return x.Commits
 	}
 	return nil
+}
+
+func (x *PlanDeploymentResponse) GetRollback() bool {
+	if x != nil {
+		return x.Rollback
+	}
+	return false
 }
 
 // ChangedValue is a value of one line of a plan. Secrets are replaced by ***.
@@ -793,9 +811,11 @@ type ApproveDeploymentRequest struct {
 	Override bool   `protobuf:"varint,7,opt,name=override,proto3" json:"override,omitempty"`
 	Reason   string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Who approves, for callers without credentials; must equal the credential's identity otherwise.
-	Approver      string `protobuf:"bytes,9,opt,name=approver,proto3" json:"approver,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Approver string `protobuf:"bytes,9,opt,name=approver,proto3" json:"approver,omitempty"`
+	// The plan that the approver saw; see Deployment.plan_id.
+	ExpectedPlanId string `protobuf:"bytes,10,opt,name=expected_plan_id,json=expectedPlanId,proto3" json:"expected_plan_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ApproveDeploymentRequest) Reset() {
@@ -887,6 +907,13 @@ func (x *ApproveDeploymentRequest) GetReason() string {
 func (x *ApproveDeploymentRequest) GetApprover() string {
 	if x != nil {
 		return x.Approver
+	}
+	return ""
+}
+
+func (x *ApproveDeploymentRequest) GetExpectedPlanId() string {
+	if x != nil {
+		return x.ExpectedPlanId
 	}
 	return ""
 }
@@ -1012,9 +1039,11 @@ func (x *RejectDeploymentRequest) GetApprover() string {
 }
 
 type RejectDeploymentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Deployment    *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Deployment   *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// Name the other deployments that wait and bring the same change.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1061,6 +1090,13 @@ func (x *RejectDeploymentResponse) GetAppliedIndex() uint64 {
 		return x.AppliedIndex
 	}
 	return 0
+}
+
+func (x *RejectDeploymentResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 type CancelDeploymentRequest struct {
@@ -1132,9 +1168,11 @@ func (x *CancelDeploymentRequest) GetActor() string {
 }
 
 type CancelDeploymentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Deployment    *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Deployment   *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// Name the other deployments that wait and bring the same change.
+	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1181,6 +1219,13 @@ func (x *CancelDeploymentResponse) GetAppliedIndex() uint64 {
 		return x.AppliedIndex
 	}
 	return 0
+}
+
+func (x *CancelDeploymentResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 type RetryDeploymentRequest struct {
@@ -1605,14 +1650,15 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\n" +
 	"deployment\x18\x02 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x122\n" +
-	"\x05event\x18\x03 \x01(\v2\x1c.honua.gitops.v1.AuditRecordR\x05event\"\xf3\x01\n" +
+	"\x05event\x18\x03 \x01(\v2\x1c.honua.gitops.v1.AuditRecordR\x05event\"\x8f\x02\n" +
 	"\x15PlanDeploymentRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12>\n" +
 	"\vconsistency\x18\x03 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x12#\n" +
 	"\rinclude_files\x18\x04 \x01(\bR\fincludeFiles\x12\x18\n" +
 	"\aagainst\x18\x05 \x01(\tR\aagainst\x12)\n" +
-	"\x10configuration_of\x18\x06 \x01(\tR\x0fconfigurationOf\"\x86\x03\n" +
+	"\x10configuration_of\x18\x06 \x01(\tR\x0fconfigurationOf\x12\x1a\n" +
+	"\brollback\x18\a \x01(\bR\brollback\"\xa2\x03\n" +
 	"\x16PlanDeploymentResponse\x12)\n" +
 	"\x04plan\x18\x01 \x01(\v2\x15.honua.gitops.v1.PlanR\x04plan\x12;\n" +
 	"\n" +
@@ -1622,7 +1668,8 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\x05files\x18\x04 \x03(\v2\x1f.honua.gitops.v1.FileDifferenceR\x05files\x127\n" +
 	"\breplaces\x18\x05 \x01(\v2\x1b.honua.gitops.v1.ActivationR\breplaces\x125\n" +
 	"\x06values\x18\x06 \x03(\v2\x1d.honua.gitops.v1.ChangedValueR\x06values\x128\n" +
-	"\acommits\x18\a \x03(\v2\x1e.honua.gitops.v1.PlannedCommitR\acommits\"\x8e\x01\n" +
+	"\acommits\x18\a \x03(\v2\x1e.honua.gitops.v1.PlannedCommitR\acommits\x12\x1a\n" +
+	"\brollback\x18\b \x01(\bR\brollback\"\x8e\x01\n" +
 	"\fChangedValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +
@@ -1639,7 +1686,7 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\n" +
 	"difference\x18\x02 \x01(\tR\n" +
 	"difference\x12\x1c\n" +
-	"\ttruncated\x18\x03 \x01(\bR\ttruncated\"\xbb\x02\n" +
+	"\ttruncated\x18\x03 \x01(\bR\ttruncated\"\xe5\x02\n" +
 	"\x18ApproveDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -1650,7 +1697,9 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\x16expected_policy_digest\x18\x06 \x01(\tR\x14expectedPolicyDigest\x12\x1a\n" +
 	"\boverride\x18\a \x01(\bR\boverride\x12\x16\n" +
 	"\x06reason\x18\b \x01(\tR\x06reason\x12\x1a\n" +
-	"\bapprover\x18\t \x01(\tR\bapprover\"}\n" +
+	"\bapprover\x18\t \x01(\tR\bapprover\x12(\n" +
+	"\x10expected_plan_id\x18\n" +
+	" \x01(\tR\x0eexpectedPlanId\"}\n" +
 	"\x19ApproveDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
@@ -1661,23 +1710,25 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bapprover\x18\x04 \x01(\tR\bapprover\"|\n" +
+	"\bapprover\x18\x04 \x01(\tR\bapprover\"\x98\x01\n" +
 	"\x18RejectDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"v\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"v\n" +
 	"\x17CancelDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x04 \x01(\tR\x05actor\"|\n" +
+	"\x05actor\x18\x04 \x01(\tR\x05actor\"\x98\x01\n" +
 	"\x18CancelDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\x91\x01\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12\x1a\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x91\x01\n" +
 	"\x16RetryDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +

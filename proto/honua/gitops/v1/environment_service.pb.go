@@ -132,8 +132,10 @@ type GetEnvironmentRequest struct {
 	Consistency Consistency            `protobuf:"varint,2,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	// Say also what configuration is in force and where each value comes from.
 	IncludeConfiguration bool `protobuf:"varint,3,opt,name=include_configuration,json=includeConfiguration,proto3" json:"include_configuration,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// Say also which deployment brought this commit. The beginning of its name is enough.
+	Commit        string `protobuf:"bytes,4,opt,name=commit,proto3" json:"commit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetEnvironmentRequest) Reset() {
@@ -187,6 +189,13 @@ func (x *GetEnvironmentRequest) GetIncludeConfiguration() bool {
 	return false
 }
 
+func (x *GetEnvironmentRequest) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
 type GetEnvironmentResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Environment  *Environment           `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
@@ -194,6 +203,8 @@ type GetEnvironmentResponse struct {
 	Freeze       *Pause                 `protobuf:"bytes,3,opt,name=freeze,proto3" json:"freeze,omitempty"`
 	// Absent unless asked for, and where nothing is active.
 	Configuration *Configuration `protobuf:"bytes,4,opt,name=configuration,proto3" json:"configuration,omitempty"`
+	// Absent unless the active version is known to descend from the commit that was asked for.
+	BroughtBy     *Deployment `protobuf:"bytes,5,opt,name=brought_by,json=broughtBy,proto3" json:"brought_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -252,6 +263,13 @@ func (x *GetEnvironmentResponse) GetFreeze() *Pause {
 func (x *GetEnvironmentResponse) GetConfiguration() *Configuration {
 	if x != nil {
 		return x.Configuration
+	}
+	return nil
+}
+
+func (x *GetEnvironmentResponse) GetBroughtBy() *Deployment {
+	if x != nil {
+		return x.BroughtBy
 	}
 	return nil
 }
@@ -1460,16 +1478,19 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\x18ListEnvironmentsResponse\x12@\n" +
 	"\fenvironments\x18\x01 \x03(\v2\x1c.honua.gitops.v1.EnvironmentR\fenvironments\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12.\n" +
-	"\x06freeze\x18\x03 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\"\xa0\x01\n" +
+	"\x06freeze\x18\x03 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\"\xb8\x01\n" +
 	"\x15GetEnvironmentRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12>\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x123\n" +
-	"\x15include_configuration\x18\x03 \x01(\bR\x14includeConfiguration\"\xf3\x01\n" +
+	"\x15include_configuration\x18\x03 \x01(\bR\x14includeConfiguration\x12\x16\n" +
+	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xaf\x02\n" +
 	"\x16GetEnvironmentResponse\x12>\n" +
 	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12.\n" +
 	"\x06freeze\x18\x03 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\x12D\n" +
-	"\rconfiguration\x18\x04 \x01(\v2\x1e.honua.gitops.v1.ConfigurationR\rconfiguration\"\xb7\x01\n" +
+	"\rconfiguration\x18\x04 \x01(\v2\x1e.honua.gitops.v1.ConfigurationR\rconfiguration\x12:\n" +
+	"\n" +
+	"brought_by\x18\x05 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\tbroughtBy\"\xb7\x01\n" +
 	"\rConfiguration\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12A\n" +
 	"\bsettings\x18\x02 \x03(\v2%.honua.gitops.v1.ConfigurationSettingR\bsettings\x12K\n" +
@@ -1613,10 +1634,10 @@ var file_honua_gitops_v1_environment_service_proto_goTypes = []any{
 	(Consistency)(0),                  // 22: honua.gitops.v1.Consistency
 	(*Environment)(nil),               // 23: honua.gitops.v1.Environment
 	(*Pause)(nil),                     // 24: honua.gitops.v1.Pause
-	(*DriftFinding)(nil),              // 25: honua.gitops.v1.DriftFinding
-	(*Activation)(nil),                // 26: honua.gitops.v1.Activation
-	(*timestamppb.Timestamp)(nil),     // 27: google.protobuf.Timestamp
-	(*Deployment)(nil),                // 28: honua.gitops.v1.Deployment
+	(*Deployment)(nil),                // 25: honua.gitops.v1.Deployment
+	(*DriftFinding)(nil),              // 26: honua.gitops.v1.DriftFinding
+	(*Activation)(nil),                // 27: honua.gitops.v1.Activation
+	(*timestamppb.Timestamp)(nil),     // 28: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_environment_service_proto_depIdxs = []int32{
 	22, // 0: honua.gitops.v1.ListEnvironmentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
@@ -1626,42 +1647,43 @@ var file_honua_gitops_v1_environment_service_proto_depIdxs = []int32{
 	23, // 4: honua.gitops.v1.GetEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
 	24, // 5: honua.gitops.v1.GetEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
 	4,  // 6: honua.gitops.v1.GetEnvironmentResponse.configuration:type_name -> honua.gitops.v1.Configuration
-	5,  // 7: honua.gitops.v1.Configuration.settings:type_name -> honua.gitops.v1.ConfigurationSetting
-	6,  // 8: honua.gitops.v1.Configuration.data_sources:type_name -> honua.gitops.v1.ConfigurationDataSource
-	23, // 9: honua.gitops.v1.CheckDriftResponse.environment:type_name -> honua.gitops.v1.Environment
-	9,  // 10: honua.gitops.v1.CheckDriftResponse.nodes:type_name -> honua.gitops.v1.NodeDrift
-	25, // 11: honua.gitops.v1.NodeDrift.findings:type_name -> honua.gitops.v1.DriftFinding
-	22, // 12: honua.gitops.v1.ListActivationsRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	26, // 13: honua.gitops.v1.ListActivationsResponse.activations:type_name -> honua.gitops.v1.Activation
-	27, // 14: honua.gitops.v1.PauseEnvironmentRequest.until:type_name -> google.protobuf.Timestamp
-	23, // 15: honua.gitops.v1.PauseEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	23, // 16: honua.gitops.v1.ResumeEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	28, // 17: honua.gitops.v1.ImportEnvironmentRequest.deployments:type_name -> honua.gitops.v1.Deployment
-	23, // 18: honua.gitops.v1.ImportEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	23, // 19: honua.gitops.v1.WatchEnvironmentsResponse.environment:type_name -> honua.gitops.v1.Environment
-	0,  // 20: honua.gitops.v1.EnvironmentService.ListEnvironments:input_type -> honua.gitops.v1.ListEnvironmentsRequest
-	2,  // 21: honua.gitops.v1.EnvironmentService.GetEnvironment:input_type -> honua.gitops.v1.GetEnvironmentRequest
-	10, // 22: honua.gitops.v1.EnvironmentService.ListActivations:input_type -> honua.gitops.v1.ListActivationsRequest
-	12, // 23: honua.gitops.v1.EnvironmentService.SyncEnvironment:input_type -> honua.gitops.v1.SyncEnvironmentRequest
-	14, // 24: honua.gitops.v1.EnvironmentService.PauseEnvironment:input_type -> honua.gitops.v1.PauseEnvironmentRequest
-	16, // 25: honua.gitops.v1.EnvironmentService.ResumeEnvironment:input_type -> honua.gitops.v1.ResumeEnvironmentRequest
-	18, // 26: honua.gitops.v1.EnvironmentService.ImportEnvironment:input_type -> honua.gitops.v1.ImportEnvironmentRequest
-	7,  // 27: honua.gitops.v1.EnvironmentService.CheckDrift:input_type -> honua.gitops.v1.CheckDriftRequest
-	20, // 28: honua.gitops.v1.EnvironmentService.WatchEnvironments:input_type -> honua.gitops.v1.WatchEnvironmentsRequest
-	1,  // 29: honua.gitops.v1.EnvironmentService.ListEnvironments:output_type -> honua.gitops.v1.ListEnvironmentsResponse
-	3,  // 30: honua.gitops.v1.EnvironmentService.GetEnvironment:output_type -> honua.gitops.v1.GetEnvironmentResponse
-	11, // 31: honua.gitops.v1.EnvironmentService.ListActivations:output_type -> honua.gitops.v1.ListActivationsResponse
-	13, // 32: honua.gitops.v1.EnvironmentService.SyncEnvironment:output_type -> honua.gitops.v1.SyncEnvironmentResponse
-	15, // 33: honua.gitops.v1.EnvironmentService.PauseEnvironment:output_type -> honua.gitops.v1.PauseEnvironmentResponse
-	17, // 34: honua.gitops.v1.EnvironmentService.ResumeEnvironment:output_type -> honua.gitops.v1.ResumeEnvironmentResponse
-	19, // 35: honua.gitops.v1.EnvironmentService.ImportEnvironment:output_type -> honua.gitops.v1.ImportEnvironmentResponse
-	8,  // 36: honua.gitops.v1.EnvironmentService.CheckDrift:output_type -> honua.gitops.v1.CheckDriftResponse
-	21, // 37: honua.gitops.v1.EnvironmentService.WatchEnvironments:output_type -> honua.gitops.v1.WatchEnvironmentsResponse
-	29, // [29:38] is the sub-list for method output_type
-	20, // [20:29] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	25, // 7: honua.gitops.v1.GetEnvironmentResponse.brought_by:type_name -> honua.gitops.v1.Deployment
+	5,  // 8: honua.gitops.v1.Configuration.settings:type_name -> honua.gitops.v1.ConfigurationSetting
+	6,  // 9: honua.gitops.v1.Configuration.data_sources:type_name -> honua.gitops.v1.ConfigurationDataSource
+	23, // 10: honua.gitops.v1.CheckDriftResponse.environment:type_name -> honua.gitops.v1.Environment
+	9,  // 11: honua.gitops.v1.CheckDriftResponse.nodes:type_name -> honua.gitops.v1.NodeDrift
+	26, // 12: honua.gitops.v1.NodeDrift.findings:type_name -> honua.gitops.v1.DriftFinding
+	22, // 13: honua.gitops.v1.ListActivationsRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	27, // 14: honua.gitops.v1.ListActivationsResponse.activations:type_name -> honua.gitops.v1.Activation
+	28, // 15: honua.gitops.v1.PauseEnvironmentRequest.until:type_name -> google.protobuf.Timestamp
+	23, // 16: honua.gitops.v1.PauseEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	23, // 17: honua.gitops.v1.ResumeEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	25, // 18: honua.gitops.v1.ImportEnvironmentRequest.deployments:type_name -> honua.gitops.v1.Deployment
+	23, // 19: honua.gitops.v1.ImportEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	23, // 20: honua.gitops.v1.WatchEnvironmentsResponse.environment:type_name -> honua.gitops.v1.Environment
+	0,  // 21: honua.gitops.v1.EnvironmentService.ListEnvironments:input_type -> honua.gitops.v1.ListEnvironmentsRequest
+	2,  // 22: honua.gitops.v1.EnvironmentService.GetEnvironment:input_type -> honua.gitops.v1.GetEnvironmentRequest
+	10, // 23: honua.gitops.v1.EnvironmentService.ListActivations:input_type -> honua.gitops.v1.ListActivationsRequest
+	12, // 24: honua.gitops.v1.EnvironmentService.SyncEnvironment:input_type -> honua.gitops.v1.SyncEnvironmentRequest
+	14, // 25: honua.gitops.v1.EnvironmentService.PauseEnvironment:input_type -> honua.gitops.v1.PauseEnvironmentRequest
+	16, // 26: honua.gitops.v1.EnvironmentService.ResumeEnvironment:input_type -> honua.gitops.v1.ResumeEnvironmentRequest
+	18, // 27: honua.gitops.v1.EnvironmentService.ImportEnvironment:input_type -> honua.gitops.v1.ImportEnvironmentRequest
+	7,  // 28: honua.gitops.v1.EnvironmentService.CheckDrift:input_type -> honua.gitops.v1.CheckDriftRequest
+	20, // 29: honua.gitops.v1.EnvironmentService.WatchEnvironments:input_type -> honua.gitops.v1.WatchEnvironmentsRequest
+	1,  // 30: honua.gitops.v1.EnvironmentService.ListEnvironments:output_type -> honua.gitops.v1.ListEnvironmentsResponse
+	3,  // 31: honua.gitops.v1.EnvironmentService.GetEnvironment:output_type -> honua.gitops.v1.GetEnvironmentResponse
+	11, // 32: honua.gitops.v1.EnvironmentService.ListActivations:output_type -> honua.gitops.v1.ListActivationsResponse
+	13, // 33: honua.gitops.v1.EnvironmentService.SyncEnvironment:output_type -> honua.gitops.v1.SyncEnvironmentResponse
+	15, // 34: honua.gitops.v1.EnvironmentService.PauseEnvironment:output_type -> honua.gitops.v1.PauseEnvironmentResponse
+	17, // 35: honua.gitops.v1.EnvironmentService.ResumeEnvironment:output_type -> honua.gitops.v1.ResumeEnvironmentResponse
+	19, // 36: honua.gitops.v1.EnvironmentService.ImportEnvironment:output_type -> honua.gitops.v1.ImportEnvironmentResponse
+	8,  // 37: honua.gitops.v1.EnvironmentService.CheckDrift:output_type -> honua.gitops.v1.CheckDriftResponse
+	21, // 38: honua.gitops.v1.EnvironmentService.WatchEnvironments:output_type -> honua.gitops.v1.WatchEnvironmentsResponse
+	30, // [30:39] is the sub-list for method output_type
+	21, // [21:30] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_environment_service_proto_init() }

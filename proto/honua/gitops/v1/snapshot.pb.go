@@ -55,6 +55,8 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_SESSION      SnapshotKind = 17
 	SnapshotKind_SNAPSHOT_KIND_TOKEN        SnapshotKind = 20
 	SnapshotKind_SNAPSHOT_KIND_RESTRICTIONS SnapshotKind = 25
+	SnapshotKind_SNAPSHOT_KIND_MANIFEST     SnapshotKind = 30
+	SnapshotKind_SNAPSHOT_KIND_TRIAL        SnapshotKind = 31
 	SnapshotKind_SNAPSHOT_KIND_TRAILER      SnapshotKind = 127
 )
 
@@ -79,6 +81,8 @@ var (
 		17:  "SNAPSHOT_KIND_SESSION",
 		20:  "SNAPSHOT_KIND_TOKEN",
 		25:  "SNAPSHOT_KIND_RESTRICTIONS",
+		30:  "SNAPSHOT_KIND_MANIFEST",
+		31:  "SNAPSHOT_KIND_TRIAL",
 		127: "SNAPSHOT_KIND_TRAILER",
 	}
 	SnapshotKind_value = map[string]int32{
@@ -100,6 +104,8 @@ var (
 		"SNAPSHOT_KIND_SESSION":      17,
 		"SNAPSHOT_KIND_TOKEN":        20,
 		"SNAPSHOT_KIND_RESTRICTIONS": 25,
+		"SNAPSHOT_KIND_MANIFEST":     30,
+		"SNAPSHOT_KIND_TRIAL":        31,
 		"SNAPSHOT_KIND_TRAILER":      127,
 	}
 )
@@ -1525,6 +1531,7 @@ type GateRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	HealthyFor    int64                  `protobuf:"varint,2,opt,name=healthy_for,json=healthyFor,proto3" json:"healthy_for,omitempty"`
+	Feeds         string                 `protobuf:"bytes,3,opt,name=feeds,proto3" json:"feeds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1573,6 +1580,13 @@ func (x *GateRecord) GetHealthyFor() int64 {
 	return 0
 }
 
+func (x *GateRecord) GetFeeds() string {
+	if x != nil {
+		return x.Feeds
+	}
+	return ""
+}
+
 type EnvironmentRecord struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Name            string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1609,6 +1623,7 @@ type EnvironmentRecord struct {
 	AilingSince     int64                  `protobuf:"varint,32,opt,name=ailing_since,json=ailingSince,proto3" json:"ailing_since,omitempty"`
 	LatestTag       string                 `protobuf:"bytes,33,opt,name=latest_tag,json=latestTag,proto3" json:"latest_tag,omitempty"`
 	TaggedCommit    string                 `protobuf:"bytes,34,opt,name=tagged_commit,json=taggedCommit,proto3" json:"tagged_commit,omitempty"`
+	TrialIndex      uint64                 `protobuf:"varint,35,opt,name=trial_index,json=trialIndex,proto3" json:"trial_index,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1879,6 +1894,13 @@ func (x *EnvironmentRecord) GetTaggedCommit() string {
 		return x.TaggedCommit
 	}
 	return ""
+}
+
+func (x *EnvironmentRecord) GetTrialIndex() uint64 {
+	if x != nil {
+		return x.TrialIndex
+	}
+	return 0
 }
 
 type FaultRecord struct {
@@ -2650,6 +2672,12 @@ type DeploymentRecord struct {
 	First               bool                   `protobuf:"varint,52,opt,name=first,proto3" json:"first,omitempty"`
 	Crossing            *CrossingRecord        `protobuf:"bytes,53,opt,name=crossing,proto3" json:"crossing,omitempty"`
 	Tag                 string                 `protobuf:"bytes,54,opt,name=tag,proto3" json:"tag,omitempty"`
+	Base                *BaseRecord            `protobuf:"bytes,55,opt,name=base,proto3" json:"base,omitempty"`
+	Risks               []byte                 `protobuf:"bytes,56,opt,name=risks,proto3" json:"risks,omitempty"`
+	AskedAgain          string                 `protobuf:"bytes,57,opt,name=asked_again,json=askedAgain,proto3" json:"asked_again,omitempty"`
+	Evidence            *EvidenceRecord        `protobuf:"bytes,58,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	AfterReplaced       bool                   `protobuf:"varint,59,opt,name=after_replaced,json=afterReplaced,proto3" json:"after_replaced,omitempty"`
+	Head                string                 `protobuf:"bytes,60,opt,name=head,proto3" json:"head,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -3062,6 +3090,48 @@ func (x *DeploymentRecord) GetTag() string {
 	return ""
 }
 
+func (x *DeploymentRecord) GetBase() *BaseRecord {
+	if x != nil {
+		return x.Base
+	}
+	return nil
+}
+
+func (x *DeploymentRecord) GetRisks() []byte {
+	if x != nil {
+		return x.Risks
+	}
+	return nil
+}
+
+func (x *DeploymentRecord) GetAskedAgain() string {
+	if x != nil {
+		return x.AskedAgain
+	}
+	return ""
+}
+
+func (x *DeploymentRecord) GetEvidence() *EvidenceRecord {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+func (x *DeploymentRecord) GetAfterReplaced() bool {
+	if x != nil {
+		return x.AfterReplaced
+	}
+	return false
+}
+
+func (x *DeploymentRecord) GetHead() string {
+	if x != nil {
+		return x.Head
+	}
+	return ""
+}
+
 type SignatureRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Status        string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
@@ -3190,6 +3260,474 @@ func (x *CrossingRecord) GetServed() int64 {
 	return 0
 }
 
+type BaseRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Activation    uint64                 `protobuf:"varint,1,opt,name=activation,proto3" json:"activation,omitempty"`
+	Digest        string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BaseRecord) Reset() {
+	*x = BaseRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BaseRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BaseRecord) ProtoMessage() {}
+
+func (x *BaseRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BaseRecord.ProtoReflect.Descriptor instead.
+func (*BaseRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *BaseRecord) GetActivation() uint64 {
+	if x != nil {
+		return x.Activation
+	}
+	return 0
+}
+
+func (x *BaseRecord) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+type ManifestRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Digest        string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	Components    []*ComponentRecord     `protobuf:"bytes,3,rep,name=components,proto3" json:"components,omitempty"`
+	Total         uint32                 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
+	Refused       int64                  `protobuf:"varint,5,opt,name=refused,proto3" json:"refused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ManifestRecord) Reset() {
+	*x = ManifestRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ManifestRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ManifestRecord) ProtoMessage() {}
+
+func (x *ManifestRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ManifestRecord.ProtoReflect.Descriptor instead.
+func (*ManifestRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ManifestRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *ManifestRecord) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *ManifestRecord) GetComponents() []*ComponentRecord {
+	if x != nil {
+		return x.Components
+	}
+	return nil
+}
+
+func (x *ManifestRecord) GetTotal() uint32 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *ManifestRecord) GetRefused() int64 {
+	if x != nil {
+		return x.Refused
+	}
+	return 0
+}
+
+type ComponentRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Definition    string                 `protobuf:"bytes,2,opt,name=definition,proto3" json:"definition,omitempty"`
+	Data          string                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ComponentRecord) Reset() {
+	*x = ComponentRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ComponentRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ComponentRecord) ProtoMessage() {}
+
+func (x *ComponentRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ComponentRecord.ProtoReflect.Descriptor instead.
+func (*ComponentRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ComponentRecord) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ComponentRecord) GetDefinition() string {
+	if x != nil {
+		return x.Definition
+	}
+	return ""
+}
+
+func (x *ComponentRecord) GetData() string {
+	if x != nil {
+		return x.Data
+	}
+	return ""
+}
+
+type TrialRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Periods       []*PeriodRecord        `protobuf:"bytes,3,rep,name=periods,proto3" json:"periods,omitempty"`
+	Rejected      []string               `protobuf:"bytes,4,rep,name=rejected,proto3" json:"rejected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrialRecord) Reset() {
+	*x = TrialRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrialRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrialRecord) ProtoMessage() {}
+
+func (x *TrialRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrialRecord.ProtoReflect.Descriptor instead.
+func (*TrialRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *TrialRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *TrialRecord) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TrialRecord) GetPeriods() []*PeriodRecord {
+	if x != nil {
+		return x.Periods
+	}
+	return nil
+}
+
+func (x *TrialRecord) GetRejected() []string {
+	if x != nil {
+		return x.Rejected
+	}
+	return nil
+}
+
+type PeriodRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Definition    string                 `protobuf:"bytes,1,opt,name=definition,proto3" json:"definition,omitempty"`
+	Data          string                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	Healthy       int64                  `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
+	ReplacedBy    string                 `protobuf:"bytes,6,opt,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeriodRecord) Reset() {
+	*x = PeriodRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeriodRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeriodRecord) ProtoMessage() {}
+
+func (x *PeriodRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeriodRecord.ProtoReflect.Descriptor instead.
+func (*PeriodRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *PeriodRecord) GetDefinition() string {
+	if x != nil {
+		return x.Definition
+	}
+	return ""
+}
+
+func (x *PeriodRecord) GetData() string {
+	if x != nil {
+		return x.Data
+	}
+	return ""
+}
+
+func (x *PeriodRecord) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *PeriodRecord) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *PeriodRecord) GetHealthy() int64 {
+	if x != nil {
+		return x.Healthy
+	}
+	return 0
+}
+
+func (x *PeriodRecord) GetReplacedBy() string {
+	if x != nil {
+		return x.ReplacedBy
+	}
+	return ""
+}
+
+type EvidenceRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Since         int64                  `protobuf:"varint,1,opt,name=since,proto3" json:"since,omitempty"`
+	Tried         []string               `protobuf:"bytes,2,rep,name=tried,proto3" json:"tried,omitempty"`
+	Untried       []string               `protobuf:"bytes,3,rep,name=untried,proto3" json:"untried,omitempty"`
+	Rejected      []string               `protobuf:"bytes,4,rep,name=rejected,proto3" json:"rejected,omitempty"`
+	Replaced      []*ReplacementRecord   `protobuf:"bytes,5,rep,name=replaced,proto3" json:"replaced,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EvidenceRecord) Reset() {
+	*x = EvidenceRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EvidenceRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EvidenceRecord) ProtoMessage() {}
+
+func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EvidenceRecord.ProtoReflect.Descriptor instead.
+func (*EvidenceRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *EvidenceRecord) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *EvidenceRecord) GetTried() []string {
+	if x != nil {
+		return x.Tried
+	}
+	return nil
+}
+
+func (x *EvidenceRecord) GetUntried() []string {
+	if x != nil {
+		return x.Untried
+	}
+	return nil
+}
+
+func (x *EvidenceRecord) GetRejected() []string {
+	if x != nil {
+		return x.Rejected
+	}
+	return nil
+}
+
+func (x *EvidenceRecord) GetReplaced() []*ReplacementRecord {
+	if x != nil {
+		return x.Replaced
+	}
+	return nil
+}
+
+type ReplacementRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplacementRecord) Reset() {
+	*x = ReplacementRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplacementRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplacementRecord) ProtoMessage() {}
+
+func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplacementRecord.ProtoReflect.Descriptor instead.
+func (*ReplacementRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *ReplacementRecord) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ReplacementRecord) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
 type ContributorRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -3202,7 +3740,7 @@ type ContributorRecord struct {
 
 func (x *ContributorRecord) Reset() {
 	*x = ContributorRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3214,7 +3752,7 @@ func (x *ContributorRecord) String() string {
 func (*ContributorRecord) ProtoMessage() {}
 
 func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3227,7 +3765,7 @@ func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContributorRecord.ProtoReflect.Descriptor instead.
 func (*ContributorRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ContributorRecord) GetName() string {
@@ -3271,7 +3809,7 @@ type TransitionRecord struct {
 
 func (x *TransitionRecord) Reset() {
 	*x = TransitionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3283,7 +3821,7 @@ func (x *TransitionRecord) String() string {
 func (*TransitionRecord) ProtoMessage() {}
 
 func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3296,7 +3834,7 @@ func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransitionRecord.ProtoReflect.Descriptor instead.
 func (*TransitionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TransitionRecord) GetFrom() RecordedState {
@@ -3345,7 +3883,7 @@ type ApprovalRecord struct {
 
 func (x *ApprovalRecord) Reset() {
 	*x = ApprovalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3357,7 +3895,7 @@ func (x *ApprovalRecord) String() string {
 func (*ApprovalRecord) ProtoMessage() {}
 
 func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3370,7 +3908,7 @@ func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovalRecord.ProtoReflect.Descriptor instead.
 func (*ApprovalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ApprovalRecord) GetApprover() string {
@@ -3413,7 +3951,7 @@ type ActivationRecord struct {
 
 func (x *ActivationRecord) Reset() {
 	*x = ActivationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3425,7 +3963,7 @@ func (x *ActivationRecord) String() string {
 func (*ActivationRecord) ProtoMessage() {}
 
 func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3438,7 +3976,7 @@ func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivationRecord.ProtoReflect.Descriptor instead.
 func (*ActivationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ActivationRecord) GetEnvironment() string {
@@ -3536,7 +4074,7 @@ type BundleRecord struct {
 
 func (x *BundleRecord) Reset() {
 	*x = BundleRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3548,7 +4086,7 @@ func (x *BundleRecord) String() string {
 func (*BundleRecord) ProtoMessage() {}
 
 func (x *BundleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3561,7 +4099,7 @@ func (x *BundleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleRecord.ProtoReflect.Descriptor instead.
 func (*BundleRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BundleRecord) GetDigest() string {
@@ -3647,7 +4185,7 @@ type DataFileRecord struct {
 
 func (x *DataFileRecord) Reset() {
 	*x = DataFileRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3659,7 +4197,7 @@ func (x *DataFileRecord) String() string {
 func (*DataFileRecord) ProtoMessage() {}
 
 func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3672,7 +4210,7 @@ func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataFileRecord.ProtoReflect.Descriptor instead.
 func (*DataFileRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DataFileRecord) GetSha256() string {
@@ -3789,7 +4327,7 @@ type BundleKey struct {
 
 func (x *BundleKey) Reset() {
 	*x = BundleKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3801,7 +4339,7 @@ func (x *BundleKey) String() string {
 func (*BundleKey) ProtoMessage() {}
 
 func (x *BundleKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3814,7 +4352,7 @@ func (x *BundleKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleKey.ProtoReflect.Descriptor instead.
 func (*BundleKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BundleKey) GetDigest() string {
@@ -3873,7 +4411,7 @@ type UploadRecord struct {
 
 func (x *UploadRecord) Reset() {
 	*x = UploadRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3885,7 +4423,7 @@ func (x *UploadRecord) String() string {
 func (*UploadRecord) ProtoMessage() {}
 
 func (x *UploadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3898,7 +4436,7 @@ func (x *UploadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadRecord.ProtoReflect.Descriptor instead.
 func (*UploadRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *UploadRecord) GetId() string {
@@ -3958,7 +4496,7 @@ type UploadKey struct {
 
 func (x *UploadKey) Reset() {
 	*x = UploadKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3970,7 +4508,7 @@ func (x *UploadKey) String() string {
 func (*UploadKey) ProtoMessage() {}
 
 func (x *UploadKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3983,7 +4521,7 @@ func (x *UploadKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadKey.ProtoReflect.Descriptor instead.
 func (*UploadKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UploadKey) GetId() string {
@@ -4049,7 +4587,7 @@ type NodeRecord struct {
 
 func (x *NodeRecord) Reset() {
 	*x = NodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4061,7 +4599,7 @@ func (x *NodeRecord) String() string {
 func (*NodeRecord) ProtoMessage() {}
 
 func (x *NodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4074,7 +4612,7 @@ func (x *NodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRecord.ProtoReflect.Descriptor instead.
 func (*NodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *NodeRecord) GetId() string {
@@ -4182,7 +4720,7 @@ type ServedRecord struct {
 
 func (x *ServedRecord) Reset() {
 	*x = ServedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4194,7 +4732,7 @@ func (x *ServedRecord) String() string {
 func (*ServedRecord) ProtoMessage() {}
 
 func (x *ServedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4207,7 +4745,7 @@ func (x *ServedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedRecord.ProtoReflect.Descriptor instead.
 func (*ServedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ServedRecord) GetEnvironment() string {
@@ -4266,7 +4804,7 @@ type HoldRecord struct {
 
 func (x *HoldRecord) Reset() {
 	*x = HoldRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4278,7 +4816,7 @@ func (x *HoldRecord) String() string {
 func (*HoldRecord) ProtoMessage() {}
 
 func (x *HoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4291,7 +4829,7 @@ func (x *HoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRecord.ProtoReflect.Descriptor instead.
 func (*HoldRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *HoldRecord) GetEnvironment() string {
@@ -4351,7 +4889,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4363,7 +4901,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4376,7 +4914,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RequestRecord) GetId() string {
@@ -4444,7 +4982,7 @@ type ResultRecord struct {
 
 func (x *ResultRecord) Reset() {
 	*x = ResultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4456,7 +4994,7 @@ func (x *ResultRecord) String() string {
 func (*ResultRecord) ProtoMessage() {}
 
 func (x *ResultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4469,7 +5007,7 @@ func (x *ResultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRecord.ProtoReflect.Descriptor instead.
 func (*ResultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ResultRecord) GetIndex() uint64 {
@@ -4539,7 +5077,7 @@ type RefusalRecord struct {
 
 func (x *RefusalRecord) Reset() {
 	*x = RefusalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4551,7 +5089,7 @@ func (x *RefusalRecord) String() string {
 func (*RefusalRecord) ProtoMessage() {}
 
 func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4564,7 +5102,7 @@ func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalRecord.ProtoReflect.Descriptor instead.
 func (*RefusalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RefusalRecord) GetClass() string {
@@ -4609,7 +5147,7 @@ type AuditEntryRecord struct {
 
 func (x *AuditEntryRecord) Reset() {
 	*x = AuditEntryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4621,7 +5159,7 @@ func (x *AuditEntryRecord) String() string {
 func (*AuditEntryRecord) ProtoMessage() {}
 
 func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4634,7 +5172,7 @@ func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntryRecord.ProtoReflect.Descriptor instead.
 func (*AuditEntryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *AuditEntryRecord) GetSequence() uint64 {
@@ -4750,13 +5288,14 @@ type EventRecord struct {
 	EarlierId      string                 `protobuf:"bytes,17,opt,name=earlier_id,json=earlierId,proto3" json:"earlier_id,omitempty"`
 	EarlierSummary string                 `protobuf:"bytes,18,opt,name=earlier_summary,json=earlierSummary,proto3" json:"earlier_summary,omitempty"`
 	EarlierBegins  int64                  `protobuf:"varint,19,opt,name=earlier_begins,json=earlierBegins,proto3" json:"earlier_begins,omitempty"`
+	AskedAgain     string                 `protobuf:"bytes,20,opt,name=asked_again,json=askedAgain,proto3" json:"asked_again,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *EventRecord) Reset() {
 	*x = EventRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4768,7 +5307,7 @@ func (x *EventRecord) String() string {
 func (*EventRecord) ProtoMessage() {}
 
 func (x *EventRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4781,7 +5320,7 @@ func (x *EventRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRecord.ProtoReflect.Descriptor instead.
 func (*EventRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *EventRecord) GetNumber() uint64 {
@@ -4917,6 +5456,13 @@ func (x *EventRecord) GetEarlierBegins() int64 {
 	return 0
 }
 
+func (x *EventRecord) GetAskedAgain() string {
+	if x != nil {
+		return x.AskedAgain
+	}
+	return ""
+}
+
 // DeliveryRecord is how far the messages of one target have come.
 type DeliveryRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4942,7 +5488,7 @@ type DeliveryRecord struct {
 
 func (x *DeliveryRecord) Reset() {
 	*x = DeliveryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4954,7 +5500,7 @@ func (x *DeliveryRecord) String() string {
 func (*DeliveryRecord) ProtoMessage() {}
 
 func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4967,7 +5513,7 @@ func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRecord.ProtoReflect.Descriptor instead.
 func (*DeliveryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *DeliveryRecord) GetTarget() string {
@@ -5092,7 +5638,7 @@ type ClaimRecord struct {
 
 func (x *ClaimRecord) Reset() {
 	*x = ClaimRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5104,7 +5650,7 @@ func (x *ClaimRecord) String() string {
 func (*ClaimRecord) ProtoMessage() {}
 
 func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5117,7 +5663,7 @@ func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRecord.ProtoReflect.Descriptor instead.
 func (*ClaimRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ClaimRecord) GetFirst() uint64 {
@@ -5144,7 +5690,7 @@ type SetAsideRecord struct {
 
 func (x *SetAsideRecord) Reset() {
 	*x = SetAsideRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5156,7 +5702,7 @@ func (x *SetAsideRecord) String() string {
 func (*SetAsideRecord) ProtoMessage() {}
 
 func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5169,7 +5715,7 @@ func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideRecord.ProtoReflect.Descriptor instead.
 func (*SetAsideRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SetAsideRecord) GetEvent() *EventRecord {
@@ -5196,7 +5742,7 @@ type PostedRecord struct {
 
 func (x *PostedRecord) Reset() {
 	*x = PostedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5208,7 +5754,7 @@ func (x *PostedRecord) String() string {
 func (*PostedRecord) ProtoMessage() {}
 
 func (x *PostedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5221,7 +5767,7 @@ func (x *PostedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostedRecord.ProtoReflect.Descriptor instead.
 func (*PostedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PostedRecord) GetDeploymentId() string {
@@ -5250,7 +5796,7 @@ type SessionRecord struct {
 
 func (x *SessionRecord) Reset() {
 	*x = SessionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5262,7 +5808,7 @@ func (x *SessionRecord) String() string {
 func (*SessionRecord) ProtoMessage() {}
 
 func (x *SessionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5275,7 +5821,7 @@ func (x *SessionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRecord.ProtoReflect.Descriptor instead.
 func (*SessionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SessionRecord) GetId() string {
@@ -5316,7 +5862,7 @@ type TokenRecord struct {
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5328,7 +5874,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5341,7 +5887,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TokenRecord) GetId() string {
@@ -5417,7 +5963,7 @@ type GrantRecord struct {
 
 func (x *GrantRecord) Reset() {
 	*x = GrantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5429,7 +5975,7 @@ func (x *GrantRecord) String() string {
 func (*GrantRecord) ProtoMessage() {}
 
 func (x *GrantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5442,7 +5988,7 @@ func (x *GrantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRecord.ProtoReflect.Descriptor instead.
 func (*GrantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GrantRecord) GetEnvironment() string {
@@ -5470,7 +6016,7 @@ type RestrictionsRecord struct {
 
 func (x *RestrictionsRecord) Reset() {
 	*x = RestrictionsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5482,7 +6028,7 @@ func (x *RestrictionsRecord) String() string {
 func (*RestrictionsRecord) ProtoMessage() {}
 
 func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5495,7 +6041,7 @@ func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
 func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RestrictionsRecord) GetEnvironment() string {
@@ -5617,12 +6163,13 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	" \x01(\x03R\x12healthCheckTimeout\x12'\n" +
 	"\x0fstaging_timeout\x18\v \x01(\x03R\x0estagingTimeout\x12\x1c\n" +
 	"\tcanonical\x18\f \x01(\fR\tcanonical\x121\n" +
-	"\x05after\x18\r \x01(\v2\x1b.honua.gitops.v1.GateRecordR\x05after\"O\n" +
+	"\x05after\x18\r \x01(\v2\x1b.honua.gitops.v1.GateRecordR\x05after\"e\n" +
 	"\n" +
 	"GateRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vhealthy_for\x18\x02 \x01(\x03R\n" +
-	"healthyFor\"\x92\n" +
+	"healthyFor\x12\x14\n" +
+	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\xb3\n" +
 	"\n" +
 	"\x11EnvironmentRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
@@ -5662,7 +6209,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\failing_since\x18  \x01(\x03R\vailingSince\x12\x1d\n" +
 	"\n" +
 	"latest_tag\x18! \x01(\tR\tlatestTag\x12#\n" +
-	"\rtagged_commit\x18\" \x01(\tR\ftaggedCommit\"K\n" +
+	"\rtagged_commit\x18\" \x01(\tR\ftaggedCommit\x12\x1f\n" +
+	"\vtrial_index\x18# \x01(\x04R\n" +
+	"trialIndex\"K\n" +
 	"\vFaultRecord\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x12\n" +
@@ -5724,7 +6273,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\ttarget_id\x18\x04 \x01(\tR\btargetId\x12\x0e\n" +
 	"\x02ok\x18\x05 \x01(\bR\x02ok\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12\x0e\n" +
-	"\x02at\x18\a \x01(\x03R\x02at\"\xf3\x0f\n" +
+	"\x02at\x18\a \x01(\x03R\x02at\"\xd3\x11\n" +
 	"\x10DeploymentRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aordinal\x18\x02 \x01(\x04R\aordinal\x12 \n" +
@@ -5787,7 +6336,14 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\breminded\x183 \x01(\bR\breminded\x12\x14\n" +
 	"\x05first\x184 \x01(\bR\x05first\x12;\n" +
 	"\bcrossing\x185 \x01(\v2\x1f.honua.gitops.v1.CrossingRecordR\bcrossing\x12\x10\n" +
-	"\x03tag\x186 \x01(\tR\x03tag\"\x83\x01\n" +
+	"\x03tag\x186 \x01(\tR\x03tag\x12/\n" +
+	"\x04base\x187 \x01(\v2\x1b.honua.gitops.v1.BaseRecordR\x04base\x12\x14\n" +
+	"\x05risks\x188 \x01(\fR\x05risks\x12\x1f\n" +
+	"\vasked_again\x189 \x01(\tR\n" +
+	"askedAgain\x12;\n" +
+	"\bevidence\x18: \x01(\v2\x1f.honua.gitops.v1.EvidenceRecordR\bevidence\x12%\n" +
+	"\x0eafter_replaced\x18; \x01(\bR\rafterReplaced\x12\x12\n" +
+	"\x04head\x18< \x01(\tR\x04head\"\x83\x01\n" +
 	"\x0fSignatureRecord\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -5796,7 +6352,51 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06detail\x18\x05 \x01(\tR\x06detail\"@\n" +
 	"\x0eCrossingRecord\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
-	"\x06served\x18\x02 \x01(\x03R\x06served\"i\n" +
+	"\x06served\x18\x02 \x01(\x03R\x06served\"D\n" +
+	"\n" +
+	"BaseRecord\x12\x1e\n" +
+	"\n" +
+	"activation\x18\x01 \x01(\x04R\n" +
+	"activation\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\"\xbc\x01\n" +
+	"\x0eManifestRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12@\n" +
+	"\n" +
+	"components\x18\x03 \x03(\v2 .honua.gitops.v1.ComponentRecordR\n" +
+	"components\x12\x14\n" +
+	"\x05total\x18\x04 \x01(\rR\x05total\x12\x18\n" +
+	"\arefused\x18\x05 \x01(\x03R\arefused\"Y\n" +
+	"\x0fComponentRecord\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
+	"\n" +
+	"definition\x18\x02 \x01(\tR\n" +
+	"definition\x12\x12\n" +
+	"\x04data\x18\x03 \x01(\tR\x04data\"\x98\x01\n" +
+	"\vTrialRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x127\n" +
+	"\aperiods\x18\x03 \x03(\v2\x1d.honua.gitops.v1.PeriodRecordR\aperiods\x12\x1a\n" +
+	"\brejected\x18\x04 \x03(\tR\brejected\"\xa9\x01\n" +
+	"\fPeriodRecord\x12\x1e\n" +
+	"\n" +
+	"definition\x18\x01 \x01(\tR\n" +
+	"definition\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\tR\x04data\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
+	"\ahealthy\x18\x05 \x01(\x03R\ahealthy\x12\x1f\n" +
+	"\vreplaced_by\x18\x06 \x01(\tR\n" +
+	"replacedBy\"\xb2\x01\n" +
+	"\x0eEvidenceRecord\x12\x14\n" +
+	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x14\n" +
+	"\x05tried\x18\x02 \x03(\tR\x05tried\x12\x18\n" +
+	"\auntried\x18\x03 \x03(\tR\auntried\x12\x1a\n" +
+	"\brejected\x18\x04 \x03(\tR\brejected\x12>\n" +
+	"\breplaced\x18\x05 \x03(\v2\".honua.gitops.v1.ReplacementRecordR\breplaced\"7\n" +
+	"\x11ReplacementRecord\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\"i\n" +
 	"\x11ContributorRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
@@ -5944,7 +6544,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06detail\x18\v \x01(\tR\x06detail\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\f \x01(\tR\trequestId\x12\x12\n" +
-	"\x04hash\x18\r \x01(\fR\x04hash\"\xc3\x04\n" +
+	"\x04hash\x18\r \x01(\fR\x04hash\"\xe4\x04\n" +
 	"\vEventRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x122\n" +
@@ -5967,7 +6567,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
 	"earlier_id\x18\x11 \x01(\tR\tearlierId\x12'\n" +
 	"\x0fearlier_summary\x18\x12 \x01(\tR\x0eearlierSummary\x12%\n" +
-	"\x0eearlier_begins\x18\x13 \x01(\x03R\rearlierBegins\"\xb9\x04\n" +
+	"\x0eearlier_begins\x18\x13 \x01(\x03R\rearlierBegins\x12\x1f\n" +
+	"\vasked_again\x18\x14 \x01(\tR\n" +
+	"askedAgain\"\xb9\x04\n" +
 	"\x0eDeliveryRecord\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x122\n" +
@@ -6015,7 +6617,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x04role\x18\x02 \x01(\x0e2\x1d.honua.gitops.v1.RecordedRoleR\x04role\"P\n" +
 	"\x12RestrictionsRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x18\n" +
-	"\aentries\x18\x02 \x03(\tR\aentries*\x93\x04\n" +
+	"\aentries\x18\x02 \x03(\tR\aentries*\xc8\x04\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -6035,7 +6637,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x17SNAPSHOT_KIND_DATA_FILE\x10\x0e\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_SESSION\x10\x11\x12\x17\n" +
 	"\x13SNAPSHOT_KIND_TOKEN\x10\x14\x12\x1e\n" +
-	"\x1aSNAPSHOT_KIND_RESTRICTIONS\x10\x19\x12\x19\n" +
+	"\x1aSNAPSHOT_KIND_RESTRICTIONS\x10\x19\x12\x1a\n" +
+	"\x16SNAPSHOT_KIND_MANIFEST\x10\x1e\x12\x17\n" +
+	"\x13SNAPSHOT_KIND_TRIAL\x10\x1f\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_TRAILER\x10\x7f*\x86\x02\n" +
 	"\rRecordedState\x12\x1e\n" +
 	"\x1aRECORDED_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
@@ -6110,7 +6714,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -6142,38 +6746,45 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*DeploymentRecord)(nil),          // 27: honua.gitops.v1.DeploymentRecord
 	(*SignatureRecord)(nil),           // 28: honua.gitops.v1.SignatureRecord
 	(*CrossingRecord)(nil),            // 29: honua.gitops.v1.CrossingRecord
-	(*ContributorRecord)(nil),         // 30: honua.gitops.v1.ContributorRecord
-	(*TransitionRecord)(nil),          // 31: honua.gitops.v1.TransitionRecord
-	(*ApprovalRecord)(nil),            // 32: honua.gitops.v1.ApprovalRecord
-	(*ActivationRecord)(nil),          // 33: honua.gitops.v1.ActivationRecord
-	(*BundleRecord)(nil),              // 34: honua.gitops.v1.BundleRecord
-	(*DataFileRecord)(nil),            // 35: honua.gitops.v1.DataFileRecord
-	(*BundleKey)(nil),                 // 36: honua.gitops.v1.BundleKey
-	(*UploadRecord)(nil),              // 37: honua.gitops.v1.UploadRecord
-	(*UploadKey)(nil),                 // 38: honua.gitops.v1.UploadKey
-	(*NodeRecord)(nil),                // 39: honua.gitops.v1.NodeRecord
-	(*ServedRecord)(nil),              // 40: honua.gitops.v1.ServedRecord
-	(*HoldRecord)(nil),                // 41: honua.gitops.v1.HoldRecord
-	(*RequestRecord)(nil),             // 42: honua.gitops.v1.RequestRecord
-	(*ResultRecord)(nil),              // 43: honua.gitops.v1.ResultRecord
-	(*RefusalRecord)(nil),             // 44: honua.gitops.v1.RefusalRecord
-	(*AuditEntryRecord)(nil),          // 45: honua.gitops.v1.AuditEntryRecord
-	(*EventRecord)(nil),               // 46: honua.gitops.v1.EventRecord
-	(*DeliveryRecord)(nil),            // 47: honua.gitops.v1.DeliveryRecord
-	(*ClaimRecord)(nil),               // 48: honua.gitops.v1.ClaimRecord
-	(*SetAsideRecord)(nil),            // 49: honua.gitops.v1.SetAsideRecord
-	(*PostedRecord)(nil),              // 50: honua.gitops.v1.PostedRecord
-	(*SessionRecord)(nil),             // 51: honua.gitops.v1.SessionRecord
-	(*TokenRecord)(nil),               // 52: honua.gitops.v1.TokenRecord
-	(*GrantRecord)(nil),               // 53: honua.gitops.v1.GrantRecord
-	(*RestrictionsRecord)(nil),        // 54: honua.gitops.v1.RestrictionsRecord
-	nil,                               // 55: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	(*BaseRecord)(nil),                // 30: honua.gitops.v1.BaseRecord
+	(*ManifestRecord)(nil),            // 31: honua.gitops.v1.ManifestRecord
+	(*ComponentRecord)(nil),           // 32: honua.gitops.v1.ComponentRecord
+	(*TrialRecord)(nil),               // 33: honua.gitops.v1.TrialRecord
+	(*PeriodRecord)(nil),              // 34: honua.gitops.v1.PeriodRecord
+	(*EvidenceRecord)(nil),            // 35: honua.gitops.v1.EvidenceRecord
+	(*ReplacementRecord)(nil),         // 36: honua.gitops.v1.ReplacementRecord
+	(*ContributorRecord)(nil),         // 37: honua.gitops.v1.ContributorRecord
+	(*TransitionRecord)(nil),          // 38: honua.gitops.v1.TransitionRecord
+	(*ApprovalRecord)(nil),            // 39: honua.gitops.v1.ApprovalRecord
+	(*ActivationRecord)(nil),          // 40: honua.gitops.v1.ActivationRecord
+	(*BundleRecord)(nil),              // 41: honua.gitops.v1.BundleRecord
+	(*DataFileRecord)(nil),            // 42: honua.gitops.v1.DataFileRecord
+	(*BundleKey)(nil),                 // 43: honua.gitops.v1.BundleKey
+	(*UploadRecord)(nil),              // 44: honua.gitops.v1.UploadRecord
+	(*UploadKey)(nil),                 // 45: honua.gitops.v1.UploadKey
+	(*NodeRecord)(nil),                // 46: honua.gitops.v1.NodeRecord
+	(*ServedRecord)(nil),              // 47: honua.gitops.v1.ServedRecord
+	(*HoldRecord)(nil),                // 48: honua.gitops.v1.HoldRecord
+	(*RequestRecord)(nil),             // 49: honua.gitops.v1.RequestRecord
+	(*ResultRecord)(nil),              // 50: honua.gitops.v1.ResultRecord
+	(*RefusalRecord)(nil),             // 51: honua.gitops.v1.RefusalRecord
+	(*AuditEntryRecord)(nil),          // 52: honua.gitops.v1.AuditEntryRecord
+	(*EventRecord)(nil),               // 53: honua.gitops.v1.EventRecord
+	(*DeliveryRecord)(nil),            // 54: honua.gitops.v1.DeliveryRecord
+	(*ClaimRecord)(nil),               // 55: honua.gitops.v1.ClaimRecord
+	(*SetAsideRecord)(nil),            // 56: honua.gitops.v1.SetAsideRecord
+	(*PostedRecord)(nil),              // 57: honua.gitops.v1.PostedRecord
+	(*SessionRecord)(nil),             // 58: honua.gitops.v1.SessionRecord
+	(*TokenRecord)(nil),               // 59: honua.gitops.v1.TokenRecord
+	(*GrantRecord)(nil),               // 60: honua.gitops.v1.GrantRecord
+	(*RestrictionsRecord)(nil),        // 61: honua.gitops.v1.RestrictionsRecord
+	nil,                               // 62: honua.gitops.v1.SettingsRecord.IdentitiesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	12, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	23, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	14, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	55, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	62, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	13, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	16, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	15, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -6192,44 +6803,49 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	16, // 19: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	5,  // 20: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
 	2,  // 21: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	32, // 22: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	39, // 22: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
 	25, // 23: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
 	6,  // 24: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
 	6,  // 25: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
 	5,  // 26: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	30, // 27: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	37, // 27: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
 	4,  // 28: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
 	1,  // 29: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
 	2,  // 30: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	3,  // 31: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	31, // 32: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
+	38, // 32: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
 	16, // 33: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	16, // 34: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
-	32, // 35: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	39, // 35: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
 	28, // 36: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
 	25, // 37: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
 	29, // 38: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
-	1,  // 39: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
-	1,  // 40: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
-	2,  // 41: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	5,  // 42: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	40, // 43: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	43, // 44: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	44, // 45: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
-	7,  // 46: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
-	4,  // 47: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	48, // 48: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	46, // 49: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	49, // 50: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	50, // 51: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	46, // 52: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	53, // 53: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	8,  // 54: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	55, // [55:55] is the sub-list for method output_type
-	55, // [55:55] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	30, // 39: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
+	35, // 40: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
+	32, // 41: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
+	34, // 42: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
+	36, // 43: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	1,  // 44: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
+	1,  // 45: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
+	2,  // 46: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	5,  // 47: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	47, // 48: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	50, // 49: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	51, // 50: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	7,  // 51: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
+	4,  // 52: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	55, // 53: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	53, // 54: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	56, // 55: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	57, // 56: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	53, // 57: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	60, // 58: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	8,  // 59: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	60, // [60:60] is the sub-list for method output_type
+	60, // [60:60] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -6243,7 +6859,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   47,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -659,7 +659,7 @@ type Deployment struct {
 	RewrittenAway []string `protobuf:"bytes,34,rep,name=rewritten_away,json=rewrittenAway,proto3" json:"rewritten_away,omitempty"`
 	// Another program's record; it has no content and cannot be rolled back to.
 	Imported bool `protobuf:"varint,35,opt,name=imported,proto3" json:"imported,omitempty"`
-	// Why it is Pending, as a stable code: paused, frozen, window, dry_run, turn,
+	// Why it is Pending, as a stable code: paused, frozen, window, dry_run, turn, stale_plan,
 	// gate (another environment has to serve the commit first) or gate_closed (the
 	// same, and somebody has to act); empty if it is about to begin, or is not Pending.
 	WaitingCode string `protobuf:"bytes,36,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`
@@ -674,7 +674,15 @@ type Deployment struct {
 	// The contributors with the commits that make them one. Contributors has the same people as text.
 	Contributions []*Contribution `protobuf:"bytes,41,rep,name=contributions,proto3" json:"contributions,omitempty"`
 	// The tag that named the commit, if the environment follows tags.
-	Tag           string `protobuf:"bytes,42,opt,name=tag,proto3" json:"tag,omitempty"`
+	Tag string `protobuf:"bytes,42,opt,name=tag,proto3" json:"tag,omitempty"`
+	// Identifies the plan and the reasons for approval while it waits. An approval may name it.
+	PlanId string `protobuf:"bytes,43,opt,name=plan_id,json=planId,proto3" json:"plan_id,omitempty"`
+	// Another version became active, and the plan is being computed again.
+	PlanStale bool `protobuf:"varint,44,opt,name=plan_stale,json=planStale,proto3" json:"plan_stale,omitempty"`
+	// Why earlier approvals do not count any more.
+	AskedAgain string `protobuf:"bytes,45,opt,name=asked_again,json=askedAgain,proto3" json:"asked_again,omitempty"`
+	// Absent unless it waits and its policy names another environment.
+	Gate          *GateStatus `protobuf:"bytes,46,opt,name=gate,proto3" json:"gate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1003,6 +1011,141 @@ func (x *Deployment) GetTag() string {
 	return ""
 }
 
+func (x *Deployment) GetPlanId() string {
+	if x != nil {
+		return x.PlanId
+	}
+	return ""
+}
+
+func (x *Deployment) GetPlanStale() bool {
+	if x != nil {
+		return x.PlanStale
+	}
+	return false
+}
+
+func (x *Deployment) GetAskedAgain() string {
+	if x != nil {
+		return x.AskedAgain
+	}
+	return ""
+}
+
+func (x *Deployment) GetGate() *GateStatus {
+	if x != nil {
+		return x.Gate
+	}
+	return nil
+}
+
+// GateStatus says what the environment at a gate has made of the changes of a deployment. The lists name layers and other
+// parts of the configuration, 100 at most.
+type GateStatus struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Tried       []string               `protobuf:"bytes,2,rep,name=tried,proto3" json:"tried,omitempty"`
+	Untried     []string               `protobuf:"bytes,3,rep,name=untried,proto3" json:"untried,omitempty"`
+	// Changed again there before the time was over.
+	Replaced []string `protobuf:"bytes,4,rep,name=replaced,proto3" json:"replaced,omitempty"`
+	// Rolled back or refused there.
+	Rejected []string `protobuf:"bytes,5,rep,name=rejected,proto3" json:"rejected,omitempty"`
+	// The deployments that replaced something.
+	ReplacedBy []string `protobuf:"bytes,6,rep,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"`
+	// What it waits for there, in words; empty if the gate is open.
+	WaitingFor string `protobuf:"bytes,7,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
+	// What an approver has to know of all this, in words.
+	Warnings      []string `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GateStatus) Reset() {
+	*x = GateStatus{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GateStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GateStatus) ProtoMessage() {}
+
+func (x *GateStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GateStatus.ProtoReflect.Descriptor instead.
+func (*GateStatus) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *GateStatus) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *GateStatus) GetTried() []string {
+	if x != nil {
+		return x.Tried
+	}
+	return nil
+}
+
+func (x *GateStatus) GetUntried() []string {
+	if x != nil {
+		return x.Untried
+	}
+	return nil
+}
+
+func (x *GateStatus) GetReplaced() []string {
+	if x != nil {
+		return x.Replaced
+	}
+	return nil
+}
+
+func (x *GateStatus) GetRejected() []string {
+	if x != nil {
+		return x.Rejected
+	}
+	return nil
+}
+
+func (x *GateStatus) GetReplacedBy() []string {
+	if x != nil {
+		return x.ReplacedBy
+	}
+	return nil
+}
+
+func (x *GateStatus) GetWaitingFor() string {
+	if x != nil {
+		return x.WaitingFor
+	}
+	return ""
+}
+
+func (x *GateStatus) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 // Contribution says how a person contributed to a deployment.
 type Contribution struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1021,7 +1164,7 @@ type Contribution struct {
 
 func (x *Contribution) Reset() {
 	*x = Contribution{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1033,7 +1176,7 @@ func (x *Contribution) String() string {
 func (*Contribution) ProtoMessage() {}
 
 func (x *Contribution) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1046,7 +1189,7 @@ func (x *Contribution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contribution.ProtoReflect.Descriptor instead.
 func (*Contribution) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{4}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Contribution) GetName() string {
@@ -1102,7 +1245,7 @@ type CommitSignature struct {
 
 func (x *CommitSignature) Reset() {
 	*x = CommitSignature{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1114,7 +1257,7 @@ func (x *CommitSignature) String() string {
 func (*CommitSignature) ProtoMessage() {}
 
 func (x *CommitSignature) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1127,7 +1270,7 @@ func (x *CommitSignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitSignature.ProtoReflect.Descriptor instead.
 func (*CommitSignature) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{5}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CommitSignature) GetStatus() string {
@@ -1183,7 +1326,7 @@ type Activation struct {
 
 func (x *Activation) Reset() {
 	*x = Activation{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1195,7 +1338,7 @@ func (x *Activation) String() string {
 func (*Activation) ProtoMessage() {}
 
 func (x *Activation) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1208,7 +1351,7 @@ func (x *Activation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activation.ProtoReflect.Descriptor instead.
 func (*Activation) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{6}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Activation) GetIndex() uint64 {
@@ -1288,7 +1431,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1300,7 +1443,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1313,7 +1456,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{7}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Hold) GetDigest() string {
@@ -1365,7 +1508,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1377,7 +1520,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1390,7 +1533,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{8}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Pause) GetReason() string {
@@ -1457,14 +1600,16 @@ type Environment struct {
 	Waiting []*Deployment `protobuf:"bytes,26,rep,name=waiting,proto3" json:"waiting,omitempty"`
 	// The layers that stay private after a rollback or a restore, although the active
 	// version calls them public. Only GetEnvironment and ListEnvironments set it.
-	KeptPrivate   []string `protobuf:"bytes,27,rep,name=kept_private,json=keptPrivate,proto3" json:"kept_private,omitempty"`
+	KeptPrivate []string `protobuf:"bytes,27,rep,name=kept_private,json=keptPrivate,proto3" json:"kept_private,omitempty"`
+	// Names the layers that change more often than the gate lasts and are not in after.feeds; empty if there are none.
+	FeedsNotice   string `protobuf:"bytes,28,opt,name=feeds_notice,json=feedsNotice,proto3" json:"feeds_notice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Environment) Reset() {
 	*x = Environment{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1476,7 +1621,7 @@ func (x *Environment) String() string {
 func (*Environment) ProtoMessage() {}
 
 func (x *Environment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1489,7 +1634,7 @@ func (x *Environment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Environment.ProtoReflect.Descriptor instead.
 func (*Environment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{9}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Environment) GetName() string {
@@ -1681,6 +1826,13 @@ func (x *Environment) GetKeptPrivate() []string {
 	return nil
 }
 
+func (x *Environment) GetFeedsNotice() string {
+	if x != nil {
+		return x.FeedsNotice
+	}
+	return ""
+}
+
 // Operation is one content on its way onto the nodes.
 type Operation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1706,7 +1858,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1870,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1883,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{10}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Operation) GetId() uint64 {
@@ -1834,7 +1986,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1846,7 +1998,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1859,7 +2011,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Outcome) GetOperationId() uint64 {
@@ -1928,7 +2080,7 @@ type ServedBy struct {
 
 func (x *ServedBy) Reset() {
 	*x = ServedBy{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1940,7 +2092,7 @@ func (x *ServedBy) String() string {
 func (*ServedBy) ProtoMessage() {}
 
 func (x *ServedBy) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1953,7 +2105,7 @@ func (x *ServedBy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedBy.ProtoReflect.Descriptor instead.
 func (*ServedBy) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ServedBy) GetNodeId() string {
@@ -2021,7 +2173,7 @@ type DriftFinding struct {
 
 func (x *DriftFinding) Reset() {
 	*x = DriftFinding{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2185,7 @@ func (x *DriftFinding) String() string {
 func (*DriftFinding) ProtoMessage() {}
 
 func (x *DriftFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2198,7 @@ func (x *DriftFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriftFinding.ProtoReflect.Descriptor instead.
 func (*DriftFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DriftFinding) GetKind() string {
@@ -2103,7 +2255,7 @@ type PlanChange struct {
 
 func (x *PlanChange) Reset() {
 	*x = PlanChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2115,7 +2267,7 @@ func (x *PlanChange) String() string {
 func (*PlanChange) ProtoMessage() {}
 
 func (x *PlanChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2128,7 +2280,7 @@ func (x *PlanChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanChange.ProtoReflect.Descriptor instead.
 func (*PlanChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PlanChange) GetKind() string {
@@ -2227,7 +2379,7 @@ type FieldChange struct {
 
 func (x *FieldChange) Reset() {
 	*x = FieldChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2239,7 +2391,7 @@ func (x *FieldChange) String() string {
 func (*FieldChange) ProtoMessage() {}
 
 func (x *FieldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2252,7 +2404,7 @@ func (x *FieldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldChange.ProtoReflect.Descriptor instead.
 func (*FieldChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FieldChange) GetField() string {
@@ -2295,7 +2447,7 @@ type ColumnChanges struct {
 
 func (x *ColumnChanges) Reset() {
 	*x = ColumnChanges{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2307,7 +2459,7 @@ func (x *ColumnChanges) String() string {
 func (*ColumnChanges) ProtoMessage() {}
 
 func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2320,7 +2472,7 @@ func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges.ProtoReflect.Descriptor instead.
 func (*ColumnChanges) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ColumnChanges) GetAdded() []string {
@@ -2419,7 +2571,7 @@ type DataChange struct {
 
 func (x *DataChange) Reset() {
 	*x = DataChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2583,7 @@ func (x *DataChange) String() string {
 func (*DataChange) ProtoMessage() {}
 
 func (x *DataChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2596,7 @@ func (x *DataChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataChange.ProtoReflect.Descriptor instead.
 func (*DataChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DataChange) GetAdded() uint64 {
@@ -2624,7 +2776,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2636,7 +2788,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2649,7 +2801,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Plan) GetEnvironment() string {
@@ -2761,7 +2913,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2773,7 +2925,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2786,7 +2938,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AuditRecord) GetSequence() uint64 {
@@ -2896,7 +3048,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2908,7 +3060,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2921,7 +3073,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BackupStatus) GetDirectory() string {
@@ -2963,7 +3115,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2975,7 +3127,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2988,7 +3140,7 @@ func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Renamed.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Renamed) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16, 0}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17, 0}
 }
 
 func (x *ColumnChanges_Renamed) GetFrom() string {
@@ -3017,7 +3169,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3181,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3194,7 @@ func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Retyped.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Retyped) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16, 1}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17, 1}
 }
 
 func (x *ColumnChanges_Retyped) GetName() string {
@@ -3089,7 +3241,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\bverified\x18\x05 \x01(\bR\bverified\x12 \n" +
 	"\vunavailable\x18\x06 \x01(\bR\vunavailable\x12!\n" +
 	"\fserved_index\x18\a \x01(\x04R\vservedIndex\x12\x1a\n" +
-	"\bproblems\x18\b \x03(\tR\bproblems\"\x8d\x0e\n" +
+	"\bproblems\x18\b \x03(\tR\bproblems\"\x97\x0f\n" +
 	"\n" +
 	"Deployment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -3140,7 +3292,25 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\tsignature\x18' \x01(\v2 .honua.gitops.v1.CommitSignatureR\tsignature\x121\n" +
 	"\x14contributors_unknown\x18( \x01(\bR\x13contributorsUnknown\x12C\n" +
 	"\rcontributions\x18) \x03(\v2\x1d.honua.gitops.v1.ContributionR\rcontributions\x12\x10\n" +
-	"\x03tag\x18* \x01(\tR\x03tag\"\x88\x01\n" +
+	"\x03tag\x18* \x01(\tR\x03tag\x12\x17\n" +
+	"\aplan_id\x18+ \x01(\tR\x06planId\x12\x1d\n" +
+	"\n" +
+	"plan_stale\x18, \x01(\bR\tplanStale\x12\x1f\n" +
+	"\vasked_again\x18- \x01(\tR\n" +
+	"askedAgain\x12/\n" +
+	"\x04gate\x18. \x01(\v2\x1b.honua.gitops.v1.GateStatusR\x04gate\"\xf4\x01\n" +
+	"\n" +
+	"GateStatus\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
+	"\x05tried\x18\x02 \x03(\tR\x05tried\x12\x18\n" +
+	"\auntried\x18\x03 \x03(\tR\auntried\x12\x1a\n" +
+	"\breplaced\x18\x04 \x03(\tR\breplaced\x12\x1a\n" +
+	"\brejected\x18\x05 \x03(\tR\brejected\x12\x1f\n" +
+	"\vreplaced_by\x18\x06 \x03(\tR\n" +
+	"replacedBy\x12\x1f\n" +
+	"\vwaiting_for\x18\a \x01(\tR\n" +
+	"waitingFor\x12\x1a\n" +
+	"\bwarnings\x18\b \x03(\tR\bwarnings\"\x88\x01\n" +
 	"\fContribution\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
@@ -3174,7 +3344,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xde\t\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\x81\n" +
+	"\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -3205,7 +3376,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\flast_outcome\x18\x18 \x01(\v2\x18.honua.gitops.v1.OutcomeR\vlastOutcome\x12#\n" +
 	"\rlatest_digest\x18\x19 \x01(\tR\flatestDigest\x125\n" +
 	"\awaiting\x18\x1a \x03(\v2\x1b.honua.gitops.v1.DeploymentR\awaiting\x12!\n" +
-	"\fkept_private\x18\x1b \x03(\tR\vkeptPrivate\"\xca\x03\n" +
+	"\fkept_private\x18\x1b \x03(\tR\vkeptPrivate\x12!\n" +
+	"\ffeeds_notice\x18\x1c \x01(\tR\vfeedsNotice\"\xca\x03\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12#\n" +
@@ -3402,7 +3574,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -3414,85 +3586,87 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*Approval)(nil),              // 7: honua.gitops.v1.Approval
 	(*NodeProgress)(nil),          // 8: honua.gitops.v1.NodeProgress
 	(*Deployment)(nil),            // 9: honua.gitops.v1.Deployment
-	(*Contribution)(nil),          // 10: honua.gitops.v1.Contribution
-	(*CommitSignature)(nil),       // 11: honua.gitops.v1.CommitSignature
-	(*Activation)(nil),            // 12: honua.gitops.v1.Activation
-	(*Hold)(nil),                  // 13: honua.gitops.v1.Hold
-	(*Pause)(nil),                 // 14: honua.gitops.v1.Pause
-	(*Environment)(nil),           // 15: honua.gitops.v1.Environment
-	(*Operation)(nil),             // 16: honua.gitops.v1.Operation
-	(*Outcome)(nil),               // 17: honua.gitops.v1.Outcome
-	(*ServedBy)(nil),              // 18: honua.gitops.v1.ServedBy
-	(*DriftFinding)(nil),          // 19: honua.gitops.v1.DriftFinding
-	(*PlanChange)(nil),            // 20: honua.gitops.v1.PlanChange
-	(*FieldChange)(nil),           // 21: honua.gitops.v1.FieldChange
-	(*ColumnChanges)(nil),         // 22: honua.gitops.v1.ColumnChanges
-	(*DataChange)(nil),            // 23: honua.gitops.v1.DataChange
-	(*Plan)(nil),                  // 24: honua.gitops.v1.Plan
-	(*AuditRecord)(nil),           // 25: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 26: honua.gitops.v1.BackupStatus
-	(*ColumnChanges_Renamed)(nil), // 27: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 28: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 29: honua.gitops.v1.ColumnChanges.ChangedEntry
-	(*timestamppb.Timestamp)(nil), // 30: google.protobuf.Timestamp
+	(*GateStatus)(nil),            // 10: honua.gitops.v1.GateStatus
+	(*Contribution)(nil),          // 11: honua.gitops.v1.Contribution
+	(*CommitSignature)(nil),       // 12: honua.gitops.v1.CommitSignature
+	(*Activation)(nil),            // 13: honua.gitops.v1.Activation
+	(*Hold)(nil),                  // 14: honua.gitops.v1.Hold
+	(*Pause)(nil),                 // 15: honua.gitops.v1.Pause
+	(*Environment)(nil),           // 16: honua.gitops.v1.Environment
+	(*Operation)(nil),             // 17: honua.gitops.v1.Operation
+	(*Outcome)(nil),               // 18: honua.gitops.v1.Outcome
+	(*ServedBy)(nil),              // 19: honua.gitops.v1.ServedBy
+	(*DriftFinding)(nil),          // 20: honua.gitops.v1.DriftFinding
+	(*PlanChange)(nil),            // 21: honua.gitops.v1.PlanChange
+	(*FieldChange)(nil),           // 22: honua.gitops.v1.FieldChange
+	(*ColumnChanges)(nil),         // 23: honua.gitops.v1.ColumnChanges
+	(*DataChange)(nil),            // 24: honua.gitops.v1.DataChange
+	(*Plan)(nil),                  // 25: honua.gitops.v1.Plan
+	(*AuditRecord)(nil),           // 26: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 27: honua.gitops.v1.BackupStatus
+	(*ColumnChanges_Renamed)(nil), // 28: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 29: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 30: honua.gitops.v1.ColumnChanges.ChangedEntry
+	(*timestamppb.Timestamp)(nil), // 31: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	30, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	31, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	30, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	31, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
 	0,  // 5: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 6: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 7: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 8: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	30, // 9: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	30, // 10: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	30, // 11: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	31, // 9: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	31, // 10: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	31, // 11: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	6,  // 12: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 13: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	7,  // 14: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	30, // 15: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	31, // 15: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	8,  // 16: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	30, // 17: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
-	11, // 18: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
-	10, // 19: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
-	30, // 20: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	30, // 21: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	30, // 22: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	30, // 23: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	9,  // 24: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
-	2,  // 25: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
-	3,  // 26: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	30, // 27: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
-	14, // 28: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
-	13, // 29: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	18, // 30: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	16, // 31: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	17, // 32: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
-	9,  // 33: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	1,  // 34: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	7,  // 35: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	30, // 36: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	30, // 37: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	30, // 38: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	23, // 39: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	21, // 40: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	27, // 41: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	28, // 42: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	29, // 43: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 44: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	22, // 45: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	4,  // 46: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	20, // 47: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	20, // 48: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	20, // 49: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	30, // 50: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	51, // [51:51] is the sub-list for method output_type
-	51, // [51:51] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	31, // 17: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	12, // 18: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
+	11, // 19: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
+	10, // 20: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
+	31, // 21: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	31, // 22: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	31, // 23: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	31, // 24: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	9,  // 25: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
+	2,  // 26: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
+	3,  // 27: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
+	31, // 28: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	15, // 29: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
+	14, // 30: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
+	19, // 31: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	17, // 32: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	18, // 33: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	9,  // 34: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
+	1,  // 35: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	7,  // 36: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	31, // 37: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	31, // 38: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	31, // 39: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	24, // 40: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	22, // 41: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	28, // 42: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	29, // 43: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	30, // 44: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 45: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	23, // 46: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	4,  // 47: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	21, // 48: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	21, // 49: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	21, // 50: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	31, // 51: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	52, // [52:52] is the sub-list for method output_type
+	52, // [52:52] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -3500,14 +3674,14 @@ func file_honua_gitops_v1_types_proto_init() {
 	if File_honua_gitops_v1_types_proto != nil {
 		return
 	}
-	file_honua_gitops_v1_types_proto_msgTypes[17].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
