@@ -39,6 +39,7 @@ func recordKinds() []recordKind {
 		kindOf(requestCodec, &pb.RequestRecord{}),
 		kindOf(auditCodec, &pb.AuditEntryRecord{}),
 		kindOf(dataFileCodec, &pb.DataFileRecord{}),
+		kindOf(reservationCodec, &pb.ReservationRecord{}),
 		kindOf(tokenCodec, &pb.TokenRecord{}),
 		kindOf(restrictionsCodec, &pb.RestrictionsRecord{}),
 		kindOf(sessionCodec, &pb.SessionRecord{}),

@@ -73,6 +73,8 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.UploadChunk, (*change).uploadChunk)
 	case *pb.Payload_StoreData:
 		return decided(m.StoreData, (*change).storeData).since(ThirdFormat)
+	case *pb.Payload_DetachData:
+		return decided(m.DetachData, (*change).detachData).since(FourthFormat)
 	case *pb.Payload_CreateDeployment:
 		return decided(m.CreateDeployment, (*change).createDeployment)
 	case *pb.Payload_BeginStaging:
@@ -148,6 +150,14 @@ func commandOf(payload *pb.Payload) command {
 		return asked(m.ChangeDelivery, (*change).changeDelivery).since(SecondFormat)
 	case *pb.Payload_RemoveData:
 		return asked(m.RemoveData, (*change).removeData).since(ThirdFormat)
+	case *pb.Payload_ReserveData:
+		c := asked(m.ReserveData, (*change).reserveData).since(FourthFormat).awaitedByNodes()
+		c.decision = m.ReserveData.GetEnvironment() != "" // else somebody restores a backup
+		return c
+	case *pb.Payload_RecordData:
+		return asked(m.RecordData, (*change).recordData).since(FourthFormat)
+	case *pb.Payload_RecordProgress:
+		return asked(m.RecordProgress, (*change).recordProgress).since(FourthFormat)
 	default:
 		return command{}.since(math.MaxUint32) // no format has brought it
 	}

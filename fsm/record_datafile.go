@@ -28,9 +28,33 @@ type DataFile struct {
 	RemovedIndex uint64
 	// Contents are the digests of removed contents that had the whole file.
 	Contents []string
+	// Detached means that the bytes are on the disks of the nodes, and not in Parts.
+	Detached bool
+	// Copies are what nodes have said of the file; see State.Holders.
+	Copies []DataCopy
+	// Reservations counts those that keep the file.
+	Reservations uint32
+	// Since is the raft index from which on the file has been on record, or 0 if it came through the log.
+	Since uint64
 }
 
-// Complete reports whether the whole file is here.
+// DataCopy says that a data directory has a file, or has no room for it.
+type DataCopy struct {
+	NodeID      string
+	Incarnation string
+	NoRoom      bool
+}
+
+var dataCopyCodec = codec[DataCopy]{
+	textField(1, func(c *DataCopy) *string { return &c.NodeID }),
+	textField(2, func(c *DataCopy) *string { return &c.Incarnation }),
+	flagField(3, func(c *DataCopy) *bool { return &c.NoRoom }),
+}
+
+// unused reports whether nothing needs the record.
+func (f *DataFile) unused() bool { return f.RemovedAtMs == 0 && f.Refs == 0 && f.Reservations == 0 }
+
+// Complete reports whether the cluster keeps the whole file, in the state or detached.
 func (f *DataFile) Complete() bool {
 	return f.RemovedAtMs == 0 && f.Received == f.Size && len(f.Hash) == 0
 }
@@ -59,6 +83,10 @@ var dataFileCodec = codec[DataFile]{
 	textField(12, func(f *DataFile) *string { return &f.Reason }),
 	numberField(13, func(f *DataFile) *uint64 { return &f.RemovedIndex }),
 	textsField(14, func(f *DataFile) *[]string { return &f.Contents }),
+	flagField(15, func(f *DataFile) *bool { return &f.Detached }),
+	listField(16, dataCopyCodec, func(f *DataFile) *[]DataCopy { return &f.Copies }),
+	numberField(17, func(f *DataFile) *uint32 { return &f.Reservations }),
+	numberField(18, func(f *DataFile) *uint64 { return &f.Since }),
 }
 
 // appendDataFileKey encodes what the state hash covers. The hash of the file stands for its parts.

@@ -25,6 +25,8 @@ type Operation struct {
 	// Cause is the reason of an automatic rollback.
 	Cause    string
 	Services uint32
+	// Progress has the nodes for which the data files take a while.
+	Progress []Progress
 }
 
 var operationCodec = codec[Operation]{
@@ -45,6 +47,7 @@ var operationCodec = codec[Operation]{
 	textField(15, func(o *Operation) *string { return &o.Reason }),
 	textField(16, func(o *Operation) *string { return &o.Cause }),
 	numberField(17, func(o *Operation) *uint32 { return &o.Services }),
+	listField(18, progressCodec, func(o *Operation) *[]Progress { return &o.Progress }),
 }
 
 // Answer is the answer of a participant.
@@ -64,6 +67,8 @@ type Participant struct {
 	Staged      Answer
 	Verified    Answer
 	Problems    []string
+	// Abstained means that it has no room for the data files.
+	Abstained bool
 }
 
 var participantCodec = codec[Participant]{
@@ -72,6 +77,7 @@ var participantCodec = codec[Participant]{
 	enumField(3, int(AnswerNo)+1, func(p *Participant) *Answer { return &p.Staged }),
 	enumField(4, int(AnswerNo)+1, func(p *Participant) *Answer { return &p.Verified }),
 	textsField(5, func(p *Participant) *[]string { return &p.Problems }),
+	flagField(6, func(p *Participant) *bool { return &p.Abstained }),
 }
 
 // Outcome is the end of an operation.

@@ -48,6 +48,7 @@ func (r RemovedData) Strip(s *State) *State {
 	c, found := newChange(s, Entry{Index: s.meta.Index, Term: s.meta.Term}, nil), false
 	for _, gone := range r.files {
 		if known := s.dataFiles.get(gone.SHA256); known != nil && known.RemovedAtMs == 0 {
+			c.releaseFile(gone.SHA256)
 			c.dataFiles.put(gone)
 			found = true
 		}

@@ -45,7 +45,7 @@ type SnapshotInfo struct {
 // ReadSnapshotInfo reads a snapshot to its end and checks it against its
 // checksum, without building the state. The errors are those of ReadSnapshot.
 func ReadSnapshotInfo(r io.Reader) (SnapshotInfo, error) {
-	return scanSnapshot(r, formats(), func(pb.SnapshotKind, []byte) error { return nil })
+	return newFrameReader(r).scan(formats(), func(pb.SnapshotKind, []byte) error { return nil })
 }
 
 // snapshotFormats is the formats that a build reads; it writes the newest.

@@ -19,6 +19,8 @@ type frameReader struct {
 	sum  hash.Hash
 	size int64
 	buf  []byte
+	// dataFile takes the data files of a backup; nil passes over them.
+	dataFile func(hash string, size int64, content io.Reader) error
 }
 
 func newFrameReader(r io.Reader) *frameReader {

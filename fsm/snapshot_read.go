@@ -13,9 +13,11 @@ import (
 // build has to read it, or with the error of the reader.
 func ReadSnapshot(r io.Reader) (*State, error) { return readSnapshot(r, formats()) }
 
-func readSnapshot(r io.Reader, f snapshotFormats) (*State, error) {
+func readSnapshot(r io.Reader, f snapshotFormats) (*State, error) { return newFrameReader(r).state(f) }
+
+func (in *frameReader) state(f snapshotFormats) (*State, error) {
 	l := &loader{to: newChange(New(), Entry{}, nil), shared: sharedPolicies{}}
-	info, err := scanSnapshot(r, f, l.record)
+	info, err := in.scan(f, l.record)
 	if err != nil {
 		return nil, err
 	}

@@ -13,10 +13,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// scanSnapshot reads a whole snapshot and passes its records to each, in order.
+// scan reads a whole snapshot and passes its records to each, in order.
 // It checks everything except the content of the records.
-func scanSnapshot(r io.Reader, f snapshotFormats, each func(pb.SnapshotKind, []byte) error) (SnapshotInfo, error) {
-	in := newFrameReader(r)
+func (in *frameReader) scan(f snapshotFormats, each func(pb.SnapshotKind, []byte) error) (SnapshotInfo, error) {
 	info, err := in.header(f)
 	if err != nil {
 		return SnapshotInfo{}, err
@@ -91,13 +90,18 @@ func (in *frameReader) records(info *SnapshotInfo, f snapshotFormats, each func(
 			}
 			return trailerOf(body, total)
 		}
+		if last = kind; kind == pb.SnapshotKind_SNAPSHOT_KIND_DATA_PART {
+			if err := in.readDataFile(body); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		if body, err = f.migrate(info.Format, kind, body); err == nil {
 			err = each(kind, body)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("record %d, of kind %s: %w", total+1, kindName(kind), err)
 		}
-		last = kind
 		counts[kind]++
 		total++
 	}

@@ -224,7 +224,7 @@ func TestMigrations(t *testing.T) {
 	refusing := func(pb.SnapshotKind, []byte) ([]byte, error) { return nil, damaged("not a record of that format") }
 	next := snapshotFormats{newest: 3, migrations: map[uint32]migration{1: rename, 2: rename}}
 	var reasons []string
-	_, err := scanSnapshot(bytes.NewReader(written(t, s)), next, func(kind pb.SnapshotKind, body []byte) error {
+	_, err := newFrameReader(bytes.NewReader(written(t, s))).scan(next, func(kind pb.SnapshotKind, body []byte) error {
 		if kind == pb.SnapshotKind_SNAPSHOT_KIND_HOLD {
 			hold, err := holdCodec.decode(body)
 			reasons = append(reasons, hold.Reason)

@@ -17,11 +17,19 @@ import (
 // equal bytes. The error is that of the writer.
 func WriteSnapshot(w io.Writer, s *State) error {
 	f := newFrameWriter(w)
+	f.state(s)
+	return f.end(s)
+}
+
+func (f *frameWriter) state(s *State) {
 	f.header(s)
 	writeRecord(f, pb.SnapshotKind_SNAPSHOT_KIND_META, metaCodec, &s.meta)
 	for _, d := range declarations {
 		d.of(&s.tables).write(f)
 	}
+}
+
+func (f *frameWriter) end(s *State) error {
 	f.trailer(s)
 	if f.err != nil {
 		return fmt.Errorf("the snapshot cannot be written: %w", f.err)

@@ -128,6 +128,7 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 		return Result{}, err
 	}
 	op.answer(command.GetAnswers(), func(p *Participant) *Answer { return &p.Staged })
+	c.abstain(op, command.GetAnswers())
 	if op.Phase == Activating {
 		c.reinforce(op, command.GetAnswers())
 	}
@@ -229,9 +230,11 @@ func (c *change) stagingFault(op *Operation, late bool) (code string, problems [
 			silent = append(silent, p.NodeID)
 		}
 	}
-	switch {
+	switch full := c.abstentions(op); {
 	case code != "":
 		return code, problems
+	case len(full) > 0:
+		return ReasonNoRoom, full
 	case late && len(silent) > 0:
 		return "staging_timeout", []string{"no answer at the deadline from " + strings.Join(silent, ", ")}
 	case late && op.Phase == Activating:
@@ -243,7 +246,7 @@ func (c *change) stagingFault(op *Operation, late bool) (code string, problems [
 
 // stagingEnded reports whether a reason code is one that stagingFault gives.
 func stagingEnded(code string) bool {
-	return code == "staging_rejected" || code == "staging_timeout" || code == "no_majority"
+	return code == "staging_rejected" || code == "staging_timeout" || code == "no_majority" || code == ReasonNoRoom
 }
 
 // stagingFailed ends an operation whose content was not activated.

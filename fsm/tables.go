@@ -22,6 +22,7 @@ type tables struct {
 	restrictions table[Restrictions]
 	manifests    table[Manifest]
 	trials       table[Trial]
+	reservations table[Reservation]
 }
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
@@ -102,6 +103,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[Trial] { return &t.trials }, schema[Trial]{
 		id: 31, kind: pb.SnapshotKind_SNAPSHOT_KIND_TRIAL, codec: trialCodec,
 		key: func(t *Trial) string { return join(t.Environment, t.Name) },
+	}),
+	declare(func(t *tables) *table[Reservation] { return &t.reservations }, schema[Reservation]{
+		id: 40, kind: pb.SnapshotKind_SNAPSHOT_KIND_RESERVATION, codec: reservationCodec,
+		key: func(r *Reservation) string { return r.Environment },
 	}),
 }
 

@@ -99,7 +99,7 @@ func (c *change) storeBundle(upload *Upload) error {
 	return nil
 }
 
-// dropUnfinished drops uploads of earlier terms, and contents that no
+// dropUnfinished drops uploads and reservations of earlier terms, and contents that no
 // environment uses, because nobody will continue them. It runs at the first
 // entry of a term.
 func (c *change) dropUnfinished() {
@@ -118,6 +118,9 @@ func (c *change) dropUnfinished() {
 	}
 	for _, b := range bundles {
 		c.dropBundle(b)
+	}
+	for r := range c.reservations.all("") {
+		c.release(r.Environment)
 	}
 	c.dropUnusedData()
 }

@@ -27,7 +27,7 @@ func everyPayload() map[protoreflect.Name]*pb.Payload {
 // nodesAlone reports whether only nodes may give a command: decisions of the leader half, and what nodes count. Every other
 // command must be in demandOf.
 func nodesAlone(name protoreflect.Name, payload *pb.Payload) bool {
-	return fsm.Decision(payload) || name == "record_denials"
+	return fsm.Decision(payload) || name == "record_denials" || name == "record_data" || name == "record_progress"
 }
 
 func TestEveryCommandHasARole(t *testing.T) {

@@ -92,6 +92,8 @@ var methods = map[string]access{
 	pb.PeerService_RaiseFormat_FullMethodName:   {node: true},
 	pb.PeerService_ChangeKeyring_FullMethodName: {node: true},
 
+	pb.BlobService_FetchBlob_FullMethodName: {node: true},
+
 	pb.NodeService_Stage_FullMethodName:         {node: true},
 	pb.NodeService_Verify_FullMethodName:        {node: true},
 	pb.NodeService_GetNodeStatus_FullMethodName: {node: true},

@@ -18,6 +18,7 @@ import (
 func nodeServices(r grpc.ServiceRegistrar) {
 	pb.RegisterPeerServiceServer(r, &pb.UnimplementedPeerServiceServer{})
 	pb.RegisterNodeServiceServer(r, &pb.UnimplementedNodeServiceServer{})
+	pb.RegisterBlobServiceServer(r, &pb.UnimplementedBlobServiceServer{})
 	pb.RegisterSessionServiceServer(r, &pb.UnimplementedSessionServiceServer{})
 }
 

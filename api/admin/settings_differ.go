@@ -22,6 +22,8 @@ func DifferingSettings(inForce *fsm.Settings, file *pb.SettingsValue) []string {
 	wanted := fsm.SettingsOf(file)
 	if inForce.MaxDataBytes == 0 { // the limit of the file counts from the third format on
 		wanted.MaxDataBytes = 0
+	} else if wanted.MaxDataBytes == 0 {
+		wanted.MaxDataBytes = fsm.InitialMaxDataBytes
 	}
 	was, is := keysOf(inForce, wanted)
 	keys := differingKeys(was.all, is.all)

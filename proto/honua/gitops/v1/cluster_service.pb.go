@@ -1016,9 +1016,11 @@ func (x *AddServerResponse) GetId() string {
 }
 
 type RemoveServerRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// Remove the node even if no other node has some of its data files.
+	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1065,6 +1067,13 @@ func (x *RemoveServerRequest) GetId() string {
 		return x.Id
 	}
 	return ""
+}
+
+func (x *RemoveServerRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
 }
 
 type RemoveServerResponse struct {
@@ -1549,7 +1558,9 @@ type RestoreSnapshotResponse struct {
 	Environments uint32 `protobuf:"varint,3,opt,name=environments,proto3" json:"environments,omitempty"`
 	// After a restore into a cluster that served nothing: the layers that everybody
 	// can read, as environment/layer.
-	PublicLayers  []string `protobuf:"bytes,4,rep,name=public_layers,json=publicLayers,proto3" json:"public_layers,omitempty"`
+	PublicLayers []string `protobuf:"bytes,4,rep,name=public_layers,json=publicLayers,proto3" json:"public_layers,omitempty"`
+	// The data files that active versions need and do not get, each with the reason.
+	MissingData   []string `protobuf:"bytes,5,rep,name=missing_data,json=missingData,proto3" json:"missing_data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1608,6 +1619,13 @@ func (x *RestoreSnapshotResponse) GetEnvironments() uint32 {
 func (x *RestoreSnapshotResponse) GetPublicLayers() []string {
 	if x != nil {
 		return x.PublicLayers
+	}
+	return nil
+}
+
+func (x *RestoreSnapshotResponse) GetMissingData() []string {
+	if x != nil {
+		return x.MissingData
 	}
 	return nil
 }
@@ -1693,11 +1711,12 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\"H\n" +
 	"\x11AddServerResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\tR\x02id\"D\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\"Z\n" +
 	"\x13RemoveServerRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\tR\x02id\";\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +
+	"\x05force\x18\x03 \x01(\bR\x05force\";\n" +
 	"\x14RemoveServerResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\"+\n" +
 	"\x19TransferLeadershipRequest\x12\x0e\n" +
@@ -1726,12 +1745,13 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x04size\x18\x03 \x01(\x04R\x04size\x12\x14\n" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x06 \x01(\tR\x05actor\"\x9d\x01\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\"\xc0\x01\n" +
 	"\x17RestoreSnapshotResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\"\n" +
 	"\fenvironments\x18\x03 \x01(\rR\fenvironments\x12#\n" +
-	"\rpublic_layers\x18\x04 \x03(\tR\fpublicLayers*\x9b\x01\n" +
+	"\rpublic_layers\x18\x04 \x03(\tR\fpublicLayers\x12!\n" +
+	"\fmissing_data\x18\x05 \x03(\tR\vmissingData*\x9b\x01\n" +
 	"\x12GossipKeyOperation\x12$\n" +
 	" GOSSIP_KEY_OPERATION_UNSPECIFIED\x10\x00\x12 \n" +
 	"\x1cGOSSIP_KEY_OPERATION_INSTALL\x10\x01\x12\x1c\n" +

@@ -463,6 +463,10 @@ type Payload struct {
 	//	*Payload_EndSession
 	//	*Payload_StoreData
 	//	*Payload_RemoveData
+	//	*Payload_ReserveData
+	//	*Payload_RecordData
+	//	*Payload_DetachData
+	//	*Payload_RecordProgress
 	//	*Payload_ReplanDeployment
 	//	*Payload_StoreManifest
 	//	*Payload_ObserveAncestry
@@ -869,6 +873,42 @@ func (x *Payload) GetRemoveData() *RemoveData {
 	return nil
 }
 
+func (x *Payload) GetReserveData() *ReserveData {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_ReserveData); ok {
+			return x.ReserveData
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetRecordData() *RecordData {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RecordData); ok {
+			return x.RecordData
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetDetachData() *DetachData {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_DetachData); ok {
+			return x.DetachData
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetRecordProgress() *RecordProgress {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RecordProgress); ok {
+			return x.RecordProgress
+		}
+	}
+	return nil
+}
+
 func (x *Payload) GetReplanDeployment() *ReplanDeployment {
 	if x != nil {
 		if x, ok := x.Command.(*Payload_ReplanDeployment); ok {
@@ -1069,6 +1109,22 @@ type Payload_RemoveData struct {
 	RemoveData *RemoveData `protobuf:"bytes,38,opt,name=remove_data,json=removeData,proto3,oneof"`
 }
 
+type Payload_ReserveData struct {
+	ReserveData *ReserveData `protobuf:"bytes,80,opt,name=reserve_data,json=reserveData,proto3,oneof"`
+}
+
+type Payload_RecordData struct {
+	RecordData *RecordData `protobuf:"bytes,81,opt,name=record_data,json=recordData,proto3,oneof"`
+}
+
+type Payload_DetachData struct {
+	DetachData *DetachData `protobuf:"bytes,82,opt,name=detach_data,json=detachData,proto3,oneof"`
+}
+
+type Payload_RecordProgress struct {
+	RecordProgress *RecordProgress `protobuf:"bytes,83,opt,name=record_progress,json=recordProgress,proto3,oneof"`
+}
+
 type Payload_ReplanDeployment struct {
 	ReplanDeployment *ReplanDeployment `protobuf:"bytes,70,opt,name=replan_deployment,json=replanDeployment,proto3,oneof"`
 }
@@ -1164,6 +1220,14 @@ func (*Payload_EndSession) isPayload_Command() {}
 func (*Payload_StoreData) isPayload_Command() {}
 
 func (*Payload_RemoveData) isPayload_Command() {}
+
+func (*Payload_ReserveData) isPayload_Command() {}
+
+func (*Payload_RecordData) isPayload_Command() {}
+
+func (*Payload_DetachData) isPayload_Command() {}
+
+func (*Payload_RecordProgress) isPayload_Command() {}
 
 func (*Payload_ReplanDeployment) isPayload_Command() {}
 
@@ -2608,7 +2672,9 @@ type CreateDeployment struct {
 	// The tag that names the commit, if tags are followed. From format 4 on.
 	Tag string `protobuf:"bytes,28,opt,name=tag,proto3" json:"tag,omitempty"`
 	// Digests of the changes of the plan whose risk is Medium or more. From format 4 on.
-	Risks         []byte `protobuf:"bytes,29,opt,name=risks,proto3" json:"risks,omitempty"`
+	Risks []byte `protobuf:"bytes,29,opt,name=risks,proto3" json:"risks,omitempty"`
+	// A majority of these has to hold the data files (I20). From format 4 on.
+	Voters        []string `protobuf:"bytes,30,rep,name=voters,proto3" json:"voters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2842,6 +2908,13 @@ func (x *CreateDeployment) GetTag() string {
 func (x *CreateDeployment) GetRisks() []byte {
 	if x != nil {
 		return x.Risks
+	}
+	return nil
+}
+
+func (x *CreateDeployment) GetVoters() []string {
+	if x != nil {
+		return x.Voters
 	}
 	return nil
 }
@@ -3499,11 +3572,13 @@ func (x *BeginStaging) GetVoters() []string {
 }
 
 type AnswerValue struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	NodeId        string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	Incarnation   string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	Accepted      bool                   `protobuf:"varint,3,opt,name=accepted,proto3" json:"accepted,omitempty"`
-	Problems      []string               `protobuf:"bytes,4,rep,name=problems,proto3" json:"problems,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	NodeId      string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	Incarnation string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Accepted    bool                   `protobuf:"varint,3,opt,name=accepted,proto3" json:"accepted,omitempty"`
+	Problems    []string               `protobuf:"bytes,4,rep,name=problems,proto3" json:"problems,omitempty"`
+	// The node has no room for the data files. From format 4 on.
+	Abstained     bool `protobuf:"varint,5,opt,name=abstained,proto3" json:"abstained,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3564,6 +3639,13 @@ func (x *AnswerValue) GetProblems() []string {
 		return x.Problems
 	}
 	return nil
+}
+
+func (x *AnswerValue) GetAbstained() bool {
+	if x != nil {
+		return x.Abstained
+	}
+	return false
 }
 
 // RecordStaging is every answer that a leader collected.
@@ -4876,8 +4958,10 @@ type RestoreBackup struct {
 	UploadId string                 `protobuf:"bytes,1,opt,name=upload_id,json=uploadId,proto3" json:"upload_id,omitempty"`
 	Digest   string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
 	// Replace what the cluster has, and take another cluster's snapshot.
-	Force         bool   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
-	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Force  bool   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Set if data files were reserved for the backup: a majority of these has to hold them (I20).
+	Voters        []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4938,6 +5022,13 @@ func (x *RestoreBackup) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *RestoreBackup) GetVoters() []string {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
 }
 
 // RaiseFormat takes what a later build brings into use, once every node knows it.
@@ -6055,6 +6146,391 @@ func (x *CommandResult) GetReplayed() bool {
 	return false
 }
 
+// ReserveData reserves room for the data files of a commit or of a backup. A long list comes in several commands.
+type ReserveData struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for a backup.
+	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The digest of the bundle or of the snapshot that will refer to the files.
+	Digest string `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	Commit string `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`
+	// How many files came before these, and how many there are. A total of 0 ends the reservation.
+	Offset        uint32           `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
+	Total         uint32           `protobuf:"varint,5,opt,name=total,proto3" json:"total,omitempty"`
+	Files         []*DataReference `protobuf:"bytes,6,rep,name=files,proto3" json:"files,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReserveData) Reset() {
+	*x = ReserveData{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReserveData) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReserveData) ProtoMessage() {}
+
+func (x *ReserveData) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReserveData.ProtoReflect.Descriptor instead.
+func (*ReserveData) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *ReserveData) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *ReserveData) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *ReserveData) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *ReserveData) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *ReserveData) GetTotal() uint32 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *ReserveData) GetFiles() []*DataReference {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+// DataReference names a data file.
+type DataReference struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sha256        string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Size          int64                  `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DataReference) Reset() {
+	*x = DataReference{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DataReference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DataReference) ProtoMessage() {}
+
+func (x *DataReference) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DataReference.ProtoReflect.Descriptor instead.
+func (*DataReference) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *DataReference) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
+}
+
+func (x *DataReference) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *DataReference) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+// RecordData is what a node says of its own disk.
+type RecordData struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	NodeId      string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	Incarnation string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	// The state with which the node compared its disk.
+	Index uint64 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	// The hashes of files that it has synced, that it lacks, and for which it has no room.
+	Held          []string `protobuf:"bytes,4,rep,name=held,proto3" json:"held,omitempty"`
+	Missing       []string `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`
+	NoRoom        []string `protobuf:"bytes,6,rep,name=no_room,json=noRoom,proto3" json:"no_room,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordData) Reset() {
+	*x = RecordData{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordData) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordData) ProtoMessage() {}
+
+func (x *RecordData) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordData.ProtoReflect.Descriptor instead.
+func (*RecordData) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
+}
+
+func (x *RecordData) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *RecordData) GetIncarnation() string {
+	if x != nil {
+		return x.Incarnation
+	}
+	return ""
+}
+
+func (x *RecordData) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *RecordData) GetHeld() []string {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+func (x *RecordData) GetMissing() []string {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
+}
+
+func (x *RecordData) GetNoRoom() []string {
+	if x != nil {
+		return x.NoRoom
+	}
+	return nil
+}
+
+// DetachData takes the bytes of files out of the state, once a majority of the voters has them on disk.
+type DetachData struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sha256        []string               `protobuf:"bytes,1,rep,name=sha256,proto3" json:"sha256,omitempty"`
+	Voters        []string               `protobuf:"bytes,2,rep,name=voters,proto3" json:"voters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DetachData) Reset() {
+	*x = DetachData{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DetachData) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DetachData) ProtoMessage() {}
+
+func (x *DetachData) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DetachData.ProtoReflect.Descriptor instead.
+func (*DetachData) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *DetachData) GetSha256() []string {
+	if x != nil {
+		return x.Sha256
+	}
+	return nil
+}
+
+func (x *DetachData) GetVoters() []string {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
+}
+
+// RecordProgress says that a node gets on with data files.
+type RecordProgress struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	NodeId      string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	Incarnation string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Environment string                 `protobuf:"bytes,3,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The operation that is staged; 0 for the environment's reservation.
+	Operation uint64 `protobuf:"varint,4,opt,name=operation,proto3" json:"operation,omitempty"`
+	// transfer or import.
+	Step string `protobuf:"bytes,5,opt,name=step,proto3" json:"step,omitempty"`
+	// In bytes.
+	Done          int64 `protobuf:"varint,6,opt,name=done,proto3" json:"done,omitempty"`
+	Total         int64 `protobuf:"varint,7,opt,name=total,proto3" json:"total,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordProgress) Reset() {
+	*x = RecordProgress{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordProgress) ProtoMessage() {}
+
+func (x *RecordProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordProgress.ProtoReflect.Descriptor instead.
+func (*RecordProgress) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *RecordProgress) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *RecordProgress) GetIncarnation() string {
+	if x != nil {
+		return x.Incarnation
+	}
+	return ""
+}
+
+func (x *RecordProgress) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *RecordProgress) GetOperation() uint64 {
+	if x != nil {
+		return x.Operation
+	}
+	return 0
+}
+
+func (x *RecordProgress) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *RecordProgress) GetDone() int64 {
+	if x != nil {
+		return x.Done
+	}
+	return 0
+}
+
+func (x *RecordProgress) GetTotal() int64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
 var File_honua_gitops_v1_command_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_command_proto_rawDesc = "" +
@@ -6080,7 +6556,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xf0\x17\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xff\x19\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -6126,7 +6602,13 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\n" +
 	"store_data\x18% \x01(\v2\x1a.honua.gitops.v1.StoreDataH\x00R\tstoreData\x12>\n" +
 	"\vremove_data\x18& \x01(\v2\x1b.honua.gitops.v1.RemoveDataH\x00R\n" +
-	"removeData\x12P\n" +
+	"removeData\x12A\n" +
+	"\freserve_data\x18P \x01(\v2\x1c.honua.gitops.v1.ReserveDataH\x00R\vreserveData\x12>\n" +
+	"\vrecord_data\x18Q \x01(\v2\x1b.honua.gitops.v1.RecordDataH\x00R\n" +
+	"recordData\x12>\n" +
+	"\vdetach_data\x18R \x01(\v2\x1b.honua.gitops.v1.DetachDataH\x00R\n" +
+	"detachData\x12J\n" +
+	"\x0frecord_progress\x18S \x01(\v2\x1f.honua.gitops.v1.RecordProgressH\x00R\x0erecordProgress\x12P\n" +
 	"\x11replan_deployment\x18F \x01(\v2!.honua.gitops.v1.ReplanDeploymentH\x00R\x10replanDeployment\x12G\n" +
 	"\x0estore_manifest\x18G \x01(\v2\x1e.honua.gitops.v1.StoreManifestH\x00R\rstoreManifest\x12M\n" +
 	"\x10observe_ancestry\x18H \x01(\v2 .honua.gitops.v1.ObserveAncestryH\x00R\x0fobserveAncestry\x12D\n" +
@@ -6262,7 +6744,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
 	"\x04role\x18\x03 \x01(\tR\x04role\x12\x16\n" +
-	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xa8\b\n" +
+	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xc0\b\n" +
 	"\x10CreateDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x17\n" +
@@ -6295,7 +6777,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x14contributors_unknown\x18\x1a \x01(\bR\x13contributorsUnknown\x12*\n" +
 	"\x11earlier_begins_ms\x18\x1b \x01(\x03R\x0fearlierBeginsMs\x12\x10\n" +
 	"\x03tag\x18\x1c \x01(\tR\x03tag\x12\x14\n" +
-	"\x05risks\x18\x1d \x01(\fR\x05risks\"\xb1\x02\n" +
+	"\x05risks\x18\x1d \x01(\fR\x05risks\x12\x16\n" +
+	"\x06voters\x18\x1e \x03(\tR\x06voters\"\xb1\x02\n" +
 	"\x10ReplanDeployment\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12(\n" +
 	"\x10expected_plan_id\x18\x02 \x01(\tR\x0eexpectedPlanId\x12\x1e\n" +
@@ -6349,12 +6832,13 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12#\n" +
 	"\rdeployment_id\x18\x03 \x01(\tR\fdeploymentId\x12E\n" +
 	"\fparticipants\x18\x04 \x03(\v2!.honua.gitops.v1.ParticipantValueR\fparticipants\x12\x16\n" +
-	"\x06voters\x18\x05 \x03(\tR\x06voters\"\x80\x01\n" +
+	"\x06voters\x18\x05 \x03(\tR\x06voters\"\x9e\x01\n" +
 	"\vAnswerValue\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
 	"\baccepted\x18\x03 \x01(\bR\baccepted\x12\x1a\n" +
-	"\bproblems\x18\x04 \x03(\tR\bproblems\"\xec\x01\n" +
+	"\bproblems\x18\x04 \x03(\tR\bproblems\x12\x1c\n" +
+	"\tabstained\x18\x05 \x01(\bR\tabstained\"\xec\x01\n" +
 	"\rRecordStaging\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -6454,12 +6938,13 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x1a\n" +
 	"\bsequence\x18\x03 \x01(\rR\bsequence\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x12\x12\n" +
-	"\x04data\x18\x05 \x01(\fR\x04data\"r\n" +
+	"\x04data\x18\x05 \x01(\fR\x04data\"\x8a\x01\n" +
 	"\rRestoreBackup\x12\x1b\n" +
 	"\tupload_id\x18\x01 \x01(\tR\buploadId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"%\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06voters\x18\x05 \x03(\tR\x06voters\"%\n" +
 	"\vRaiseFormat\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\"\xde\x01\n" +
 	"\rImportHistory\x12 \n" +
@@ -6541,7 +7026,38 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\venvironment\x18\x06 \x01(\tR\venvironment\x12\x1a\n" +
 	"\bsequence\x18\a \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05value\x18\b \x01(\x04R\x05value\x12\x1a\n" +
-	"\breplayed\x18\t \x01(\bR\breplayed*\x80\x01\n" +
+	"\breplayed\x18\t \x01(\bR\breplayed\"\xc3\x01\n" +
+	"\vReserveData\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x16\n" +
+	"\x06commit\x18\x03 \x01(\tR\x06commit\x12\x16\n" +
+	"\x06offset\x18\x04 \x01(\rR\x06offset\x12\x14\n" +
+	"\x05total\x18\x05 \x01(\rR\x05total\x124\n" +
+	"\x05files\x18\x06 \x03(\v2\x1e.honua.gitops.v1.DataReferenceR\x05files\"O\n" +
+	"\rDataReference\x12\x16\n" +
+	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
+	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\"\xa4\x01\n" +
+	"\n" +
+	"RecordData\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
+	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x14\n" +
+	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x12\n" +
+	"\x04held\x18\x04 \x03(\tR\x04held\x12\x18\n" +
+	"\amissing\x18\x05 \x03(\tR\amissing\x12\x17\n" +
+	"\ano_room\x18\x06 \x03(\tR\x06noRoom\"<\n" +
+	"\n" +
+	"DetachData\x12\x16\n" +
+	"\x06sha256\x18\x01 \x03(\tR\x06sha256\x12\x16\n" +
+	"\x06voters\x18\x02 \x03(\tR\x06voters\"\xc9\x01\n" +
+	"\x0eRecordProgress\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
+	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12 \n" +
+	"\venvironment\x18\x03 \x01(\tR\venvironment\x12\x1c\n" +
+	"\toperation\x18\x04 \x01(\x04R\toperation\x12\x12\n" +
+	"\x04step\x18\x05 \x01(\tR\x04step\x12\x12\n" +
+	"\x04done\x18\x06 \x01(\x03R\x04done\x12\x14\n" +
+	"\x05total\x18\a \x01(\x03R\x05total*\x80\x01\n" +
 	"\tRiskValue\x12\x1a\n" +
 	"\x16RISK_VALUE_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eRISK_VALUE_LOW\x10\x01\x12\x15\n" +
@@ -6575,7 +7091,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),              // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),              // 1: honua.gitops.v1.RoleValue
@@ -6645,7 +7161,12 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*ChangeDelivery)(nil),      // 65: honua.gitops.v1.ChangeDelivery
 	(*CorrectTime)(nil),         // 66: honua.gitops.v1.CorrectTime
 	(*CommandResult)(nil),       // 67: honua.gitops.v1.CommandResult
-	nil,                         // 68: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	(*ReserveData)(nil),         // 68: honua.gitops.v1.ReserveData
+	(*DataReference)(nil),       // 69: honua.gitops.v1.DataReference
+	(*RecordData)(nil),          // 70: honua.gitops.v1.RecordData
+	(*DetachData)(nil),          // 71: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),      // 72: honua.gitops.v1.RecordProgress
+	nil,                         // 73: honua.gitops.v1.SettingsValue.IdentitiesEntry
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,  // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -6689,42 +7210,47 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	7,  // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
 	18, // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
 	19, // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	23, // 41: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
-	25, // 42: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
-	27, // 43: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
-	28, // 44: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
-	13, // 45: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,  // 46: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10, // 47: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,  // 48: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12, // 49: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11, // 50: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	68, // 51: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14, // 52: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13, // 53: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	17, // 54: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	21, // 55: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,  // 56: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,  // 57: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	29, // 58: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	0,  // 59: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	24, // 60: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	21, // 61: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	26, // 62: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	30, // 63: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	32, // 64: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	32, // 65: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	38, // 66: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	54, // 67: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	56, // 68: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,  // 69: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	58, // 70: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,  // 71: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	72, // [72:72] is the sub-list for method output_type
-	72, // [72:72] is the sub-list for method input_type
-	72, // [72:72] is the sub-list for extension type_name
-	72, // [72:72] is the sub-list for extension extendee
-	0,  // [0:72] is the sub-list for field type_name
+	68, // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
+	70, // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
+	71, // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	72, // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	23, // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
+	25, // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
+	27, // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
+	28, // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
+	13, // 49: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,  // 50: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10, // 51: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,  // 52: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12, // 53: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11, // 54: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	73, // 55: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14, // 56: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13, // 57: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	17, // 58: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	21, // 59: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,  // 60: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,  // 61: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	29, // 62: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	0,  // 63: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	24, // 64: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	21, // 65: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	26, // 66: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	30, // 67: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	32, // 68: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	32, // 69: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	38, // 70: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	54, // 71: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	56, // 72: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,  // 73: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	58, // 74: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,  // 75: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	69, // 76: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	77, // [77:77] is the sub-list for method output_type
+	77, // [77:77] is the sub-list for method input_type
+	77, // [77:77] is the sub-list for extension type_name
+	77, // [77:77] is the sub-list for extension extendee
+	0,  // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -6773,6 +7299,10 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_EndSession)(nil),
 		(*Payload_StoreData)(nil),
 		(*Payload_RemoveData)(nil),
+		(*Payload_ReserveData)(nil),
+		(*Payload_RecordData)(nil),
+		(*Payload_DetachData)(nil),
+		(*Payload_RecordProgress)(nil),
 		(*Payload_ReplanDeployment)(nil),
 		(*Payload_StoreManifest)(nil),
 		(*Payload_ObserveAncestry)(nil),
@@ -6784,7 +7314,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   66,
+			NumMessages:   71,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

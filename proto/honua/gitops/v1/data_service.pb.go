@@ -207,9 +207,16 @@ type DataFile struct {
 	// The number of contents that refer to it.
 	Contents uint32 `protobuf:"varint,4,opt,name=contents,proto3" json:"contents,omitempty"`
 	// Set if the file was removed.
-	RemovedBy     string `protobuf:"bytes,5,opt,name=removed_by,json=removedBy,proto3" json:"removed_by,omitempty"`
-	RemovedAtMs   int64  `protobuf:"varint,6,opt,name=removed_at_ms,json=removedAtMs,proto3" json:"removed_at_ms,omitempty"`
-	Reason        string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	RemovedBy   string `protobuf:"bytes,5,opt,name=removed_by,json=removedBy,proto3" json:"removed_by,omitempty"`
+	RemovedAtMs int64  `protobuf:"varint,6,opt,name=removed_at_ms,json=removedAtMs,proto3" json:"removed_at_ms,omitempty"`
+	Reason      string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The oldest commit on record that has the file, and its time.
+	Commit        string `protobuf:"bytes,8,opt,name=commit,proto3" json:"commit,omitempty"`
+	CommittedAtMs int64  `protobuf:"varint,9,opt,name=committed_at_ms,json=committedAtMs,proto3" json:"committed_at_ms,omitempty"`
+	// The environments that keep a version with the file.
+	Environments []string `protobuf:"bytes,10,rep,name=environments,proto3" json:"environments,omitempty"`
+	// The nodes that have it.
+	Nodes         []string `protobuf:"bytes,11,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -293,6 +300,34 @@ func (x *DataFile) GetReason() string {
 	return ""
 }
 
+func (x *DataFile) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *DataFile) GetCommittedAtMs() int64 {
+	if x != nil {
+		return x.CommittedAtMs
+	}
+	return 0
+}
+
+func (x *DataFile) GetEnvironments() []string {
+	if x != nil {
+		return x.Environments
+	}
+	return nil
+}
+
+func (x *DataFile) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
 type RemoveDataFileRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -354,8 +389,10 @@ func (x *RemoveDataFileRequest) GetReason() string {
 }
 
 type RemoveDataFileResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AppliedIndex  uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	AppliedIndex uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The cluster did not have such a file. The hash is refused all the same.
+	Unknown       bool `protobuf:"varint,2,opt,name=unknown,proto3" json:"unknown,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -397,6 +434,13 @@ func (x *RemoveDataFileResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+func (x *RemoveDataFileResponse) GetUnknown() bool {
+	if x != nil {
+		return x.Unknown
+	}
+	return false
+}
+
 var File_honua_gitops_v1_data_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_data_service_proto_rawDesc = "" +
@@ -412,7 +456,7 @@ const file_honua_gitops_v1_data_service_proto_rawDesc = "" +
 	"\x11RemovedDataPlaces\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x16\n" +
 	"\x06places\x18\x02 \x03(\tR\x06places\x12\x14\n" +
-	"\x05error\x18\x03 \x01(\tR\x05error\"\xc1\x01\n" +
+	"\x05error\x18\x03 \x01(\tR\x05error\"\xbb\x02\n" +
 	"\bDataFile\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -421,14 +465,20 @@ const file_honua_gitops_v1_data_service_proto_rawDesc = "" +
 	"\n" +
 	"removed_by\x18\x05 \x01(\tR\tremovedBy\x12\"\n" +
 	"\rremoved_at_ms\x18\x06 \x01(\x03R\vremovedAtMs\x12\x16\n" +
-	"\x06reason\x18\a \x01(\tR\x06reason\"f\n" +
+	"\x06reason\x18\a \x01(\tR\x06reason\x12\x16\n" +
+	"\x06commit\x18\b \x01(\tR\x06commit\x12&\n" +
+	"\x0fcommitted_at_ms\x18\t \x01(\x03R\rcommittedAtMs\x12\"\n" +
+	"\fenvironments\x18\n" +
+	" \x03(\tR\fenvironments\x12\x14\n" +
+	"\x05nodes\x18\v \x03(\tR\x05nodes\"f\n" +
 	"\x15RemoveDataFileRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
 	"\x06sha256\x18\x02 \x01(\tR\x06sha256\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"=\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"W\n" +
 	"\x16RemoveDataFileResponse\x12#\n" +
-	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex2\xd0\x01\n" +
+	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x18\n" +
+	"\aunknown\x18\x02 \x01(\bR\aunknown2\xd0\x01\n" +
 	"\vDataService\x12^\n" +
 	"\rListDataFiles\x12%.honua.gitops.v1.ListDataFilesRequest\x1a&.honua.gitops.v1.ListDataFilesResponse\x12a\n" +
 	"\x0eRemoveDataFile\x12&.honua.gitops.v1.RemoveDataFileRequest\x1a'.honua.gitops.v1.RemoveDataFileResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"

@@ -264,7 +264,9 @@ type WatchDeploymentsRequest struct {
 	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
 	// Events after this index; 0 begins with the present state.
 	// An index that is no longer kept is refused with OUT_OF_RANGE.
-	AfterIndex    uint64 `protobuf:"varint,3,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
+	AfterIndex uint64 `protobuf:"varint,3,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
+	// Also send messages without an event when nodes get on with data files.
+	Progress      bool `protobuf:"varint,4,opt,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -320,13 +322,22 @@ func (x *WatchDeploymentsRequest) GetAfterIndex() uint64 {
 	return 0
 }
 
+func (x *WatchDeploymentsRequest) GetProgress() bool {
+	if x != nil {
+		return x.Progress
+	}
+	return false
+}
+
 type WatchDeploymentsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Resume with this index.
 	Index      uint64      `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
 	Deployment *Deployment `protobuf:"bytes,2,opt,name=deployment,proto3" json:"deployment,omitempty"`
 	// What happened; absent in the first message, which gives the present state.
-	Event         *AuditRecord `protobuf:"bytes,3,opt,name=event,proto3" json:"event,omitempty"`
+	Event *AuditRecord `protobuf:"bytes,3,opt,name=event,proto3" json:"event,omitempty"`
+	// Set in the messages that `progress` asks for. They have a deployment once it exists.
+	Transfer      *DataTransfer `protobuf:"bytes,4,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -378,6 +389,13 @@ func (x *WatchDeploymentsResponse) GetDeployment() *Deployment {
 func (x *WatchDeploymentsResponse) GetEvent() *AuditRecord {
 	if x != nil {
 		return x.Event
+	}
+	return nil
+}
+
+func (x *WatchDeploymentsResponse) GetTransfer() *DataTransfer {
+	if x != nil {
+		return x.Transfer
 	}
 	return nil
 }
@@ -1639,18 +1657,20 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"l\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\x88\x01\n" +
 	"\x17WatchDeploymentsRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vafter_index\x18\x03 \x01(\x04R\n" +
-	"afterIndex\"\xa1\x01\n" +
+	"afterIndex\x12\x1a\n" +
+	"\bprogress\x18\x04 \x01(\bR\bprogress\"\xdc\x01\n" +
 	"\x18WatchDeploymentsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12;\n" +
 	"\n" +
 	"deployment\x18\x02 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x122\n" +
-	"\x05event\x18\x03 \x01(\v2\x1c.honua.gitops.v1.AuditRecordR\x05event\"\x8f\x02\n" +
+	"\x05event\x18\x03 \x01(\v2\x1c.honua.gitops.v1.AuditRecordR\x05event\x129\n" +
+	"\btransfer\x18\x04 \x01(\v2\x1d.honua.gitops.v1.DataTransferR\btransfer\"\x8f\x02\n" +
 	"\x15PlanDeploymentRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12>\n" +
@@ -1816,8 +1836,9 @@ var file_honua_gitops_v1_deployment_service_proto_goTypes = []any{
 	(Consistency)(0),                   // 23: honua.gitops.v1.Consistency
 	(*Deployment)(nil),                 // 24: honua.gitops.v1.Deployment
 	(*AuditRecord)(nil),                // 25: honua.gitops.v1.AuditRecord
-	(*Plan)(nil),                       // 26: honua.gitops.v1.Plan
-	(*Activation)(nil),                 // 27: honua.gitops.v1.Activation
+	(*DataTransfer)(nil),               // 26: honua.gitops.v1.DataTransfer
+	(*Plan)(nil),                       // 27: honua.gitops.v1.Plan
+	(*Activation)(nil),                 // 28: honua.gitops.v1.Activation
 }
 var file_honua_gitops_v1_deployment_service_proto_depIdxs = []int32{
 	23, // 0: honua.gitops.v1.ListDeploymentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
@@ -1826,43 +1847,44 @@ var file_honua_gitops_v1_deployment_service_proto_depIdxs = []int32{
 	24, // 3: honua.gitops.v1.GetDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
 	24, // 4: honua.gitops.v1.WatchDeploymentsResponse.deployment:type_name -> honua.gitops.v1.Deployment
 	25, // 5: honua.gitops.v1.WatchDeploymentsResponse.event:type_name -> honua.gitops.v1.AuditRecord
-	23, // 6: honua.gitops.v1.PlanDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	26, // 7: honua.gitops.v1.PlanDeploymentResponse.plan:type_name -> honua.gitops.v1.Plan
-	24, // 8: honua.gitops.v1.PlanDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	10, // 9: honua.gitops.v1.PlanDeploymentResponse.files:type_name -> honua.gitops.v1.FileDifference
-	27, // 10: honua.gitops.v1.PlanDeploymentResponse.replaces:type_name -> honua.gitops.v1.Activation
-	8,  // 11: honua.gitops.v1.PlanDeploymentResponse.values:type_name -> honua.gitops.v1.ChangedValue
-	9,  // 12: honua.gitops.v1.PlanDeploymentResponse.commits:type_name -> honua.gitops.v1.PlannedCommit
-	24, // 13: honua.gitops.v1.ApproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	24, // 14: honua.gitops.v1.RejectDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	24, // 15: honua.gitops.v1.CancelDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	24, // 16: honua.gitops.v1.RetryDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	24, // 17: honua.gitops.v1.RollbackDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	0,  // 18: honua.gitops.v1.DeploymentService.ListDeployments:input_type -> honua.gitops.v1.ListDeploymentsRequest
-	2,  // 19: honua.gitops.v1.DeploymentService.GetDeployment:input_type -> honua.gitops.v1.GetDeploymentRequest
-	4,  // 20: honua.gitops.v1.DeploymentService.WatchDeployments:input_type -> honua.gitops.v1.WatchDeploymentsRequest
-	6,  // 21: honua.gitops.v1.DeploymentService.PlanDeployment:input_type -> honua.gitops.v1.PlanDeploymentRequest
-	11, // 22: honua.gitops.v1.DeploymentService.ApproveDeployment:input_type -> honua.gitops.v1.ApproveDeploymentRequest
-	13, // 23: honua.gitops.v1.DeploymentService.RejectDeployment:input_type -> honua.gitops.v1.RejectDeploymentRequest
-	15, // 24: honua.gitops.v1.DeploymentService.CancelDeployment:input_type -> honua.gitops.v1.CancelDeploymentRequest
-	17, // 25: honua.gitops.v1.DeploymentService.RetryDeployment:input_type -> honua.gitops.v1.RetryDeploymentRequest
-	19, // 26: honua.gitops.v1.DeploymentService.RollbackDeployment:input_type -> honua.gitops.v1.RollbackDeploymentRequest
-	21, // 27: honua.gitops.v1.DeploymentService.OpenDataSource:input_type -> honua.gitops.v1.OpenDataSourceRequest
-	1,  // 28: honua.gitops.v1.DeploymentService.ListDeployments:output_type -> honua.gitops.v1.ListDeploymentsResponse
-	3,  // 29: honua.gitops.v1.DeploymentService.GetDeployment:output_type -> honua.gitops.v1.GetDeploymentResponse
-	5,  // 30: honua.gitops.v1.DeploymentService.WatchDeployments:output_type -> honua.gitops.v1.WatchDeploymentsResponse
-	7,  // 31: honua.gitops.v1.DeploymentService.PlanDeployment:output_type -> honua.gitops.v1.PlanDeploymentResponse
-	12, // 32: honua.gitops.v1.DeploymentService.ApproveDeployment:output_type -> honua.gitops.v1.ApproveDeploymentResponse
-	14, // 33: honua.gitops.v1.DeploymentService.RejectDeployment:output_type -> honua.gitops.v1.RejectDeploymentResponse
-	16, // 34: honua.gitops.v1.DeploymentService.CancelDeployment:output_type -> honua.gitops.v1.CancelDeploymentResponse
-	18, // 35: honua.gitops.v1.DeploymentService.RetryDeployment:output_type -> honua.gitops.v1.RetryDeploymentResponse
-	20, // 36: honua.gitops.v1.DeploymentService.RollbackDeployment:output_type -> honua.gitops.v1.RollbackDeploymentResponse
-	22, // 37: honua.gitops.v1.DeploymentService.OpenDataSource:output_type -> honua.gitops.v1.OpenDataSourceResponse
-	28, // [28:38] is the sub-list for method output_type
-	18, // [18:28] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	26, // 6: honua.gitops.v1.WatchDeploymentsResponse.transfer:type_name -> honua.gitops.v1.DataTransfer
+	23, // 7: honua.gitops.v1.PlanDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	27, // 8: honua.gitops.v1.PlanDeploymentResponse.plan:type_name -> honua.gitops.v1.Plan
+	24, // 9: honua.gitops.v1.PlanDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	10, // 10: honua.gitops.v1.PlanDeploymentResponse.files:type_name -> honua.gitops.v1.FileDifference
+	28, // 11: honua.gitops.v1.PlanDeploymentResponse.replaces:type_name -> honua.gitops.v1.Activation
+	8,  // 12: honua.gitops.v1.PlanDeploymentResponse.values:type_name -> honua.gitops.v1.ChangedValue
+	9,  // 13: honua.gitops.v1.PlanDeploymentResponse.commits:type_name -> honua.gitops.v1.PlannedCommit
+	24, // 14: honua.gitops.v1.ApproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	24, // 15: honua.gitops.v1.RejectDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	24, // 16: honua.gitops.v1.CancelDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	24, // 17: honua.gitops.v1.RetryDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	24, // 18: honua.gitops.v1.RollbackDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	0,  // 19: honua.gitops.v1.DeploymentService.ListDeployments:input_type -> honua.gitops.v1.ListDeploymentsRequest
+	2,  // 20: honua.gitops.v1.DeploymentService.GetDeployment:input_type -> honua.gitops.v1.GetDeploymentRequest
+	4,  // 21: honua.gitops.v1.DeploymentService.WatchDeployments:input_type -> honua.gitops.v1.WatchDeploymentsRequest
+	6,  // 22: honua.gitops.v1.DeploymentService.PlanDeployment:input_type -> honua.gitops.v1.PlanDeploymentRequest
+	11, // 23: honua.gitops.v1.DeploymentService.ApproveDeployment:input_type -> honua.gitops.v1.ApproveDeploymentRequest
+	13, // 24: honua.gitops.v1.DeploymentService.RejectDeployment:input_type -> honua.gitops.v1.RejectDeploymentRequest
+	15, // 25: honua.gitops.v1.DeploymentService.CancelDeployment:input_type -> honua.gitops.v1.CancelDeploymentRequest
+	17, // 26: honua.gitops.v1.DeploymentService.RetryDeployment:input_type -> honua.gitops.v1.RetryDeploymentRequest
+	19, // 27: honua.gitops.v1.DeploymentService.RollbackDeployment:input_type -> honua.gitops.v1.RollbackDeploymentRequest
+	21, // 28: honua.gitops.v1.DeploymentService.OpenDataSource:input_type -> honua.gitops.v1.OpenDataSourceRequest
+	1,  // 29: honua.gitops.v1.DeploymentService.ListDeployments:output_type -> honua.gitops.v1.ListDeploymentsResponse
+	3,  // 30: honua.gitops.v1.DeploymentService.GetDeployment:output_type -> honua.gitops.v1.GetDeploymentResponse
+	5,  // 31: honua.gitops.v1.DeploymentService.WatchDeployments:output_type -> honua.gitops.v1.WatchDeploymentsResponse
+	7,  // 32: honua.gitops.v1.DeploymentService.PlanDeployment:output_type -> honua.gitops.v1.PlanDeploymentResponse
+	12, // 33: honua.gitops.v1.DeploymentService.ApproveDeployment:output_type -> honua.gitops.v1.ApproveDeploymentResponse
+	14, // 34: honua.gitops.v1.DeploymentService.RejectDeployment:output_type -> honua.gitops.v1.RejectDeploymentResponse
+	16, // 35: honua.gitops.v1.DeploymentService.CancelDeployment:output_type -> honua.gitops.v1.CancelDeploymentResponse
+	18, // 36: honua.gitops.v1.DeploymentService.RetryDeployment:output_type -> honua.gitops.v1.RetryDeploymentResponse
+	20, // 37: honua.gitops.v1.DeploymentService.RollbackDeployment:output_type -> honua.gitops.v1.RollbackDeploymentResponse
+	22, // 38: honua.gitops.v1.DeploymentService.OpenDataSource:output_type -> honua.gitops.v1.OpenDataSourceResponse
+	29, // [29:39] is the sub-list for method output_type
+	19, // [19:29] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_deployment_service_proto_init() }

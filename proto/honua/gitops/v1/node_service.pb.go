@@ -1278,8 +1278,10 @@ type StageResponse struct {
 	Accepted    bool                   `protobuf:"varint,3,opt,name=accepted,proto3" json:"accepted,omitempty"`
 	Problems    []string               `protobuf:"bytes,4,rep,name=problems,proto3" json:"problems,omitempty"`
 	// Services in the content, for the log and the plan's duration.
-	Services      uint32 `protobuf:"varint,5,opt,name=services,proto3" json:"services,omitempty"`
-	DurationMs    uint64 `protobuf:"varint,6,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	Services   uint32 `protobuf:"varint,5,opt,name=services,proto3" json:"services,omitempty"`
+	DurationMs uint64 `protobuf:"varint,6,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
+	// The node has no room for the data files, and leaves the decision to the others.
+	Abstained     bool `protobuf:"varint,7,opt,name=abstained,proto3" json:"abstained,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1354,6 +1356,13 @@ func (x *StageResponse) GetDurationMs() uint64 {
 		return x.DurationMs
 	}
 	return 0
+}
+
+func (x *StageResponse) GetAbstained() bool {
+	if x != nil {
+		return x.Abstained
+	}
+	return false
 }
 
 type VerifyRequest struct {
@@ -1665,7 +1674,9 @@ type GetNodeStatusResponse struct {
 	// What is wrong with the node and takes nothing from what it serves.
 	Warnings []string `protobuf:"bytes,20,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// Where the node still has data files that were removed by applied_index.
-	RemovedData   []string `protobuf:"bytes,21,rep,name=removed_data,json=removedData,proto3" json:"removed_data,omitempty"`
+	RemovedData []string `protobuf:"bytes,21,rep,name=removed_data,json=removedData,proto3" json:"removed_data,omitempty"`
+	// The free space on the disk of the data directory; 0 if it is not known.
+	FreeBytes     int64 `protobuf:"varint,22,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1845,6 +1856,13 @@ func (x *GetNodeStatusResponse) GetRemovedData() []string {
 		return x.RemovedData
 	}
 	return nil
+}
+
+func (x *GetNodeStatusResponse) GetFreeBytes() int64 {
+	if x != nil {
+		return x.FreeBytes
+	}
+	return 0
 }
 
 // ChangeKeyringRequest asks for one step; none only lists.
@@ -2309,7 +2327,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\rdeployment_id\x18\x02 \x01(\tR\fdeploymentId\x12\x16\n" +
 	"\x06digest\x18\x03 \x01(\tR\x06digest\x12\x1c\n" +
 	"\toperation\x18\x04 \x01(\x04R\toperation\x12\x14\n" +
-	"\x05index\x18\x05 \x01(\x04R\x05index\"\xbf\x01\n" +
+	"\x05index\x18\x05 \x01(\x04R\x05index\"\xdd\x01\n" +
 	"\rStageResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
@@ -2317,7 +2335,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\bproblems\x18\x04 \x03(\tR\bproblems\x12\x1a\n" +
 	"\bservices\x18\x05 \x01(\rR\bservices\x12\x1f\n" +
 	"\vduration_ms\x18\x06 \x01(\x04R\n" +
-	"durationMs\"\x8a\x01\n" +
+	"durationMs\x12\x1c\n" +
+	"\tabstained\x18\a \x01(\bR\tabstained\"\x8a\x01\n" +
 	"\rVerifyRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12)\n" +
 	"\x10activation_index\x18\x02 \x01(\x04R\x0factivationIndex\x12\x16\n" +
@@ -2337,7 +2356,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x10activation_index\x18\x03 \x01(\x04R\x0factivationIndex\x12\x16\n" +
 	"\x06digest\x18\x04 \x01(\tR\x06digest\x12\x18\n" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
-	"\amessage\x18\x06 \x01(\tR\amessage\"\xec\x06\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\"\x8b\a\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -2362,7 +2381,9 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x0egossip_address\x18\x0f \x01(\tR\rgossipAddress\x12Z\n" +
 	"\fown_settings\x18\x10 \x03(\v27.honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntryR\vownSettings\x12\x1a\n" +
 	"\bwarnings\x18\x14 \x03(\tR\bwarnings\x12!\n" +
-	"\fremoved_data\x18\x15 \x03(\tR\vremovedData\x1a>\n" +
+	"\fremoved_data\x18\x15 \x03(\tR\vremovedData\x12\x1d\n" +
+	"\n" +
+	"free_bytes\x18\x16 \x01(\x03R\tfreeBytes\x1a>\n" +
 	"\x10OwnSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +

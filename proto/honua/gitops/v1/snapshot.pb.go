@@ -57,7 +57,10 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_RESTRICTIONS SnapshotKind = 25
 	SnapshotKind_SNAPSHOT_KIND_MANIFEST     SnapshotKind = 30
 	SnapshotKind_SNAPSHOT_KIND_TRIAL        SnapshotKind = 31
-	SnapshotKind_SNAPSHOT_KIND_TRAILER      SnapshotKind = 127
+	SnapshotKind_SNAPSHOT_KIND_RESERVATION  SnapshotKind = 40
+	// Only in backups, and no part of the state.
+	SnapshotKind_SNAPSHOT_KIND_DATA_PART SnapshotKind = 126
+	SnapshotKind_SNAPSHOT_KIND_TRAILER   SnapshotKind = 127
 )
 
 // Enum value maps for SnapshotKind.
@@ -83,6 +86,8 @@ var (
 		25:  "SNAPSHOT_KIND_RESTRICTIONS",
 		30:  "SNAPSHOT_KIND_MANIFEST",
 		31:  "SNAPSHOT_KIND_TRIAL",
+		40:  "SNAPSHOT_KIND_RESERVATION",
+		126: "SNAPSHOT_KIND_DATA_PART",
 		127: "SNAPSHOT_KIND_TRAILER",
 	}
 	SnapshotKind_value = map[string]int32{
@@ -106,6 +111,8 @@ var (
 		"SNAPSHOT_KIND_RESTRICTIONS": 25,
 		"SNAPSHOT_KIND_MANIFEST":     30,
 		"SNAPSHOT_KIND_TRIAL":        31,
+		"SNAPSHOT_KIND_RESERVATION":  40,
+		"SNAPSHOT_KIND_DATA_PART":    126,
 		"SNAPSHOT_KIND_TRAILER":      127,
 	}
 )
@@ -2295,6 +2302,7 @@ type OperationRecord struct {
 	Reason          string                 `protobuf:"bytes,15,opt,name=reason,proto3" json:"reason,omitempty"`
 	Cause           string                 `protobuf:"bytes,16,opt,name=cause,proto3" json:"cause,omitempty"`
 	Services        uint32                 `protobuf:"varint,17,opt,name=services,proto3" json:"services,omitempty"`
+	Progress        []*ProgressRecord      `protobuf:"bytes,18,rep,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2448,6 +2456,13 @@ func (x *OperationRecord) GetServices() uint32 {
 	return 0
 }
 
+func (x *OperationRecord) GetProgress() []*ProgressRecord {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
 type ParticipantRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	NodeId        string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
@@ -2455,6 +2470,7 @@ type ParticipantRecord struct {
 	Staged        RecordedAnswer         `protobuf:"varint,3,opt,name=staged,proto3,enum=honua.gitops.v1.RecordedAnswer" json:"staged,omitempty"`
 	Verified      RecordedAnswer         `protobuf:"varint,4,opt,name=verified,proto3,enum=honua.gitops.v1.RecordedAnswer" json:"verified,omitempty"`
 	Problems      []string               `protobuf:"bytes,5,rep,name=problems,proto3" json:"problems,omitempty"`
+	Abstained     bool                   `protobuf:"varint,6,opt,name=abstained,proto3" json:"abstained,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2522,6 +2538,13 @@ func (x *ParticipantRecord) GetProblems() []string {
 		return x.Problems
 	}
 	return nil
+}
+
+func (x *ParticipantRecord) GetAbstained() bool {
+	if x != nil {
+		return x.Abstained
+	}
+	return false
 }
 
 type OutcomeRecord struct {
@@ -4178,7 +4201,12 @@ type DataFileRecord struct {
 	// Entries of the log up to this index may have the removed file.
 	RemovedIndex uint64 `protobuf:"varint,13,opt,name=removed_index,json=removedIndex,proto3" json:"removed_index,omitempty"`
 	// The digests of removed contents that had the whole file.
-	Contents      []string `protobuf:"bytes,14,rep,name=contents,proto3" json:"contents,omitempty"`
+	Contents []string `protobuf:"bytes,14,rep,name=contents,proto3" json:"contents,omitempty"`
+	// The bytes are on the disks of the nodes, and not in parts.
+	Detached      bool              `protobuf:"varint,15,opt,name=detached,proto3" json:"detached,omitempty"`
+	Copies        []*DataCopyRecord `protobuf:"bytes,16,rep,name=copies,proto3" json:"copies,omitempty"`
+	Reservations  uint32            `protobuf:"varint,17,opt,name=reservations,proto3" json:"reservations,omitempty"`
+	Since         uint64            `protobuf:"varint,18,opt,name=since,proto3" json:"since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4309,6 +4337,34 @@ func (x *DataFileRecord) GetContents() []string {
 		return x.Contents
 	}
 	return nil
+}
+
+func (x *DataFileRecord) GetDetached() bool {
+	if x != nil {
+		return x.Detached
+	}
+	return false
+}
+
+func (x *DataFileRecord) GetCopies() []*DataCopyRecord {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+func (x *DataFileRecord) GetReservations() uint32 {
+	if x != nil {
+		return x.Reservations
+	}
+	return 0
+}
+
+func (x *DataFileRecord) GetSince() uint64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
 }
 
 // BundleKey is what the state hash covers of a bundle: its digest stands for
@@ -6058,6 +6114,361 @@ func (x *RestrictionsRecord) GetEntries() []string {
 	return nil
 }
 
+// DataCopyRecord says that a node has a data file, or has no room for it.
+type DataCopyRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	NodeId        string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	Incarnation   string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	NoRoom        bool                   `protobuf:"varint,3,opt,name=no_room,json=noRoom,proto3" json:"no_room,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DataCopyRecord) Reset() {
+	*x = DataCopyRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DataCopyRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DataCopyRecord) ProtoMessage() {}
+
+func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
+func (*DataCopyRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *DataCopyRecord) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *DataCopyRecord) GetIncarnation() string {
+	if x != nil {
+		return x.Incarnation
+	}
+	return ""
+}
+
+func (x *DataCopyRecord) GetNoRoom() bool {
+	if x != nil {
+		return x.NoRoom
+	}
+	return false
+}
+
+// ReservationRecord keeps data files to which no deployment refers yet.
+type ReservationRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Digest        string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	Commit        string                 `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`
+	Total         uint32                 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
+	Files         []*DataReferenceRecord `protobuf:"bytes,5,rep,name=files,proto3" json:"files,omitempty"`
+	At            int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`
+	Progress      []*ProgressRecord      `protobuf:"bytes,7,rep,name=progress,proto3" json:"progress,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReservationRecord) Reset() {
+	*x = ReservationRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReservationRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReservationRecord) ProtoMessage() {}
+
+func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
+func (*ReservationRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *ReservationRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *ReservationRecord) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *ReservationRecord) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *ReservationRecord) GetTotal() uint32 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *ReservationRecord) GetFiles() []*DataReferenceRecord {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *ReservationRecord) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *ReservationRecord) GetProgress() []*ProgressRecord {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
+// DataReferenceRecord names a data file.
+type DataReferenceRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sha256        string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Size          int64                  `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DataReferenceRecord) Reset() {
+	*x = DataReferenceRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DataReferenceRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DataReferenceRecord) ProtoMessage() {}
+
+func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
+func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *DataReferenceRecord) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
+}
+
+func (x *DataReferenceRecord) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *DataReferenceRecord) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+// ProgressRecord says how far a node has come with data files.
+type ProgressRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	NodeId        string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	Step          string                 `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	Done          int64                  `protobuf:"varint,3,opt,name=done,proto3" json:"done,omitempty"`
+	Total         int64                  `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
+	Since         int64                  `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProgressRecord) Reset() {
+	*x = ProgressRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProgressRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProgressRecord) ProtoMessage() {}
+
+func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
+func (*ProgressRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *ProgressRecord) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *ProgressRecord) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *ProgressRecord) GetDone() int64 {
+	if x != nil {
+		return x.Done
+	}
+	return 0
+}
+
+func (x *ProgressRecord) GetTotal() int64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *ProgressRecord) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+// BackupDataPart is a part of a data file. The parts of a file follow each other.
+type BackupDataPart struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Sha256 string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	// The size of the whole file.
+	Size int64 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	// 240 KiB of the file, the last part less; compressed.
+	Data          []byte `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupDataPart) Reset() {
+	*x = BackupDataPart{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupDataPart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupDataPart) ProtoMessage() {}
+
+func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
+func (*BackupDataPart) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *BackupDataPart) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
+}
+
+func (x *BackupDataPart) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *BackupDataPart) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
 var File_honua_gitops_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
@@ -6240,7 +6651,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x04 \x01(\x03R\x05until\"\xdc\x04\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\"\x99\x05\n" +
 	"\x0fOperationRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x1d.honua.gitops.v1.RecordedKindR\x04kind\x12#\n" +
@@ -6259,13 +6670,15 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05actor\x18\x0e \x01(\tR\x05actor\x12\x16\n" +
 	"\x06reason\x18\x0f \x01(\tR\x06reason\x12\x14\n" +
 	"\x05cause\x18\x10 \x01(\tR\x05cause\x12\x1a\n" +
-	"\bservices\x18\x11 \x01(\rR\bservices\"\xe0\x01\n" +
+	"\bservices\x18\x11 \x01(\rR\bservices\x12;\n" +
+	"\bprogress\x18\x12 \x03(\v2\x1f.honua.gitops.v1.ProgressRecordR\bprogress\"\xfe\x01\n" +
 	"\x11ParticipantRecord\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x127\n" +
 	"\x06staged\x18\x03 \x01(\x0e2\x1f.honua.gitops.v1.RecordedAnswerR\x06staged\x12;\n" +
 	"\bverified\x18\x04 \x01(\x0e2\x1f.honua.gitops.v1.RecordedAnswerR\bverified\x12\x1a\n" +
-	"\bproblems\x18\x05 \x03(\tR\bproblems\"\xdc\x01\n" +
+	"\bproblems\x18\x05 \x03(\tR\bproblems\x12\x1c\n" +
+	"\tabstained\x18\x06 \x01(\bR\tabstained\"\xdc\x01\n" +
 	"\rOutcomeRecord\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\x04R\toperation\x121\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x1d.honua.gitops.v1.RecordedKindR\x04kind\x12#\n" +
@@ -6436,7 +6849,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\tstored_at\x18\x05 \x01(\x04R\bstoredAt\x12\x12\n" +
 	"\x04refs\x18\x06 \x01(\rR\x04refs\x12\x12\n" +
 	"\x04data\x18\a \x03(\tR\x04data\x12\"\n" +
-	"\frestrictions\x18\b \x03(\tR\frestrictions\"\xfc\x02\n" +
+	"\frestrictions\x18\b \x03(\tR\frestrictions\"\x8b\x04\n" +
 	"\x0eDataFileRecord\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
@@ -6454,7 +6867,11 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\rremoved_at_ms\x18\v \x01(\x03R\vremovedAtMs\x12\x16\n" +
 	"\x06reason\x18\f \x01(\tR\x06reason\x12#\n" +
 	"\rremoved_index\x18\r \x01(\x04R\fremovedIndex\x12\x1a\n" +
-	"\bcontents\x18\x0e \x03(\tR\bcontents\"\xac\x01\n" +
+	"\bcontents\x18\x0e \x03(\tR\bcontents\x12\x1a\n" +
+	"\bdetached\x18\x0f \x01(\bR\bdetached\x127\n" +
+	"\x06copies\x18\x10 \x03(\v2\x1f.honua.gitops.v1.DataCopyRecordR\x06copies\x12\"\n" +
+	"\freservations\x18\x11 \x01(\rR\freservations\x12\x14\n" +
+	"\x05since\x18\x12 \x01(\x04R\x05since\"\xac\x01\n" +
 	"\tBundleKey\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12'\n" +
 	"\x0fcompressed_size\x18\x02 \x01(\x04R\x0ecompressedSize\x12\x19\n" +
@@ -6617,7 +7034,33 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x04role\x18\x02 \x01(\x0e2\x1d.honua.gitops.v1.RecordedRoleR\x04role\"P\n" +
 	"\x12RestrictionsRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x18\n" +
-	"\aentries\x18\x02 \x03(\tR\aentries*\xc8\x04\n" +
+	"\aentries\x18\x02 \x03(\tR\aentries\"d\n" +
+	"\x0eDataCopyRecord\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
+	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x17\n" +
+	"\ano_room\x18\x03 \x01(\bR\x06noRoom\"\x84\x02\n" +
+	"\x11ReservationRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x16\n" +
+	"\x06commit\x18\x03 \x01(\tR\x06commit\x12\x14\n" +
+	"\x05total\x18\x04 \x01(\rR\x05total\x12:\n" +
+	"\x05files\x18\x05 \x03(\v2$.honua.gitops.v1.DataReferenceRecordR\x05files\x12\x0e\n" +
+	"\x02at\x18\x06 \x01(\x03R\x02at\x12;\n" +
+	"\bprogress\x18\a \x03(\v2\x1f.honua.gitops.v1.ProgressRecordR\bprogress\"U\n" +
+	"\x13DataReferenceRecord\x12\x16\n" +
+	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
+	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
+	"\x04path\x18\x03 \x01(\tR\x04path\"}\n" +
+	"\x0eProgressRecord\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x12\x12\n" +
+	"\x04done\x18\x03 \x01(\x03R\x04done\x12\x14\n" +
+	"\x05total\x18\x04 \x01(\x03R\x05total\x12\x14\n" +
+	"\x05since\x18\x05 \x01(\x03R\x05since\"P\n" +
+	"\x0eBackupDataPart\x12\x16\n" +
+	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
+	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data*\x84\x05\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -6639,7 +7082,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x13SNAPSHOT_KIND_TOKEN\x10\x14\x12\x1e\n" +
 	"\x1aSNAPSHOT_KIND_RESTRICTIONS\x10\x19\x12\x1a\n" +
 	"\x16SNAPSHOT_KIND_MANIFEST\x10\x1e\x12\x17\n" +
-	"\x13SNAPSHOT_KIND_TRIAL\x10\x1f\x12\x19\n" +
+	"\x13SNAPSHOT_KIND_TRIAL\x10\x1f\x12\x1d\n" +
+	"\x19SNAPSHOT_KIND_RESERVATION\x10(\x12\x1b\n" +
+	"\x17SNAPSHOT_KIND_DATA_PART\x10~\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_TRAILER\x10\x7f*\x86\x02\n" +
 	"\rRecordedState\x12\x1e\n" +
 	"\x1aRECORDED_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
@@ -6714,7 +7159,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -6778,13 +7223,18 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*TokenRecord)(nil),               // 59: honua.gitops.v1.TokenRecord
 	(*GrantRecord)(nil),               // 60: honua.gitops.v1.GrantRecord
 	(*RestrictionsRecord)(nil),        // 61: honua.gitops.v1.RestrictionsRecord
-	nil,                               // 62: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	(*DataCopyRecord)(nil),            // 62: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 63: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 64: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 65: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 66: honua.gitops.v1.BackupDataPart
+	nil,                               // 67: honua.gitops.v1.SettingsRecord.IdentitiesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	12, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	23, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	14, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	62, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	67, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	13, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	16, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	15, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -6805,47 +7255,51 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	2,  // 21: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	39, // 22: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
 	25, // 23: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	6,  // 24: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
-	6,  // 25: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
-	5,  // 26: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	37, // 27: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
-	4,  // 28: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	1,  // 29: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
-	2,  // 30: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	3,  // 31: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	38, // 32: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
-	16, // 33: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	16, // 34: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
-	39, // 35: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	28, // 36: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
-	25, // 37: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	29, // 38: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
-	30, // 39: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
-	35, // 40: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
-	32, // 41: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
-	34, // 42: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
-	36, // 43: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
-	1,  // 44: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
-	1,  // 45: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
-	2,  // 46: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	5,  // 47: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	47, // 48: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	50, // 49: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	51, // 50: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
-	7,  // 51: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
-	4,  // 52: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	55, // 53: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	53, // 54: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	56, // 55: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	57, // 56: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	53, // 57: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	60, // 58: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	8,  // 59: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	60, // [60:60] is the sub-list for method output_type
-	60, // [60:60] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	65, // 24: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	6,  // 25: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
+	6,  // 26: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
+	5,  // 27: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	37, // 28: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	4,  // 29: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	1,  // 30: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
+	2,  // 31: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	3,  // 32: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
+	38, // 33: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
+	16, // 34: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	16, // 35: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
+	39, // 36: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	28, // 37: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
+	25, // 38: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	29, // 39: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
+	30, // 40: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
+	35, // 41: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
+	32, // 42: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
+	34, // 43: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
+	36, // 44: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	1,  // 45: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
+	1,  // 46: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
+	2,  // 47: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	5,  // 48: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	62, // 49: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	47, // 50: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	50, // 51: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	51, // 52: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	7,  // 53: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
+	4,  // 54: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	55, // 55: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	53, // 56: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	56, // 57: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	57, // 58: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	53, // 59: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	60, // 60: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	8,  // 61: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	64, // 62: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	65, // 63: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	64, // [64:64] is the sub-list for method output_type
+	64, // [64:64] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -6859,7 +7313,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   54,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

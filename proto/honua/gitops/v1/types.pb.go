@@ -519,8 +519,12 @@ type NodeProgress struct {
 	Verified    bool                   `protobuf:"varint,5,opt,name=verified,proto3" json:"verified,omitempty"`
 	Unavailable bool                   `protobuf:"varint,6,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
 	// The activation index that the node is known to serve.
-	ServedIndex   uint64   `protobuf:"varint,7,opt,name=served_index,json=servedIndex,proto3" json:"served_index,omitempty"`
-	Problems      []string `protobuf:"bytes,8,rep,name=problems,proto3" json:"problems,omitempty"`
+	ServedIndex uint64   `protobuf:"varint,7,opt,name=served_index,json=servedIndex,proto3" json:"served_index,omitempty"`
+	Problems    []string `protobuf:"bytes,8,rep,name=problems,proto3" json:"problems,omitempty"`
+	// How far the node has come with the data files, while it stages.
+	Data *DataProgress `protobuf:"bytes,9,opt,name=data,proto3" json:"data,omitempty"`
+	// The node has no room for the data files, and goes on serving what it has.
+	Abstained     bool `protobuf:"varint,10,opt,name=abstained,proto3" json:"abstained,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -609,6 +613,20 @@ func (x *NodeProgress) GetProblems() []string {
 		return x.Problems
 	}
 	return nil
+}
+
+func (x *NodeProgress) GetData() *DataProgress {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *NodeProgress) GetAbstained() bool {
+	if x != nil {
+		return x.Abstained
+	}
+	return false
 }
 
 // Deployment is one (environment, commit, digest).
@@ -1602,7 +1620,11 @@ type Environment struct {
 	// version calls them public. Only GetEnvironment and ListEnvironments set it.
 	KeptPrivate []string `protobuf:"bytes,27,rep,name=kept_private,json=keptPrivate,proto3" json:"kept_private,omitempty"`
 	// Names the layers that change more often than the gate lasts and are not in after.feeds; empty if there are none.
-	FeedsNotice   string `protobuf:"bytes,28,opt,name=feeds_notice,json=feedsNotice,proto3" json:"feeds_notice,omitempty"`
+	FeedsNotice string `protobuf:"bytes,28,opt,name=feeds_notice,json=feedsNotice,proto3" json:"feeds_notice,omitempty"`
+	// The data files of a commit that are on their way to the nodes. Its deployment follows.
+	Transfer *DataTransfer `protobuf:"bytes,29,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	// What people have to know about the data files that the environment keeps.
+	DataWarnings  []string `protobuf:"bytes,30,rep,name=data_warnings,json=dataWarnings,proto3" json:"data_warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1831,6 +1853,20 @@ func (x *Environment) GetFeedsNotice() string {
 		return x.FeedsNotice
 	}
 	return ""
+}
+
+func (x *Environment) GetTransfer() *DataTransfer {
+	if x != nil {
+		return x.Transfer
+	}
+	return nil
+}
+
+func (x *Environment) GetDataWarnings() []string {
+	if x != nil {
+		return x.DataWarnings
+	}
+	return nil
 }
 
 // Operation is one content on its way onto the nodes.
@@ -3104,6 +3140,137 @@ func (x *BackupStatus) GetError() string {
 	return ""
 }
 
+// DataProgress says how far a node has come with data files.
+type DataProgress struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// transfer or import.
+	Step          string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	DoneBytes     int64  `protobuf:"varint,3,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"`
+	TotalBytes    int64  `protobuf:"varint,4,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DataProgress) Reset() {
+	*x = DataProgress{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DataProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DataProgress) ProtoMessage() {}
+
+func (x *DataProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DataProgress.ProtoReflect.Descriptor instead.
+func (*DataProgress) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *DataProgress) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *DataProgress) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *DataProgress) GetDoneBytes() int64 {
+	if x != nil {
+		return x.DoneBytes
+	}
+	return 0
+}
+
+func (x *DataProgress) GetTotalBytes() int64 {
+	if x != nil {
+		return x.TotalBytes
+	}
+	return 0
+}
+
+// DataTransfer is a commit whose data files a majority of the nodes does not have yet.
+type DataTransfer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Commit        string                 `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
+	Nodes         []*DataProgress        `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DataTransfer) Reset() {
+	*x = DataTransfer{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DataTransfer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DataTransfer) ProtoMessage() {}
+
+func (x *DataTransfer) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DataTransfer.ProtoReflect.Descriptor instead.
+func (*DataTransfer) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *DataTransfer) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *DataTransfer) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *DataTransfer) GetNodes() []*DataProgress {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
 // The same values under another name.
 type ColumnChanges_Renamed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3115,7 +3282,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3127,7 +3294,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3169,7 +3336,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3181,7 +3348,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3232,7 +3399,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\bApproval\x12\x1a\n" +
 	"\bapprover\x18\x01 \x01(\tR\bapprover\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x18\n" +
-	"\acomment\x18\x03 \x01(\tR\acomment\"\xfa\x01\n" +
+	"\acomment\x18\x03 \x01(\tR\acomment\"\xcb\x02\n" +
 	"\fNodeProgress\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vparticipant\x18\x02 \x01(\bR\vparticipant\x12\x16\n" +
@@ -3241,7 +3408,10 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\bverified\x18\x05 \x01(\bR\bverified\x12 \n" +
 	"\vunavailable\x18\x06 \x01(\bR\vunavailable\x12!\n" +
 	"\fserved_index\x18\a \x01(\x04R\vservedIndex\x12\x1a\n" +
-	"\bproblems\x18\b \x03(\tR\bproblems\"\x97\x0f\n" +
+	"\bproblems\x18\b \x03(\tR\bproblems\x121\n" +
+	"\x04data\x18\t \x01(\v2\x1d.honua.gitops.v1.DataProgressR\x04data\x12\x1c\n" +
+	"\tabstained\x18\n" +
+	" \x01(\bR\tabstained\"\x97\x0f\n" +
 	"\n" +
 	"Deployment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -3344,7 +3514,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\x81\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xe1\n" +
 	"\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
@@ -3377,7 +3547,9 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\rlatest_digest\x18\x19 \x01(\tR\flatestDigest\x125\n" +
 	"\awaiting\x18\x1a \x03(\v2\x1b.honua.gitops.v1.DeploymentR\awaiting\x12!\n" +
 	"\fkept_private\x18\x1b \x03(\tR\vkeptPrivate\x12!\n" +
-	"\ffeeds_notice\x18\x1c \x01(\tR\vfeedsNotice\"\xca\x03\n" +
+	"\ffeeds_notice\x18\x1c \x01(\tR\vfeedsNotice\x129\n" +
+	"\btransfer\x18\x1d \x01(\v2\x1d.honua.gitops.v1.DataTransferR\btransfer\x12#\n" +
+	"\rdata_warnings\x18\x1e \x03(\tR\fdataWarnings\"\xca\x03\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12#\n" +
@@ -3520,7 +3692,18 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\vinterval_ms\x18\x02 \x01(\x03R\n" +
 	"intervalMs\x12&\n" +
 	"\x0flast_success_ms\x18\x03 \x01(\x03R\rlastSuccessMs\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\tR\x05error*\x98\x02\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\"{\n" +
+	"\fDataProgress\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x12\x1d\n" +
+	"\n" +
+	"done_bytes\x18\x03 \x01(\x03R\tdoneBytes\x12\x1f\n" +
+	"\vtotal_bytes\x18\x04 \x01(\x03R\n" +
+	"totalBytes\"}\n" +
+	"\fDataTransfer\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06commit\x18\x02 \x01(\tR\x06commit\x123\n" +
+	"\x05nodes\x18\x03 \x03(\v2\x1d.honua.gitops.v1.DataProgressR\x05nodes*\x98\x02\n" +
 	"\x0fDeploymentState\x12 \n" +
 	"\x1cDEPLOYMENT_STATE_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18DEPLOYMENT_STATE_PENDING\x10\x01\x12&\n" +
@@ -3574,7 +3757,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -3604,69 +3787,74 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*Plan)(nil),                  // 25: honua.gitops.v1.Plan
 	(*AuditRecord)(nil),           // 26: honua.gitops.v1.AuditRecord
 	(*BackupStatus)(nil),          // 27: honua.gitops.v1.BackupStatus
-	(*ColumnChanges_Renamed)(nil), // 28: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 29: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 30: honua.gitops.v1.ColumnChanges.ChangedEntry
-	(*timestamppb.Timestamp)(nil), // 31: google.protobuf.Timestamp
+	(*DataProgress)(nil),          // 28: honua.gitops.v1.DataProgress
+	(*DataTransfer)(nil),          // 29: honua.gitops.v1.DataTransfer
+	(*ColumnChanges_Renamed)(nil), // 30: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 31: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 32: honua.gitops.v1.ColumnChanges.ChangedEntry
+	(*timestamppb.Timestamp)(nil), // 33: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	31, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	33, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	31, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
-	0,  // 5: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
-	1,  // 6: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	2,  // 7: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
-	3,  // 8: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	31, // 9: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	31, // 10: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	31, // 11: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
-	6,  // 12: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
-	4,  // 13: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
-	7,  // 14: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	31, // 15: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
-	8,  // 16: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	31, // 17: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
-	12, // 18: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
-	11, // 19: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
-	10, // 20: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	31, // 21: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	31, // 22: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	31, // 23: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	31, // 24: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	9,  // 25: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
-	2,  // 26: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
-	3,  // 27: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	31, // 28: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
-	15, // 29: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
-	14, // 30: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	19, // 31: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	17, // 32: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	18, // 33: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
-	9,  // 34: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	1,  // 35: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	7,  // 36: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	31, // 37: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	31, // 38: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	31, // 39: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	24, // 40: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	22, // 41: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	28, // 42: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	29, // 43: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	30, // 44: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 45: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	23, // 46: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	4,  // 47: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	21, // 48: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	21, // 49: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	21, // 50: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	31, // 51: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	52, // [52:52] is the sub-list for method output_type
-	52, // [52:52] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	33, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	28, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
+	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
+	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
+	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
+	33, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	33, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	33, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	6,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
+	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
+	7,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
+	33, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	8,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
+	33, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	12, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
+	11, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
+	10, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
+	33, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	33, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	33, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	33, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	9,  // 26: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
+	2,  // 27: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
+	3,  // 28: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
+	33, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	15, // 30: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
+	14, // 31: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
+	19, // 32: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	17, // 33: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	18, // 34: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	9,  // 35: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
+	29, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	1,  // 37: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	7,  // 38: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	33, // 39: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	33, // 40: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	33, // 41: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	24, // 42: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	22, // 43: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	30, // 44: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	31, // 45: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	32, // 46: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 47: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	23, // 48: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	4,  // 49: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	21, // 50: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	21, // 51: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	21, // 52: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	33, // 53: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	28, // 54: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	55, // [55:55] is the sub-list for method output_type
+	55, // [55:55] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -3681,7 +3869,7 @@ func file_honua_gitops_v1_types_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   25,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,178 @@
+package fsm
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// A backup is a snapshot with the detached data files between its last record and its trailer. Whoever reads it as a
+// snapshot checks them with the rest, and passes over them.
+
+// WriteBackup writes a state and the data files of its versions, except those that no node has. content writes one whole
+// file. No file is held in memory.
+func WriteBackup(w io.Writer, s *State, content func(io.Writer, *DataFile) error) error {
+	f := newFrameWriter(w)
+	f.state(s)
+	parts := &dataPartWriter{to: f, compressor: bundle.NewCompressor()}
+	for file := range s.dataFiles.all("") {
+		if f.err == nil && file.Detached && file.Refs > 0 && !s.DataLost(file) {
+			if err := parts.writeFile(file, content); err != nil {
+				return fmt.Errorf("the backup cannot be written: data file %s: %w", file.Path, err)
+			}
+		}
+	}
+	return f.end(s)
+}
+
+// dataPartWriter cuts files into frames.
+type dataPartWriter struct {
+	to         *frameWriter
+	compressor bundle.Compressor
+	file       *DataFile
+	pending    []byte
+	written    int64
+}
+
+func (w *dataPartWriter) writeFile(file *DataFile, content func(io.Writer, *DataFile) error) error {
+	w.file, w.written = file, 0
+	if err := content(w, file); err != nil {
+		return err
+	}
+	if w.written != file.Size {
+		return fmt.Errorf("%w: %d bytes, not %d", bundle.ErrSize, w.written, file.Size)
+	}
+	w.flush()
+	return w.to.err
+}
+
+// Write implements io.Writer.
+func (w *dataPartWriter) Write(p []byte) (int, error) {
+	for rest := p; len(rest) > 0; {
+		if len(w.pending) == DataPart {
+			w.flush()
+		}
+		n := min(len(rest), DataPart-len(w.pending))
+		w.pending, rest = append(w.pending, rest[:n]...), rest[n:]
+	}
+	w.written += int64(len(p))
+	return len(p), w.to.err
+}
+
+func (w *dataPartWriter) flush() {
+	w.to.message(pb.SnapshotKind_SNAPSHOT_KIND_DATA_PART, &pb.BackupDataPart{Sha256: w.file.SHA256, Size: w.file.Size, Data: w.compressor.Compress(w.pending)})
+	w.pending = w.pending[:0]
+}
+
+// ReadBackup reads a backup of any format, and hands each of its data files to store, which need not read it, and has to
+// check its hash. In the state that it returns all files are detached. The errors are those of ReadSnapshot and of store.
+func ReadBackup(r io.Reader, store func(hash string, size int64, content io.Reader) error) (*State, error) {
+	in := newFrameReader(r)
+	in.dataFile = store
+	s, err := in.state(formats())
+	if err != nil {
+		return nil, err
+	}
+	c := newChange(s, Entry{Index: s.meta.Index, Term: s.meta.Term}, nil)
+	for f := range s.dataFiles.all("") {
+		if !f.Complete() || f.Detached {
+			continue
+		}
+		parts := f.Parts
+		err := store(f.SHA256, f.Size, &dataPartReader{left: f.Size, next: func() (part []byte, err error) {
+			if len(parts) == 0 {
+				return nil, damaged("data file %s ends early", f.SHA256)
+			}
+			part, parts = parts[0], parts[1:]
+			return part, nil
+		}})
+		if err != nil {
+			return nil, err
+		}
+		c.detach(f)
+	}
+	return c.commit(), nil
+}
+
+// readDataFile reads the file that begins with a frame, if anybody wants it.
+func (in *frameReader) readDataFile(body []byte) error {
+	if in.dataFile == nil {
+		return nil
+	}
+	part := &pb.BackupDataPart{}
+	if proto.Unmarshal(body, part) != nil || part.GetSize() < 0 || !bundle.IsHash(part.GetSha256()) {
+		return damaged("a part of a data file is not readable")
+	}
+	hash, first := part.GetSha256(), true
+	content := &dataPartReader{left: part.GetSize(), next: func() ([]byte, error) {
+		if first {
+			first = false
+			return part.GetData(), nil
+		}
+		kind, body, err := in.frame()
+		if err == nil && (kind != pb.SnapshotKind_SNAPSHOT_KIND_DATA_PART || proto.Unmarshal(body, part) != nil || part.GetSha256() != hash) {
+			err = damaged("data file %s ends early", hash)
+		}
+		return part.GetData(), err
+	}}
+	if err := in.dataFile(hash, part.GetSize(), content); err != nil {
+		return err
+	}
+	_, err := io.Copy(io.Discard, content)
+	return err
+}
+
+// dataPartReader unpacks a file part by part.
+type dataPartReader struct {
+	next func() ([]byte, error)
+	// left is the number of bytes in the parts to come.
+	left int64
+	raw  []byte
+}
+
+// Read implements io.Reader.
+func (r *dataPartReader) Read(p []byte) (int, error) {
+	if len(r.raw) == 0 {
+		if r.left <= 0 {
+			return 0, io.EOF
+		}
+		packed, err := r.next()
+		if err != nil {
+			return 0, err
+		}
+		if r.raw, err = bundle.Decompress(packed, min(DataPart, r.left), DataPart); err != nil {
+			return 0, damaged("a part of a data file cannot be unpacked: %v", err)
+		}
+		r.left -= int64(len(r.raw))
+	}
+	n := copy(p, r.raw)
+	r.raw = r.raw[n:]
+	return n, nil
+}
+
+// VerifySnapshot checks a snapshot or backup of a given size by what all formats share, later ones too: its first bytes,
+// and the checksum at its end.
+func VerifySnapshot(r io.Reader, size int64) error {
+	in := newFrameReader(r)
+	start, err := in.take(len(snapshotMagic))
+	if err != nil {
+		return err
+	}
+	if !bytes.Equal(start, []byte(snapshotMagic)) {
+		return damaged("it does not begin as a snapshot does")
+	}
+	if _, err := io.CopyN(in.sum, in.in, size-in.size-sha256.Size); err != nil {
+		return failed(err)
+	}
+	return in.end()
+}
+
+// ErrDetached means that the bytes of a data file are on the disks of the nodes, and not in the state.
+var ErrDetached = errors.New("the data file is not in the state")
