@@ -79,6 +79,7 @@ func catalogMessage(plan catalog.Plan) *pb.Plan {
 		m.Modified = append(m.Modified, &pb.PlanChange{
 			Kind: string(c.Kind), Id: c.ID, Service: c.Service, File: c.File, Fields: c.Fields,
 			Breaking: c.Breaking, Reasons: why, Line: uint32(c.Line), Column: uint32(c.Column), Data: dataMessage(c.Data),
+			Detail: c.Detail, Values: fieldMessages(c.Values),
 		})
 	}
 	return m
@@ -90,7 +91,7 @@ func itemMessages(items []catalog.Item, reasons map[string][]string) []*pb.PlanC
 		why := reasons[changeKey(string(i.Kind), i.ID)]
 		messages = append(messages, &pb.PlanChange{
 			Kind: string(i.Kind), Id: i.ID, Service: i.Service, File: i.File, Breaking: len(why) > 0, Reasons: why,
-			Line: uint32(i.Line), Column: uint32(i.Column), Data: dataMessage(i.Data),
+			Line: uint32(i.Line), Column: uint32(i.Column), Data: dataMessage(i.Data), Detail: i.Detail,
 		})
 	}
 	return messages
@@ -100,11 +101,42 @@ func dataMessage(c *catalog.DataChange) *pb.DataChange {
 	if c == nil {
 		return nil
 	}
+	edited := c.Edited
+	if c.Columns == nil { // the plan of an earlier release
+		edited = c.Added + c.Removed + c.Moved + c.Changed
+	}
 	return &pb.DataChange{
 		Added: uint64(c.Added), Removed: uint64(c.Removed), Moved: uint64(c.Moved), Changed: uint64(c.Changed),
 		Before: known(c.Before), After: known(c.After), Compared: c.Compared, Reason: c.Reason,
 		ExtentBefore: c.ExtentBefore, ExtentAfter: c.ExtentAfter, Risk: pb.RiskLevel(c.Risk), Summary: c.String(),
+		Edited: uint64(edited), Renumbered: uint64(c.Renumbered), Rounded: uint64(c.Rounded), LostGeometry: uint64(c.LostGeometry),
+		Columns: columnsMessage(c.Columns), MatchedBy: c.MatchedBy,
+		Displaced: uint64(c.Displaced), Distance: c.Distance, Replaced: uint64(c.Replaced), Incomplete: c.Incomplete,
 	}
+}
+
+func columnsMessage(c *catalog.ColumnChanges) *pb.ColumnChanges {
+	if c == nil {
+		return nil
+	}
+	m := &pb.ColumnChanges{Added: c.Added, Removed: c.Removed, Emptied: c.Emptied, Unpublished: c.Unpublished, Changed: map[string]uint64{}}
+	for _, r := range c.Renamed {
+		m.Renamed = append(m.Renamed, &pb.ColumnChanges_Renamed{From: r.From, To: r.To})
+	}
+	for _, r := range c.Retyped {
+		m.Retyped = append(m.Retyped, &pb.ColumnChanges_Retyped{Name: r.Name, From: r.From, To: r.To})
+	}
+	for name, count := range c.Changed {
+		m.Changed[name] = uint64(count)
+	}
+	return m
+}
+
+func fieldMessages(values []catalog.FieldChange) (list []*pb.FieldChange) {
+	for _, v := range values {
+		list = append(list, &pb.FieldChange{Field: v.Field, Before: v.Before, After: v.After})
+	}
+	return list
 }
 
 // known returns a count that may be unknown.

@@ -14,10 +14,10 @@ import (
 	"github.com/rogpeppe/go-internal/diff"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
 const (
@@ -88,13 +88,11 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 			return &problem{failure: Precondition, reason: "no_content", message: "the content of deployment " + id + " is not kept any more"}
 		}
 	}
-	old, now := before.Parse(d.Environment).Model, next.Parse(d.Environment).Model
-	plan := catalog.Diff(old, now)
-	plan.AddData(features(old, now))
-	plan.Environment, plan.FromCommit, plan.ToCommit = d.Environment, other.Commit, d.Commit
-	if !bytes.Equal(before.Policy, next.Policy) {
-		plan.PolicyChanged(d.Environment, policy.File)
-	}
+	plan, _ := planning.Make(planning.Request{ // what cannot be served has its reason in the plan
+		Environment: d.Environment, Fallback: planning.FallbackPolicy(state, d.Environment), Compare: features,
+		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model, Policy: before.Policy},
+		After:  planning.Version{Commit: d.Commit, Model: next.Parse(d.Environment).Model, Policy: next.Policy},
+	})
 	answer.Plan = catalogMessage(plan)
 	base := &fsm.Activation{Environment: d.Environment, DeploymentID: other.ID, Commit: other.Commit, Digest: other.Digest, At: other.CompletedAt}
 	return compare(answer, state, d, base, plan)

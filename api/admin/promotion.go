@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // promotion says what changes if the environment of a deployment gets the configuration that another one has at the same
@@ -28,10 +28,11 @@ func promotion(state *fsm.State, d *fsm.Deployment, from string, features featur
 			"the cluster does not have the configurations of %s and %s at commit %.7s: in a clone of the repository, run honua plan . --between %s %s --to %s",
 			from, d.Environment, d.Commit, from, d.Environment, d.Commit)}
 	}
-	source, target := there.Parse(from).Model, here.Parse(d.Environment).Model
-	plan := catalog.Promotion(source, target)
-	plan.AddData(features(target, source))
-	plan.FromCommit, plan.ToCommit = d.Commit, d.Commit
+	plan, _ := planning.Promotion(planning.Request{ // what cannot be served has its reason in the plan
+		Environment: d.Environment, Fallback: planning.FallbackPolicy(state, d.Environment), Compare: features,
+		Before: planning.Version{Commit: d.Commit, Model: here.Parse(d.Environment).Model, Policy: here.Policy},
+		After:  planning.Version{Commit: d.Commit, Model: there.Parse(from).Model},
+	})
 	return catalogMessage(plan), nil
 }
 

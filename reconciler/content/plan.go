@@ -1,10 +1,13 @@
 package content
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -86,5 +89,37 @@ func shortened(plan catalog.Plan, keep int) catalog.Plan {
 	if n := len(plan.Breaking); n > keep {
 		plan.Breaking = append(plan.Breaking[:keep:keep], catalog.Breaking{Kind: catalog.KindLayer, ID: rest(n).ID})
 	}
+	plan.Migrations, plan.Warnings = firstOf(plan.Migrations, keep), firstOf(plan.Warnings, keep)
+	plan.Modified = slices.Clone(plan.Modified)
+	for i := range plan.Modified {
+		line := &plan.Modified[i]
+		line.Fields, line.Values = firstOf(line.Fields, keep), line.Values[:min(keep, len(line.Values))]
+		if line.Data != nil && line.Data.Columns != nil {
+			data := *line.Data
+			data.Columns, line.Data = shortenedColumns(*data.Columns, keep), &data
+		}
+	}
 	return plan
+}
+
+// shortenedColumns is for files with thousands of columns.
+func shortenedColumns(c catalog.ColumnChanges, keep int) *catalog.ColumnChanges {
+	c.Added, c.Removed = firstOf(c.Added, keep), firstOf(c.Removed, keep)
+	c.Emptied, c.Unpublished = firstOf(c.Emptied, keep), firstOf(c.Unpublished, keep)
+	c.Renamed, c.Retyped = c.Renamed[:min(keep, len(c.Renamed))], c.Retyped[:min(keep, len(c.Retyped))]
+	if all := c.Changed; len(all) > keep {
+		c.Changed = map[string]int{}
+		names := slices.SortedFunc(maps.Keys(all), func(a, b string) int { return cmp.Or(all[b]-all[a], cmp.Compare(a, b)) })
+		for _, name := range names[:keep] {
+			c.Changed[name] = all[name]
+		}
+	}
+	return &c
+}
+
+func firstOf(texts []string, keep int) []string {
+	if len(texts) <= keep {
+		return texts
+	}
+	return append(texts[:keep:keep], fmt.Sprintf("… and %d more", len(texts)-keep))
 }

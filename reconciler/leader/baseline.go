@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/content"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
 var errActiveUnreadable = errors.New("the active content cannot be read back")
@@ -18,7 +18,7 @@ var errActiveUnreadable = errors.New("the active content cannot be read back")
 func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*baseline, error) {
 	dialect := dialectOf(state)
 	if env.Active == nil {
-		return &baseline{dialect: dialect, stored: storedData(state), refuses: state.RefusesData, compare: w.Compare}, nil
+		return &baseline{dialect: dialect, stored: storedData(state), refuses: state.RefusesData, compare: w.Compare, fallback: planning.FallbackPolicy(state, env.Name)}, nil
 	}
 	known := w.models[env.Name]
 	if known == nil || known.digest != env.Active.Digest {
@@ -31,7 +31,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	}
 	b := *known
 	b.stored, b.refuses, b.compare = storedData(state), state.RefusesData, w.Compare
-	b.loss = policy.LossIn(fsm.PolicyInForce(state, env.Name).Canonical) // also for the commit that changes it
+	b.fallback = planning.FallbackPolicy(state, env.Name)
 	b.dialect = dialect
 	b.commit = env.SyncedCommit
 	if b.commit == "" {

@@ -24,7 +24,7 @@ func (t *tenure) follow(ctx context.Context, state *fsm.State) {
 	}
 	for _, branch := range Branches(settings) {
 		pollCtx, cancel := context.WithCancel(ctx)
-		p := &poller{tenure: t, watcher: NewBranchWatcher(settings, branch), stop: cancel, kicked: make(chan struct{}, 1)}
+		p := &poller{tenure: t, watcher: NewBranchWatcher(settings, branch), stop: cancel, kicked: make(chan struct{}, 1), comparisons: map[string]*comparison{}}
 		p.watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 			return t.Comparer.Models(pollCtx, before, after, open)
 		}
@@ -40,6 +40,8 @@ type poller struct {
 	stop    context.CancelFunc
 	kicked  chan struct{}
 	head    string
+	// comparisons has the newest one of each environment.
+	comparisons map[string]*comparison
 	// begun and answered are the times at which the head was asked for last, and at which the answer came.
 	begun, answered time.Time
 }
@@ -165,7 +167,7 @@ func (p *poller) read(ctx context.Context, repository Repository, head string) (
 		begun := time.Now()
 		repository.ReadEach(ctx, requests, func(i int, reading *gitsync.Reading, err error) {
 			ended := time.Now()
-			f := p.watcher.Judge(open[i], reading, err)
+			f := p.judge(ctx, open[i], reading, err)
 			p.traceReading(ctx, requests[i], begun, ended, f)
 			found(f)
 		})

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -9,37 +10,77 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
-// maxLayers is how many layers a message names whose features change.
+// maxLayers is how many layers a message names, and how many entries of the plan's other lists.
 const maxLayers = 5
 
-// features says how a deployment changes the features of layers, as its plan counts them. It is empty if no features change,
-// or if the event is not about the deployment becoming active.
-func features(state *fsm.State, e *fsm.Event) string {
+// planOf returns the plan of an event's deployment. It is empty if the event is not about the deployment becoming active.
+func planOf(state *fsm.State, e *fsm.Event) catalog.Plan {
 	d := state.Deployment(e.DeploymentID)
 	if d == nil || len(d.Plan) == 0 || e.RollbackTo != "" || e.Kind != fsm.EventApproval && e.Kind != fsm.EventReminder && e.Kind != fsm.EventCompleted {
-		return ""
+		return catalog.Plan{}
 	}
 	plan, err := content.DecodePlan(d.Plan)
 	if err != nil {
-		return "" // the message says what matters without it
+		return catalog.Plan{} // the message says what matters without it
 	}
-	var layers []string
-	count := func(i catalog.Item) {
-		if i.Data != nil {
-			layers = append(layers, i.ID+": "+i.Data.String())
+	return plan
+}
+
+// planSummary is what a message says of a plan, in the words of the plan.
+type planSummary struct {
+	// Features says how the features and columns of layers change.
+	Features string `json:"features,omitempty"`
+	// Values has the fields whose values the plan shows, such as those of the policy and of settings.
+	Values     string `json:"values,omitempty"`
+	Migrations string `json:"migrations,omitempty"`
+	Warnings   string `json:"warnings,omitempty"`
+}
+
+func summarize(plan catalog.Plan) planSummary {
+	var layers, values []string
+	add := func(i catalog.Item) {
+		switch summary := i.Summary(); {
+		case summary == "":
+		case i.Kind == catalog.KindLayer:
+			layers = append(layers, i.ID+": "+summary)
+		default:
+			values = append(values, fmt.Sprintf("%s %s (%s)", i.Kind, i.ID, summary))
 		}
 	}
 	for _, i := range plan.Removed {
-		count(i)
+		add(i)
 	}
 	for _, c := range plan.Modified {
-		count(c.Item)
+		add(c.Item)
+		var fields []string
+		for _, v := range c.Values {
+			fields = append(fields, v.String())
+		}
+		if len(fields) > 0 { // in reverse, because the policy matters most and is the last in a plan
+			values = slices.Insert(values, 0, fmt.Sprintf("%s %s (%s)", c.Kind, c.ID, strings.Join(fields, ", ")))
+		}
 	}
 	for _, i := range plan.Added {
-		count(i)
+		add(i)
 	}
-	if more := len(layers) - maxLayers; more > 0 {
-		layers = append(layers[:maxLayers], fmt.Sprintf("and %d more layers", more))
+	return planSummary{
+		Features: firstFew(layers, "layers"), Values: firstFew(values, "changes"),
+		Migrations: firstFew(plan.Migrations, "tables"), Warnings: firstFew(plan.Warnings, "warnings"),
 	}
-	return strings.Join(layers, "; ")
+}
+
+func firstFew(texts []string, what string) string {
+	if more := len(texts) - maxLayers; more > 0 {
+		texts = append(texts[:maxLayers:maxLayers], fmt.Sprintf("and %d more %s", more, what))
+	}
+	return strings.Join(texts, "; ")
+}
+
+// addPlan adds what a deployment changes to its message.
+func (m *message) addPlan(plan catalog.Plan) {
+	m.plan = summarize(plan)
+	m.add("Features", m.plan.Features)
+	m.add("Values", m.plan.Values)
+	m.add("Migrations", m.plan.Migrations)
+	m.add("Warnings", m.plan.Warnings)
 }

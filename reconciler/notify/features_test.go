@@ -2,6 +2,7 @@ package notify
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,6 +16,7 @@ import (
 func TestMessagesCountFeatures(t *testing.T) {
 	r := newRig(t, &pb.NotificationValue{Name: "hook", Type: "webhook", Url: "${URL}"})
 	id := r.approval()
+	features := func(state *fsm.State, e *fsm.Event) string { return summarize(planOf(state, e)).Features }
 	state := r.Store().State()
 	if got := features(state, &fsm.Event{Kind: fsm.EventApproval, DeploymentID: id}); got != "" {
 		t.Errorf("a plan without data says %q", got)
@@ -42,5 +44,25 @@ func TestMessagesCountFeatures(t *testing.T) {
 	r.send("hook")
 	if len(*all) != 1 || !strings.Contains((*all)[0].body, `"features":"`+want) {
 		t.Errorf("the message is %+v", *all)
+	}
+}
+
+// I19: a message has the columns, values, migrations and warnings of the plan.
+func TestMessagesSayWhatThePlanSays(t *testing.T) {
+	plan := catalog.Plan{
+		Modified:   []catalog.Change{{Item: catalog.Item{Kind: catalog.KindLayer, ID: "wells", Detail: "publishes the column phone"}}},
+		Added:      []catalog.Item{{Kind: catalog.KindSetting, ID: "Ogc.MaxLimit", Detail: "10000 -> 50"}},
+		Migrations: []string{"pg needs the column phone in the table wells"}, Warnings: []string{"one", "two"},
+	}
+	plan.AddPolicy("production", "policy.yaml", []catalog.FieldChange{{Field: "requiresApproval", Before: "true", After: "false"}})
+	var m message
+	m.addPlan(plan)
+	want := []fact{
+		{"Features", "wells: publishes the column phone"},
+		{"Values", "Policy production (requiresApproval: true -> false); Setting Ogc.MaxLimit (10000 -> 50)"},
+		{"Migrations", "pg needs the column phone in the table wells"}, {"Warnings", "one; two"},
+	}
+	if !slices.Equal(m.facts, want) {
+		t.Errorf("%q, not %q", m.facts, want)
 	}
 }

@@ -27,8 +27,7 @@ type message struct {
 	// link is the page of the console about the event. command acts on the event or shows more of it, in a shell.
 	link    string
 	command string
-	// features says how a deployment changes the features of layers; empty if it does not.
-	features string
+	plan    planSummary
 }
 
 // fact is one line of a message.

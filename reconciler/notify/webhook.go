@@ -44,10 +44,9 @@ type webhookData struct {
 	// Earlier is an approved deployment that begins by itself before this one.
 	Earlier *webhookEarlier `json:"earlier,omitempty"`
 	Dropped uint64          `json:"dropped,omitempty"`
-	// Features says how the features of layers change.
-	Features string `json:"features,omitempty"`
-	URL      string `json:"url"`
-	Command  string `json:"command"`
+	planSummary
+	URL     string `json:"url"`
+	Command string `json:"command"`
 }
 
 type webhookEarlier struct {
@@ -64,7 +63,7 @@ func (s *sender) postWebhook(ctx context.Context, to *fsm.Notification, m *messa
 		e := events[0]
 		data.Environment, data.DeploymentID, data.Commit, data.Author, data.Message = e.Environment, e.DeploymentID, e.Commit, e.Author, e.Summary
 		data.Risk, data.Actor, data.Reason, data.RequiredApprovers, data.Dropped = e.Risk.String(), e.Actor, e.Reason, e.Required, e.Count
-		data.RollbackTo, data.Features = e.RollbackTo, m.features
+		data.RollbackTo, data.planSummary = e.RollbackTo, m.plan
 		if e.Kind == fsm.EventCompleted {
 			data.Reason, data.ApprovedBy = "", e.Reason
 		}

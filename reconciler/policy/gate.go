@@ -39,7 +39,7 @@ func (r RemovedFeatures) Of(removed, before int) catalog.Risk {
 func (r RemovedFeatures) Judge(c catalog.DataChange) catalog.Risk {
 	switch {
 	case c.Compared:
-		return r.Of(c.Removed, *c.Before)
+		return r.Of(c.Removed+c.LostGeometry, *c.Before) // on a map, both are gone
 	case c.Before != nil && c.After != nil:
 		return r.Of(*c.Before-*c.After, *c.Before)
 	}
