@@ -108,6 +108,9 @@ func (s Settings) values() map[string]any {
 		"ResponseCaching.MaxAgeSeconds": int(s.ResponseCaching.MaxAge / time.Second),
 		"ResponseCaching.Public":        s.ResponseCaching.Public,
 	}
+	if s.HasAccess() {
+		values[accessSetting] = accessText(s.Ogc.Private)
+	}
 	for name, value := range s.Extra {
 		values[name] = value
 	}

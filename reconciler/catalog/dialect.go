@@ -31,6 +31,8 @@ type Parsed struct {
 	Need Problem
 	// Must means that an earlier dialect would publish what these files hide, or serve other data than they name.
 	Must bool
+	// Ignored is the first place for which Must holds in the dialects before WithAccess only, or zero.
+	Ignored Problem
 }
 
 // need records a place at which a dialect before Lenient would refuse the file or read something else.

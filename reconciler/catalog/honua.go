@@ -160,6 +160,7 @@ func (p *parser) query(v value, l *Layer) {
 	if v.doc == nil {
 		return
 	}
+	v.refuseHidingMembers("autoFilter")
 	if limit := v.get("maxRecordCount"); limit.doc != nil {
 		p.pageLimit(limit)
 	}
@@ -172,7 +173,10 @@ func (p *parser) query(v value, l *Layer) {
 			member.fail(CodeUnsupported, "a filter that hides rows must be written as cql, like \"cql\": \"status = 'active'\"")
 			continue
 		}
-		if l.Filter = strings.TrimSpace(member.text()); l.Filter != "" {
+		if p.problems.dialect < WithAccess {
+			l.Filter = "" // the last one counts
+		}
+		if l.filter(member); l.Filter != "" {
 			member.must("query.autoFilter")
 		}
 	}
@@ -183,6 +187,7 @@ func (p *parser) serviceOgc(v value, parts *serviceParts) {
 	if !v.is(kindObject) {
 		return
 	}
+	v.refuseHidingMembers("collectionsEnabled")
 	if shown := v.get("collectionsEnabled"); shown.doc != nil {
 		parts.hide(shown, shown.boolean(), "ogc.collectionsEnabled is false")
 	}

@@ -33,6 +33,8 @@ type Service struct {
 	Layers                 []Layer
 	Extra                  map[string]json.RawMessage // properties this version does not know, as written
 	Pos                    Position
+	// Private means that the service itself says so.
+	Private bool
 }
 
 // Layer is one collection of features.
@@ -53,6 +55,8 @@ type Layer struct {
 	Pos                    Position
 	// Field is the path of the layer in its file, such as layers[3], if it is not services[i].layers[j].
 	Field string
+	// Private means that only readers see it: the layer, its service or its environment says so.
+	Private bool
 }
 
 // Property is a column that features show. Type is one of PropertyTypes.

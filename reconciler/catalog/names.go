@@ -40,8 +40,9 @@ func namesOf(dialect Dialect) names {
 		n.dataSource = append(n.dataSource, "path")
 	}
 	if dialect >= WithAccess {
-		n.service = append(n.service, "license", "attribution")
-		n.layer = append(n.layer, "license", "attribution")
+		n.ogc = append(n.ogc, "Access")
+		n.service = append(n.service, "license", "attribution", "access")
+		n.layer = append(n.layer, "license", "attribution", "access", "filter")
 		n.dataSource = append(n.dataSource, "x", "y", "wkt", "delimiter", "encoding", "fileColumn")
 	}
 	return n

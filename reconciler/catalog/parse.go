@@ -55,12 +55,14 @@ func ParseWith(dialect Dialect, environment string, files []File, data []DataFil
 	p.readSettings()
 	p.readMetadata()
 	p.readAbout()
+	p.inheritAccess()
 	p.applyPageLimit()
 	p.checkLimits()
 	p.checkCors()
 	p.reportEffectless()
 	parsed := Parsed{
 		Model: p.model, Problems: p.problems.sorted(), Dialect: p.problems.earliest(), Need: p.problems.needed, Must: p.problems.must,
+		Ignored: p.problems.ignored,
 	}
 	if HasErrors(parsed.Problems) {
 		parsed.Model = nil
@@ -94,6 +96,9 @@ type parser struct {
 	limit      int                      // the least limit of pages that metadata.json has, 0 for none
 	limited    value                    // where metadata.json has this limit
 	effectless map[string]*effectless   // by folded name
+
+	privateServices map[string]bool // by folded id
+	enforced        value           // the setting with which Honua.Server demands credentials, if it is true
 }
 
 func newParser(dialect Dialect, environment string) *parser {
@@ -109,6 +114,8 @@ func newParser(dialect Dialect, environment string) *parser {
 		layers:   map[string]Position{},
 		names:    map[string]string{},
 		complete: true,
+
+		privateServices: map[string]bool{},
 	}
 }
 

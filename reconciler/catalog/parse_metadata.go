@@ -86,6 +86,8 @@ func (p *parser) service(v value) {
 		case "layers":
 			layers = member
 		case "license", "attribution": // terms reads them
+		case "access":
+			p.serviceAccess(v, member)
 		case "dataSourceId":
 			parts.dataSource = member
 			member.need("dataSourceId")

@@ -39,6 +39,7 @@ func (p *parser) settings(v value) {
 				section.fail(CodeForbidden, "%s is each server's own and may not be set in Git; set it in the appsettings.json on each node", word)
 				continue
 			}
+			p.unknownSection(section)
 			s.Extra = section.keep(s.Extra, p.known.settings)
 			p.said(section, written)
 		}
@@ -75,6 +76,8 @@ func (p *parser) ogc(v value) {
 		switch name {
 		case "DefaultLimit":
 			s.DefaultLimit = bounded(member, 1, maxLimit, s.DefaultLimit)
+		case "Access":
+			s.Private = p.isPrivate(member)
 		case "MaxLimit":
 			s.MaxLimit = bounded(member, 1, maxLimit, s.MaxLimit)
 		default:

@@ -45,7 +45,8 @@ type problems struct {
 	least   Dialect // the earliest dialect that reads needed as it is meant; 0 if every dialect does
 	must    bool    // an earlier dialect would publish what the files hide
 	list    []Problem
-	counts  [2]int // by severity, shown or not
+	counts  [2]int  // by severity, shown or not
+	ignored Problem // see Parsed.Ignored
 }
 
 // full reports whether there are too many problems of this severity already. It then counts one more.

@@ -40,8 +40,9 @@ func MetadataSchema() Schema {
 		"geometryType": suggested(GeometryTypes()), "srid": Schema{"type": "integer", "minimum": 0, "maximum": MaxSRID},
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
 		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
+		"access": suggested(accessValues()),
 	}, "id")
-	service := object(n.service, Schema{"layers": listOf(layer), "enabled": typed("boolean"), "ogc": typed("object"), "license": license}, "id")
+	service := object(n.service, Schema{"layers": listOf(layer), "enabled": typed("boolean"), "ogc": typed("object"), "license": license, "access": suggested(accessValues())}, "id")
 	return object(append(n.metadata, "catalog"), Schema{
 		"catalog":  about,
 		"services": listOf(service), "layers": listOf(layer), "dataSources": listOf(dataSourceSchema(n)), "server": typed("object"),
@@ -66,7 +67,7 @@ func SettingsSchema() Schema {
 	n := namesOf(NewestDialect)
 	whole, flag, texts := typed("integer"), typed("boolean"), listOf(typed("string"))
 	return object(n.settings, Schema{
-		"Ogc": object(n.ogc, Schema{"DefaultLimit": whole, "MaxLimit": whole}),
+		"Ogc": object(n.ogc, Schema{"DefaultLimit": whole, "MaxLimit": whole, "Access": suggested(accessValues())}),
 		"Cors": object(n.cors, Schema{
 			"Enabled": flag, "AllowedOrigins": texts, "AllowedMethods": texts, "AllowedHeaders": texts, "ExposedHeaders": texts,
 			"AllowCredentials": flag, "MaxAgeSeconds": whole,

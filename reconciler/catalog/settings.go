@@ -24,6 +24,8 @@ type OgcSettings struct {
 	DefaultLimit int // features in a page when the request names no limit; 1 to MaxLimit; default 10
 	MaxLimit     int // the most a request gets; 1 to 1,000,000; default 10,000
 	Extra        map[string]json.RawMessage
+	// Private means that Ogc.Access makes all layers private.
+	Private bool
 }
 
 // CorsSettings say which pages of other origins may read.

@@ -200,7 +200,7 @@ func (v value) missing(name, message string) {
 
 // keep stores an unknown property in extra and warns of it.
 func (v value) keep(extra map[string]json.RawMessage, known []string) map[string]json.RawMessage {
-	if !v.doc.problems.full(Warning) {
+	if !v.refuseIfHiding(known) && !v.doc.problems.full(Warning) {
 		v.doc.problems.add(Problem{
 			Position: v.doc.position(v.doc.nodes[v.key].start), Field: v.path(), Severity: Warning, Code: CodeUnknownProperty,
 			Message: "unknown property, kept as it is" + Suggest(v.name(), known),
