@@ -81,6 +81,7 @@ func Assets() http.Handler {
 			http.NotFound(w, r)
 			return
 		}
+		w.Header().Set("Cache-Control", "no-cache")
 		file.send(w, r)
 	})
 }
@@ -89,7 +90,6 @@ func (a asset) send(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	header.Set("Content-Type", a.kind)
 	header.Set("X-Content-Type-Options", "nosniff")
-	header.Set("Cache-Control", "no-cache")
 	header.Set("Vary", "Accept-Encoding")
 	header.Set("Etag", a.etag)
 	if r.Header.Get("If-None-Match") == a.etag {

@@ -30,6 +30,8 @@ type Config struct {
 
 	// Authentication means that people must sign in.
 	Authentication bool
+	// LocalOnly refuses requests that came through a proxy.
+	LocalOnly bool
 	// SignIn lets people sign in at an OpenID Connect issuer. Nil: they must enter a token.
 	SignIn SignIn
 	// Sessions keeps people signed in who signed in at SignIn. Nil: they stay signed in as long as the issuer's ID token is

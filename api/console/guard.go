@@ -2,9 +2,12 @@ package console
 
 import (
 	"net"
+	"net/http"
 	"net/netip"
 	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/origin"
 )
 
 // addressed reports whether the Host header of a request belongs to this node. An IP address is always accepted. A name
@@ -14,6 +17,9 @@ func (h *Handler) addressed(host string) bool {
 	name := hostName(host)
 	return isLoopback(host) || isAddress(name) || h.hosts[name]
 }
+
+// refusesProxy reports whether a request is refused because it came through a proxy.
+func (h *Handler) refusesProxy(r *http.Request) bool { return h.config.LocalOnly && origin.Proxied(r) }
 
 // isLoopback reports whether a Host header is a loopback address or localhost.
 func isLoopback(host string) bool {

@@ -65,6 +65,12 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header.Set("X-Frame-Options", "DENY")
 	header.Set("Referrer-Policy", "same-origin")
 	header.Set("Cross-Origin-Opener-Policy", "same-origin")
+	header.Set("Cache-Control", "no-store") // any answer can depend on the session, or renew it
+	if h.refusesProxy(r) {
+		fail(w, http.StatusForbidden, "Nobody has to sign in to this console, so it does not answer through a proxy. "+
+			"Configure Auth, or set Ui.Enabled if the proxy decides who gets here.")
+		return
+	}
 	if !h.isOurs(r) {
 		fail(w, http.StatusMisdirectedRequest, "This node does not know the name "+quoted(r.Host)+" as its own. "+
 			"Set Api.PublicUrl to the address that people use, or name the proxy in Api.TrustedProxies.")
@@ -80,9 +86,10 @@ func (h *Handler) isOurs(r *http.Request) bool { return h.addressed(r.Host) || o
 // otherwise to the landing page of the layers.
 func (h *Handler) Home(w http.ResponseWriter, r *http.Request) {
 	where := "/ogc"
-	if isLoopback(origin.Of(r).Host) || h.isOurs(r) && h.token(r) != "" {
+	if isLoopback(origin.Of(r).Host) && !h.refusesProxy(r) || h.isOurs(r) && h.token(r) != "" {
 		where = "/ui/"
 	}
+	w.Header().Set("Cache-Control", "no-store")
 	http.Redirect(w, r, where, http.StatusFound)
 }
 

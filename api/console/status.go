@@ -3,11 +3,13 @@ package console
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"sync"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"github.com/honua-io/honua-gitops/api/admin"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -18,17 +20,21 @@ const (
 	statusAge = 2 * time.Second
 )
 
-// statusCache is the newest status of the cluster. All streams share it.
+// statusCache is the newest status of the cluster. All streams of people with the same roles share it.
 type statusCache struct {
+	byRoles sync.Map // of *cachedStatus
+}
+
+type cachedStatus struct {
 	mu   sync.Mutex
 	at   time.Time
 	data []byte // protojson
 }
 
-// status returns the status of the nodes in protojson, or nil if it was never known. Everybody with a role in the
-// cluster may see it.
-func (h *Handler) status(ctx context.Context) []byte {
-	b := &h.statuses
+// status returns the status of the nodes in protojson, or nil if it was never known.
+func (h *Handler) status(ctx context.Context, identity admin.Identity) []byte {
+	cached, _ := h.statuses.byRoles.LoadOrStore(fmt.Sprint(identity.Roles), &cachedStatus{})
+	b := cached.(*cachedStatus)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if time.Since(b.at) < statusAge {
@@ -58,12 +64,13 @@ func (s *stream) pumpStatus(ctx context.Context, to chan<- event) {
 	defer ticker.Stop()
 	var last []byte
 	for first := true; ; first = false {
-		if _, err := s.h.config.Identify(ctx, s.caller); err != nil {
+		identity, err := s.h.config.Identify(ctx, s.caller)
+		if err != nil {
 			pass(ctx, to, event{name: eventSignedOut, data: []byte("{}"), source: -1, last: true})
 			return
 		}
 		e := event{source: -1, present: first}
-		if data := s.h.status(ctx); !bytes.Equal(data, last) {
+		if data := s.h.status(ctx, identity); !bytes.Equal(data, last) {
 			last, e.name, e.data = data, eventStatus, data
 		}
 		if e.name != "" || e.present {

@@ -34,11 +34,11 @@ func (c *cors) varies() bool { return c.settings.Enabled && !c.any }
 // apply writes the headers that let a page of the request's origin read the response, if the settings allow it.
 func (c *cors) apply(header http.Header, r *http.Request) {
 	origin := r.Header.Get("Origin")
-	if !c.settings.Enabled || origin == "" {
+	if !c.settings.Enabled {
 		return
 	}
 	switch {
-	case c.any:
+	case c.any: // also without Origin, because a cache may give this answer to a web map
 		header.Set("Access-Control-Allow-Origin", "*")
 	case slices.ContainsFunc(c.settings.AllowedOrigins, func(o string) bool { return strings.EqualFold(o, origin) }):
 		header.Set("Access-Control-Allow-Origin", origin)

@@ -46,6 +46,9 @@ func (h *Handler) documentCacheOf(c *registry.Catalog) *documentCache {
 		catalog: c, digest: []string{c.Digest()}, vary: []string{"Accept, Accept-Encoding"},
 		control: cacheControl(settings.ResponseCaching), cors: newCORS(settings.Cors), pages: lru.New[pageKey, *page](maxPages, maxPageBytes),
 	}
+	if h.config.Preauthorized {
+		e.control, e.cors = []string{"no-store"}, cors{} // a commit that nobody has approved must not decide who gets its data
+	}
 	if e.cors.varies() {
 		e.vary = []string{"Accept, Accept-Encoding, Origin"}
 	}

@@ -23,7 +23,7 @@ type BaseMap struct{ URL, Attribution string }
 
 func (u *UI) describe(t *table) {
 	optional(t, "Enabled", flag(), &u.Enabled, "Serve the web console at /ui/. Default: true if Ui.Address is set or Api.HttpAddress is a loopback address; "+
-		"false if Api.PublicUrl makes that public and nobody has to sign in.")
+		"false if Api.PublicUrl or Api.TrustedProxies makes that public and nobody has to sign in.")
 	one(t, "Address", address(), &u.Address, derived("Api.HttpAddress"), "Address of the console, if it has one of its own.")
 	one(t, "PublicUrl", plain(), &u.PublicURL, derived("Api.PublicUrl"),
 		"The address at which people reach the console, such as https://honua.example.org. Links in notifications begin with it.")
@@ -44,6 +44,12 @@ func (c *Config) ConsoleEnabled() bool {
 		return *c.UI.Enabled
 	}
 	return c.UI.Address != "" || loopback(c.API.HTTPAddress) && (!c.API.public() || c.AuthEnabled() || c.Cluster.Insecure)
+}
+
+// ConsoleLocalOnly reports whether the console must refuse requests through a proxy: every visitor could decide, and no
+// setting says that this is meant.
+func (c *Config) ConsoleLocalOnly() bool {
+	return !c.AuthEnabled() && c.UI.Enabled == nil && !(c.Cluster.Insecure && (c.API.public() || c.UI.Address != ""))
 }
 
 // ConsoleAddress returns the address on which the console listens.

@@ -67,6 +67,14 @@ func first(one, other string) string {
 	return other
 }
 
+// Proxied reports whether a request shows signs of a proxy. By default nginx adds no header, but it speaks HTTP/1.0, which no
+// browser does. A proxy can hide all signs, so false proves nothing.
+func Proxied(r *http.Request) bool {
+	_, page, named := strings.Cut(r.Header.Get("Origin"), "://")
+	return isForwarded(r.Header) || r.Header.Get("Via") != "" || r.Header.Get("X-Real-Ip") != "" || !r.ProtoAtLeast(1, 1) ||
+		named && !strings.EqualFold(page, r.Host)
+}
+
 func isForwarded(header http.Header) bool {
 	for _, name := range []string{"Forwarded", "X-Forwarded-Proto", "X-Forwarded-Host", "X-Forwarded-Prefix", "X-Forwarded-For"} {
 		if len(header[name]) > 0 {

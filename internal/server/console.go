@@ -30,7 +30,7 @@ func (srv *Server) openConsole() (web.Console, error) {
 	}
 	c := console.Config{
 		Conn: conn, Identify: srv.admin.Identify, History: srv.history, Catalogs: srv.registry, Logger: srv.component("console"),
-		Authentication: srv.config.AuthEnabled(), CommitPage: srv.commitPage,
+		Authentication: srv.config.AuthEnabled(), LocalOnly: srv.config.ConsoleLocalOnly(), CommitPage: srv.commitPage,
 		BaseMap: console.BaseMap{URL: srv.config.UI.BaseMap.URL, Attribution: srv.config.UI.BaseMap.Attribution},
 		Hosts:   srv.consoleHosts(), PublicURL: srv.config.UI.PublicURL,
 		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Version,

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -23,9 +24,17 @@ func (srv *Server) openSecurity() (err error) {
 		srv.clientFiles = srv.nodeFiles
 	}
 	if srv.config.API.TLS.Enabled() {
-		srv.clientFiles, err = srv.openTLS(srv.config.API.TLS, "")
+		srv.clientFiles, err = srv.openTLS(srv.apiTLS(), "")
 	}
 	return err
+}
+
+// apiTLS returns the files of Api.Tls. Unless it names an authority for clients, that of the cluster goes on counting, so
+// that a certificate for browsers locks no administrator out.
+func (srv *Server) apiTLS() config.TLS {
+	files := srv.config.API.TLS
+	files.CAFile = cmp.Or(files.CAFile, srv.config.Cluster.TLS.CAFile)
+	return files
 }
 
 // openTLS opens certificate files. If a role is given, the certificate must have it, because other nodes check it.
@@ -132,7 +141,7 @@ func (srv *Server) grpcCredentials() (credentials.TransportCredentials, error) {
 		return nil, errNodesInTheClear
 	}
 	ask := tlsfiles.OptionalClientCerts
-	if srv.config.API.TLS.Enabled() && srv.config.API.TLS.CAFile == "" {
+	if srv.config.API.TLS.Enabled() && srv.apiTLS().CAFile == "" {
 		ask = tlsfiles.NoClientCerts
 	}
 	server, err := srv.clientFiles.ServerConfig(ask, "", "h2")
