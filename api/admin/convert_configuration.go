@@ -35,7 +35,7 @@ func configurationMessage(digest string, composed catalog.Composition) *pb.Confi
 			continue // not reached: the values come from JSON
 		}
 		m.Settings = append(m.Settings, &pb.ConfigurationSetting{
-			Name: s.Name, ValueJson: string(value), Origin: string(s.Origin), Source: s.Source.String(), Overrides: s.Overrides.String(),
+			Name: s.Name, ValueJson: string(redactJSON(s.Name, value)), Origin: string(s.Origin), Source: s.Source.String(), Overrides: s.Overrides.String(),
 		})
 	}
 	for _, s := range composed.DataSources {

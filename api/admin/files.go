@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/rogpeppe/go-internal/diff"
@@ -61,10 +59,16 @@ func compare(answer *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deploym
 	} else if d.PreviousCommit != "" {
 		return nil
 	}
-	answer.Files = fileDifferences(filesOf(before), filesOf(next))
-	for _, v := range catalog.Values(plan, before.Parse(d.Environment).Model, next.Parse(d.Environment).Model) {
+	old, now := before.Parse(d.Environment).Model, next.Parse(d.Environment).Model
+	oldFiles, nowFiles := filesOf(before), filesOf(next)
+	answer.Files = fileDifferences(oldFiles, nowFiles, withheldFiles(old, oldFiles), withheldFiles(now, nowFiles))
+	for _, v := range catalog.Values(plan, old, now) {
+		name := v.Field
+		if v.Kind == catalog.KindSetting {
+			name = v.ID
+		}
 		answer.Values = append(answer.Values, &pb.ChangedValue{
-			Kind: string(v.Kind), Id: v.ID, Field: v.Field, Before: publicValue(v.Field, v.Before), After: publicValue(v.Field, v.After), Layers: v.Layers,
+			Kind: string(v.Kind), Id: v.ID, Field: v.Field, Before: publicValue(name, v.Before), After: publicValue(name, v.After), Layers: v.Layers,
 		})
 	}
 	return nil
@@ -124,7 +128,7 @@ func (s *deployments) features(ctx context.Context, state *fsm.State) features {
 
 // fileDifferences compares two sets of files. Secrets in them are removed, because people who may read plans may not be
 // allowed to read the repository.
-func fileDifferences(before, next map[string][]byte) []*pb.FileDifference {
+func fileDifferences(before, next map[string][]byte, withheldBefore, withheldNext map[string]bool) []*pb.FileDifference {
 	paths := slices.Collect(maps.Keys(next))
 	for path := range before {
 		if _, kept := next[path]; !kept {
@@ -142,7 +146,7 @@ func fileDifferences(before, next map[string][]byte) []*pb.FileDifference {
 		if len(differences) == maxDifferences {
 			break
 		}
-		differences = append(differences, fileDifference(path, old, now))
+		differences = append(differences, fileDifference(path, old, now, withheldBefore[path] || withheldNext[path]))
 	}
 	return differences
 }
@@ -168,14 +172,14 @@ func filesOf(c *content.Bundle) map[string][]byte {
 	return files
 }
 
-func fileDifference(path string, before, after []byte) *pb.FileDifference {
+func fileDifference(path string, before, after []byte, withheld bool) *pb.FileDifference {
 	difference := &pb.FileDifference{Path: path}
-	if len(before) > maxComparedBytes || len(after) > maxComparedBytes || !utf8.Valid(before) || !utf8.Valid(after) {
+	if withheld || len(before) > maxComparedBytes || len(after) > maxComparedBytes || !utf8.Valid(before) || !utf8.Valid(after) {
 		difference.Truncated = true
 		difference.Difference = fmt.Sprintf("%d bytes before, %d bytes after", len(before), len(after))
 		return difference
 	}
-	text := diff.Diff("before", withoutSecrets(before), "after", withoutSecrets(after))
+	text := diff.Diff("before", redactFile(path, before), "after", redactFile(path, after))
 	// The first three lines name the two sides.
 	for range 3 {
 		_, text, _ = bytes.Cut(text, []byte("\n"))
@@ -190,47 +194,4 @@ func fileDifference(path string, before, after []byte) *pb.FileDifference {
 	}
 	difference.Difference = string(bytes.ToValidUTF8(text, nil))
 	return difference
-}
-
-var (
-	// secretMember is a JSON or YAML member that is named like a secret.
-	secretMember = regexp.MustCompile(`(?i)("?[\w-]*(?:password|passwd|pwd|secret|token|apikey|api_key|accesskey)[\w-]*"?\s*:\s*)("(?:[^"\\]|\\.)*"|[^\s"{\[,][^\n,]*)`)
-	// secretSetting is a password in a connection string such as Host=db;Password=….
-	secretSetting = regexp.MustCompile(`(?i)((?:password|pwd|passfile)\s*=\s*)([^;"'\s\\]+|'[^']*')`)
-	// secretLogin is a password in an address such as postgres://user:password@host.
-	secretLogin = regexp.MustCompile(`(://[^\s:/@"]+:)([^\s@"]+)@`)
-)
-
-// secretName is the name of a value that is a secret as a whole.
-var secretName = regexp.MustCompile(`(?i)password|passwd|pwd|secret|token|api_?key|accesskey`)
-
-// maxValue limits a value that is shown, in runes.
-const maxValue = 500
-
-// publicValue returns a value of a plan without secrets.
-func publicValue(field, value string) string {
-	if value != "" && secretName.MatchString(field) && !strings.HasPrefix(strings.Trim(value, `"`), "${") {
-		return "***"
-	}
-	shown := []rune(string(withoutSecrets([]byte(value))))
-	if len(shown) > maxValue {
-		return string(shown[:maxValue]) + "…"
-	}
-	return string(shown)
-}
-
-// withoutSecrets replaces texts that look like secrets. It leaves placeholders such as ${NAME}.
-func withoutSecrets(text []byte) []byte {
-	hide := func(pattern *regexp.Regexp, text []byte, end string) []byte {
-		return pattern.ReplaceAllFunc(text, func(found []byte) []byte {
-			parts := pattern.FindSubmatch(found)
-			if bytes.HasPrefix(bytes.Trim(parts[2], `"'`), []byte("${")) {
-				return found
-			}
-			return append(append(slices.Clone(parts[1]), "***"...), end...)
-		})
-	}
-	text = hide(secretLogin, text, "@")
-	text = hide(secretSetting, text, "")
-	return hide(secretMember, text, "")
 }

@@ -101,7 +101,10 @@ func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInf
 		defer cancel()
 		admitted = bounded
 	}
-	return handle(admitted, request)
+	if answer, err = handle(admitted, request); err != nil {
+		return nil, err
+	}
+	return c.withoutOtherEnvironments(identityOf(admitted), answer), nil
 }
 
 func (c *core) stream(service any, s grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {
@@ -110,7 +113,7 @@ func (c *core) stream(service any, s grpc.ServerStream, info *grpc.StreamServerI
 	if err != nil {
 		return err
 	}
-	return handle(service, &admittedStream{ServerStream: s, ctx: admitted})
+	return handle(service, &filteredStream{admittedStream{ServerStream: s, ctx: admitted}, c})
 }
 
 // recovered turns a panic of a handler into an error of this one call.
@@ -129,3 +132,13 @@ type admittedStream struct {
 }
 
 func (s *admittedStream) Context() context.Context { return s.ctx }
+
+// filteredStream sends only what its caller may see.
+type filteredStream struct {
+	admittedStream
+	core *core
+}
+
+func (s *filteredStream) SendMsg(m any) error {
+	return s.ServerStream.SendMsg(s.core.withoutOtherEnvironments(identityOf(s.ctx), m))
+}

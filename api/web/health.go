@@ -31,6 +31,8 @@ type Health struct {
 	started time.Time
 	// stopping means that the process is being stopped.
 	stopping atomic.Bool
+	// terse leaves out the reasons that only people with a role in an environment may read.
+	terse bool
 }
 
 // Drain makes the node answer that it is not ready, so that load balancers send
@@ -47,6 +49,10 @@ func NewHealth(node Node, now func() time.Time) *Health {
 
 // Since sets when the process began, if that was earlier than the health.
 func (h *Health) Since(started time.Time) { h.started = started }
+
+// HideReasons keeps who paused an environment and why, and the text of a failed poll, out of the health documents, which
+// need no credentials. Call it before the first request.
+func (h *Health) HideReasons() { h.terse = true }
 
 // staleFor is how long Stale remembers its answer, because every request for
 // features asks for it.

@@ -41,6 +41,9 @@ type readyEnvironment struct {
 // after the other can then wait until the others reach the new one. A cluster without a leader still gets its requests.
 func (h *Health) ready(w http.ResponseWriter, r *http.Request) {
 	v := look(h.node)
+	if h.terse {
+		v.hideReasons()
+	}
 	document, stale := readiness(v, h.now())
 	if r.URL.Query().Get("for") == "rollout" && !v.connected() && !v.contact.CaughtUp && h.now().Sub(h.started) < rolloutPatience {
 		document.Ready, document.Status = false, unhealthy

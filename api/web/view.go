@@ -65,6 +65,23 @@ func look(n Node) view {
 	return v
 }
 
+// hideReasons replaces the texts that only people with a role in an environment may read.
+func (v view) hideReasons() {
+	const hidden = "`honua status` says why"
+	for i := range v.environments {
+		e := &v.environments[i]
+		if e.pause != nil {
+			e.pause = &fsm.Pause{Actor: "an operator", Since: e.pause.Since, Reason: hidden}
+		}
+		if e.pollError != "" {
+			e.pollError = hidden
+		}
+		if e.held != "" {
+			e.held = hidden
+		}
+	}
+}
+
 // heldFor returns the reason why the newest commit of an environment is held, or "".
 func heldFor(state *fsm.State, e *fsm.Environment) string {
 	if h := state.Hold(e.Name, e.LatestDigest); h != nil {
