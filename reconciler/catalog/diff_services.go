@@ -20,6 +20,7 @@ func (d *differ) services(before, after *Model) {
 		fields.check("title", earlier.Title != service.Title)
 		fields.check("description", earlier.Description != service.Description)
 		fields.terms(earlier.Terms, service.Terms)
+		fields.access(earlier.Private, service.Private)
 		fields.extras(earlier.Extra, service.Extra)
 		d.modified(subject, fields)
 	}
@@ -35,6 +36,7 @@ func (d *differ) services(before, after *Model) {
 func (d *differ) layers(before, after *Model) {
 	old, now := layersByID(before), layersByID(after)
 	pair := pairer(before, after)
+	disclosed := disclosures(before, after)
 	d.plan.Removal.LayersBefore = before.LayerCount()
 	for s := range after.Services {
 		for i := range after.Services[s].Layers {
@@ -43,9 +45,9 @@ func (d *differ) layers(before, after *Model) {
 			if earlier, found := old[fold(layer.ID)]; found {
 				columns, words := pair(earlier, layer).columnChanges()
 				subject.detail = words
-				d.modified(subject, layerFields(earlier, layer, columns))
+				d.modified(subject, append(accessChanges(earlier, layer, disclosed[layer]), layerFields(earlier, layer, columns)...))
 			} else {
-				d.added(subject)
+				d.addedLayer(subject, layer, disclosed[layer])
 			}
 		}
 	}

@@ -24,6 +24,8 @@ type Model struct {
 	Files       []FileDigest // every file that is not read into the fields above, sorted by path
 	// Extra are the properties at the top of a file that this version does not know, by path and name.
 	Extra map[string]map[string]json.RawMessage
+	// InForce are the restrictions of the environment that serves the model, if they are known; see Restricted.
+	InForce []string `json:",omitempty"`
 }
 
 // Service is a named group of layers.

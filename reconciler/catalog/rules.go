@@ -50,6 +50,7 @@ func Rules() []Rule {
 		{KindService, "description", RiskLow, false, ""},
 		{KindService, "license", RiskMedium, false, ""},
 		{KindService, "attribution", RiskLow, false, ""},
+		{KindService, "access", RiskMedium, false, ""},
 		{KindService, changeUnknown, RiskMedium, false, ""},
 
 		{KindLayer, changeAdded, RiskLow, false, ""},
@@ -66,6 +67,9 @@ func Rules() []Rule {
 		{KindLayer, "geometryType", RiskHigh, true, "the geometry type changes"},
 		{KindLayer, "srid", RiskHigh, true, "the SRID changes"},
 		{KindLayer, "idColumn", RiskHigh, true, "the id column changes, and features' ids with it"},
+		{KindLayer, changePublic, RiskCritical, false, ""},
+		{KindLayer, changePrivateData, RiskCritical, false, ""},
+		{KindLayer, changePrivate, RiskHigh, true, "the layer becomes private, so clients need credentials"},
 		{KindLayer, "filter", RiskHigh, false, ""}, // it decides which features are public
 		{KindLayer, "properties", RiskMedium, false, ""},
 		{KindLayer, changePropertyRemoved, RiskHigh, true, "a property is removed"},
