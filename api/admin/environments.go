@@ -25,7 +25,7 @@ func (s *environments) ListEnvironments(ctx context.Context, r *pb.ListEnvironme
 	answer := &pb.ListEnvironmentsResponse{AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze)}
 	for e := range state.Environments() {
 		if !e.Retired && visible(e.Name) {
-			answer.Environments = append(answer.Environments, environmentMessage(state, e))
+			answer.Environments = append(answer.Environments, environmentStatus(state, e))
 		}
 	}
 	return answer, nil
@@ -50,7 +50,7 @@ func (s *environments) GetEnvironment(ctx context.Context, r *pb.GetEnvironmentR
 		return nil, err
 	}
 	answer := &pb.GetEnvironmentResponse{
-		Environment: environmentMessage(state, e), AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze),
+		Environment: environmentStatus(state, e), AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze),
 	}
 	if r.GetIncludeConfiguration() {
 		answer.Configuration = s.configuration(state, e)

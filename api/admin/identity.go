@@ -48,7 +48,7 @@ type Identity struct {
 	Authentication string
 	// Source is the address that the call came from.
 	Source string
-	// Roles by environment; AllEnvironments stands for each.
+	// Roles by environment; AllEnvironments stands for each. See also ReaderPrefix.
 	Roles map[string]Role
 	// Node means that the caller is a node of this cluster.
 	Node bool

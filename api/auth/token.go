@@ -18,9 +18,7 @@ const tokenBytes = 32
 // ErrToken says that a text is no token.
 var ErrToken = errors.New("this is not a token of a Honua cluster")
 
-func tokenEncoding() *base32.Encoding {
-	return base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
-}
+var tokenEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
 // NewToken makes a token of 256 random bits.
 func NewToken() (string, error) {
@@ -28,17 +26,17 @@ func NewToken() (string, error) {
 	if _, err := rand.Read(secret); err != nil {
 		return "", fmt.Errorf("making a token: %w", err)
 	}
-	return TokenPrefix + tokenEncoding().EncodeToString(secret), nil
+	return TokenPrefix + tokenEncoding.EncodeToString(secret), nil
 }
 
 // HashToken returns the hash by which the cluster knows a token. It fails with ErrToken if NewToken cannot have made
 // the text. A plain hash is safe, because a random token of 256 bits cannot be guessed.
 func HashToken(token string) ([sha256.Size]byte, error) {
 	encoded, found := strings.CutPrefix(token, TokenPrefix)
-	secret, err := tokenEncoding().DecodeString(encoded)
+	secret, err := tokenEncoding.DecodeString(encoded)
 	// Encode the secret again and compare, because the decoder ignores the last bits and would accept several
 	// spellings.
-	if !found || err != nil || len(secret) != tokenBytes || tokenEncoding().EncodeToString(secret) != encoded {
+	if !found || err != nil || len(secret) != tokenBytes || tokenEncoding.EncodeToString(secret) != encoded {
 		return [sha256.Size]byte{}, ErrToken
 	}
 	return sha256.Sum256([]byte(token)), nil

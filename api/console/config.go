@@ -30,6 +30,10 @@ type Config struct {
 
 	// Authentication means that people must sign in.
 	Authentication bool
+	// ReaderToken returns the token with which maps read private layers if nobody has to sign in. It may be nil.
+	ReaderToken func() (string, error)
+	// Restrictions is the same as in ogc.Config. It may be nil.
+	Restrictions func(environment, digest string) (entries []string, known bool)
 	// LocalOnly refuses requests that came through a proxy.
 	LocalOnly bool
 	// SignIn lets people sign in at an OpenID Connect issuer. Nil: they must enter a token.

@@ -26,6 +26,7 @@ type listedLayer struct {
 	ID          string `json:"id"`
 	Title       string `json:"title"`
 	Description string `json:"description,omitempty"`
+	Private     bool   `json:"private,omitempty"`
 }
 
 // layers lists the layers that a person may see. The query can select an environment, and layers that contain a text.
@@ -47,18 +48,29 @@ func (h *Handler) layers(w http.ResponseWriter, r *http.Request) {
 		if !ok {
 			continue
 		}
+		private := h.privateLayers(current)
 		for _, layer := range current.Layers() {
 			d := layer.Definition()
 			if !mentions(d, wanted) {
 				continue
 			}
 			if total++; total > skip && len(found) < layersAtOnce {
-				found = append(found, listedLayer{Environment: environment, ID: d.ID, Title: d.Title, Description: d.Description})
+				found = append(found, listedLayer{Environment: environment, ID: d.ID, Title: d.Title, Description: d.Description, Private: private(d)})
 			}
 		}
 		release()
 	}
 	answer(w, http.StatusOK, map[string]any{"layers": found, "total": total})
+}
+
+// privateLayers returns a function that reports whether a layer of a catalog is served privately.
+func (h *Handler) privateLayers(current *registry.Catalog) func(*catalog.Layer) bool {
+	var kept map[string]string
+	if h.config.Restrictions != nil {
+		restrictions, _ := h.config.Restrictions(current.Environment(), current.Digest())
+		kept = current.Model().KeptPrivate(restrictions)
+	}
+	return func(layer *catalog.Layer) bool { return layer.Private || kept[layer.ID] != "" }
 }
 
 // productionFirst moves the environments whose names begin with "prod" to the front, as the pages of the console do.

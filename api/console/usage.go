@@ -27,12 +27,18 @@ func (h *Handler) usage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer release()
-	if _, known := current.Layer(layer); !known {
+	served, known := current.Layer(layer)
+	if !known {
 		fail(w, http.StatusNotFound, "The environment has no such layer.")
 		return
 	}
+	usages, private := ogc.Usages, h.privateLayers(current)(served.Definition())
+	if private {
+		usages = ogc.PrivateUsages
+	}
 	answer(w, http.StatusOK, map[string]any{
-		"usages":    ogc.Usages(origin.Of(r).URL()+"/environments/"+url.PathEscape(environment)+"/ogc", layer),
+		"private":   private,
+		"usages":    usages(origin.Of(r).URL()+"/environments/"+url.PathEscape(environment)+"/ogc", layer),
 		"webClosed": !current.Model().Settings.Cors.Enabled,
 	})
 }

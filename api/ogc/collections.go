@@ -10,7 +10,7 @@ import (
 
 // collections answers with the list of layers: all of them, or the part that the parameters limit and offset select.
 func (x *exchange) collections(ctx context.Context) {
-	layers := x.documents.catalog.Layers()
+	layers := x.layers()
 	limit, offset, whole := len(layers), 0, true
 	for name, into := range map[string]*int{"limit": &limit, "offset": &offset} {
 		text, given := x.params.lookup(name)

@@ -28,6 +28,13 @@ func newCORS(s catalog.CorsSettings) cors {
 	}
 }
 
+// allowAuthorization lets pages send credentials in a header. The wildcard does not cover this one.
+func (c *cors) allowAuthorization() {
+	if !slices.ContainsFunc(c.settings.AllowedHeaders, func(name string) bool { return strings.EqualFold(name, "Authorization") }) {
+		c.headers = strings.TrimPrefix(c.headers+", Authorization", ", ")
+	}
+}
+
 // varies reports whether responses depend on the header Origin.
 func (c *cors) varies() bool { return c.settings.Enabled && !c.any }
 

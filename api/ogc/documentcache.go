@@ -28,16 +28,23 @@ type documentCache struct {
 	control []string // Cache-Control of successful responses; nil for none
 	cors    cors
 	pages   *lru.Cache[pageKey, *page]
+
+	privacy
+	varyByReader []string
 }
 
 // pageKey names a rendered document; collection is empty for documents that belong to no single collection.
-type pageKey struct{ base, route, collection string }
+type pageKey struct {
+	base, route, collection string
+	audience                string // the services whose private layers it has
+	login                   bool
+}
 
 // documentCacheOf returns the cache of a catalog and keeps it as the latest of the environment. A request that began before an
 // activation may put back the earlier cache for a moment; that only costs another rendering.
-func (h *Handler) documentCacheOf(c *registry.Catalog) *documentCache {
+func (h *Handler) documentCacheOf(c *registry.Catalog, restrictions []string) *documentCache {
 	if kept, ok := h.documentCaches.Load(c.Environment()); ok {
-		if e, ok := kept.(*documentCache); ok && e.catalog == c {
+		if e, ok := kept.(*documentCache); ok && e.catalog == c && e.madeWith(restrictions) {
 			return e
 		}
 	}
@@ -48,10 +55,16 @@ func (h *Handler) documentCacheOf(c *registry.Catalog) *documentCache {
 	}
 	if h.config.Preauthorized {
 		e.control, e.cors = []string{"no-store"}, cors{} // a commit that nobody has approved must not decide who gets its data
+	} else {
+		e.privacy = newPrivacy(c, restrictions)
+	}
+	if len(e.private) > 0 {
+		e.cors.allowAuthorization()
 	}
 	if e.cors.varies() {
 		e.vary = []string{"Accept, Accept-Encoding, Origin"}
 	}
+	e.varyByReader = []string{e.vary[0] + ", Authorization, Cookie"}
 	h.documentCaches.Store(c.Environment(), e)
 	return e
 }

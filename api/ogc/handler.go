@@ -56,6 +56,7 @@ type exchange struct {
 	base       string // URL of the landing page, without a slash at its end
 	params     params
 	documents  *documentCache
+	view       view
 	collection string
 	title      string          // of the collection
 	columns    map[string]bool // the properties that features have in the response; nil: all
@@ -83,15 +84,19 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request) *exchange {
 	x := &exchange{h: h, w: w, r: r}
 	x.answer(r.Context())
 	h.config.Observe(Observation{
-		Route: x.at.route, Environment: x.at.environment, Collection: x.collection,
+		Route: x.at.route, Environment: x.at.environment, Collection: x.observedCollection(),
 		Method: methodName(r.Method), Status: x.status, Aborted: x.aborted, Duration: time.Since(begun),
 	})
 	return x
 }
 
-// answer finds the requested resource and the catalog of its environment, and answers from that catalog.
-func (x *exchange) answer(ctx context.Context) {
-	at, found := parseTarget(strings.TrimPrefix(x.r.URL.EscapedPath(), x.h.config.Mount), x.h.config.Environments[0])
+// answer answers the request.
+func (x *exchange) answer(ctx context.Context) { x.resolve(ctx, x.dispatch) }
+
+// resolve finds the requested resource and the catalog of its environment. It calls handle if the sender may see the
+// resource, and answers by itself otherwise.
+func (x *exchange) resolve(ctx context.Context, handle func(context.Context)) {
+	at, found := parseTarget(strings.TrimPrefix(x.r.URL.EscapedPath(), x.h.config.Mount), x.h.config.Default())
 	if !found {
 		x.notFound()
 		return
@@ -105,7 +110,7 @@ func (x *exchange) answer(ctx context.Context) {
 	}
 	if active {
 		defer release()
-	} else if !slices.Contains(x.h.config.Environments, at.environment) {
+	} else if !at.isStandard() && !slices.Contains(x.h.config.Environments, at.environment) {
 		x.notFound()
 		return
 	}
@@ -122,7 +127,7 @@ func (x *exchange) answer(ctx context.Context) {
 		x.unavailable("No configuration is active yet.")
 		return
 	}
-	x.answerFrom(ctx, catalog)
+	x.answerFrom(ctx, catalog, handle)
 }
 
 func (x *exchange) notFound() {
@@ -130,8 +135,13 @@ func (x *exchange) notFound() {
 	x.problem(http.StatusNotFound, "There is no such resource.")
 }
 
-func (x *exchange) answerFrom(ctx context.Context, catalog *registry.Catalog) {
-	x.documents = x.h.documentCacheOf(catalog)
+func (x *exchange) answerFrom(ctx context.Context, catalog *registry.Catalog, handle func(context.Context)) {
+	restrictions, known := x.h.config.Restrictions(catalog.Environment(), catalog.Digest())
+	if !known {
+		x.unavailable("This node does not know yet which layers are private.")
+		return
+	}
+	x.documents = x.h.documentCacheOf(catalog, restrictions)
 	header := x.w.Header()
 	header["Honua-Digest"] = x.documents.digest
 	x.documents.cors.apply(header, x.r)
@@ -149,7 +159,9 @@ func (x *exchange) answerFrom(ctx context.Context, catalog *registry.Catalog) {
 		return
 	}
 	x.params = params
-	x.dispatch(ctx)
+	if x.authorize() {
+		handle(ctx)
+	}
 }
 
 func (x *exchange) dispatch(ctx context.Context) {
@@ -157,11 +169,7 @@ func (x *exchange) dispatch(ctx context.Context) {
 	switch x.at.route {
 	case routeCollection, routeQueryables, routeSortables, routeSchema, routeFeatureSchema, routeItems, routeItem,
 		routeTilesets, routeTileset, routeTile:
-		layer, ok := x.documents.catalog.Layer(x.at.collection)
-		if !ok {
-			x.problem(http.StatusNotFound, "There is no such collection.")
-			return
-		}
+		layer := x.view.layer
 		x.collection, x.title = layer.Definition().ID, titleOf(layer.Definition())
 		switch x.at.route {
 		case routeCollection:

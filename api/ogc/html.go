@@ -3,6 +3,7 @@ package ogc
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"embed"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/admission"
 	"github.com/honua-io/honua-gitops/internal/spool"
@@ -28,6 +30,8 @@ type Pages struct {
 	// BaseMap is the URL template of raster tiles with {z}, {x} and {y}, and Attribution the text that names their
 	// source. Empty: no base map.
 	BaseMap, Attribution string
+	// SignIn is the path of a page at which people sign in, and that leads to its parameter next. Empty: browsers ask for a token.
+	SignIn string
 }
 
 const typeHTML = "text/html"
@@ -129,6 +133,9 @@ type pageData struct {
 	WebClosed bool
 	// Others are the landing pages of the other environments.
 	Others []crumb
+	// SignIn is where the visitor can sign in to see more, or empty. Private means that the layer is private.
+	SignIn  string
+	Private bool
 }
 
 // column is the head of a table's column.
@@ -148,6 +155,8 @@ type field struct{ Name, Value string }
 
 // servePage answers a request with an HTML page.
 func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
+	identify := sync.OnceValues(func() (Reader, error) { return h.config.Identify(w, r) })
+	r = r.WithContext(context.WithValue(r.Context(), identifyKey{}, identify))
 	data := pageData{}
 	about := h.aboutLayer(r)
 	if data.addCondition(w, r, about.properties) {
@@ -171,7 +180,10 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	if len(data.Chips) > 0 && at.route == routeItems && answer.status == http.StatusOK {
 		data.All = h.countAll(r)
 	}
-	if x.collection != "" {
+	x.offerSignIn(&data, w, r)
+	if x.view.private {
+		data.Usages = PrivateUsages(h.originOf(r).URL()+h.config.Mount+at.prefix, x.collection)
+	} else if x.collection != "" {
 		data.Usages = Usages(h.originOf(r).URL()+h.config.Mount+at.prefix, x.collection)
 	}
 	page := h.spool.NewBuffer(admission.Client(r.Context()))
@@ -193,7 +205,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	header := w.Header()
-	for _, name := range []string{"Vary", "Honua-Digest", "Honua-Stale", "Cache-Control", "Retry-After", "Allow"} {
+	for _, name := range []string{"Vary", "Honua-Digest", "Honua-Stale", "Cache-Control", "Retry-After", "Allow", "Www-Authenticate"} {
 		if values := answer.header.Values(name); len(values) > 0 {
 			header[name] = values
 		}
@@ -329,26 +341,26 @@ type layerFacts struct {
 	web        bool               // pages of other sites may read it
 }
 
-// aboutLayer returns the facts about the layer that a request names.
+// aboutLayer returns the facts about the layer that a request names, if its sender may see it.
 func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
-	at, _ := parseTarget(strings.TrimPrefix(r.URL.EscapedPath(), h.config.Mount), h.config.Environments[0])
-	current, release, active := h.config.Registry.Current(at.environment)
-	if !active {
-		return facts
-	}
-	defer release()
-	facts.web = current.Model().Settings.Cors.Enabled
-	layer, found := current.Layer(at.collection)
-	if !found {
-		return facts
-	}
-	facts.properties = layer.Definition().Properties
-	if at.route != routeItems && at.route != routeItem {
-		return facts
-	}
-	if description, err := layer.Describe(r.Context()); err == nil { // otherwise the document says what is wrong
-		facts.properties = description.Properties
-	}
+	refusal := h.newResponseBuffer(r) // the page gets the same one with its document
+	defer refusal.body.Close()
+	x := &exchange{h: h, w: refusal, r: r.Clone(r.Context())}
+	x.r.URL.RawQuery = ""
+	x.resolve(r.Context(), func(ctx context.Context) {
+		facts.web = x.documents.cors.settings.Enabled
+		layer := x.view.layer
+		if layer == nil {
+			return
+		}
+		facts.properties = layer.Definition().Properties
+		if x.at.route != routeItems && x.at.route != routeItem {
+			return
+		}
+		if description, err := layer.Describe(ctx); err == nil { // otherwise the document says what is wrong
+			facts.properties = description.Properties
+		}
+	})
 	return facts
 }
 

@@ -15,8 +15,8 @@ const maxDescribed = 200
 // object is a JSON object; its keys are written in alphabetical order.
 type object = map[string]any
 
-// apiDocument returns the OpenAPI 3.0 definition of the API for a catalog.
-func apiDocument(base string, c *registry.Catalog) any {
+// apiDocument returns the OpenAPI 3.0 definition of the API for some layers of a catalog.
+func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer) any {
 	settings := c.Model().Settings.Ogc
 	paths := object{
 		"/":                           get("landing", "Landing page", references("documentFormat"), reply("The landing page", "landing")),
@@ -38,7 +38,7 @@ func apiDocument(base string, c *registry.Catalog) any {
 			references("collectionId", "featureId", "crs", "format"), featuresReply("feature")),
 	}
 	maps.Copy(paths, tilePaths())
-	if layers := c.Layers(); len(layers) <= maxDescribed {
+	if len(layers) <= maxDescribed {
 		for _, layer := range layers {
 			definition := layer.Definition()
 			paths["/collections/"+url.PathEscape(definition.ID)+"/items"] = describedItems(definition)
@@ -53,7 +53,7 @@ func apiDocument(base string, c *registry.Catalog) any {
 		"servers": []object{{"url": base}},
 		"paths":   paths,
 		"components": object{
-			"parameters": apiParameters(settings, c.Layers()),
+			"parameters": apiParameters(settings, layers),
 			"schemas":    apiSchemas(),
 			"responses":  object{"Problem": problemReply()},
 		},

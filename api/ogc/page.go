@@ -84,14 +84,14 @@ func (x *exchange) sharedPage() {
 		offers = x.h.offers.api
 	}
 	x.send(offers, func() (*page, error) {
-		return x.documents.page(pageKey{base: x.base, route: x.at.route}, 0, func() (*page, error) { return x.render(x.document) })
+		return x.documents.page(x.pageKey(), 0, func() (*page, error) { return x.render(x.document) })
 	})
 }
 
 // page answers with a document of one collection, and keeps it for later requests.
 func (x *exchange) page(offers []format, document func() any) {
 	x.send(offers, func() (*page, error) {
-		return x.documents.page(pageKey{x.base, x.at.route, x.collection}, 0, func() (*page, error) { return x.render(document) })
+		return x.documents.page(x.pageKey(), 0, func() (*page, error) { return x.render(document) })
 	})
 }
 
@@ -99,7 +99,7 @@ func (x *exchange) page(offers []format, document func() any) {
 func (x *exchange) located(ctx context.Context, document func() any, layers ...*registry.Layer) {
 	x.send(x.h.offers.document, func() (*page, error) {
 		version := x.documents.catalog.Locate(ctx, layers...)
-		return x.documents.page(pageKey{x.base, x.at.route, x.collection}, version, func() (*page, error) { return x.render(document) })
+		return x.documents.page(x.pageKey(), version, func() (*page, error) { return x.render(document) })
 	})
 }
 
@@ -109,13 +109,13 @@ func (x *exchange) document() any {
 	case routeConformance:
 		return conformanceDocument()
 	case routeAPI:
-		return apiDocument(x.base, x.documents.catalog)
+		return apiDocument(x.base, x.documents.catalog, x.layers())
 	case routeMatrixSets:
 		return matrixSetsDocument(x.base)
 	case routeMatrixSet:
 		return matrixSetDocument()
 	}
-	return landingDocument(x.base, x.documents.catalog)
+	return x.withLogin(landingDocument(x.base, x.documents.catalog))
 }
 
 func (x *exchange) send(offers []format, render func() (*page, error)) {
@@ -168,7 +168,7 @@ func (x *exchange) writePage(p *page, chosen format) {
 }
 
 func (x *exchange) setCacheControl() {
-	if x.documents.control != nil {
+	if x.documents.control != nil && !x.view.personal {
 		x.w.Header()["Cache-Control"] = x.documents.control
 	}
 }

@@ -29,6 +29,34 @@ func Usages(base, layer string) []Usage {
 	}
 }
 
+// PrivateUsages is Usages for a private layer. The examples take a token from the variable HONUA_TOKEN, or from token in a
+// web map.
+func PrivateUsages(base, layer string) []Usage {
+	const bearer = "{Authorization: 'Bearer ' + token}"
+	usages := Usages(base, layer)
+	for i := range usages {
+		switch text := &usages[i].Text; usages[i].Program {
+		case "QGIS":
+			*text += "\nAuthentication, Basic: any user name, and your token as the password"
+		case "curl":
+			*text += ` -H "Authorization: Bearer $HONUA_TOKEN"`
+		case "GDAL":
+			*text = `GDAL_HTTP_USERPWD="reader:$HONUA_TOKEN" ` + *text
+		case "Python":
+			*text = "import os\nos.environ['GDAL_HTTP_USERPWD'] = 'reader:' + os.environ['HONUA_TOKEN']\n" + *text
+		case "MapLibre":
+			*text = "map.setTransformRequest(url => url.startsWith(" + quotedText(base+"/") + ") ? {url, headers: " + bearer + "} : {url})\n" + *text
+		case "OpenLayers":
+			*text = strings.TrimSuffix(*text, "})") + ",\n  tileLoadFunction: (tile, url) => tile.setLoader(async (extent, _, featureProjection) => {\n" +
+				"    const data = await (await fetch(url, {headers: " + bearer + "})).arrayBuffer()\n" +
+				"    tile.setFeatures(tile.getFormat().readFeatures(data, {extent, featureProjection}))\n  })})"
+		case "Leaflet":
+			*text = strings.Replace(*text, "fetch(url)", "fetch(url, {headers: "+bearer+"})", 1)
+		}
+	}
+	return usages
+}
+
 // shellQuoted writes a text as one word of a shell.
 func shellQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 

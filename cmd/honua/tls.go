@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/internal/tlsfiles"
 )
@@ -143,6 +144,11 @@ valid in this cluster until the certificate expires. Auth.Identities in the sett
 			grants, err := readGrants(roles, environments)
 			if err != nil {
 				return err
+			}
+			for key := range grants {
+				if strings.HasPrefix(key, admin.ReaderPrefix) {
+					return errors.New("--role reader: layers are read with a token, not with a certificate: honua token create --role reader")
+				}
 			}
 			now := time.Now()
 			ca, err := openAuthority(f, now)

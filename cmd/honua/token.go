@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/client"
@@ -34,7 +35,9 @@ func newTokenCreateCommand(s *session) *cobra.Command {
 	var life time.Duration
 	command := &cobra.Command{
 		Use: "create", Short: "Make a token, which is shown once", Args: cobra.NoArgs,
-		Long: `Make a token, and show it once. The cluster stores only its hash. Whoever uses the token acts as --identity, or as you.`,
+		Long: `Make a token, and show it once. The cluster stores only its hash. Whoever uses the token acts as --identity, or as you.
+
+The role reader reads private layers and nothing else. It can be limited to one service: reader@production/staff.`,
 		Example: "  honua token create --role approver --environment production --ttl 720h\n" +
 			"  honua token create --identity ci --role deployer@staging --role viewer -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -46,13 +49,13 @@ func newTokenCreateCommand(s *session) *cobra.Command {
 				return err
 			}
 			if len(grants) == 0 {
-				return errors.New("--role is required: " + strings.Join(auth.RoleNames(), ", "))
+				return errors.New("--role is required: reader, " + strings.Join(auth.RoleNames(), ", "))
 			}
 			if life <= 0 || life > tokenLongest {
 				return fmt.Errorf("--ttl %s: more than 0 and at most %dh", life, int(tokenLongest.Hours()))
 			}
 			request.ExpiresAt = timestamppb.New(time.Now().Add(life))
-			request.Grants = grantMessages(grants)
+			request.Grants = admin.Identity{Roles: grants}.Grants()
 			return s.createToken(cmd.Context(), &request)
 		},
 	}
@@ -61,18 +64,6 @@ func newTokenCreateCommand(s *session) *cobra.Command {
 	command.Flags().DurationVar(&life, "ttl", tokenLife, "how long the token is valid")
 	roleFlags(command, &roles, &environments)
 	return command
-}
-
-func grantMessages(grants auth.Grants) []*pb.Grant {
-	var messages []*pb.Grant
-	for _, environment := range sortedKeys(grants) {
-		g := &pb.Grant{Environment: environment, Role: pb.Role(grants[environment])}
-		if environment == "*" {
-			g.Environment = ""
-		}
-		messages = append(messages, g)
-	}
-	return messages
 }
 
 func (s *session) createToken(ctx context.Context, request *pb.CreateTokenRequest) error {
@@ -106,6 +97,9 @@ func grantText(grants []view.Grant) string {
 	texts := make([]string, len(grants))
 	for i, g := range grants {
 		texts[i] = g.Role + "@" + g.Environment
+		if g.Service != "" {
+			texts[i] += "/" + g.Service
+		}
 	}
 	return strings.Join(texts, " ")
 }

@@ -3,8 +3,10 @@ package config
 import (
 	"maps"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Auth says who may call the admin API. Each node has its own settings, which should be the same everywhere.
@@ -16,6 +18,10 @@ type Auth struct {
 	// Identities has the roles of each identity.
 	Identities map[string]Access
 	OIDC       OIDC
+	// ReadersWithoutLeader is how long a node that knows no leader lets its tokens read private layers.
+	ReadersWithoutLeader time.Duration
+	// ReadersOnly means that credentials count for private layers although the admin API needs none.
+	ReadersOnly bool
 }
 
 // Access has the roles of an identity or a group.
@@ -44,6 +50,9 @@ func (c *Config) AuthEnabled() bool {
 	return c.Cluster.TLS.Enabled() || c.API.TLS.Enabled() || c.Auth.configured()
 }
 
+// IdentifiesReaders reports whether anybody can sign in to read private layers.
+func (c *Config) IdentifiesReaders() bool { return c.AuthEnabled() || c.Auth.ReadersOnly }
+
 func (a *Auth) configured() bool {
 	return a.AdminToken != "" || len(a.Identities) > 0 || a.OIDC.Issuer != ""
 }
@@ -52,11 +61,15 @@ func (a *Auth) describe(t *table) {
 	optional(t, "Enabled", flag(), &a.Enabled, "Callers need credentials. Default: true if TLS or anything under Auth is configured.")
 	one(t, "AdminToken", secret(), &a.AdminToken, derived("none"),
 		"A token with every role, for the beginning and for emergencies, with 20 characters or more. ${NAME} and ${file:PATH} are expanded at each use.")
+	one(t, "ReadersWithoutLeader", span(), &a.ReadersWithoutLeader, is("1.00:00:00"),
+		"How long a node without a leader lets the tokens that it knows read private layers.")
+	one(t, "ReadersOnly", flag(), &a.ReadersOnly, is("false"),
+		"For honua dev: tokens read private layers although Auth.Enabled is false. Everybody can then make one.")
 	each(t, "Identities", "<identity>", &a.Identities, (*Access).ofIdentity)
 	t.section("Oidc", a.OIDC.describe)
 }
 
-const rolesHelp = "viewer, deployer, approver or admin, for every environment, or for one, such as approver@production. "
+const rolesHelp = "reader, viewer, deployer, approver or admin, for every environment, or for one, such as approver@production. "
 
 func (a *Access) ofIdentity(t *table) {
 	list(t, "Roles", grant(), &a.Roles, rolesHelp+"They replace the roles in a certificate.")
@@ -79,11 +92,16 @@ func (o *OIDC) describe(t *table) {
 	each(t, "Groups", "<group>", &o.Groups, (*Access).ofGroup)
 }
 
+var serviceID = regexp.MustCompile(`^\w[\w.-]*$`)
+
 // grant is a role, either for all environments or for one.
 func grant() kind[string] {
-	const roles = "viewer, deployer, approver, admin"
+	const roles = "reader, viewer, deployer, approver, admin"
 	return kind[string]{name: "role", example: `"approver@production" or "viewer"`, parse: func(s string) (string, error) {
 		role, environment, scoped := strings.Cut(s, "@")
+		if name, service, _ := strings.Cut(environment, "/"); role == "reader" && name != "*" && serviceID.MatchString(service) {
+			environment = name
+		}
 		if !slices.Contains(strings.Split(roles, ", "), role) || scoped && !environmentName.MatchString(environment) && environment != "*" {
 			return "", parseError("is none of " + roles + ", alone or with @ and an environment")
 		}

@@ -23,6 +23,8 @@ type Config struct {
 	Logging  Logging
 	// Notifications has the targets of notifications, by name.
 	Notifications map[string]Notification
+	// EnforcedAt is where the settings of a Honua.Server demand credentials of readers, or "". Only Load sets it.
+	EnforcedAt string
 	// Warnings name settings that have no effect. The node starts nevertheless.
 	Warnings []Problem
 
@@ -63,7 +65,12 @@ func Load(path string, environ []string) (*Config, error) {
 	if len(data) > MaxFileBytes {
 		return nil, Problems{{Source: path, Message: fmt.Sprintf("has more than %d bytes", MaxFileBytes)}}
 	}
-	return Parse(path, data, environ)
+	c, err := Parse(path, data, environ)
+	if err != nil {
+		return nil, err
+	}
+	c.EnforcedAt = enforcedAt(path, environ)
+	return c, nil
 }
 
 // Parse does the same as Load for a file that was already read. Messages use name as the file's name.
@@ -75,6 +82,7 @@ func Parse(name string, data []byte, environ []string) (*Config, error) {
 	c.describe(&table{pass: p, node: root})
 	c.sources, c.values, c.Warnings = p.sources, p.values, p.warnings
 	problems = append(problems, p.problems...)
+	problems = append(problems, misplacedAccess(root, environ)...)
 	problems = append(problems, c.derive()...)
 	// Report missing keys only if the file could be read, and only keys without another problem.
 	for _, found := range c.check() {

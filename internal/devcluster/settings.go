@@ -31,7 +31,8 @@ func (l Layout) settings(node Node) section {
 			"NodeId": node.id, "DataDirectory": filepath.Join(node.dir, "cluster"), "Name": "honua-dev",
 			"RaftAddress": node.raft, "GossipAddress": node.gossip, "BootstrapExpect": len(l.nodes), "Join": join,
 		},
-		"Api": section{"GrpcAddress": node.grpc, "HttpAddress": node.http},
+		"Auth": section{"Enabled": false, "ReadersOnly": true, "AdminToken": "${file:" + l.tokenFile() + "}"},
+		"Api":  section{"GrpcAddress": node.grpc, "HttpAddress": node.http},
 	}
 }
 
@@ -46,5 +47,6 @@ func (l Layout) writeSettings() error {
 			return err
 		}
 	}
-	return nil
+	_, err := l.token()
+	return err
 }

@@ -42,6 +42,9 @@ func (c *Cluster) welcome(ctx context.Context, took time.Duration) {
 	}
 	_ = table.Flush() // into memory
 	c.next(&text)
+	if token, err := c.layout.token(); err == nil { // the nodes could not have started otherwise
+		fmt.Fprintf(&text, "Token for private layers, as the password with any user name: %s\n\n", token)
+	}
 	fmt.Fprintf(&text, "ready: %d nodes serve %s after %s; Ctrl-C stops them\n", len(c.layout.nodes), c.layout.environment, seconds(took))
 	c.saying.Lock()
 	defer c.saying.Unlock()

@@ -21,11 +21,12 @@ import (
 // authenticator returns what identifies the callers of the API. If
 // authentication is off, callers need no credentials.
 func (srv *Server) authenticator() (admin.Authenticator, error) {
-	if !srv.config.AuthEnabled() {
+	srv.openCredentials()
+	if !srv.config.IdentifiesReaders() {
 		return &allowAll{srv}, nil
 	}
 	c := auth.Config{
-		Tokens: srv.cluster.Store(), Cluster: srv.config.Cluster.Name, Node: srv.isNode, Trusted: srv.trusted,
+		Tokens: srv.credentials, Cluster: srv.config.Cluster.Name, Node: srv.isNode, Trusted: srv.trusted,
 		Current: srv.cluster.Linearize, Now: clock.Now, Logger: srv.component("admin"),
 	}
 	if srv.config.Auth.AdminToken != "" {
@@ -48,6 +49,10 @@ func (srv *Server) authenticator() (admin.Authenticator, error) {
 	found, err := auth.New(c)
 	if err != nil {
 		return nil, err
+	}
+	srv.readers = found
+	if !srv.config.AuthEnabled() {
+		return &allowAll{srv}, nil
 	}
 	srv.again.auth = found
 	return found, nil

@@ -29,7 +29,7 @@ func (srv *Server) openConsole() (web.Console, error) {
 		return nil, err
 	}
 	c := console.Config{
-		Conn: conn, Identify: srv.admin.Identify, History: srv.history, Catalogs: srv.registry, Logger: srv.component("console"),
+		Conn: conn, Identify: srv.admin.Identify, History: srv.history, Catalogs: srv.registry, Restrictions: srv.node.Restrictions, Logger: srv.component("console"),
 		Authentication: srv.config.AuthEnabled(), LocalOnly: srv.config.ConsoleLocalOnly(), CommitPage: srv.commitPage,
 		BaseMap: console.BaseMap{URL: srv.config.UI.BaseMap.URL, Attribution: srv.config.UI.BaseMap.Attribution},
 		Hosts:   srv.consoleHosts(), PublicURL: srv.config.UI.PublicURL,
@@ -37,6 +37,9 @@ func (srv *Server) openConsole() (web.Console, error) {
 	}
 	if srv.issuer != nil && srv.config.Auth.OIDC.ClientID != "" {
 		c.SignIn, c.Sessions = srv.issuer.SignIn(srv.config.Auth.OIDC.ClientID, srv.config.Auth.OIDC.ClientSecret.Expand), srv.sessions
+	}
+	if srv.config.Auth.ReadersOnly && !srv.config.AuthEnabled() {
+		c.ReaderToken = srv.config.Auth.AdminToken.Expand
 	}
 	switch srv.config.UI.Preview {
 	case "viewers":
@@ -63,7 +66,7 @@ func (srv *Server) previews() admin.Previews {
 // history identifies the log to which raft indexes belong: by the cluster, its epoch, and its last recovery. An index
 // means nothing in another history.
 func (srv *Server) history() string {
-	meta := srv.cluster.Store().State().Meta()
+	meta := srv.credentials.State().Meta() // cookies have the cluster in their names, also before there is a leader
 	return fmt.Sprintf("%.8s.%d.%.8s", meta.ClusterID, meta.Epoch, srv.cluster.Recovery())
 }
 
@@ -129,5 +132,9 @@ func (srv *Server) linksTo() string {
 
 // pages returns the pages on which browsers show layers.
 func (srv *Server) pages() *ogc.Pages {
-	return &ogc.Pages{Assets: consolePath + "static", BaseMap: srv.config.UI.BaseMap.URL, Attribution: srv.config.UI.BaseMap.Attribution}
+	pages := &ogc.Pages{Assets: consolePath + "static", BaseMap: srv.config.UI.BaseMap.URL, Attribution: srv.config.UI.BaseMap.Attribution}
+	if srv.config.AuthEnabled() && srv.config.ConsoleEnabled() && srv.consoleListener == nil {
+		pages.SignIn = consolePath + "login"
+	}
+	return pages
 }

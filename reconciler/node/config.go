@@ -69,6 +69,8 @@ type Config struct {
 	Logger      *slog.Logger
 	// Tracer makes the spans of what is done for a commit; nil makes none.
 	Tracer trace.Tracer
+	// IdentifiesReaders means that people can sign in to read private layers. Otherwise the node rejects such layers.
+	IdentifiesReaders bool
 }
 
 // ErrConfig means that a Config is incomplete.

@@ -27,6 +27,7 @@ func (n *Node) Run(ctx context.Context) error {
 	next := n.config.Store.State().Meta().AuditSequence + 1 // before anything is served
 	var workers sync.WaitGroup
 	defer workers.Wait()
+	workers.Go(func() { n.followRestrictions(ctx) })
 	workers.Go(func() { n.writeViews(ctx) })
 	workers.Go(func() { n.announce(ctx, next) })
 	workers.Go(func() { n.searchDrift(ctx) })

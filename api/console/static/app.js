@@ -69,6 +69,7 @@ function pageOf(view, parameters) {
 const known = () => !live.session?.signIn && Object.keys(live.session?.roles || {}).length > 0;
 
 function stranger() {
+  if (live.session.reader) return h('div.empty', h('p', `You are signed in as ${live.session.name}, and may read private layers.`), h('a.button.primary', { href: '/ogc' }, 'Look at the layers'));
   return h('div.empty', h('p', `You are signed in as ${live.session.name}, and have no role here.`), h('p.soft', 'An administrator can give you one.'));
 }
 

@@ -22,6 +22,8 @@ type Token struct {
 type Grant struct {
 	Environment string `json:"environment"`
 	Role        string `json:"role"`
+	// Service limits the role reader.
+	Service string `json:"service,omitempty"`
 }
 
 // TokenList is the answer of `token list`.
@@ -43,7 +45,7 @@ func newGrant(g *pb.Grant) Grant {
 	if environment == "" {
 		environment = "*"
 	}
-	return Grant{Environment: environment, Role: strings.ToLower(Name(g.GetRole()))}
+	return Grant{Environment: environment, Role: strings.ToLower(Name(g.GetRole())), Service: g.GetService()}
 }
 
 // NewTokenList converts an answer.

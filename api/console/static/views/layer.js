@@ -34,7 +34,7 @@ export function page([environment, layer], redraw) {
       const top = (title, description) => [
         h('div.top', { 'data-key': 'top' },
           h('p.crumbs', h('a', { href: `/ui/environments/${encodeURIComponent(environment)}` }, environment)),
-          h('div.heading', h('h1', title)),
+          h('div.heading', h('h1', title), ways.value?.private && h('span.badge.tone-none', 'Private')),
           description && h('p', description),
           e && standing(e, active.value?.activations?.[0])),
         e && outageNotice(e, layer),
@@ -84,8 +84,9 @@ function looks(environment, layer, map, look, features, others, redraw) {
 }
 
 // use says how other programs read a layer.
-function use({ usages, webClosed }) {
+function use({ usages, webClosed, private: needsToken }) {
   return h('details.diff.use', { 'data-key': 'use' }, h('summary', 'Use this layer'),
+    needsToken && h('p.soft', 'This layer is private. An administrator makes a token for it with ', h('code', 'honua token create --role reader@ENVIRONMENT'), '.'),
     webClosed && h('p.soft', 'Pages of other sites cannot read this layer, because ', h('code', 'Cors.Enabled'), ' is off in the settings of this environment. The last three need it.'),
     h('dl', usages.map(({ program, text }) => [h('dt', program), h('dd', h('pre', text))])));
 }

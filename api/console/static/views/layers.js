@@ -52,7 +52,7 @@ export function page(_, redraw) {
         h('div.choices', { 'data-key': 'filters' }, choice('Environment', [...live.environments.keys()].sort(productionFirst), filter.values.environment, set('environment')), search('Find a layer', filter.values.find, set('find'))),
         list.error && failed(list.error),
         !list.read && h('p.soft', 'Reading …'),
-        names.map((name) => section(name, h('div.cards.small', list.layers.filter((l) => l.environment === name).map((l) => h('a.card', { 'data-key': l.id, href: layerLink(l) }, h('strong', l.title || l.id), l.description && h('small', l.description)))))),
+        names.map((name) => section(name, h('div.cards.small', list.layers.filter((l) => l.environment === name).map((l) => h('a.card', { 'data-key': l.id, href: layerLink(l) }, h('strong', l.title || l.id), l.private && h('span.badge.tone-none', 'Private'), l.description && h('small', l.description)))))),
         list.read && !list.error && !list.total && h('p.empty', list.find ? 'No layer fits.' : 'No layer is served yet.'),
         list.button(),
         list.find && list.total > 0 && h('p.soft', { role: 'status' }, `${number(list.total)} found`),

@@ -6,7 +6,7 @@ import { go } from '../app.js';
 
 export function page(_, redraw) {
   const query = new URLSearchParams(location.search);
-  const next = query.get('next')?.startsWith('/ui/') ? query.get('next') : '/ui/';
+  const next = /^\/(ui\/|environments\/|(v1\/)?ogc($|[/?]))/.test(query.get('next')) ? query.get('next') : '/ui/';
   let problem = query.get('problem') || live.session?.error || '';
   let busy = false;
   const signIn = async (event) => {
@@ -20,7 +20,8 @@ export function page(_, redraw) {
       if (!response.ok) throw new Refused(response.status, body);
       end(); // other tabs may still show data of the person who was signed in before
       live.session = body;
-      go(next);
+      if (next.startsWith('/ui/')) go(next);
+      else location.assign(outside(next));
       return;
     } catch (error) {
       problem = error.message;

@@ -1,0 +1,34 @@
+package node
+
+import (
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+// checkAccess returns the reason why this node could not keep what a deployment says about access, or nil. A rollback is
+// never refused: it is for emergencies, and publishes nothing that is private.
+func (n *Node) checkAccess(environment string, op *fsm.Operation, model *catalog.Model) error {
+	if op.Kind != fsm.Deploy {
+		return nil
+	}
+	if layer := model.FirstPrivateLayer(); layer != nil && !n.config.IdentifiesReaders {
+		return catalog.Problem{Position: layer.Pos, Message: "layer " + layer.ID + " is private, and nobody could sign in to read it: " +
+			"configure Auth in the settings of every node"}
+	}
+	encoded, err := n.bundles.get(op.Digest)
+	if err != nil {
+		return err
+	}
+	opened, err := content.Decode(encoded)
+	if err != nil || opened.Dialect >= catalog.WithAccess {
+		return err
+	}
+	ignored := opened.ParseIn(catalog.WithAccess, environment).Ignored
+	if ignored.Message == "" {
+		return nil
+	}
+	ignored.Message = "would be ignored, because an earlier release read this commit: " +
+		"upgrade all nodes, run `honua cluster finish-upgrade`, and commit again"
+	return ignored
+}
