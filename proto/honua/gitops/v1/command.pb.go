@@ -471,6 +471,7 @@ type Payload struct {
 	//	*Payload_StoreManifest
 	//	*Payload_ObserveAncestry
 	//	*Payload_ObserveGates
+	//	*Payload_ObserveOutages
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -945,6 +946,15 @@ func (x *Payload) GetObserveGates() *ObserveGates {
 	return nil
 }
 
+func (x *Payload) GetObserveOutages() *ObserveOutages {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_ObserveOutages); ok {
+			return x.ObserveOutages
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1141,6 +1151,10 @@ type Payload_ObserveGates struct {
 	ObserveGates *ObserveGates `protobuf:"bytes,73,opt,name=observe_gates,json=observeGates,proto3,oneof"`
 }
 
+type Payload_ObserveOutages struct {
+	ObserveOutages *ObserveOutages `protobuf:"bytes,90,opt,name=observe_outages,json=observeOutages,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1236,6 +1250,8 @@ func (*Payload_StoreManifest) isPayload_Command() {}
 func (*Payload_ObserveAncestry) isPayload_Command() {}
 
 func (*Payload_ObserveGates) isPayload_Command() {}
+
+func (*Payload_ObserveOutages) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -5882,6 +5898,43 @@ func (x *ReportHealth) GetEnvironment() string {
 	return ""
 }
 
+// ObserveOutages puts on record which nodes are away and whether Git answers, and makes the events that are due.
+type ObserveOutages struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObserveOutages) Reset() {
+	*x = ObserveOutages{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObserveOutages) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObserveOutages) ProtoMessage() {}
+
+func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObserveOutages.ProtoReflect.Descriptor instead.
+func (*ObserveOutages) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
+}
+
 // RemindApproval puts on record that an approval is about to expire.
 type RemindApproval struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5892,7 +5945,7 @@ type RemindApproval struct {
 
 func (x *RemindApproval) Reset() {
 	*x = RemindApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5904,7 +5957,7 @@ func (x *RemindApproval) String() string {
 func (*RemindApproval) ProtoMessage() {}
 
 func (x *RemindApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5917,7 +5970,7 @@ func (x *RemindApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindApproval.ProtoReflect.Descriptor instead.
 func (*RemindApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RemindApproval) GetDeploymentId() string {
@@ -5940,7 +5993,7 @@ type ChangeDelivery struct {
 
 func (x *ChangeDelivery) Reset() {
 	*x = ChangeDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5952,7 +6005,7 @@ func (x *ChangeDelivery) String() string {
 func (*ChangeDelivery) ProtoMessage() {}
 
 func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5965,7 +6018,7 @@ func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeDelivery.ProtoReflect.Descriptor instead.
 func (*ChangeDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ChangeDelivery) GetTarget() string {
@@ -6000,7 +6053,7 @@ type CorrectTime struct {
 
 func (x *CorrectTime) Reset() {
 	*x = CorrectTime{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6012,7 +6065,7 @@ func (x *CorrectTime) String() string {
 func (*CorrectTime) ProtoMessage() {}
 
 func (x *CorrectTime) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6025,7 +6078,7 @@ func (x *CorrectTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectTime.ProtoReflect.Descriptor instead.
 func (*CorrectTime) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CorrectTime) GetTimeMs() int64 {
@@ -6055,7 +6108,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6067,7 +6120,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6080,7 +6133,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *CommandResult) GetIndex() uint64 {
@@ -6164,7 +6217,7 @@ type ReserveData struct {
 
 func (x *ReserveData) Reset() {
 	*x = ReserveData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6176,7 +6229,7 @@ func (x *ReserveData) String() string {
 func (*ReserveData) ProtoMessage() {}
 
 func (x *ReserveData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6189,7 +6242,7 @@ func (x *ReserveData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveData.ProtoReflect.Descriptor instead.
 func (*ReserveData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ReserveData) GetEnvironment() string {
@@ -6246,7 +6299,7 @@ type DataReference struct {
 
 func (x *DataReference) Reset() {
 	*x = DataReference{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6258,7 +6311,7 @@ func (x *DataReference) String() string {
 func (*DataReference) ProtoMessage() {}
 
 func (x *DataReference) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6271,7 +6324,7 @@ func (x *DataReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReference.ProtoReflect.Descriptor instead.
 func (*DataReference) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *DataReference) GetSha256() string {
@@ -6312,7 +6365,7 @@ type RecordData struct {
 
 func (x *RecordData) Reset() {
 	*x = RecordData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6324,7 +6377,7 @@ func (x *RecordData) String() string {
 func (*RecordData) ProtoMessage() {}
 
 func (x *RecordData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6337,7 +6390,7 @@ func (x *RecordData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordData.ProtoReflect.Descriptor instead.
 func (*RecordData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RecordData) GetNodeId() string {
@@ -6393,7 +6446,7 @@ type DetachData struct {
 
 func (x *DetachData) Reset() {
 	*x = DetachData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6405,7 +6458,7 @@ func (x *DetachData) String() string {
 func (*DetachData) ProtoMessage() {}
 
 func (x *DetachData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6418,7 +6471,7 @@ func (x *DetachData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachData.ProtoReflect.Descriptor instead.
 func (*DetachData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *DetachData) GetSha256() []string {
@@ -6454,7 +6507,7 @@ type RecordProgress struct {
 
 func (x *RecordProgress) Reset() {
 	*x = RecordProgress{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6466,7 +6519,7 @@ func (x *RecordProgress) String() string {
 func (*RecordProgress) ProtoMessage() {}
 
 func (x *RecordProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6479,7 +6532,7 @@ func (x *RecordProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProgress.ProtoReflect.Descriptor instead.
 func (*RecordProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RecordProgress) GetNodeId() string {
@@ -6556,7 +6609,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xff\x19\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xcb\x1a\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -6612,7 +6665,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x11replan_deployment\x18F \x01(\v2!.honua.gitops.v1.ReplanDeploymentH\x00R\x10replanDeployment\x12G\n" +
 	"\x0estore_manifest\x18G \x01(\v2\x1e.honua.gitops.v1.StoreManifestH\x00R\rstoreManifest\x12M\n" +
 	"\x10observe_ancestry\x18H \x01(\v2 .honua.gitops.v1.ObserveAncestryH\x00R\x0fobserveAncestry\x12D\n" +
-	"\robserve_gates\x18I \x01(\v2\x1d.honua.gitops.v1.ObserveGatesH\x00R\fobserveGatesB\t\n" +
+	"\robserve_gates\x18I \x01(\v2\x1d.honua.gitops.v1.ObserveGatesH\x00R\fobserveGates\x12J\n" +
+	"\x0fobserve_outages\x18Z \x01(\v2\x1f.honua.gitops.v1.ObserveOutagesH\x00R\x0eobserveOutagesB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -7008,7 +7062,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\aproblem\x18\x05 \x01(\tR\aproblem\x12\x1c\n" +
 	"\treference\x18\x06 \x01(\tR\treference\"0\n" +
 	"\fReportHealth\x12 \n" +
-	"\venvironment\x18\x01 \x01(\tR\venvironment\"5\n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\"\x10\n" +
+	"\x0eObserveOutages\"5\n" +
 	"\x0eRemindApproval\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\"T\n" +
 	"\x0eChangeDelivery\x12\x16\n" +
@@ -7091,7 +7146,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 71)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),              // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),              // 1: honua.gitops.v1.RoleValue
@@ -7157,16 +7212,17 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*RecordActionCommand)(nil), // 61: honua.gitops.v1.RecordActionCommand
 	(*RecordDelivery)(nil),      // 62: honua.gitops.v1.RecordDelivery
 	(*ReportHealth)(nil),        // 63: honua.gitops.v1.ReportHealth
-	(*RemindApproval)(nil),      // 64: honua.gitops.v1.RemindApproval
-	(*ChangeDelivery)(nil),      // 65: honua.gitops.v1.ChangeDelivery
-	(*CorrectTime)(nil),         // 66: honua.gitops.v1.CorrectTime
-	(*CommandResult)(nil),       // 67: honua.gitops.v1.CommandResult
-	(*ReserveData)(nil),         // 68: honua.gitops.v1.ReserveData
-	(*DataReference)(nil),       // 69: honua.gitops.v1.DataReference
-	(*RecordData)(nil),          // 70: honua.gitops.v1.RecordData
-	(*DetachData)(nil),          // 71: honua.gitops.v1.DetachData
-	(*RecordProgress)(nil),      // 72: honua.gitops.v1.RecordProgress
-	nil,                         // 73: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	(*ObserveOutages)(nil),      // 64: honua.gitops.v1.ObserveOutages
+	(*RemindApproval)(nil),      // 65: honua.gitops.v1.RemindApproval
+	(*ChangeDelivery)(nil),      // 66: honua.gitops.v1.ChangeDelivery
+	(*CorrectTime)(nil),         // 67: honua.gitops.v1.CorrectTime
+	(*CommandResult)(nil),       // 68: honua.gitops.v1.CommandResult
+	(*ReserveData)(nil),         // 69: honua.gitops.v1.ReserveData
+	(*DataReference)(nil),       // 70: honua.gitops.v1.DataReference
+	(*RecordData)(nil),          // 71: honua.gitops.v1.RecordData
+	(*DetachData)(nil),          // 72: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),      // 73: honua.gitops.v1.RecordProgress
+	nil,                         // 74: honua.gitops.v1.SettingsValue.IdentitiesEntry
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,  // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -7203,54 +7259,55 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	52, // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
 	62, // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
 	63, // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
-	64, // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
-	65, // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
-	66, // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
+	65, // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
+	66, // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
+	67, // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
 	6,  // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
 	7,  // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
 	18, // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
 	19, // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	68, // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
-	70, // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
-	71, // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
-	72, // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	69, // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
+	71, // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
+	72, // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	73, // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
 	23, // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
 	25, // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
 	27, // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
 	28, // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
-	13, // 49: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,  // 50: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10, // 51: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,  // 52: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12, // 53: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11, // 54: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	73, // 55: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14, // 56: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13, // 57: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	17, // 58: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	21, // 59: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,  // 60: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,  // 61: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	29, // 62: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	0,  // 63: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	24, // 64: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	21, // 65: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	26, // 66: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	30, // 67: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	32, // 68: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	32, // 69: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	38, // 70: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	54, // 71: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	56, // 72: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,  // 73: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	58, // 74: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,  // 75: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	69, // 76: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	77, // [77:77] is the sub-list for method output_type
-	77, // [77:77] is the sub-list for method input_type
-	77, // [77:77] is the sub-list for extension type_name
-	77, // [77:77] is the sub-list for extension extendee
-	0,  // [0:77] is the sub-list for field type_name
+	64, // 49: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
+	13, // 50: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,  // 51: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10, // 52: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,  // 53: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12, // 54: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11, // 55: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	74, // 56: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14, // 57: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13, // 58: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	17, // 59: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	21, // 60: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,  // 61: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,  // 62: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	29, // 63: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	0,  // 64: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	24, // 65: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	21, // 66: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	26, // 67: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	30, // 68: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	32, // 69: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	32, // 70: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	38, // 71: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	54, // 72: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	56, // 73: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,  // 74: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	58, // 75: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,  // 76: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	70, // 77: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	78, // [78:78] is the sub-list for method output_type
+	78, // [78:78] is the sub-list for method input_type
+	78, // [78:78] is the sub-list for extension type_name
+	78, // [78:78] is the sub-list for extension extendee
+	0,  // [0:78] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -7307,6 +7364,7 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_StoreManifest)(nil),
 		(*Payload_ObserveAncestry)(nil),
 		(*Payload_ObserveGates)(nil),
+		(*Payload_ObserveOutages)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -7314,7 +7372,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   71,
+			NumMessages:   72,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

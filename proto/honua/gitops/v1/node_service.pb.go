@@ -542,7 +542,10 @@ type GetPeerStateResponse struct {
 	// the peer does not count the caller yet.
 	Unsettled bool `protobuf:"varint,21,opt,name=unsettled,proto3" json:"unsettled,omitempty"`
 	// The peer leads, and the caller is in its configuration without a vote.
-	CallerLearns  bool `protobuf:"varint,22,opt,name=caller_learns,json=callerLearns,proto3" json:"caller_learns,omitempty"`
+	CallerLearns bool `protobuf:"varint,22,opt,name=caller_learns,json=callerLearns,proto3" json:"caller_learns,omitempty"`
+	// The last entry of the peer's own log.
+	LastLogTerm   uint64 `protobuf:"varint,30,opt,name=last_log_term,json=lastLogTerm,proto3" json:"last_log_term,omitempty"`
+	LastLogIndex  uint64 `protobuf:"varint,31,opt,name=last_log_index,json=lastLogIndex,proto3" json:"last_log_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -729,6 +732,20 @@ func (x *GetPeerStateResponse) GetCallerLearns() bool {
 		return x.CallerLearns
 	}
 	return false
+}
+
+func (x *GetPeerStateResponse) GetLastLogTerm() uint64 {
+	if x != nil {
+		return x.LastLogTerm
+	}
+	return 0
+}
+
+func (x *GetPeerStateResponse) GetLastLogIndex() uint64 {
+	if x != nil {
+		return x.LastLogIndex
+	}
+	return 0
 }
 
 type RaiseFormatRequest struct {
@@ -1515,9 +1532,10 @@ func (x *VerifyResponse) GetProblems() []string {
 type GetNodeStatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// What the leader knows already, so that settings travel only when they differ.
-	SettingsDigest string `protobuf:"bytes,1,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	SettingsDigest    string `protobuf:"bytes,1,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
+	IncludeLayerFiles bool   `protobuf:"varint,10,opt,name=include_layer_files,json=includeLayerFiles,proto3" json:"include_layer_files,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *GetNodeStatusRequest) Reset() {
@@ -1555,6 +1573,13 @@ func (x *GetNodeStatusRequest) GetSettingsDigest() string {
 		return x.SettingsDigest
 	}
 	return ""
+}
+
+func (x *GetNodeStatusRequest) GetIncludeLayerFiles() bool {
+	if x != nil {
+		return x.IncludeLayerFiles
+	}
+	return false
 }
 
 // ServedContent is what a node serves of one environment.
@@ -1676,7 +1701,9 @@ type GetNodeStatusResponse struct {
 	// Where the node still has data files that were removed by applied_index.
 	RemovedData []string `protobuf:"bytes,21,rep,name=removed_data,json=removedData,proto3" json:"removed_data,omitempty"`
 	// The free space on the disk of the data directory; 0 if it is not known.
-	FreeBytes     int64 `protobuf:"varint,22,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
+	FreeBytes int64 `protobuf:"varint,22,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
+	// On request: the SHA-256 of the files in the data directory that layers read, by path, as last computed.
+	LayerFiles    map[string]string `protobuf:"bytes,40,rep,name=layer_files,json=layerFiles,proto3" json:"layer_files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1863,6 +1890,13 @@ func (x *GetNodeStatusResponse) GetFreeBytes() int64 {
 		return x.FreeBytes
 	}
 	return 0
+}
+
+func (x *GetNodeStatusResponse) GetLayerFiles() map[string]string {
+	if x != nil {
+		return x.LayerFiles
+	}
+	return nil
 }
 
 // ChangeKeyringRequest asks for one step; none only lists.
@@ -2272,7 +2306,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x04from\x18\x02 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\"Z\n" +
 	"\vRaftWelcome\x121\n" +
 	"\x04from\x18\x01 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\x12\x18\n" +
-	"\arefusal\x18\x02 \x01(\tR\arefusal\"\xbb\x06\n" +
+	"\arefusal\x18\x02 \x01(\tR\arefusal\"\x85\a\n" +
 	"\x14GetPeerStateResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1b\n" +
@@ -2299,7 +2333,9 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\n" +
 	"takes_part\x18\x14 \x01(\bR\ttakesPart\x12\x1c\n" +
 	"\tunsettled\x18\x15 \x01(\bR\tunsettled\x12#\n" +
-	"\rcaller_learns\x18\x16 \x01(\bR\fcallerLearns\"E\n" +
+	"\rcaller_learns\x18\x16 \x01(\bR\fcallerLearns\x12\"\n" +
+	"\rlast_log_term\x18\x1e \x01(\x04R\vlastLogTerm\x12$\n" +
+	"\x0elast_log_index\x18\x1f \x01(\x04R\flastLogIndex\"E\n" +
 	"\x12RaiseFormatRequest\x12/\n" +
 	"\x06caller\x18\x01 \x01(\v2\x17.honua.gitops.v1.CallerR\x06caller\"-\n" +
 	"\x13RaiseFormatResponse\x12\x16\n" +
@@ -2347,16 +2383,18 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x16\n" +
 	"\x06served\x18\x03 \x01(\bR\x06served\x12\x16\n" +
 	"\x06failed\x18\x04 \x01(\bR\x06failed\x12\x1a\n" +
-	"\bproblems\x18\x05 \x03(\tR\bproblems\"?\n" +
+	"\bproblems\x18\x05 \x03(\tR\bproblems\"o\n" +
 	"\x14GetNodeStatusRequest\x12'\n" +
-	"\x0fsettings_digest\x18\x01 \x01(\tR\x0esettingsDigest\"\xbe\x01\n" +
+	"\x0fsettings_digest\x18\x01 \x01(\tR\x0esettingsDigest\x12.\n" +
+	"\x13include_layer_files\x18\n" +
+	" \x01(\bR\x11includeLayerFiles\"\xbe\x01\n" +
 	"\rServedContent\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12)\n" +
 	"\x10activation_index\x18\x03 \x01(\x04R\x0factivationIndex\x12\x16\n" +
 	"\x06digest\x18\x04 \x01(\tR\x06digest\x12\x18\n" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
-	"\amessage\x18\x06 \x01(\tR\amessage\"\x8b\a\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\"\xa3\b\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -2383,8 +2421,13 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\bwarnings\x18\x14 \x03(\tR\bwarnings\x12!\n" +
 	"\fremoved_data\x18\x15 \x03(\tR\vremovedData\x12\x1d\n" +
 	"\n" +
-	"free_bytes\x18\x16 \x01(\x03R\tfreeBytes\x1a>\n" +
+	"free_bytes\x18\x16 \x01(\x03R\tfreeBytes\x12W\n" +
+	"\vlayer_files\x18( \x03(\v26.honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntryR\n" +
+	"layerFiles\x1a>\n" +
 	"\x10OwnSettingsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
+	"\x0fLayerFilesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
 	"\x14ChangeKeyringRequest\x12\x1c\n" +
@@ -2443,7 +2486,7 @@ func file_honua_gitops_v1_node_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_node_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*JoinRequest)(nil),           // 0: honua.gitops.v1.JoinRequest
 	(*JoinResponse)(nil),          // 1: honua.gitops.v1.JoinResponse
@@ -2476,10 +2519,11 @@ var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*GetStateHashRequest)(nil),   // 28: honua.gitops.v1.GetStateHashRequest
 	(*GetStateHashResponse)(nil),  // 29: honua.gitops.v1.GetStateHashResponse
 	nil,                           // 30: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	nil,                           // 31: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	(*Caller)(nil),                // 32: honua.gitops.v1.Caller
-	(*BackupStatus)(nil),          // 33: honua.gitops.v1.BackupStatus
-	(*DriftFinding)(nil),          // 34: honua.gitops.v1.DriftFinding
+	nil,                           // 31: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	nil,                           // 32: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	(*Caller)(nil),                // 33: honua.gitops.v1.Caller
+	(*BackupStatus)(nil),          // 34: honua.gitops.v1.BackupStatus
+	(*DriftFinding)(nil),          // 35: honua.gitops.v1.DriftFinding
 }
 var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	3,  // 0: honua.gitops.v1.GetPeerStateRequest.caller:type_name -> honua.gitops.v1.PeerIdentity
@@ -2488,45 +2532,46 @@ var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	3,  // 3: honua.gitops.v1.RaftWelcome.from:type_name -> honua.gitops.v1.PeerIdentity
 	3,  // 4: honua.gitops.v1.GetPeerStateResponse.identity:type_name -> honua.gitops.v1.PeerIdentity
 	3,  // 5: honua.gitops.v1.GetPeerStateResponse.rival:type_name -> honua.gitops.v1.PeerIdentity
-	32, // 6: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
-	32, // 7: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
-	32, // 8: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
+	33, // 6: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
+	33, // 7: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
+	33, // 8: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
 	22, // 9: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
-	33, // 10: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
+	34, // 10: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
 	30, // 11: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	34, // 12: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
-	31, // 13: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	0,  // 14: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
-	2,  // 15: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
-	9,  // 16: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
-	11, // 17: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
-	13, // 18: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
-	15, // 19: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
-	7,  // 20: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
-	24, // 21: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
-	28, // 22: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
-	17, // 23: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
-	19, // 24: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
-	21, // 25: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
-	26, // 26: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
-	1,  // 27: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
-	6,  // 28: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
-	10, // 29: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
-	12, // 30: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
-	14, // 31: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
-	16, // 32: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
-	8,  // 33: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
-	25, // 34: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
-	29, // 35: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
-	18, // 36: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
-	20, // 37: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
-	23, // 38: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
-	27, // 39: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
-	27, // [27:40] is the sub-list for method output_type
-	14, // [14:27] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	31, // 12: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	35, // 13: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
+	32, // 14: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	0,  // 15: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
+	2,  // 16: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
+	9,  // 17: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
+	11, // 18: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
+	13, // 19: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
+	15, // 20: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
+	7,  // 21: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
+	24, // 22: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
+	28, // 23: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
+	17, // 24: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
+	19, // 25: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
+	21, // 26: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
+	26, // 27: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
+	1,  // 28: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
+	6,  // 29: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
+	10, // 30: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
+	12, // 31: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
+	14, // 32: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
+	16, // 33: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
+	8,  // 34: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
+	25, // 35: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
+	29, // 36: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
+	18, // 37: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
+	20, // 38: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
+	23, // 39: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
+	27, // 40: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
+	28, // [28:41] is the sub-list for method output_type
+	15, // [15:28] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_node_service_proto_init() }
@@ -2542,7 +2587,7 @@ func file_honua_gitops_v1_node_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_node_service_proto_rawDesc), len(file_honua_gitops_v1_node_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   32,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -60,6 +60,7 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_RESERVATION  SnapshotKind = 40
 	// Only in backups, and no part of the state.
 	SnapshotKind_SNAPSHOT_KIND_DATA_PART SnapshotKind = 126
+	SnapshotKind_SNAPSHOT_KIND_OUTAGE    SnapshotKind = 50
 	SnapshotKind_SNAPSHOT_KIND_TRAILER   SnapshotKind = 127
 )
 
@@ -88,6 +89,7 @@ var (
 		31:  "SNAPSHOT_KIND_TRIAL",
 		40:  "SNAPSHOT_KIND_RESERVATION",
 		126: "SNAPSHOT_KIND_DATA_PART",
+		50:  "SNAPSHOT_KIND_OUTAGE",
 		127: "SNAPSHOT_KIND_TRAILER",
 	}
 	SnapshotKind_value = map[string]int32{
@@ -113,6 +115,7 @@ var (
 		"SNAPSHOT_KIND_TRIAL":        31,
 		"SNAPSHOT_KIND_RESERVATION":  40,
 		"SNAPSHOT_KIND_DATA_PART":    126,
+		"SNAPSHOT_KIND_OUTAGE":       50,
 		"SNAPSHOT_KIND_TRAILER":      127,
 	}
 )
@@ -484,21 +487,25 @@ func (RecordedAnswer) EnumDescriptor() ([]byte, []int) {
 type RecordedEvent int32
 
 const (
-	RecordedEvent_RECORDED_EVENT_UNSPECIFIED RecordedEvent = 0
-	RecordedEvent_RECORDED_EVENT_APPROVAL    RecordedEvent = 1
-	RecordedEvent_RECORDED_EVENT_REMINDER    RecordedEvent = 2
-	RecordedEvent_RECORDED_EVENT_EXPIRED     RecordedEvent = 3
-	RecordedEvent_RECORDED_EVENT_APPROVED    RecordedEvent = 4
-	RecordedEvent_RECORDED_EVENT_REJECTED    RecordedEvent = 5
-	RecordedEvent_RECORDED_EVENT_COMPLETED   RecordedEvent = 6
-	RecordedEvent_RECORDED_EVENT_FAILED      RecordedEvent = 7
-	RecordedEvent_RECORDED_EVENT_ROLLED_BACK RecordedEvent = 8
-	RecordedEvent_RECORDED_EVENT_DEGRADED    RecordedEvent = 9
-	RecordedEvent_RECORDED_EVENT_RECOVERED   RecordedEvent = 10
-	RecordedEvent_RECORDED_EVENT_PAUSED      RecordedEvent = 11
-	RecordedEvent_RECORDED_EVENT_RESUMED     RecordedEvent = 12
-	RecordedEvent_RECORDED_EVENT_SUPERSEDED  RecordedEvent = 13
-	RecordedEvent_RECORDED_EVENT_DROPPED     RecordedEvent = 14
+	RecordedEvent_RECORDED_EVENT_UNSPECIFIED     RecordedEvent = 0
+	RecordedEvent_RECORDED_EVENT_APPROVAL        RecordedEvent = 1
+	RecordedEvent_RECORDED_EVENT_REMINDER        RecordedEvent = 2
+	RecordedEvent_RECORDED_EVENT_EXPIRED         RecordedEvent = 3
+	RecordedEvent_RECORDED_EVENT_APPROVED        RecordedEvent = 4
+	RecordedEvent_RECORDED_EVENT_REJECTED        RecordedEvent = 5
+	RecordedEvent_RECORDED_EVENT_COMPLETED       RecordedEvent = 6
+	RecordedEvent_RECORDED_EVENT_FAILED          RecordedEvent = 7
+	RecordedEvent_RECORDED_EVENT_ROLLED_BACK     RecordedEvent = 8
+	RecordedEvent_RECORDED_EVENT_DEGRADED        RecordedEvent = 9
+	RecordedEvent_RECORDED_EVENT_RECOVERED       RecordedEvent = 10
+	RecordedEvent_RECORDED_EVENT_PAUSED          RecordedEvent = 11
+	RecordedEvent_RECORDED_EVENT_RESUMED         RecordedEvent = 12
+	RecordedEvent_RECORDED_EVENT_SUPERSEDED      RecordedEvent = 13
+	RecordedEvent_RECORDED_EVENT_DROPPED         RecordedEvent = 14
+	RecordedEvent_RECORDED_EVENT_NODE_LOST       RecordedEvent = 15
+	RecordedEvent_RECORDED_EVENT_NODE_BACK       RecordedEvent = 16
+	RecordedEvent_RECORDED_EVENT_GIT_UNREACHABLE RecordedEvent = 17
+	RecordedEvent_RECORDED_EVENT_GIT_BACK        RecordedEvent = 18
 )
 
 // Enum value maps for RecordedEvent.
@@ -519,23 +526,31 @@ var (
 		12: "RECORDED_EVENT_RESUMED",
 		13: "RECORDED_EVENT_SUPERSEDED",
 		14: "RECORDED_EVENT_DROPPED",
+		15: "RECORDED_EVENT_NODE_LOST",
+		16: "RECORDED_EVENT_NODE_BACK",
+		17: "RECORDED_EVENT_GIT_UNREACHABLE",
+		18: "RECORDED_EVENT_GIT_BACK",
 	}
 	RecordedEvent_value = map[string]int32{
-		"RECORDED_EVENT_UNSPECIFIED": 0,
-		"RECORDED_EVENT_APPROVAL":    1,
-		"RECORDED_EVENT_REMINDER":    2,
-		"RECORDED_EVENT_EXPIRED":     3,
-		"RECORDED_EVENT_APPROVED":    4,
-		"RECORDED_EVENT_REJECTED":    5,
-		"RECORDED_EVENT_COMPLETED":   6,
-		"RECORDED_EVENT_FAILED":      7,
-		"RECORDED_EVENT_ROLLED_BACK": 8,
-		"RECORDED_EVENT_DEGRADED":    9,
-		"RECORDED_EVENT_RECOVERED":   10,
-		"RECORDED_EVENT_PAUSED":      11,
-		"RECORDED_EVENT_RESUMED":     12,
-		"RECORDED_EVENT_SUPERSEDED":  13,
-		"RECORDED_EVENT_DROPPED":     14,
+		"RECORDED_EVENT_UNSPECIFIED":     0,
+		"RECORDED_EVENT_APPROVAL":        1,
+		"RECORDED_EVENT_REMINDER":        2,
+		"RECORDED_EVENT_EXPIRED":         3,
+		"RECORDED_EVENT_APPROVED":        4,
+		"RECORDED_EVENT_REJECTED":        5,
+		"RECORDED_EVENT_COMPLETED":       6,
+		"RECORDED_EVENT_FAILED":          7,
+		"RECORDED_EVENT_ROLLED_BACK":     8,
+		"RECORDED_EVENT_DEGRADED":        9,
+		"RECORDED_EVENT_RECOVERED":       10,
+		"RECORDED_EVENT_PAUSED":          11,
+		"RECORDED_EVENT_RESUMED":         12,
+		"RECORDED_EVENT_SUPERSEDED":      13,
+		"RECORDED_EVENT_DROPPED":         14,
+		"RECORDED_EVENT_NODE_LOST":       15,
+		"RECORDED_EVENT_NODE_BACK":       16,
+		"RECORDED_EVENT_GIT_UNREACHABLE": 17,
+		"RECORDED_EVENT_GIT_BACK":        18,
 	}
 )
 
@@ -5345,6 +5360,7 @@ type EventRecord struct {
 	EarlierSummary string                 `protobuf:"bytes,18,opt,name=earlier_summary,json=earlierSummary,proto3" json:"earlier_summary,omitempty"`
 	EarlierBegins  int64                  `protobuf:"varint,19,opt,name=earlier_begins,json=earlierBegins,proto3" json:"earlier_begins,omitempty"`
 	AskedAgain     string                 `protobuf:"bytes,20,opt,name=asked_again,json=askedAgain,proto3" json:"asked_again,omitempty"`
+	NodeId         string                 `protobuf:"bytes,21,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -5519,6 +5535,83 @@ func (x *EventRecord) GetAskedAgain() string {
 	return ""
 }
 
+func (x *EventRecord) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+// OutageRecord follows a node or the Git server from its loss until people know that it is back.
+type OutageRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// git, or node/ and the id.
+	Subject       string `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	Down          bool   `protobuf:"varint,2,opt,name=down,proto3" json:"down,omitempty"`
+	Since         int64  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	Reported      bool   `protobuf:"varint,4,opt,name=reported,proto3" json:"reported,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutageRecord) Reset() {
+	*x = OutageRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OutageRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OutageRecord) ProtoMessage() {}
+
+func (x *OutageRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OutageRecord.ProtoReflect.Descriptor instead.
+func (*OutageRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *OutageRecord) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *OutageRecord) GetDown() bool {
+	if x != nil {
+		return x.Down
+	}
+	return false
+}
+
+func (x *OutageRecord) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *OutageRecord) GetReported() bool {
+	if x != nil {
+		return x.Reported
+	}
+	return false
+}
+
 // DeliveryRecord is how far the messages of one target have come.
 type DeliveryRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5544,7 +5637,7 @@ type DeliveryRecord struct {
 
 func (x *DeliveryRecord) Reset() {
 	*x = DeliveryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5556,7 +5649,7 @@ func (x *DeliveryRecord) String() string {
 func (*DeliveryRecord) ProtoMessage() {}
 
 func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5569,7 +5662,7 @@ func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRecord.ProtoReflect.Descriptor instead.
 func (*DeliveryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DeliveryRecord) GetTarget() string {
@@ -5694,7 +5787,7 @@ type ClaimRecord struct {
 
 func (x *ClaimRecord) Reset() {
 	*x = ClaimRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5706,7 +5799,7 @@ func (x *ClaimRecord) String() string {
 func (*ClaimRecord) ProtoMessage() {}
 
 func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5719,7 +5812,7 @@ func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRecord.ProtoReflect.Descriptor instead.
 func (*ClaimRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ClaimRecord) GetFirst() uint64 {
@@ -5746,7 +5839,7 @@ type SetAsideRecord struct {
 
 func (x *SetAsideRecord) Reset() {
 	*x = SetAsideRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5758,7 +5851,7 @@ func (x *SetAsideRecord) String() string {
 func (*SetAsideRecord) ProtoMessage() {}
 
 func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5771,7 +5864,7 @@ func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideRecord.ProtoReflect.Descriptor instead.
 func (*SetAsideRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SetAsideRecord) GetEvent() *EventRecord {
@@ -5798,7 +5891,7 @@ type PostedRecord struct {
 
 func (x *PostedRecord) Reset() {
 	*x = PostedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5810,7 +5903,7 @@ func (x *PostedRecord) String() string {
 func (*PostedRecord) ProtoMessage() {}
 
 func (x *PostedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5823,7 +5916,7 @@ func (x *PostedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostedRecord.ProtoReflect.Descriptor instead.
 func (*PostedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PostedRecord) GetDeploymentId() string {
@@ -5852,7 +5945,7 @@ type SessionRecord struct {
 
 func (x *SessionRecord) Reset() {
 	*x = SessionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5864,7 +5957,7 @@ func (x *SessionRecord) String() string {
 func (*SessionRecord) ProtoMessage() {}
 
 func (x *SessionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5877,7 +5970,7 @@ func (x *SessionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRecord.ProtoReflect.Descriptor instead.
 func (*SessionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SessionRecord) GetId() string {
@@ -5918,7 +6011,7 @@ type TokenRecord struct {
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5930,7 +6023,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5943,7 +6036,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TokenRecord) GetId() string {
@@ -6019,7 +6112,7 @@ type GrantRecord struct {
 
 func (x *GrantRecord) Reset() {
 	*x = GrantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6031,7 +6124,7 @@ func (x *GrantRecord) String() string {
 func (*GrantRecord) ProtoMessage() {}
 
 func (x *GrantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6044,7 +6137,7 @@ func (x *GrantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRecord.ProtoReflect.Descriptor instead.
 func (*GrantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GrantRecord) GetEnvironment() string {
@@ -6072,7 +6165,7 @@ type RestrictionsRecord struct {
 
 func (x *RestrictionsRecord) Reset() {
 	*x = RestrictionsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6084,7 +6177,7 @@ func (x *RestrictionsRecord) String() string {
 func (*RestrictionsRecord) ProtoMessage() {}
 
 func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6097,7 +6190,7 @@ func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
 func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RestrictionsRecord) GetEnvironment() string {
@@ -6126,7 +6219,7 @@ type DataCopyRecord struct {
 
 func (x *DataCopyRecord) Reset() {
 	*x = DataCopyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6138,7 +6231,7 @@ func (x *DataCopyRecord) String() string {
 func (*DataCopyRecord) ProtoMessage() {}
 
 func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6151,7 +6244,7 @@ func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
 func (*DataCopyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DataCopyRecord) GetNodeId() string {
@@ -6191,7 +6284,7 @@ type ReservationRecord struct {
 
 func (x *ReservationRecord) Reset() {
 	*x = ReservationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6203,7 +6296,7 @@ func (x *ReservationRecord) String() string {
 func (*ReservationRecord) ProtoMessage() {}
 
 func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6216,7 +6309,7 @@ func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
 func (*ReservationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReservationRecord) GetEnvironment() string {
@@ -6280,7 +6373,7 @@ type DataReferenceRecord struct {
 
 func (x *DataReferenceRecord) Reset() {
 	*x = DataReferenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6292,7 +6385,7 @@ func (x *DataReferenceRecord) String() string {
 func (*DataReferenceRecord) ProtoMessage() {}
 
 func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6305,7 +6398,7 @@ func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
 func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DataReferenceRecord) GetSha256() string {
@@ -6343,7 +6436,7 @@ type ProgressRecord struct {
 
 func (x *ProgressRecord) Reset() {
 	*x = ProgressRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6355,7 +6448,7 @@ func (x *ProgressRecord) String() string {
 func (*ProgressRecord) ProtoMessage() {}
 
 func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6368,7 +6461,7 @@ func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
 func (*ProgressRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ProgressRecord) GetNodeId() string {
@@ -6420,7 +6513,7 @@ type BackupDataPart struct {
 
 func (x *BackupDataPart) Reset() {
 	*x = BackupDataPart{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6432,7 +6525,7 @@ func (x *BackupDataPart) String() string {
 func (*BackupDataPart) ProtoMessage() {}
 
 func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6445,7 +6538,7 @@ func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
 func (*BackupDataPart) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *BackupDataPart) GetSha256() string {
@@ -6961,7 +7054,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06detail\x18\v \x01(\tR\x06detail\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\f \x01(\tR\trequestId\x12\x12\n" +
-	"\x04hash\x18\r \x01(\fR\x04hash\"\xe4\x04\n" +
+	"\x04hash\x18\r \x01(\fR\x04hash\"\xfd\x04\n" +
 	"\vEventRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x122\n" +
@@ -6986,7 +7079,13 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0fearlier_summary\x18\x12 \x01(\tR\x0eearlierSummary\x12%\n" +
 	"\x0eearlier_begins\x18\x13 \x01(\x03R\rearlierBegins\x12\x1f\n" +
 	"\vasked_again\x18\x14 \x01(\tR\n" +
-	"askedAgain\"\xb9\x04\n" +
+	"askedAgain\x12\x17\n" +
+	"\anode_id\x18\x15 \x01(\tR\x06nodeId\"n\n" +
+	"\fOutageRecord\x12\x18\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\x12\x12\n" +
+	"\x04down\x18\x02 \x01(\bR\x04down\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x1a\n" +
+	"\breported\x18\x04 \x01(\bR\breported\"\xb9\x04\n" +
 	"\x0eDeliveryRecord\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x122\n" +
@@ -7060,7 +7159,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eBackupDataPart\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data*\x84\x05\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data*\x9e\x05\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -7084,7 +7183,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x16SNAPSHOT_KIND_MANIFEST\x10\x1e\x12\x17\n" +
 	"\x13SNAPSHOT_KIND_TRIAL\x10\x1f\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_RESERVATION\x10(\x12\x1b\n" +
-	"\x17SNAPSHOT_KIND_DATA_PART\x10~\x12\x19\n" +
+	"\x17SNAPSHOT_KIND_DATA_PART\x10~\x12\x18\n" +
+	"\x14SNAPSHOT_KIND_OUTAGE\x102\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_TRAILER\x10\x7f*\x86\x02\n" +
 	"\rRecordedState\x12\x1e\n" +
 	"\x1aRECORDED_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
@@ -7121,7 +7221,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eRecordedAnswer\x12\x1f\n" +
 	"\x1bRECORDED_ANSWER_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13RECORDED_ANSWER_YES\x10\x01\x12\x16\n" +
-	"\x12RECORDED_ANSWER_NO\x10\x02*\xc5\x03\n" +
+	"\x12RECORDED_ANSWER_NO\x10\x02*\xc2\x04\n" +
 	"\rRecordedEvent\x12\x1e\n" +
 	"\x1aRECORDED_EVENT_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17RECORDED_EVENT_APPROVAL\x10\x01\x12\x1b\n" +
@@ -7138,7 +7238,11 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x15RECORDED_EVENT_PAUSED\x10\v\x12\x1a\n" +
 	"\x16RECORDED_EVENT_RESUMED\x10\f\x12\x1d\n" +
 	"\x19RECORDED_EVENT_SUPERSEDED\x10\r\x12\x1a\n" +
-	"\x16RECORDED_EVENT_DROPPED\x10\x0e*\x98\x01\n" +
+	"\x16RECORDED_EVENT_DROPPED\x10\x0e\x12\x1c\n" +
+	"\x18RECORDED_EVENT_NODE_LOST\x10\x0f\x12\x1c\n" +
+	"\x18RECORDED_EVENT_NODE_BACK\x10\x10\x12\"\n" +
+	"\x1eRECORDED_EVENT_GIT_UNREACHABLE\x10\x11\x12\x1b\n" +
+	"\x17RECORDED_EVENT_GIT_BACK\x10\x12*\x98\x01\n" +
 	"\fRecordedRole\x12\x1d\n" +
 	"\x19RECORDED_ROLE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14RECORDED_ROLE_VIEWER\x10\x01\x12\x1a\n" +
@@ -7159,7 +7263,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -7215,26 +7319,27 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*RefusalRecord)(nil),             // 51: honua.gitops.v1.RefusalRecord
 	(*AuditEntryRecord)(nil),          // 52: honua.gitops.v1.AuditEntryRecord
 	(*EventRecord)(nil),               // 53: honua.gitops.v1.EventRecord
-	(*DeliveryRecord)(nil),            // 54: honua.gitops.v1.DeliveryRecord
-	(*ClaimRecord)(nil),               // 55: honua.gitops.v1.ClaimRecord
-	(*SetAsideRecord)(nil),            // 56: honua.gitops.v1.SetAsideRecord
-	(*PostedRecord)(nil),              // 57: honua.gitops.v1.PostedRecord
-	(*SessionRecord)(nil),             // 58: honua.gitops.v1.SessionRecord
-	(*TokenRecord)(nil),               // 59: honua.gitops.v1.TokenRecord
-	(*GrantRecord)(nil),               // 60: honua.gitops.v1.GrantRecord
-	(*RestrictionsRecord)(nil),        // 61: honua.gitops.v1.RestrictionsRecord
-	(*DataCopyRecord)(nil),            // 62: honua.gitops.v1.DataCopyRecord
-	(*ReservationRecord)(nil),         // 63: honua.gitops.v1.ReservationRecord
-	(*DataReferenceRecord)(nil),       // 64: honua.gitops.v1.DataReferenceRecord
-	(*ProgressRecord)(nil),            // 65: honua.gitops.v1.ProgressRecord
-	(*BackupDataPart)(nil),            // 66: honua.gitops.v1.BackupDataPart
-	nil,                               // 67: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	(*OutageRecord)(nil),              // 54: honua.gitops.v1.OutageRecord
+	(*DeliveryRecord)(nil),            // 55: honua.gitops.v1.DeliveryRecord
+	(*ClaimRecord)(nil),               // 56: honua.gitops.v1.ClaimRecord
+	(*SetAsideRecord)(nil),            // 57: honua.gitops.v1.SetAsideRecord
+	(*PostedRecord)(nil),              // 58: honua.gitops.v1.PostedRecord
+	(*SessionRecord)(nil),             // 59: honua.gitops.v1.SessionRecord
+	(*TokenRecord)(nil),               // 60: honua.gitops.v1.TokenRecord
+	(*GrantRecord)(nil),               // 61: honua.gitops.v1.GrantRecord
+	(*RestrictionsRecord)(nil),        // 62: honua.gitops.v1.RestrictionsRecord
+	(*DataCopyRecord)(nil),            // 63: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 64: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 65: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 66: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 67: honua.gitops.v1.BackupDataPart
+	nil,                               // 68: honua.gitops.v1.SettingsRecord.IdentitiesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	12, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	23, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	14, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	67, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	68, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	13, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	16, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	15, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -7255,7 +7360,7 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	2,  // 21: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	39, // 22: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
 	25, // 23: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	65, // 24: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	66, // 24: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
 	6,  // 25: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
 	6,  // 26: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
 	5,  // 27: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
@@ -7280,21 +7385,21 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	1,  // 46: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
 	2,  // 47: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	5,  // 48: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	62, // 49: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	63, // 49: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
 	47, // 50: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
 	50, // 51: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
 	51, // 52: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
 	7,  // 53: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
 	4,  // 54: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	55, // 55: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	56, // 55: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
 	53, // 56: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	56, // 57: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	57, // 58: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	57, // 57: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	58, // 58: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
 	53, // 59: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	60, // 60: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	61, // 60: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
 	8,  // 61: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	64, // 62: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	65, // 63: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	65, // 62: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	66, // 63: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
 	64, // [64:64] is the sub-list for method output_type
 	64, // [64:64] is the sub-list for method input_type
 	64, // [64:64] is the sub-list for extension type_name
@@ -7313,7 +7418,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   59,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
