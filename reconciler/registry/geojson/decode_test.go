@@ -1,14 +1,37 @@
 package geojson
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
+
+// decode imports a file as one of the data directory.
+func decode(t testing.TB, content []byte) (*index.Index, error) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(path, content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	file := catalog.DataFile{Path: "file", SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))}
+	cache := dataset.NewCache(dataset.Config{Locate: func(catalog.DataFile) string { return path }})
+	x, err := cache.Open(t.Context(), dataset.Spec{Type: catalog.TypeGeoJSON, Files: []catalog.DataFile{file}})
+	if err != nil && strings.Contains(err.Error(), "its reader failed") {
+		t.Fatal(err)
+	}
+	return x, err
+}
 
 func TestDecodeRefuses(t *testing.T) {
 	feature := func(geometry string) string {
@@ -41,8 +64,8 @@ func TestDecodeRefuses(t *testing.T) {
 		{feature(strings.Repeat(`{"type":"GeometryCollection","geometries":[`, 20) + strings.Repeat("]}", 20)), "inside each other"},
 		{"{\"type\":\"\xff\"}", "UTF-8"},
 	} {
-		_, err := decode([]byte(test.content))
-		if !errors.Is(err, errFormat) || !strings.Contains(err.Error(), test.want) {
+		_, err := decode(t, []byte(test.content))
+		if !errors.Is(err, dataset.ErrInvalid) || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%.80s: %v, want %q", test.content, err, test.want)
 		}
 	}
@@ -57,7 +80,7 @@ func TestDecodeAccepts(t *testing.T) {
 		`{"type":"FeatureCollection","features":[{"type":"Feature","geometry":{"type":"MultiPoint","coordinates":[]}}]}`,
 		`{"type":"FeatureCollection","features":[{"type":"Feature","geometry":{"coordinates":[1,2],"type":"Point"}}]}`,
 	} {
-		if _, err := decode([]byte(content)); err != nil {
+		if _, err := decode(t, []byte(content)); err != nil {
 			t.Errorf("%.80s: %v", content, err)
 		}
 	}
@@ -102,11 +125,11 @@ func TestCheck(t *testing.T) {
 		{mixed, property("u", "string"), "properties[0].type", "object or array in features[1]"},
 		{`{"type":"FeatureCollection","features":[]}`, catalog.Layer{IDColumn: "x", Properties: []catalog.Property{{Name: "x"}}}, "", ""},
 	} {
-		d, err := decode([]byte(test.content))
+		d, err := decode(t, []byte(test.content))
 		if err != nil {
 			t.Fatal(err)
 		}
-		findings := d.check(&test.layer)
+		findings := slices.DeleteFunc(d.Check(&test.layer), func(f registry.Finding) bool { return f.Code == registry.CodeOrder })
 		if test.field == "" {
 			if len(findings) != 0 {
 				t.Errorf("%+v: %v", test.layer, findings)
@@ -129,17 +152,17 @@ func FuzzDecode(f *testing.F) {
 	}
 	area := &registry.BBox{MinX: -10, MinY: -10, MaxX: 10, MaxY: 50}
 	f.Fuzz(func(t *testing.T, content []byte) {
-		d, err := decode(content)
+		d, err := decode(t, content)
 		if err != nil {
-			if !errors.Is(err, errFormat) {
+			if !errors.Is(err, dataset.ErrInvalid) {
 				t.Fatal(err)
 			}
 			return
 		}
 		for _, layer := range []*catalog.Layer{{}, {IDColumn: "name", Properties: []catalog.Property{{Name: "name"}}}} {
-			d.check(layer)
+			d.Check(layer)
 			for _, q := range []registry.Query{{Limit: 100}, {Limit: 100, BBox: area}} {
-				_, err := d.query(t.Context(), layer, q, func(feature []byte) error {
+				_, err := d.Query(t.Context(), layer, q, func(feature []byte) error {
 					var shape struct {
 						Type       string
 						Properties *map[string]json.RawMessage

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -24,9 +25,12 @@ type Config struct {
 	// RepositoryDirectory holds the data files that came with a commit, named by their SHA-256. It is empty where there are
 	// none.
 	RepositoryDirectory string
+	// Indexes keeps the indexes, and finds the files of the repository instead of RepositoryDirectory. If it is nil, each
+	// source has its index in memory.
+	Indexes *dataset.Cache
 	// Logger logs when a changed file is read, or cannot be read. Required.
 	Logger *slog.Logger
-	// MaxFileBytes limits the size of one file. Default 1 GiB, at most 4 GiB - 1.
+	// MaxFileBytes limits the size of one file in the data directory. Default 1 GiB, at most 4 GiB - 1.
 	MaxFileBytes int64
 	// RefreshInterval is the shortest time between two checks whether a file has changed. Default 2 s.
 	RefreshInterval time.Duration
@@ -47,7 +51,7 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// Driver opens GeoJSON files as data sources.
+// Driver opens files as data sources.
 type Driver struct{ config Config }
 
 // New returns a driver, or an error that wraps ErrConfig.
@@ -64,33 +68,23 @@ func New(config Config) (*Driver, error) {
 	return &Driver{config: config}, nil
 }
 
-// Open reads the file that the connection string names: a path relative to the data directory, alone or as
-// `File=path` or `Data Source=path`.
-func (d *Driver) Open(_ context.Context, spec registry.Spec) (registry.Source, error) {
-	if spec.Data.SHA256 != "" {
-		return d.openCommitted(spec.Data)
+// Open opens files of the repository, or the file that the connection string names: a path relative to the data directory,
+// alone or as `File=path` or `Data Source=path`.
+func (d *Driver) Open(ctx context.Context, spec registry.Spec) (_ registry.Source, err error) {
+	s := &source{config: d.config}
+	s.config.Indexes = d.indexes()
+	switch {
+	case spec.Dataset.Source != nil:
+		s.spec = specOf(spec.Dataset)
+	case spec.Data.SHA256 != "":
+		s.spec = dataset.SpecOf(catalog.DataSource{Type: catalog.TypeGeoJSON, Data: spec.Data}, &catalog.Layer{})
+	default:
+		if s.path, err = parseConnection(spec.ConnectionString); err != nil {
+			return nil, err
+		}
 	}
-	path, err := parseConnection(spec.ConnectionString)
-	if err != nil {
+	if err := s.refresh(ctx); err != nil {
 		return nil, err
-	}
-	s := &source{config: d.config, path: path}
-	if err := s.refresh(); err != nil {
-		return nil, err
-	}
-	return s, nil
-}
-
-// openCommitted opens a file that came with a commit.
-func (d *Driver) openCommitted(file catalog.DataFile) (registry.Source, error) {
-	if d.config.RepositoryDirectory == "" {
-		return nil, fmt.Errorf("%w: %s: files of the repository are not available here", registry.ErrUnavailable, file.Path)
-	}
-	s := &source{config: d.config, path: file.SHA256, hash: file.SHA256}
-	s.config.DataDirectory = d.config.RepositoryDirectory
-	s.config.Logger = d.config.Logger.With("data_file", file.Path)
-	if err := s.refresh(); err != nil {
-		return nil, fmt.Errorf("%s: %w", file.Path, err)
 	}
 	return s, nil
 }

@@ -1,23 +1,29 @@
 package geojson
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
+	"syscall"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// maxFileBytes is the largest file that 32-bit offsets can address.
+// maxFileBytes is the largest value of Config.MaxFileBytes.
 const maxFileBytes = 1<<32 - 1
 
 // stamp identifies a version of a file without reading it.
 type stamp struct {
 	size    int64
 	changed time.Time
+	inode   uint64
 }
 
 // statFile returns the file's stamp. os.Root ensures that the path stays inside the directory,
@@ -35,49 +41,25 @@ func statFile(directory, path string) (stamp, error) {
 	return stampOf(path, info)
 }
 
-// readFile returns the file's content, and the stamp that it had then.
-func readFile(directory, path string, limit int64) ([]byte, stamp, error) {
-	// Opening a FIFO would block, so check the type of the file first.
-	if _, err := statFile(directory, path); err != nil {
-		return nil, stamp{}, err
-	}
-	root, err := openRoot(directory)
+// hashFile reads a file to find its hash. Call statFile first, because opening a FIFO would block.
+func hashFile(directory, path string, limit int64) (catalog.DataFile, error) {
+	file, err := os.OpenInRoot(directory, path)
 	if err != nil {
-		return nil, stamp{}, err
-	}
-	defer closeQuietly(root)
-	file, err := root.Open(path)
-	if err != nil {
-		return nil, stamp{}, fileError(path, err)
+		return catalog.DataFile{}, fileError(path, err)
 	}
 	defer closeQuietly(file)
 	info, err := file.Stat()
 	if err != nil {
-		return nil, stamp{}, fileError(path, err)
+		return catalog.DataFile{}, fileError(path, err)
 	}
-	read, err := stampOf(path, info)
-	if err != nil {
-		return nil, stamp{}, err
+	if info.Size() > limit {
+		return catalog.DataFile{}, fileError(path, fmt.Errorf("the file is too large: %d bytes, at most %d are read", info.Size(), limit))
 	}
-	content, err := readAtMost(file, info.Size(), limit)
-	if err != nil {
-		return nil, stamp{}, fileError(path, err)
+	sum := sha256.New()
+	if _, err := io.CopyN(sum, file, info.Size()); err != nil {
+		return catalog.DataFile{}, fileError(path, err)
 	}
-	return content, read, nil
-}
-
-var errTooLarge = errors.New("the file is too large")
-
-// readAtMost reads as many bytes as the file had when it was opened. The file may grow meanwhile.
-func readAtMost(file io.Reader, size, limit int64) ([]byte, error) {
-	if size > limit {
-		return nil, fmt.Errorf("%w: %d bytes, at most %d are read", errTooLarge, size, limit)
-	}
-	content := make([]byte, size)
-	if _, err := io.ReadFull(file, content); err != nil {
-		return nil, err
-	}
-	return content, nil
+	return catalog.DataFile{Path: path, SHA256: hex.EncodeToString(sum.Sum(nil)), Size: info.Size()}, nil
 }
 
 func openRoot(directory string) (*os.Root, error) {
@@ -92,7 +74,7 @@ func stampOf(path string, info fs.FileInfo) (stamp, error) {
 	if !info.Mode().IsRegular() {
 		return stamp{}, fmt.Errorf("%w: %q is not a regular file", registry.ErrUnavailable, path)
 	}
-	return stamp{size: info.Size(), changed: info.ModTime()}, nil
+	return stamp{size: info.Size(), changed: info.ModTime(), inode: info.Sys().(*syscall.Stat_t).Ino}, nil
 }
 
 func fileError(path string, err error) error {
@@ -101,6 +83,9 @@ func fileError(path string, err error) error {
 
 // reason returns the cause without the path, which is already in the message.
 func reason(err error) string {
+	if file := (*dataset.FileError)(nil); errors.As(err, &file) {
+		return file.Reason
+	}
 	switch pathErr := (*fs.PathError)(nil); {
 	case errors.Is(err, fs.ErrNotExist):
 		return "it does not exist"

@@ -106,7 +106,7 @@ func TestUnknownSystem(t *testing.T) {
 		t.Error(got)
 	}
 	for _, name := range []string{"urn:ogc:def:crs:OGC:1.3:CRS84", "EPSG:4326", "urn:ogc:def:crs:EPSG::4326", "urn:ogc:def:crs:EPSG::4979", "http://www.opengis.net/def/crs/OGC/1.3/CRS84"} {
-		if crs := readSystem([]byte(`{"type":"name","properties":{"name":"` + name + `"}}`)); crs.unknown() || crs.convert != nil {
+		if x, err := decode(t, []byte(strings.Replace(foreign, "urn:ogc:def:crs:EPSG::2", name, 1))); err != nil || x.SRID() != registry.WGS84 {
 			t.Errorf("%s is not taken for WGS 84", name)
 		}
 	}
@@ -190,13 +190,13 @@ func TestPagesContinueFromAFeature(t *testing.T) {
 // flawsOf returns what is wrong with the features of a file.
 func flawsOf(t *testing.T, features string) []string {
 	t.Helper()
-	d, err := decode([]byte(`{"type":"FeatureCollection","features":[{"type":"Feature"},` + features + `]}`))
+	d, err := decode(t, []byte(`{"type":"FeatureCollection","features":[{"type":"Feature"},`+features+`]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var reasons []string
-	for _, f := range d.flaws {
-		reasons = append(reasons, f.reason)
+	for _, f := range d.Warnings() {
+		reasons = append(reasons, strings.TrimPrefix(f.Message, "features are served without a part that is wrong: features[1]: "))
 	}
 	return reasons
 }
@@ -227,7 +227,7 @@ func TestFaultyParts(t *testing.T) {
 
 // A file whose points are all empty has nothing on the map, but its features can be read.
 func TestEmptyPointsAreNoFault(t *testing.T) {
-	if _, err := decode([]byte(`{"type":"FeatureCollection","features":[{"type":"Feature","geometry":{"type":"Point","coordinates":[]}}]}`)); err != nil {
+	if _, err := decode(t, []byte(`{"type":"FeatureCollection","features":[{"type":"Feature","geometry":{"type":"Point","coordinates":[]}}]}`)); err != nil {
 		t.Error(err)
 	}
 }
@@ -236,11 +236,11 @@ func TestPositionsThatAreNoDegrees(t *testing.T) {
 	for position, outside := range map[string]bool{
 		"[360,90]": false, "[-360,-90]": false, "[901,51]": true, "[-901,51]": true, "[7,91]": true, "[7,-91]": true,
 	} {
-		d, err := decode([]byte(`{"type":"Point","coordinates":` + position + `}`))
+		d, err := decode(t, []byte(`{"type":"Point","coordinates":`+position+`}`))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if findings := d.checkReferenceSystem(wgs84); (len(findings) > 0) != outside {
+		if findings := d.Misplaced(); (len(findings) > 0) != outside {
 			t.Errorf("%s: %v", position, findings)
 		}
 	}

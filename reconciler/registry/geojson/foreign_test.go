@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
 )
 
 // A file of another format under the name of a GeoJSON file is refused with its real format.
@@ -20,7 +22,7 @@ func TestForeignFormats(t *testing.T) {
 		"name;x;y": "line 1, column 2",
 		collection(strings.Replace(goodFeature, `"good"`, `"<<<<<<< good"`, 1)) + "]": "line 1, column",
 	} {
-		if _, err := decode([]byte(content)); !errors.Is(err, errFormat) || !strings.Contains(err.Error(), want) {
+		if _, err := decode(t, []byte(content)); !errors.Is(err, dataset.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", content, err, want)
 		}
 	}

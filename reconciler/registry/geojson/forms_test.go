@@ -55,7 +55,7 @@ func TestFormsOfFiles(t *testing.T) {
 		"{\n\"a\": \"K\xf6ln\"}":            "line 2 is not valid UTF-8 but in another encoding",
 		"1 2":                               "line 1, column 3",
 	} {
-		if _, err := decode([]byte(content)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := decode(t, []byte(content)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v; want %s", content, err, want)
 		}
 	}
@@ -63,12 +63,12 @@ func TestFormsOfFiles(t *testing.T) {
 
 func query(t *testing.T, content string) (features []string) {
 	t.Helper()
-	d, err := decode([]byte(content))
+	d, err := decode(t, []byte(content))
 	if err != nil {
 		t.Errorf("%.40q: %v", content, err)
 		return nil
 	}
-	_, err = d.query(t.Context(), &catalog.Layer{}, registry.Query{Limit: 10}, func(feature []byte) error {
+	_, err = d.Query(t.Context(), &catalog.Layer{}, registry.Query{Limit: 10}, func(feature []byte) error {
 		features = append(features, string(feature))
 		return nil
 	})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/geom"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
@@ -199,36 +200,6 @@ func points(n int) string {
 	return b.String()
 }
 
-func TestTreeFindsWhatAScanFinds(t *testing.T) {
-	random := rand.New(rand.NewPCG(3, 4))
-	for _, n := range []int{0, 1, 15, 16, 17, 300, 5000} {
-		boxes := make([]box, n)
-		for i := range boxes {
-			x, y := random.Float64()*360-180, random.Float64()*180-90
-			boxes[i] = box{x, y, x + random.Float64(), y + random.Float64()}
-			if i%7 == 3 {
-				boxes[i] = nowhere()
-			}
-		}
-		index := newTree(boxes)
-		for range 50 {
-			x, y := random.Float64()*360-180, random.Float64()*180-90
-			area := box{x, y, x + random.Float64()*90, y + random.Float64()*90}
-			var want, got []uint32
-			for i, b := range boxes {
-				if b.meets(area) {
-					want = append(want, uint32(i))
-				}
-			}
-			index.search(area, func(item uint32) { got = append(got, item) })
-			slices.Sort(got)
-			if !slices.Equal(got, want) {
-				t.Fatalf("n=%d: found %d, want %d", n, len(got), len(want))
-			}
-		}
-	}
-}
-
 func TestIntersects(t *testing.T) {
 	b := orb.Bound{Min: orb.Point{0, 0}, Max: orb.Point{2, 2}}
 	for _, test := range []struct {
@@ -249,7 +220,7 @@ func TestIntersects(t *testing.T) {
 		{`{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[9,9]},{"type":"Point","coordinates":[1,1]}]}`, true},
 		{`{"type":"GeometryCollection","geometries":[]}`, false},
 	} {
-		geometry, err := parseGeometry([]byte(test.geometry))
+		geometry, err := geom.Parse([]byte(test.geometry))
 		if err != nil {
 			t.Fatalf("%s: %v", test.geometry, err)
 		}
@@ -295,7 +266,7 @@ func TestQueryMemoryDoesNotGrowWithLimit(t *testing.T) {
 }
 
 func BenchmarkQuery(b *testing.B) {
-	d, err := decode([]byte(points(100_000)))
+	d, err := decode(b, []byte(points(100_000)))
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -307,24 +278,11 @@ func BenchmarkQuery(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				if _, err := d.query(b.Context(), layer, q, func([]byte) error { return nil }); err != nil {
+				if _, err := d.Query(b.Context(), layer, q, func([]byte) error { return nil }); err != nil {
 					b.Fatal(err)
 				}
 			}
 		})
-	}
-}
-
-func TestBoxesThatMeet(t *testing.T) {
-	area := box{0, 0, 10, 10}
-	for b, want := range map[box]struct{ meets, inside bool }{
-		{1, 1, 2, 2}: {true, true}, {0, 0, 10, 10}: {true, true},
-		{-1, 1, 2, 2}: {true, false}, {1, -1, 2, 2}: {true, false}, {1, 1, 11, 2}: {true, false}, {1, 1, 2, 11}: {true, false},
-		{-2, 1, -1, 2}: {}, {11, 1, 12, 2}: {}, {1, -2, 2, -1}: {}, {1, 11, 2, 12}: {},
-	} {
-		if b.meets(area) != want.meets || b.inside(area) != want.inside {
-			t.Errorf("%v meets: %t, is inside: %t", b, b.meets(area), b.inside(area))
-		}
 	}
 }
 
@@ -342,26 +300,26 @@ func TestFeaturesWithSomeColumns(t *testing.T) {
 
 // A property is a list of texts if it is nothing else in any feature.
 func TestListsOfTexts(t *testing.T) {
-	d, err := decode([]byte(`{"type":"FeatureCollection","features":[
+	d, err := decode(t, []byte(`{"type":"FeatureCollection","features":[
 {"type":"Feature","properties":{"tags":["a"],"either":["a"],"numbers":["a",1],"nothing":[],"object":{"a":"b"},"text":"a","null":null}},
 {"type":"Feature","properties":{"tags":null,"either":"a","numbers":["a"],"nothing":["a"],"object":["a"],"text":"b","null":null}}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]bool{"tags": true, "either": false, "numbers": false, "nothing": false, "object": false, "text": false, "null": false, "missing": false} {
-		if got := d.summary.hasTextLists(name); got != want {
+		if got := slices.Contains(d.Describe(t.Context(), &catalog.Layer{}).TextLists, name); got != want {
 			t.Errorf("%s is a list of texts: %t", name, got)
 		}
 	}
 }
 
 func TestFilesWithoutPlacesHaveNoExtent(t *testing.T) {
-	d, err := decode([]byte(`{"type":"FeatureCollection","features":[{"type":"Feature"}]}`))
+	d, err := decode(t, []byte(`{"type":"FeatureCollection","features":[{"type":"Feature"}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if extent := d.tree.extent(); extent != nil || d.beyond {
-		t.Errorf("%+v, beyond the antimeridian: %t", extent, d.beyond)
+	if extent := d.Extent(); extent != nil {
+		t.Errorf("%+v", extent)
 	}
 }
 

@@ -2,138 +2,165 @@ package geojson
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
+	"errors"
 	"fmt"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
-// source is one file. The data in current are immutable, and are replaced when the file changes.
+// source serves one index, which is replaced if it is damaged, or if its file in the data directory changes.
 type source struct {
 	config Config
-	path   string
-	hash   string // the SHA-256 that the file must have; empty if it may change
+	path   string // in the data directory; empty for files of the repository
 
-	current atomic.Pointer[data]
+	current atomic.Pointer[snapshot]
 	looked  atomic.Int64 // when the file was last checked, in Unix nanoseconds
 
-	mu      sync.Mutex // held while the file is checked and read
-	seen    stamp      // of the last attempt to read the file, even if it failed
-	problem error      // why the present file is not served
+	mu      sync.Mutex   // held while the file is checked and read
+	spec    dataset.Spec // of the current index
+	seen    stamp        // of the last file that was served or invalid
+	problem error        // why the present file is not served
 }
 
-// now returns the current data. If the file was not checked recently, one request checks it first, and the
-// others continue with the current data.
-func (s *source) now() *data {
-	if time.Since(time.Unix(0, s.looked.Load())) > s.config.RefreshInterval && s.mu.TryLock() {
+// snapshot is an index with the name of its content.
+type snapshot struct {
+	*index.Index
+
+	version string
+}
+
+// acquire returns the current data, which the caller closes. If the file was not checked recently, one request checks it
+// first, and the others continue with the current data.
+func (s *source) acquire(ctx context.Context) (*snapshot, error) {
+	mayChange := s.path != "" || s.current.Load().Revoked()
+	if mayChange && time.Since(time.Unix(0, s.looked.Load())) > s.config.RefreshInterval && s.mu.TryLock() {
 		// The error is ignored, because the old data can still be served. Checks report it.
-		_ = s.refreshLocked()
+		_ = s.refreshLocked(ctx)
 		s.mu.Unlock()
 	}
-	return s.current.Load()
+	for {
+		now := s.current.Load()
+		if !now.Revoked() && now.Retain() {
+			return now, nil
+		}
+		if now == s.current.Load() {
+			return nil, fmt.Errorf("%w: its index was damaged or removed", registry.ErrUnavailable)
+		}
+	}
 }
 
-// refresh checks the file, reads it if it has changed, and returns what is wrong with it.
-func (s *source) refresh() error {
+// read calls a function with the current data.
+func read[T any](ctx context.Context, s *source, use func(*snapshot) (T, error)) (result T, err error) {
+	now, err := s.acquire(ctx)
+	if err != nil {
+		return result, err
+	}
+	defer now.Close()
+	err = now.Guard(func() (err error) {
+		result, err = use(now)
+		return err
+	})
+	return result, err
+}
+
+// refresh checks the index and its file, imports that if necessary, and returns what is wrong with it.
+func (s *source) refresh(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.refreshLocked()
+	return s.refreshLocked(ctx)
 }
 
-func (s *source) refreshLocked() error {
+func (s *source) refreshLocked(ctx context.Context) (err error) {
 	defer func() { s.looked.Store(time.Now().UnixNano()) }()
-	found, err := statFile(s.config.DataDirectory, s.path)
-	if err != nil {
-		s.report(err)
-		s.seen = stamp{}
-		return err
+	// All requests need the import, so it must not end with this one. The cache limits it.
+	ctx = context.WithoutCancel(ctx)
+	old := s.current.Load()
+	usable := old != nil && (old.Intact() || !old.Revoked())
+	switch {
+	case s.path != "":
+		err = s.refreshFile(ctx, usable)
+	case !usable:
+		var next *index.Index
+		if next, err = s.config.Indexes.Open(ctx, s.spec); err != nil {
+			return unavailable(err)
+		}
+		s.replace(next)
 	}
-	if found == s.seen {
+	if err != nil && usable && (s.problem == nil || s.problem.Error() != err.Error()) {
+		s.config.Logger.WarnContext(ctx, "data file unusable, serving what was read before", "file", s.path, "error", err.Error())
+	}
+	s.problem = err
+	return err
+}
+
+// refreshFile imports the file of the data directory if it has changed.
+func (s *source) refreshFile(ctx context.Context, usable bool) error {
+	found, err := statFile(s.config.DataDirectory, s.path)
+	if err == nil && found == s.seen && usable {
 		return s.problem
 	}
-	content, read, err := readFile(s.config.DataDirectory, s.path, s.config.MaxFileBytes)
-	if err != nil {
-		s.report(err)
+	if s.seen = (stamp{}); err != nil {
 		return err
 	}
-	s.seen = read
-	if sum := sha256.Sum256(content); s.hash != "" && hex.EncodeToString(sum[:]) != s.hash {
-		err := fmt.Errorf("%w: the file on this node's disk was changed: its SHA-256 is %x", registry.ErrUnavailable, sum)
-		s.report(err)
+	file, err := hashFile(s.config.DataDirectory, s.path, s.config.MaxFileBytes)
+	if err != nil {
 		return err
 	}
-	next, err := decode(content)
-	if err != nil {
-		if s.hash == "" {
-			err = fileError(s.path, err)
-		} else { // the caller knows its path in the repository, and its name on this node's disk tells nobody anything
-			err = fmt.Errorf("%w: %s", registry.ErrUnavailable, reason(err))
+	spec := dataset.Spec{Type: catalog.TypeGeoJSON, Files: []catalog.DataFile{file}}
+	// The import verifies the hash, so a link that is changed now cannot make it read a file outside the directory.
+	next, err := s.config.Indexes.OpenFrom(ctx, spec, func(catalog.DataFile) (string, error) { return filepath.Join(s.config.DataDirectory, s.path), nil })
+	if after, _ := statFile(s.config.DataDirectory, s.path); after != found && (err != nil || after.inode == found.inode) {
+		if err == nil {
+			next.Close()
 		}
-		s.report(err)
-		return err
+		err = errors.New("it changed while it was read")
 	}
-	s.warn(next)
-	if old := s.current.Swap(next); old != nil && old.version != next.version {
-		s.config.Logger.Info("data file read anew", "file", s.path, "features", len(next.features))
+	if err == nil || errors.Is(err, dataset.ErrInvalid) {
+		s.seen = found
 	}
-	s.problem = nil
+	if err != nil {
+		s.config.Indexes.Discard(spec)
+		return fileError(s.path, err)
+	}
+	if s.spec.Files != nil && s.spec.Files[0] != file {
+		s.config.Indexes.Discard(s.spec)
+		s.config.Logger.InfoContext(ctx, "data file read anew", "file", s.path, "features", next.Len())
+	}
+	s.spec = spec
+	s.replace(next)
 	return nil
 }
 
-// warn logs problems of a file that is served anyway.
-func (s *source) warn(next *data) {
-	log := s.config.Logger.With("file", s.path)
-	if next.system.unknown() {
-		log.Warn("the file names a reference system that cannot be converted: its coordinates are served as they are", "crs", next.system.name)
+// replace serves another index, and logs its problems.
+func (s *source) replace(next *index.Index) {
+	log := s.config.Logger.With("file", s.spec.Files[0].Path)
+	for _, finding := range next.Misplaced() {
+		log.Warn("the positions of a data file do not fit its reference system", "problem", finding.Message)
 	}
-	for _, finding := range next.checkFeatures() {
-		log.Warn("a data file has features that are wrong", "problem", finding.Message, "features", len(next.flaws))
+	for _, finding := range next.Warnings() {
+		log.Warn("a data file has features that are wrong", "problem", finding.Message)
+	}
+	if old := s.current.Swap(&snapshot{Index: next, version: s.spec.Key()[:16]}); old != nil {
+		old.Close()
 	}
 }
 
 // Describe returns what a layer's features look like.
 func (s *source) Describe(ctx context.Context, layer *catalog.Layer) (*registry.Description, error) {
-	now := s.now()
-	ids := now.idIndex(layer.IDColumn)
-	description := &registry.Description{Properties: layer.Properties, Key: ids.key(), OwnIDs: layer.IDColumn == "", TextIDs: ids.texts}
-	shown := now.summaryOf(ctx, layer)
-	if len(layer.Properties) == 0 {
-		description.Filterable = now.summary.all()
-	}
-	if shown == nil {
-		return description, nil
-	}
-	if len(layer.Properties) == 0 {
-		description.Properties = shown.all()
-	}
-	for _, p := range description.Properties {
-		if p.Type == "integer" {
-			description.NeedBits(p.Name, max(32, shown.wide[p.Name]))
-		}
-		if shown.hasTextLists(p.Name) {
-			description.TextLists = append(description.TextLists, p.Name)
-		}
-	}
-	return description, nil
+	return read(ctx, s, func(now *snapshot) (*registry.Description, error) { return now.Describe(ctx, layer), nil })
 }
 
 // Extent returns the box around all features of the file.
-func (s *source) Extent(context.Context, *catalog.Layer) (*registry.BBox, error) {
-	return s.now().tree.extent(), nil
-}
-
-// report keeps the problem, and logs it if it is new and the old data are still served.
-func (s *source) report(err error) {
-	if s.current.Load() != nil && (s.problem == nil || s.problem.Error() != err.Error()) {
-		s.config.Logger.Warn("data file unusable, serving what was read before", "file", s.path, "error", err.Error())
-	}
-	s.problem = err
+func (s *source) Extent(ctx context.Context, _ *catalog.Layer) (*registry.BBox, error) {
+	return read(ctx, s, func(now *snapshot) (*registry.BBox, error) { return now.Extent(), nil })
 }
 
 // Check compares a layer with the file that is on disk now.
@@ -145,27 +172,23 @@ func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]registry.Fi
 	return check(layer), nil
 }
 
-// Inspect reads the file once for all layers that use it.
-func (s *source) Inspect(context.Context) (func(*catalog.Layer) []registry.Finding, error) {
-	if err := s.refresh(); err != nil {
+// Inspect looks at the file once for all layers that use it.
+func (s *source) Inspect(ctx context.Context) (func(*catalog.Layer) []registry.Finding, error) {
+	if err := s.refresh(ctx); err != nil {
 		return nil, err
 	}
-	return s.current.Load().findings, nil
-}
-
-// findings returns what is wrong with a layer of these data.
-func (d *data) findings(layer *catalog.Layer) []registry.Finding {
-	findings := d.check(layer)
-	if ids := d.idIndex(layer.IDColumn); len(d.features) > 0 && !ids.given && layer.IDColumn == "" {
-		findings = append(findings, registry.Finding{Field: "idColumn", Code: registry.CodeOrder, Warning: true,
-			Message: "the features have no ids of their own: their positions in the file are their ids, and late pages are slow"})
-	}
-	return findings
+	return func(layer *catalog.Layer) []registry.Finding {
+		findings, err := read(ctx, s, func(now *snapshot) ([]registry.Finding, error) { return now.Check(layer), nil })
+		if err != nil {
+			return []registry.Finding{{Code: registry.CodeSourceUnavailable, Message: err.Error()}}
+		}
+		return findings
+	}, nil
 }
 
 // Query passes a page of features to emit, in the order of the file.
 func (s *source) Query(ctx context.Context, layer *catalog.Layer, q registry.Query, emit func([]byte) error) (registry.Page, error) {
-	return s.now().query(ctx, layer, q, emit)
+	return read(ctx, s, func(now *snapshot) (registry.Page, error) { return now.Query(ctx, layer, q, emit) })
 }
 
 // Get returns one feature by its id.
@@ -175,11 +198,21 @@ func (s *source) Get(ctx context.Context, layer *catalog.Layer, id string, crs r
 
 // Select returns one feature by its id, if the filter selects it.
 func (s *source) Select(ctx context.Context, layer *catalog.Layer, id string, where *cql.Filter, crs registry.CRS) ([]byte, error) {
-	return s.now().get(ctx, layer, id, where, crs)
+	return read(ctx, s, func(now *snapshot) ([]byte, error) { return now.Get(ctx, layer, id, where, crs) })
 }
 
-// Version returns a hash of the file's content.
-func (s *source) Version(context.Context) (string, error) { return s.now().version, nil }
+// Tile makes a vector tile from the features in its area.
+func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile) ([]byte, error) {
+	return read(ctx, s, func(now *snapshot) ([]byte, error) { return now.Tile(ctx, layer, t) })
+}
 
-// Close does nothing, because the garbage collector frees the data.
-func (s *source) Close() error { return nil }
+// Version returns a hash of the files and of the way in which they are read.
+func (s *source) Version(ctx context.Context) (string, error) {
+	return read(ctx, s, func(now *snapshot) (string, error) { return now.version, nil })
+}
+
+// Close releases the index.
+func (s *source) Close() error {
+	s.current.Load().Close()
+	return nil
+}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 func streamOf(content string, columns ...string) *Stream {
@@ -77,7 +78,11 @@ func TestStreamShowsWhatIsServed(t *testing.T) {
 				var want, got []Fingerprint
 				d, _ := testDriver(t, map[string]string{"file": content})
 				served := open(t, d, "file").(*source)
-				where, err := ownFilter(&layer, served.now().summary.all())
+				var where *cql.Filter
+				var err error
+				if layer.Filter != "" {
+					where, err = cql.ParseText(layer.Filter, cql.Schema{Properties: slices.Concat(layer.Properties, served.current.Load().Columns())})
+				}
 				if err != nil {
 					if err := stream.Each(t.Context(), &layer, nil); !errors.Is(err, ErrFilter) {
 						t.Fatalf("it is not served, and streamed: %v", err)
@@ -120,8 +125,8 @@ func TestStreamRefusesWhatIsNotServed(t *testing.T) {
 		`{"type":"FeatureCollection","features":[],"features":[]}`, "{\"type\":\"FeatureCollection\",\"features\":[{\"type\":\"Feature\",\"id\":\"M\xfcller\"}]}",
 		`{"type":"FeatureCollection","features":[]} x`, `{"type":"FeatureCollection","features":[{"type":"Feature" "id":1}]}`,
 	} {
-		_, want := decode([]byte(content))
-		if got := streamOf(content).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil }); got == nil || got.Error() != want.Error() {
+		_, want := decode(t, []byte(content))
+		if got := streamOf(content).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil }); got == nil || got.Error() != reason(want) {
 			t.Errorf("%.60s: %v, not %v", content, got, want)
 		}
 	}
@@ -178,10 +183,10 @@ func FuzzStream(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, content string) {
-		whole, want := decode([]byte(content))
+		whole, want := decode(t, []byte(content))
 		features := 0
 		got := streamOf(content).Each(t.Context(), &catalog.Layer{}, func(Feature) error { features++; return nil })
-		if (got == nil) != (want == nil) || want == nil && features != len(whole.features) {
+		if (got == nil) != (want == nil) || want == nil && features != whole.Len() {
 			t.Errorf("%d features, %v, but the file is served: %v", features, got, want)
 		}
 	})
@@ -192,9 +197,9 @@ func TestStreamsOfDamagedFiles(t *testing.T) {
 	const content = `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"geometry":null,"properties":{"a":1}}]}`
 	for i := range content {
 		damaged := content[:i] + ";" + content[i+1:]
-		_, want := decode([]byte(damaged))
+		_, want := decode(t, []byte(damaged))
 		got := streamOf(damaged).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil })
-		if (got == nil) != (want == nil) || got != nil && got.Error() != want.Error() {
+		if (got == nil) != (want == nil) || got != nil && got.Error() != reason(want) {
 			t.Errorf("%s: %v, not %v", damaged, got, want)
 		}
 	}

@@ -23,7 +23,7 @@ func BenchmarkTile(b *testing.B) {
 			i+1, random.IntN(1e7), i%200, random.Float64()*360-180, random.Float64()*180-90)
 	}
 	file.WriteString("]}")
-	d, err := decode([]byte(file.String()))
+	d, err := decode(b, []byte(file.String()))
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func BenchmarkTile(b *testing.B) {
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		t := registry.Tile{Matrix: 2, Row: i / 4 % 4, Column: i % 4, Name: "cities", Limit: 3500}
-		if tile, err := d.vectorTile(b.Context(), layer, t); err != nil || len(tile) == 0 {
+		if tile, err := d.Tile(b.Context(), layer, t); err != nil || len(tile) == 0 {
 			b.Fatal(len(tile), err)
 		}
 	}

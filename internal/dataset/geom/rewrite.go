@@ -1,21 +1,26 @@
-package geojson
+package geom
 
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"strconv"
 
+	"github.com/paulmach/orb"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
+	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
-// rewrite converts the first two numbers of a position to another reference system. Further numbers, such as
+// Rewrite converts the first two numbers of a position to another reference system. Further numbers, such as
 // heights, are not changed.
-type rewrite func(out, x, y []byte) []byte
+type Rewrite func(out, x, y []byte) []byte
 
-// rewriteTo returns the function that converts coordinates of the file to a reference system, or nil if they are
+// RewriteTo returns the function that converts coordinates of the file to a reference system, or nil if they are
 // already in it.
-func rewriteTo(crs registry.CRS) (rewrite, error) {
+func RewriteTo(crs registry.CRS) (Rewrite, error) {
 	transform, known := projection.Between(registry.WGS84, crs.EPSG())
 	switch {
 	case !known:
@@ -46,8 +51,8 @@ func number(text []byte) float64 {
 	return value
 }
 
-// geometry appends a geometry with converted coordinates, or null if the other system does not reach there.
-func (w rewrite) geometry(out, object []byte) []byte {
+// Append appends a geometry with converted coordinates, or null if the other system does not reach there.
+func (w Rewrite) Append(out, object []byte) []byte {
 	begin := len(out)
 	if out = w.object(out, object); bytes.ContainsAny(out[begin:], "NI") { // NaN and Inf, which are no JSON
 		return append(out[:begin], "null"...)
@@ -57,9 +62,9 @@ func (w rewrite) geometry(out, object []byte) []byte {
 
 // object appends a geometry object with converted coordinates. Other members such as bbox are dropped, because they would
 // still be in the old system.
-func (w rewrite) object(out, object []byte) []byte {
+func (w Rewrite) object(out, object []byte) []byte {
 	out = append(out, '{')
-	for key, value := range members(object) {
+	for key, value := range rawjson.Members(object) {
 		if out[len(out)-1] != '{' && (string(key) == "type" || string(key) == "coordinates" || string(key) == "geometries") {
 			out = append(out, ',')
 		}
@@ -76,23 +81,43 @@ func (w rewrite) object(out, object []byte) []byte {
 }
 
 // coordinates appends a position or an array of arrays of positions.
-func (w rewrite) coordinates(out, array []byte) []byte {
-	if len(array) > 1 && !isNumber(array[1:]) {
+func (w Rewrite) coordinates(out, array []byte) []byte {
+	if len(array) > 1 && !rawjson.IsNumber(array[1:]) {
 		return w.each(out, array, w.coordinates)
 	}
-	xEnd := skipValue(array, 1)
-	yEnd := skipValue(array, xEnd+1)
+	xEnd := rawjson.Skip(array, 1)
+	yEnd := rawjson.Skip(array, xEnd+1)
 	out = w(append(out, '['), array[1:xEnd], array[xEnd+1:yEnd])
 	return append(out, array[yEnd:]...)
 }
 
-func (w rewrite) each(out, array []byte, item func(out, value []byte) []byte) []byte {
+func (w Rewrite) each(out, array []byte, item func(out, value []byte) []byte) []byte {
 	out = append(out, '[')
-	for value := range elements(array) {
+	for value := range rawjson.Elements(array) {
 		if out[len(out)-1] != '[' {
 			out = append(out, ',')
 		}
 		out = item(out, value)
 	}
 	return append(out, ']')
+}
+
+// ToWGS84 returns the conversion of a geometry by a function that gives degrees. A system such as New Zealand's goes on
+// beyond the antimeridian, so that areas across it stay whole. If wrap is set, what lies wholly beyond it is moved back
+// to the map.
+func ToWGS84(geometry orb.Geometry, transform projection.Function, wrap bool) Rewrite {
+	shift, turn := 0.0, registry.Turn(registry.WGS84)
+	corner := geometry.Bound().Min
+	if west, _ := transform(corner[0], corner[1]); wrap && !(math.Abs(west) < 90) { // most are far from it
+		switch box := projection.Geometry(orb.Clone(geometry), transform).Bound(); {
+		case box.Min[0] > turn/2:
+			shift = -turn
+		case box.Max[0] < -turn/2:
+			shift = turn
+		}
+	}
+	return func(out, x, y []byte) []byte {
+		east, north := transform(number(x), number(y))
+		return wkb.AppendNumber(append(wkb.AppendNumber(out, east+shift), ','), north)
+	}
 }

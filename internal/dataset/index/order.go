@@ -1,9 +1,10 @@
-package geojson
+package index
 
 import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -16,15 +17,15 @@ type section struct {
 
 // section returns the section for a query. Features stay in the order of the file. A cursor names a feature by its id
 // and its place; the place is used if the feature no longer exists.
-func (d *data) section(ids *idIndex, q registry.Query) (section, error) {
-	all := section{last: len(d.features)}
+func (x *Index) section(ids *IDs, q registry.Query) (section, error) {
+	all := section{last: x.Len()}
 	if q.From == nil {
 		return all, nil
 	}
 	if ids.key() == "" || q.From.Key != ids.key() {
 		return all, registry.ErrCursor
 	}
-	at, exists, err := d.named(ids, q.From.Value)
+	at, exists, err := x.named(ids, q.From.Value)
 	if err != nil {
 		return all, err
 	}
@@ -34,38 +35,38 @@ func (d *data) section(ids *idIndex, q registry.Query) (section, error) {
 	if exists {
 		at++
 	}
-	return section{first: at, last: len(d.features)}, nil
+	return section{first: at, last: x.Len()}, nil
 }
 
 // named returns the place of the feature in a cursor. If the feature no longer exists, it returns the place where the
 // feature was.
-func (d *data) named(ids *idIndex, text string) (at int, exists bool, err error) {
+func (x *Index) named(ids *IDs, text string) (at int, exists bool, err error) {
 	place, id, found := strings.Cut(text, ":")
 	ordinal, err := strconv.Atoi(place)
 	if !found || err != nil || ordinal < 1 {
 		return 0, false, registry.ErrCursor
 	}
-	if at, exists = d.find(ids, id); !exists {
-		at = min(ordinal-1, len(d.features))
+	if at, exists = ids.find(id); !exists {
+		at = min(ordinal-1, x.Len())
 	}
 	return at, exists, nil
 }
 
 // cursorValue returns a cursor's value for a feature, in the form that named reads.
-func (d *data) cursorValue(ids *idIndex, index int) string {
-	return strconv.Itoa(index+1) + ":" + string(idText(d.id(ids, index, nil)))
+func (x *Index) cursorValue(ids *IDs, index int) string {
+	return strconv.Itoa(index+1) + ":" + string(rawjson.Plain(ids.At(index, nil)))
 }
 
 // turn sets the cursors of the pages before and after this one.
-func (d *data) turn(page *registry.Page, ids *idIndex, order *sorted, q registry.Query, first, last int, more bool) {
+func (x *Index) turn(page *registry.Page, ids *IDs, order *sorted, q registry.Query, first, last int, more bool) {
 	key := ids.key()
 	switch {
 	case key == "":
 	case page.Returned == 0:
 		page.Turn(q, q.Order(key), "", "", false)
 	case order != nil:
-		page.Turn(q, q.Order(key), order.place(d, ids, first), order.place(d, ids, last), more)
+		page.Turn(q, q.Order(key), order.place(x, ids, first), order.place(x, ids, last), more)
 	default:
-		page.Turn(q, key, d.cursorValue(ids, first), d.cursorValue(ids, last), more)
+		page.Turn(q, key, x.cursorValue(ids, first), x.cursorValue(ids, last), more)
 	}
 }

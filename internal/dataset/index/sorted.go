@@ -1,4 +1,4 @@
-package geojson
+package index
 
 import (
 	"cmp"
@@ -7,6 +7,7 @@ import (
 	"sort"
 	"sync"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
@@ -36,13 +37,13 @@ type orders struct {
 
 // sorted returns the features in the order of a query, or nil for the order of the file. One request sorts, and the
 // others wait for it.
-func (d *data) sorted(layer *catalog.Layer, by []registry.Sort) *sorted {
+func (x *Index) sorted(layer *catalog.Layer, by []registry.Sort) *sorted {
 	if len(by) == 0 {
 		return nil
 	}
 	properties := layer.Properties
 	if len(properties) == 0 {
-		properties = d.summary.all()
+		properties = x.Columns()
 	}
 	keys := make([]sortKey, len(by))
 	for i, one := range by {
@@ -51,9 +52,9 @@ func (d *data) sorted(layer *catalog.Layer, by []registry.Sort) *sorted {
 			keys[i].propertyType = properties[at].Type
 		}
 	}
-	d.orders.mu.Lock()
-	defer d.orders.mu.Unlock()
-	kept := d.orders.kept
+	x.orders.mu.Lock()
+	defer x.orders.mu.Unlock()
+	kept := x.orders.kept
 	at := slices.IndexFunc(kept, func(s *sorted) bool { return slices.Equal(s.by, keys) })
 	var found *sorted
 	switch {
@@ -64,21 +65,21 @@ func (d *data) sorted(layer *catalog.Layer, by []registry.Sort) *sorted {
 		kept = slices.Delete(kept, 0, 1)
 		fallthrough
 	default:
-		found = d.sort(keys)
+		found = x.sort(keys)
 	}
-	d.orders.kept = append(kept, found)
+	x.orders.kept = append(kept, found)
 	return found
 }
 
-func (d *data) sort(by []sortKey) *sorted {
+func (x *Index) sort(by []sortKey) *sorted {
 	values := make([][]any, len(by))
 	for k, key := range by {
-		values[k] = make([]any, len(d.features))
-		for i := range d.features {
-			values[k][i] = key.of(d, i)
+		values[k] = make([]any, x.Len())
+		for i := range x.Len() {
+			values[k][i] = key.of(x, i)
 		}
 	}
-	s := &sorted{by: by, items: make([]uint32, len(d.features))}
+	s := &sorted{by: by, items: make([]uint32, x.Len())}
 	for i := range s.items {
 		s.items[i] = uint32(i)
 	}
@@ -93,8 +94,8 @@ func (d *data) sort(by []sortKey) *sorted {
 	return s
 }
 
-func (k sortKey) of(d *data, index int) any {
-	return cql.Key(scalar(property(d.bytes(d.features[index].properties), k.Property)), k.propertyType)
+func (k sortKey) of(x *Index, index int) any {
+	return cql.Key(scalar(rawjson.Member(x.Properties(index), k.Property)), k.propertyType)
 }
 
 // at returns the index of the feature at a place of the order. If s is nil, the order is that of the file.
@@ -106,8 +107,8 @@ func (s *sorted) at(place int) int {
 }
 
 // section returns the part of the order from which a query's page is taken.
-func (s *sorted) section(d *data, ids *idIndex, q registry.Query) (section, error) {
-	all := section{last: len(d.features)}
+func (s *sorted) section(x *Index, ids *IDs, q registry.Query) (section, error) {
+	all := section{last: x.Len()}
 	if q.From == nil {
 		return all, nil
 	}
@@ -128,13 +129,13 @@ func (s *sorted) section(d *data, ids *idIndex, q registry.Query) (section, erro
 		}
 		keys[i] = cql.Key(scalar([]byte(*from[i])), key.propertyType)
 	}
-	index, exists, err := d.named(ids, *from[len(s.by)])
+	index, exists, err := x.named(ids, *from[len(s.by)])
 	if err != nil {
 		return all, err
 	}
 	at := sort.Search(len(s.items), func(place int) bool {
 		for i, key := range s.by {
-			if order := cql.ComparePlaces(key.of(d, s.at(place)), keys[i], key.Descending); order != 0 {
+			if order := cql.ComparePlaces(key.of(x, s.at(place)), keys[i], key.Descending); order != 0 {
 				return order > 0
 			}
 		}
@@ -150,16 +151,16 @@ func (s *sorted) section(d *data, ids *idIndex, q registry.Query) (section, erro
 }
 
 // place returns the position of a feature in the order, in the form that section reads.
-func (s *sorted) place(d *data, ids *idIndex, index int) string {
+func (s *sorted) place(x *Index, ids *IDs, index int) string {
 	var p registry.Place
 	for _, key := range s.by {
 		var value *string
-		if raw := property(d.bytes(d.features[index].properties), key.Property); !isNull(raw) && key.of(d, index) != nil {
+		if raw := rawjson.Member(x.Properties(index), key.Property); !rawjson.IsNull(raw) && key.of(x, index) != nil {
 			text := string(raw)
 			value = &text
 		}
 		p = append(p, value)
 	}
-	id := d.cursorValue(ids, index)
+	id := x.cursorValue(ids, index)
 	return append(p, &id).String()
 }

@@ -1,0 +1,223 @@
+package dataset
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Config holds the settings of a Cache. All of them are optional.
+type Config struct {
+	// Directory has the indexes and nothing else. If it is empty or cannot be written, they are kept in memory.
+	Directory string
+	// Executable is this program, which is started with WorkerCommand to import. If it is empty, this process imports.
+	Executable string
+	// Locate returns where a file is on this machine.
+	Locate func(catalog.DataFile) string
+	Logger *slog.Logger
+
+	// MaxMemory limits the child process, in bytes. Default DefaultMemory.
+	MaxMemory int64
+	// MaxTime limits one import. Default 30 minutes.
+	MaxTime time.Duration
+	// MaxHeapBytes limits all indexes in memory together. Default: half of Go's memory limit.
+	MaxHeapBytes int64
+	// ReserveBytes of the disk, but at most a quarter of it, are left to others.
+	ReserveBytes int64
+}
+
+// DefaultMemory is the usual limit of a child process. Only tens of millions of features, or one huge geometry, reach it.
+const DefaultMemory = 1 << 30
+
+// ErrClosed says that the cache has been closed.
+var ErrClosed = errors.New("the cache of indexes is closed")
+
+const (
+	// grace is how long an index stays that no call of Prune has kept yet: the leader imports for the plan, before the
+	// deployment exists.
+	grace       = 5 * time.Minute
+	indexEnding = ".index"
+)
+
+// Cache builds each index once, and keeps it until it is pruned. Its methods may be called concurrently.
+type Cache struct {
+	config Config
+	slot   chan struct{} // see Acquire
+
+	mu      sync.Mutex
+	entries map[string]*entry // by key; nil when the cache is closed
+	// retired have lost their files, but may still be served. A removal has to reach them.
+	retired []*entry
+}
+
+// entry is an index, the work on it, or the reason why its files are invalid.
+type entry struct {
+	spec   Spec
+	cancel context.CancelCauseFunc
+	done   chan struct{}
+
+	// These are guarded by Cache.mu.
+	index   *index.Index
+	err     error
+	expires time.Time // the end of its grace
+}
+
+func (e *entry) building() bool { return e.index == nil && e.err == nil }
+
+// request is what a caller wants.
+type request struct {
+	spec     Spec
+	locate   func(catalog.DataFile) (string, error)
+	progress func(done int64)
+}
+
+// NewCache returns a cache. It does not touch the disk.
+func NewCache(config Config) *Cache {
+	config.Logger = cmp.Or(config.Logger, slog.New(slog.DiscardHandler))
+	config.MaxMemory = cmp.Or(config.MaxMemory, DefaultMemory)
+	config.MaxTime = cmp.Or(config.MaxTime, 30*time.Minute)
+	config.MaxHeapBytes = cmp.Or(config.MaxHeapBytes, debug.SetMemoryLimit(-1)/2)
+	return &Cache{config: config, slot: make(chan struct{}, 1), entries: map[string]*entry{}}
+}
+
+// Acquire waits until no other heavy child process runs, so that a node needs memory for one only. The caller must not
+// open an index before it has called release.
+func (c *Cache) Acquire(ctx context.Context) (release func(), err error) {
+	select {
+	case c.slot <- struct{}{}:
+		return func() { <-c.slot }, nil
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// Open returns an index, which it builds if necessary. The caller closes it. The error matches ErrInvalid if the files are
+// at fault.
+func (c *Cache) Open(ctx context.Context, spec Spec) (*index.Index, error) {
+	return c.OpenFrom(ctx, spec, c.locate)
+}
+
+// OpenFrom is Open for files that are elsewhere. It calls locate only if it has to read them.
+func (c *Cache) OpenFrom(ctx context.Context, spec Spec, locate func(catalog.DataFile) (string, error)) (*index.Index, error) {
+	return c.open(ctx, request{spec: spec, locate: locate})
+}
+
+// Import builds an index unless it exists. progress is told about how many bytes of the files are done.
+func (c *Cache) Import(ctx context.Context, spec Spec, progress func(done int64)) error {
+	x, err := c.open(ctx, request{spec: spec, locate: c.locate, progress: progress})
+	if err == nil {
+		x.Close()
+	}
+	return err
+}
+
+func (c *Cache) locate(file catalog.DataFile) (string, error) {
+	if c.config.Locate == nil {
+		return "", &FileError{Path: file.Path, Reason: "files of the repository are not available here"}
+	}
+	return c.config.Locate(file), nil
+}
+
+func (c *Cache) path(key string) string { return filepath.Join(c.config.Directory, key+indexEnding) }
+
+// open builds in the goroutine of the first caller. If that one gives up, one of those that wait begins again.
+func (c *Cache) open(ctx context.Context, r request) (*index.Index, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	key, mine := r.spec.Key(), &entry{spec: r.spec, cancel: cancel, done: make(chan struct{})}
+	for {
+		x, pending, err := c.claim(key, mine)
+		switch pending {
+		case nil:
+			return x, err
+		case mine:
+			x, err = c.load(ctx, key, r)
+			return c.publish(ctx, key, mine, x, err)
+		}
+		select {
+		case <-pending.done:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// claim returns the result for a key, or else the entry whose owner works on it, which may be mine.
+func (c *Cache) claim(key string, mine *entry) (x *index.Index, pending *entry, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch e := c.entries[key]; {
+	case c.entries == nil:
+		return nil, nil, ErrClosed
+	case e == nil:
+	case e.building():
+		return nil, e, nil
+	case e.err != nil:
+		if slices.Equal(e.spec.Files, mine.spec.Files) { // else the error names another path
+			return nil, nil, e.err
+		}
+	case e.index.Intact() && e.index.Retain():
+		return e.index, nil, nil
+	default:
+		c.retired = append(c.retired, e)
+	}
+	c.entries[key] = mine
+	return nil, mine, nil
+}
+
+// publish ends the work on an entry.
+func (c *Cache) publish(ctx context.Context, key string, e *entry, x *index.Index, err error) (*index.Index, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	defer close(e.done)
+	if cause := context.Cause(ctx); err == nil && (c.entries == nil || errors.Is(cause, errRemoved)) {
+		x.Close()
+		x, err = nil, cause
+	}
+	e.index, e.err, e.expires = x, err, time.Now().Add(grace)
+	switch {
+	case err == nil:
+		x.Retain()
+	case !errors.Is(err, ErrInvalid): // the next attempt may succeed
+		delete(c.entries, key)
+	}
+	return x, err
+}
+
+// heapBytes returns the size of the indexes that are in memory.
+func (c *Cache) heapBytes() (size int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.entries {
+		if e.index != nil && e.index.Path() == "" {
+			size += e.index.Size()
+		}
+	}
+	return size
+}
+
+// Close ends the imports and waits for them. The files stay, and open indexes can be used until they are closed.
+func (c *Cache) Close() {
+	c.mu.Lock()
+	entries := c.entries
+	for _, e := range slices.AppendSeq(c.retired, maps.Values(entries)) {
+		if e.cancel(ErrClosed); e.index != nil {
+			e.index.Close()
+		}
+	}
+	c.entries, c.retired = nil, nil
+	c.mu.Unlock()
+	for _, e := range entries {
+		<-e.done
+	}
+}

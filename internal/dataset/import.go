@@ -1,0 +1,172 @@
+package dataset
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// ErrInvalid says that a file cannot be served on any node. Other errors are troubles of this machine.
+var ErrInvalid = errors.New("the file cannot be served")
+
+// FileError says why a file was not imported.
+type FileError struct {
+	Path, Reason string
+	// Invalid makes the error match ErrInvalid.
+	Invalid bool
+}
+
+func (e *FileError) Error() string { return e.Path + ": " + e.Reason }
+
+// Is implements errors.Is.
+func (e *FileError) Is(target error) bool { return e.Invalid && target == ErrInvalid }
+
+// readerOf returns the reader for a type of data source, or nil.
+func readerOf(sourceType string) reader.Func {
+	switch sourceType {
+	case catalog.TypeGeoJSON:
+		return jsonfile.Read
+	}
+	return nil
+}
+
+// job is one import.
+type job struct {
+	Spec Spec
+	// Paths are where the files of the Spec are on this machine.
+	Paths []string
+	// Memory limits a child process, in bytes.
+	Memory int64
+}
+
+// invalid returns an error about the files as a whole.
+func (j *job) invalid(format string, args ...any) error {
+	return &FileError{Path: j.Spec.Files[0].Path, Reason: fmt.Sprintf(format, args...), Invalid: true}
+}
+
+// destination takes an index while it is made. An error of either method ends the import.
+type destination interface {
+	io.Writer
+
+	// advance is told that so many more bytes were read.
+	advance(bytes int) error
+}
+
+// run imports in this process.
+func (j *job) run(ctx context.Context, to destination) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil { // the same commit reaches every node, and must not end them all
+			err = j.invalid("its reader failed: %v", cause)
+		}
+	}()
+	read, groups := readerOf(j.Spec.Type), j.Spec.groups()
+	if read == nil {
+		return j.invalid("files of the type %s cannot be in the repository", j.Spec.Type)
+	}
+	w := index.NewWriter(to, index.Options{
+		Dialect: j.Spec.Dialect, SRID: j.Spec.SRID, IDColumn: j.Spec.IDColumn, FileColumn: j.Spec.FileColumn, Several: len(groups) > 1,
+	})
+	for _, group := range groups {
+		if err := j.readGroup(ctx, read, group, w, to); err != nil {
+			return err
+		}
+	}
+	err = w.Close()
+	if unusable := index.UnusableError(""); !errors.As(err, &unusable) {
+		return err
+	}
+	if j.Spec.Type == catalog.TypeGeoJSON {
+		return j.invalid("%v: %v", jsonfile.ErrFormat, err)
+	}
+	return j.invalid("every feature has a fault: %v", err)
+}
+
+// readGroup reads a file with its companions.
+func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *index.Writer, to destination) error {
+	var opened []*input
+	defer func() {
+		for _, one := range opened {
+			_ = one.file.Close() // it was only read
+		}
+	}()
+	in := reader.Input{Options: j.Spec.Options, Companions: map[string]reader.File{}}
+	for _, i := range group {
+		named := j.Spec.Files[i]
+		file, err := os.Open(j.Paths[i])
+		if err != nil {
+			return unreadable(named.Path, err)
+		}
+		one := &input{file: file, to: to}
+		opened = append(opened, one)
+		size, err := one.verify(named.SHA256)
+		if err != nil {
+			return unreadable(named.Path, err)
+		}
+		if f := (reader.File{ReaderAt: one, Size: size, Path: named.Path, DiskPath: j.Paths[i]}); i == group[0] {
+			in.File = f
+		} else {
+			in.Companions[endingOf(named.Path)] = f
+		}
+	}
+	w.File(in.Path)
+	err := read(ctx, in, w)
+	for _, one := range opened {
+		if one.err != nil {
+			return unreadable(in.Path, one.err)
+		}
+	}
+	if err != nil {
+		return &FileError{Path: in.Path, Reason: err.Error(), Invalid: true}
+	}
+	return nil
+}
+
+// unreadable returns an error of this machine's disk. The name that the file has there tells nobody anything.
+func unreadable(path string, err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return &FileError{Path: path, Reason: "it does not exist on this node"}
+	}
+	if pathErr := (*fs.PathError)(nil); errors.As(err, &pathErr) {
+		err = pathErr.Err
+	}
+	return &FileError{Path: path, Reason: err.Error()}
+}
+
+// input is a file that reports progress. It remembers errors, so that they are not taken for faults of its content.
+type input struct {
+	file *os.File
+	to   destination
+	err  error
+}
+
+func (in *input) ReadAt(p []byte, offset int64) (int, error) {
+	n, err := in.file.ReadAt(p, offset)
+	if err != nil && !errors.Is(err, io.EOF) && offset >= 0 {
+		in.err = err
+	}
+	if stop := in.to.advance(n); stop != nil {
+		return 0, stop
+	}
+	return n, err
+}
+
+// verify compares the file with its hash, and returns its size.
+func (in *input) verify(want string) (int64, error) {
+	sum := sha256.New()
+	size, err := io.Copy(sum, io.NewSectionReader(in, 0, math.MaxInt64))
+	if got := hex.EncodeToString(sum.Sum(nil)); err == nil && got != want {
+		err = fmt.Errorf("the file on this node's disk was changed: its SHA-256 is %s", got)
+	}
+	return size, err
+}

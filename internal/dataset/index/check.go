@@ -1,0 +1,138 @@
+package index
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// Check returns what is wrong with a layer of these data.
+func (x *Index) Check(layer *catalog.Layer) []registry.Finding {
+	findings := x.check(layer)
+	if ids := x.IDs(layer.IDColumn); x.Len() > 0 && !ids.given && layer.IDColumn == "" {
+		findings = append(findings, registry.Finding{Field: "idColumn", Code: registry.CodeOrder, Warning: true,
+			Message: "the features have no ids of their own: their positions in the file are their ids, and late pages are slow"})
+	}
+	return findings
+}
+
+// check compares a layer's definition with the content of the file.
+func (x *Index) check(layer *catalog.Layer) []registry.Finding {
+	findings := x.checkReferenceSystem(layer.SRID)
+	findings = append(findings, x.checkGeometryType(layer.GeometryType)...)
+	findings = append(findings, x.checkIDs(layer.IDColumn)...)
+	findings = append(findings, x.Warnings()...)
+	for i := range layer.Properties {
+		findings = append(findings, x.checkProperty(layer, i)...)
+	}
+	return findings
+}
+
+func (x *Index) checkReferenceSystem(srid int) []registry.Finding {
+	codes := x.meta.Systems
+	if srid == 0 || srid == registry.WGS84 || len(codes) == 0 || slices.Contains(codes, srid) || slices.Contains(codes, 0) {
+		return x.Misplaced()
+	}
+	return []registry.Finding{{Field: "srid", Code: registry.CodeSRID, Message: fmt.Sprintf("found %d in the file; expected %d", codes[0], srid)}}
+}
+
+func (x *Index) checkGeometryType(declared string) []registry.Finding {
+	for _, found := range slices.Sorted(maps.Keys(x.meta.Types)) {
+		if registry.FitsType(found, declared) {
+			continue
+		}
+		return []registry.Finding{{Field: "geometryType", Code: registry.CodeGeometry, Message: fmt.Sprintf(
+			"found %s in %s; expected %s", found, x.place(x.meta.Types[found]), declared)}}
+	}
+	return nil
+}
+
+// checkIDs reports features whose ids do not come from the file.
+func (x *Index) checkIDs(column string) []registry.Finding {
+	index := x.IDs(column)
+	if x.Len() == 0 || index.made == 0 && (index.given || column == "") {
+		return nil
+	}
+	place := "id"
+	if column != "" {
+		place = strconv.Quote(column)
+	}
+	finding := registry.Finding{Field: "idColumn", Code: registry.CodeID, Warning: index.given}
+	want := "; expected an id in every feature"
+	if index.given {
+		want = fmt.Sprintf("; features without an id of their own get their place in the file instead (%d of them), and pages continue by offsets", index.made)
+	}
+	if index.missing > 0 {
+		finding.Message = fmt.Sprintf("%s has no string or number in %s%s", x.place(index.missing-1), place, want)
+	} else {
+		finding.Message = fmt.Sprintf("%s has the same %s as another feature%s", x.place(index.duplicate-1), place, want)
+	}
+	return []registry.Finding{finding}
+}
+
+// Misplaced returns what is wrong with the reference systems of the files.
+func (x *Index) Misplaced() []registry.Finding { return slices.Clone(x.meta.Positions) }
+
+// Warnings returns what was wrong in the files, whichever layer reads them.
+func (x *Index) Warnings() []registry.Finding {
+	var findings []registry.Finding
+	add := func(code, heading string, n notes) {
+		if n.Count > 0 {
+			findings = append(findings, registry.Finding{Code: code, Warning: true, Message: heading + n.String()})
+		}
+	}
+	add(registry.CodeFeature, "features are served without a part that is wrong: ", x.meta.Flaws)
+	add(registry.CodeFeature, "geometries were repaired: ", x.meta.Repairs)
+	for _, text := range x.meta.Remarks.First {
+		findings = append(findings, registry.Finding{Code: registry.CodeData, Warning: true, Message: text})
+	}
+	if more := x.meta.Remarks.Count - len(x.meta.Remarks.First); more > 0 {
+		findings[len(findings)-1].Message += fmt.Sprintf("; and %d more warnings", more)
+	}
+	return findings
+}
+
+func (x *Index) checkProperty(layer *catalog.Layer, index int) []registry.Finding {
+	p := layer.Properties[index]
+	finding := func(field, message string) []registry.Finding {
+		if x.meta.Dialect >= catalog.WithAccess {
+			message += fmt.Sprintf("; if the file is right, run `honua layer add --update %s`", layer.ID)
+		}
+		return []registry.Finding{{Field: fmt.Sprintf("properties[%d].%s", index, field), Code: registry.CodeProperty, Message: message}}
+	}
+	found := x.meta.Summary.byName[p.Name]
+	switch {
+	case x.Len() == 0:
+		return nil
+	case found == nil:
+		return finding("name", fmt.Sprintf("no feature has a property %q", p.Name))
+	}
+	if k := found.misfit(p.Type); k != kindNull {
+		return finding("type", fmt.Sprintf("property %q: found %s in %s; expected %s", p.Name, k, x.place(found.Seen[k]-1), p.Type))
+	}
+	return nil
+}
+
+// holds reports whether a property of the declared type can have a value of the kind. Null is allowed for
+// every type.
+func holds(declared string, k kind) bool {
+	switch declared {
+	case "string", "uuid", "time":
+		return k == kindText || k == kindDate || k == kindDateTime
+	case "integer":
+		return k == kindInteger
+	case "number":
+		return k == kindInteger || k == kindNumber
+	case "boolean":
+		return k == kindBoolean
+	case "date":
+		return k == kindDate
+	case "datetime":
+		return k == kindDate || k == kindDateTime
+	}
+	return true
+}

@@ -1,0 +1,250 @@
+// Package index writes and reads the one form in which files of all formats are served: an immutable file with the
+// features as compact GeoJSON in WGS 84, an R-tree, and a table of the ids.
+//
+// The file is mapped into memory, and answers are copied from it. So a request costs as little as if the features were on
+// the heap, but the kernel decides how much of them stays in memory.
+package index
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"sync/atomic"
+
+	"github.com/paulmach/orb"
+	"golang.org/x/sys/unix"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/geom"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// Index is an open index. Its methods may be called concurrently. Features are counted from 0, in the order of their
+// files. The bytes that methods return must not be changed, nor used after Close.
+type Index struct {
+	content   []byte
+	meta      metadata
+	columns   []catalog.Property
+	blocks    [][]entry
+	idKeys    []uint64
+	placeless []uint32 // the features without a geometry
+	tree      tree
+	beyond    bool // there are longitudes beyond the antimeridian
+	turns     int  // how many turns round the earth they can be away
+
+	// These are made at their first use.
+	ids     idCache
+	orders  orders
+	visible visible
+
+	path    string
+	file    fs.FileInfo // nil if the index is on the heap
+	users   atomic.Int64
+	revoked atomic.Bool
+}
+
+// Open verifies the checksum of a file and maps it. The caller closes the index.
+func Open(path string) (*Index, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = file.Close() }() // it was only read, and the mapping outlives it
+	info, err := file.Stat()
+	if err != nil {
+		return nil, err
+	}
+	meta, err := readMetadata(file, info.Size())
+	if err != nil {
+		return nil, err
+	}
+	content, err := unix.Mmap(int(file.Fd()), 0, int(info.Size()), unix.PROT_READ, unix.MAP_SHARED)
+	if err != nil {
+		return nil, fmt.Errorf("mapping %s: %w", path, err)
+	}
+	x, err := assemble(content, &meta)
+	if err != nil {
+		return nil, errors.Join(err, unix.Munmap(content))
+	}
+	x.path, x.file = path, info
+	return x, nil
+}
+
+// Load opens an index that was written to memory.
+func Load(content []byte) (*Index, error) {
+	meta, err := readMetadata(bytes.NewReader(content), int64(len(content)))
+	if err != nil {
+		return nil, err
+	}
+	return assemble(content, &meta)
+}
+
+func assemble(content []byte, meta *metadata) (*Index, error) {
+	x := &Index{content: content, meta: *meta, columns: meta.Summary.all(), ids: idCache{byColumn: map[string]*IDs{}}}
+	damaged := false
+	for _, block := range meta.Blocks {
+		x.blocks = append(x.blocks, arrayAt[entry](content, block, &damaged))
+	}
+	for _, level := range meta.Levels {
+		x.tree.levels = append(x.tree.levels, arrayAt[box32](content, level, &damaged))
+	}
+	x.tree.items = arrayAt[uint32](content, meta.Items, &damaged)
+	x.tree.exact = func(item uint32) box { return x.entry(int(item)).box }
+	x.idKeys = arrayAt[uint64](content, meta.IDs, &damaged)
+	x.placeless = arrayAt[uint32](content, meta.Placeless, &damaged)
+	if damaged {
+		return nil, ErrDamaged
+	}
+	if meta.Extent != nil {
+		x.beyond, x.turns = meta.Extent.IsBeyond(), meta.Extent.Turns()
+	}
+	x.users.Store(1)
+	return x, nil
+}
+
+// Retain adds a user, who has to call Close. It returns false if the last user has closed the index.
+func (x *Index) Retain() bool {
+	for {
+		if users := x.users.Load(); users == 0 || x.users.CompareAndSwap(users, users+1) {
+			return users > 0
+		}
+	}
+}
+
+// Shared reports whether the index has more than one user.
+func (x *Index) Shared() bool { return x.users.Load() > 1 }
+
+// Close removes a user. The last one unmaps the file.
+func (x *Index) Close() {
+	if x.users.Add(-1) == 0 && x.file != nil {
+		_ = unix.Munmap(x.content) // it fails only for memory that is not mapped
+	}
+}
+
+// Revoke tells the users that the index must not be served any more.
+func (x *Index) Revoke() { x.revoked.Store(true) }
+
+// Revoked reports whether the index was damaged, or its data were removed, after it was opened.
+func (x *Index) Revoked() bool { return x.revoked.Load() }
+
+// Intact reports whether the file is still as it was opened. If somebody wrote to it, the index is revoked. One whose
+// file was only deleted can still be read.
+func (x *Index) Intact() bool {
+	if x.file != nil {
+		now, err := os.Stat(x.path)
+		if err != nil || !os.SameFile(now, x.file) {
+			return false
+		}
+		if now.Size() != x.file.Size() || !now.ModTime().Equal(x.file.ModTime()) {
+			x.Revoke()
+		}
+	}
+	return !x.Revoked()
+}
+
+// Guard calls a function that reads the index. If the disk cannot deliver a page, which would otherwise end the process,
+// it revokes the index and returns ErrDamaged.
+func (x *Index) Guard(read func() error) (err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		cause := recover()
+		if cause == nil {
+			return
+		}
+		_, fault := cause.(interface{ Addr() uintptr })
+		if _, ofRuntime := cause.(runtime.Error); !fault && (!ofRuntime || x.Intact()) {
+			panic(cause)
+		}
+		x.Revoke()
+		err = fmt.Errorf("%w: %w", registry.ErrUnavailable, ErrDamaged)
+	}()
+	return read()
+}
+
+// Path returns the file of the index, or "" if it is in memory.
+func (x *Index) Path() string { return x.path }
+
+// Size returns the size of the index in bytes.
+func (x *Index) Size() int64 { return int64(len(x.content)) }
+
+// Len returns the number of features.
+func (x *Index) Len() int { return x.meta.Count }
+
+func (x *Index) entry(feature int) *entry {
+	return &x.blocks[uint(feature)/blockFeatures][uint(feature)%blockFeatures]
+}
+
+func (x *Index) part(offset uint64, length uint32) []byte {
+	end := offset + uint64(length)
+	return x.content[offset:end:end]
+}
+
+func (x *Index) place(feature int) string { return x.meta.place(feature, int(x.entry(feature).line)) }
+
+// Geometry returns the geometry of a feature as GeoJSON. It is empty if there is none.
+func (x *Index) Geometry(feature int) []byte {
+	e := x.entry(feature)
+	return x.part(e.offset+uint64(e.id), e.geometry)
+}
+
+// Properties returns all properties of a feature as a JSON object, also those that a layer hides. It may be empty.
+func (x *Index) Properties(feature int) []byte {
+	e := x.entry(feature)
+	return x.part(e.offset+uint64(e.id)+uint64(e.geometry), e.properties)
+}
+
+// Bound returns the box around a feature. It is empty if the feature has no position.
+func (x *Index) Bound(feature int) orb.Bound { return x.entry(feature).box.bound() }
+
+// Shape returns the geometry of a feature without heights, or nil. The caller may change it.
+func (x *Index) Shape(feature int) orb.Geometry {
+	text := x.Geometry(feature)
+	switch {
+	case len(text) == 0:
+		return nil
+	case bytes.HasPrefix(text, []byte(`{"type":"Point"`)): // its box takes less time to read
+		return x.Bound(feature).Min
+	}
+	shape, _ := geom.Parse(text) // it was valid when the index was built
+	return shape
+}
+
+// Columns returns the properties of all features, with their types. Do not change them.
+func (x *Index) Columns() []catalog.Property { return x.columns }
+
+// Extent returns the box around all features, or nil if none has a position.
+func (x *Index) Extent() *registry.BBox {
+	if x.meta.Extent == nil {
+		return nil
+	}
+	return new(*x.meta.Extent)
+}
+
+// GeometryType returns the narrowest of catalog.GeometryTypes that all geometries have.
+func (x *Index) GeometryType() string {
+	found := slices.SortedFunc(maps.Keys(x.meta.Types), func(a, b string) int { return len(b) - len(a) })
+	if len(found) == 1 || len(found) == 2 && found[0] == "Multi"+found[1] {
+		return found[0]
+	}
+	return "Geometry"
+}
+
+// SRID returns the EPSG code of the system from which the files were converted, or 0 if they have none or several.
+func (x *Index) SRID() int {
+	if len(x.meta.Systems) != 1 {
+		return 0
+	}
+	return x.meta.Systems[0]
+}
+
+// Detected returns the options that the reader found out, as far as they are the same for all files.
+func (x *Index) Detected() map[string]string { return maps.Clone(x.meta.Detected) }
+
+// Incomplete reports whether a file says that it lacks features.
+func (x *Index) Incomplete() bool { return x.meta.Incomplete }

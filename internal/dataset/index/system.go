@@ -1,0 +1,117 @@
+package index
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
+	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
+)
+
+// system is the reference system of some files, with what their positions tell about it.
+type system struct {
+	name      string
+	file      string // the beginning of messages
+	code      int    // 0 if it has none that is known
+	assumed   bool   // the files do not name it
+	unknown   bool   // it cannot be converted
+	known     *projection.System
+	transform projection.Function // to WGS 84; nil if positions stay as they are
+	wrap      bool                // see geom.ToWGS84
+
+	// options convert well-known binary, and leave their traces in original and failed.
+	options  wkb.Options
+	original box
+	failed   bool
+
+	// Of the features that were read for a conversion, so many looked like degrees; see projection.CheckUnits.
+	read, degrees int
+	example       string
+	// So many features were on the earth in the end, or not.
+	placed, misplaced int
+	firstMisplaced    string
+}
+
+// newSystem finds the conversion for the system that a file names. srid counts if the file names none, or only describes one
+// in a way that is not understood.
+func newSystem(named reader.System, srid int) *system {
+	s := &system{code: named.EPSG, name: named.Name}
+	if s.known, _ = projection.ByCode(s.code); s.known == nil && named.Definition != "" && s.code != registry.WGS84Heights {
+		if known, err := projection.Parse(named.Definition); err == nil {
+			s.code, s.known = 0, known
+		}
+	}
+	if s.known == nil && s.code == 0 && (srid != 0 || named == reader.System{}) {
+		s.code, s.name, s.assumed = cmp.Or(srid, registry.WGS84), "", true
+		s.known, _ = projection.ByCode(s.code)
+	}
+	if s.name == "" && s.code != 0 {
+		s.name = fmt.Sprintf("EPSG:%d", s.code)
+	}
+	s.name = cmp.Or(s.name, "a system of its own")
+	switch {
+	case s.code == registry.WGS84 || s.code == registry.WGS84Heights:
+		s.code = registry.WGS84
+		return s
+	case s.code != 0:
+		s.transform, _ = projection.Between(s.code, registry.WGS84)
+	case s.known != nil:
+		target, _ := projection.ByCode(registry.WGS84)
+		s.transform = s.known.To(target)
+	}
+	if s.transform == nil {
+		s.code, s.unknown = 0, true
+		return s
+	}
+	s.options.Transform = s.trace
+	if s.wrap = s.code == 0 || registry.Turn(s.code) == 0; s.wrap {
+		s.options.Turn = registry.Turn(registry.WGS84)
+	}
+	return s
+}
+
+func (s *system) trace(x, y float64) (east, north float64) {
+	east, north = s.transform(x, y)
+	s.original = s.original.union(box{x, y, x, y})
+	s.failed = s.failed || math.IsNaN(east-north)
+	return east, north
+}
+
+// findings says whether the positions fit the system. If misplaced geometries were dropped, that is an error only if they
+// are the majority.
+func (s *system) findings(dropped bool) []registry.Finding {
+	refuse := func(format string, args ...any) []registry.Finding {
+		return []registry.Finding{{Field: "srid", Code: registry.CodeSRID, Message: fmt.Sprintf(format, args...)}}
+	}
+	switch {
+	case s.unknown:
+		return refuse("%sthe file is in %s, which cannot be converted here; expected longitude and latitude in WGS 84 "+
+			"(ogr2ogr -t_srs EPSG:%d out.geojson in.geojson writes such a file)", s.file, s.name, registry.WGS84)
+	case dropped && s.misplaced > s.placed:
+		advice := "the file names the wrong system"
+		if s.assumed {
+			advice = "set srid to the EPSG code of the file's system"
+		}
+		expected := "longitude and latitude"
+		if s.transform != nil {
+			expected = "positions in " + s.name
+		}
+		return refuse("%d of %d features are not on the earth, such as %s; expected %s: unless x and y are swapped, %s",
+			s.misplaced, s.misplaced+s.placed, s.firstMisplaced, expected, advice)
+	}
+	if units := projection.CheckUnits(s.code, s.known, s.read, s.degrees, s.example); len(units) > 0 {
+		units[0].Message = strings.Replace(units[0].Message, "EPSG:0 ", s.name+" ", 1)
+		if s.assumed && s.degrees == s.read { // a wrong srid would move all features to the origin of its system
+			return refuse("%s; leave srid out if they are", units[0].Message)
+		}
+		return units
+	}
+	if !dropped && s.misplaced > 0 {
+		return refuse("found %s; expected longitude and latitude", s.firstMisplaced)
+	}
+	return nil
+}

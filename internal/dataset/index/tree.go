@@ -1,0 +1,136 @@
+package index
+
+import (
+	"math"
+	"slices"
+
+	"github.com/paulmach/orb"
+)
+
+// box is a range of longitude and latitude that includes its boundary.
+type box struct{ minX, minY, maxX, maxY float64 }
+
+// nowhere returns a box that intersects no other.
+func nowhere() box { return box{math.Inf(1), math.Inf(1), math.Inf(-1), math.Inf(-1)} }
+
+func (b box) empty() bool { return b.minX > b.maxX }
+
+func (b box) meets(o box) bool {
+	return b.minX <= o.maxX && b.maxX >= o.minX && b.minY <= o.maxY && b.maxY >= o.minY
+}
+
+func (b box) inside(o box) bool {
+	return b.minX >= o.minX && b.maxX <= o.maxX && b.minY >= o.minY && b.maxY <= o.maxY
+}
+
+func (b box) bound() orb.Bound {
+	return orb.Bound{Min: orb.Point{b.minX, b.minY}, Max: orb.Point{b.maxX, b.maxY}}
+}
+
+func (b box) union(o box) box {
+	return box{min(b.minX, o.minX), min(b.minY, o.minY), max(b.maxX, o.maxX), max(b.maxY, o.maxY)}
+}
+
+func boxOf(b orb.Bound) box { return box{b.Min[0], b.Min[1], b.Max[0], b.Max[1]} }
+
+// box32 is a box that is rounded outwards to half of the size.
+type box32 struct{ minX, minY, maxX, maxY float32 }
+
+func (b box) rounded() box32 {
+	return box32{roundDown(b.minX), roundDown(b.minY), -roundDown(-b.maxX), -roundDown(-b.maxY)}
+}
+
+func roundDown(v float64) float32 {
+	near := float32(v)
+	if float64(near) > v {
+		return math.Nextafter32(near, float32(math.Inf(-1)))
+	}
+	return near
+}
+
+func (b box32) wide() box {
+	return box{float64(b.minX), float64(b.minY), float64(b.maxX), float64(b.maxY)}
+}
+
+// tree is a packed R-tree. Items are sorted into tiles (sort-tile-recursive, Leutenegger et al. 1997), and each
+// node has up to fanout of them. levels[0] has the boxes of the items, and the last level has at most fanout
+// boxes.
+type tree struct {
+	items  []uint32
+	levels [][]box32
+	exact  func(item uint32) box
+}
+
+const (
+	fanoutBits = 4
+	fanout     = 1 << fanoutBits
+)
+
+// sortTiles returns the items whose boxes are not empty in the order of the tree, each in the lower half of a key. Plain
+// numbers sort several times as fast as items that have to be looked up.
+func sortTiles(scratch []uint64, count int, boxAt func(item uint32) box32) []uint64 {
+	keys := slices.Grow(scratch, count)
+	for item := range uint32(count) {
+		if b := boxAt(item); !b.wide().empty() {
+			keys = append(keys, tileKey(b.minX+b.maxX, item))
+		}
+	}
+	slices.Sort(keys)
+	tiles := max(1, int(math.Ceil(math.Sqrt(float64(len(keys))/fanout))))
+	for strip := range slices.Chunk(keys, (len(keys)/tiles/fanout+1)*fanout) {
+		for i, key := range strip {
+			b := boxAt(uint32(key))
+			strip[i] = tileKey(b.minY+b.maxY, uint32(key))
+		}
+		slices.Sort(strip)
+	}
+	return keys
+}
+
+// tileKey returns a number that sorts like the coordinate.
+func tileKey(coordinate float32, item uint32) uint64 {
+	const sign = 1 << 31
+	ordered := math.Float32bits(coordinate)
+	if ordered&sign != 0 {
+		ordered = ^ordered
+	} else {
+		ordered |= sign
+	}
+	return uint64(ordered)<<32 | uint64(item)
+}
+
+// appendParents adds the box around each group of a level.
+func appendParents(parents, level []box32) []box32 {
+	for group := range slices.Chunk(level, fanout) {
+		whole := nowhere()
+		for _, b := range group {
+			whole = whole.union(b.wide())
+		}
+		parents = append(parents, whole.rounded())
+	}
+	return parents
+}
+
+// search calls found with each item whose exact box intersects the area, in any order.
+func (t *tree) search(area box, found func(item uint32)) {
+	top := len(t.levels) - 1
+	t.searchNode(top, 0, area, found)
+}
+
+func (t *tree) searchNode(level, from int, area box, found func(item uint32)) {
+	boxes := t.levels[level]
+	for at := from; at < min(from+fanout, len(boxes)); at++ {
+		switch b := boxes[at].wide(); {
+		case !b.meets(area):
+		case b.inside(area):
+			below := level * fanoutBits
+			for _, item := range t.items[at<<below : min((at+1)<<below, len(t.items))] {
+				found(item)
+			}
+		case level > 0:
+			t.searchNode(level-1, at*fanout, area, found)
+		case t.exact(t.items[at]).meets(area):
+			found(t.items[at])
+		}
+	}
+}

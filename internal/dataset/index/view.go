@@ -1,0 +1,96 @@
+package index
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/geom"
+	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// view says how a layer shows the features of a file: with which ids and properties, and in which reference system.
+type view struct {
+	data   *Index
+	ids    *IDs
+	whole  bool         // the properties are copied from the file without changes
+	names  []string     // otherwise, the names of the properties in the layer's order
+	keys   [][]byte     // the names as JSON, each with its colon
+	values [][]byte     // those of the present feature
+	crs    geom.Rewrite // nil: the coordinates are copied from the file
+}
+
+// view returns the view of a layer. A layer that declares no properties shows all of them.
+func (x *Index) view(layer *catalog.Layer, crs registry.CRS) (view, error) {
+	coordinates, err := geom.RewriteTo(crs)
+	if err != nil {
+		return view{}, err
+	}
+	v := view{data: x, ids: x.IDs(layer.IDColumn), whole: len(layer.Properties) == 0, crs: coordinates}
+	for _, p := range layer.Properties {
+		v.names = append(v.names, p.Name)
+	}
+	if v.whole || x.meta.Summary.hasExactly(v.names) {
+		v.whole = true
+		return v, nil
+	}
+	v.values = make([][]byte, len(v.names))
+	for _, name := range v.names {
+		v.keys = append(v.keys, append(rawjson.Quote(name), ':'))
+	}
+	return v, nil
+}
+
+// append adds one feature as a GeoJSON Feature.
+func (v *view) append(out []byte, index int) []byte {
+	out = append(out, `{"type":"Feature"`...)
+	var scratch [20]byte
+	if id := v.ids.At(index, scratch[:]); len(id) > 0 {
+		out = append(out, `,"id":`...)
+		out = append(out, id...)
+	}
+	out = append(out, `,"geometry":`...)
+	out = v.appendGeometry(out, v.data.Geometry(index))
+	out = append(out, `,"properties":`...)
+	if v.whole {
+		out = rawjson.AppendOrNull(out, v.data.Properties(index))
+	} else {
+		out = v.appendProperties(out, v.data.Properties(index))
+	}
+	return append(out, '}')
+}
+
+func (v *view) appendGeometry(out, geometry []byte) []byte {
+	if v.crs == nil || rawjson.IsNull(geometry) {
+		return rawjson.AppendOrNull(out, geometry)
+	}
+	return v.crs.Append(out, geometry)
+}
+
+// appendProperties adds each declared property, with null if the feature lacks it, so that all features have the same
+// properties.
+func (v *view) appendProperties(out, object []byte) []byte {
+	clear(v.values)
+	next, missing := 0, len(v.names)
+	for key, value := range rawjson.Members(object) {
+		at := next // most layers list their columns in the order of the file
+		if at == len(v.names) || v.names[at] != string(key) {
+			if at = slices.IndexFunc(v.names, func(name string) bool { return name == string(key) }); at < 0 {
+				continue
+			}
+		}
+		v.values[at], next = value, at+1
+		if missing--; missing == 0 {
+			break
+		}
+	}
+	out = append(out, '{')
+	for i, value := range v.values {
+		if i > 0 {
+			out = append(out, ',')
+		}
+		out = append(out, v.keys[i]...)
+		out = rawjson.AppendOrNull(out, value)
+	}
+	return append(out, '}')
+}

@@ -1,0 +1,270 @@
+package index
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/geom"
+	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// Options say how features are indexed.
+type Options struct {
+	// Dialect decides what is repaired: before catalog.WithAccess nothing is, so that versions are served as they were.
+	Dialect catalog.Dialect
+	// SRID is the system of files that name none; 0 is WGS 84.
+	SRID int
+	// IDColumn is the column whose ids are indexed; empty for the features' own ids.
+	IDColumn string
+	// FileColumn is added to each feature, with the path of its file.
+	FileColumn string
+	// Several makes messages name the file.
+	Several bool
+}
+
+// maxColumns limits what a node has to keep in memory about an index.
+const maxColumns = 100_000
+
+// UnusableError says that every feature has a fault. It names the first one.
+type UnusableError string
+
+func (e UnusableError) Error() string { return string(e) }
+
+// Writer builds an index. It is a reader.Sink, and needs about 24 bytes of memory for each feature.
+type Writer struct {
+	options Options
+	repairs bool
+	out     output
+	meta    metadata
+
+	block     []entry
+	boxes     [][]box32 // by block
+	ids       idTable
+	placeless []uint32
+	extent    box
+	usable    int // features without a fault
+
+	files      int
+	path       string
+	fileMember []byte // the FileColumn with its value
+	line       int
+	system     *system // of the present file
+	systems    map[reader.System]*system
+	used       []*system // the same, in the order of the files
+
+	tidy, converted, distinct, joined []byte // reused for each feature
+}
+
+// NewWriter begins an index.
+func NewWriter(to io.Writer, options Options) *Writer {
+	return &Writer{
+		options: options, repairs: options.Dialect >= catalog.WithAccess, out: output{to: to}, extent: nowhere(), systems: map[reader.System]*system{},
+		meta: metadata{Dialect: options.Dialect, IDColumn: options.IDColumn, Types: map[string]int{}},
+	}
+}
+
+// File announces the file whose reader is called next.
+func (w *Writer) File(path string) {
+	w.files, w.path = w.files+1, path
+	if w.options.Several {
+		w.meta.Files = append(w.meta.Files, origin{Path: path, First: w.meta.Count})
+	}
+	w.fileMember = slices.Concat(rawjson.Quote(w.options.FileColumn), []byte(":"), rawjson.Quote(path))
+}
+
+// Begin implements reader.Sink.
+func (w *Writer) Begin(schema reader.Schema) error {
+	w.meta.Summary.declare(schema.Columns)
+	if w.files <= 1 {
+		w.meta.Detected = maps.Clone(schema.Detected)
+	}
+	maps.DeleteFunc(w.meta.Detected, func(option, value string) bool { return schema.Detected[option] != value })
+	if w.system = w.systems[schema.System]; w.system == nil {
+		w.system = newSystem(schema.System, w.options.SRID)
+		w.system.file = w.inFile("")
+		w.systems[schema.System], w.used = w.system, append(w.used, w.system)
+	}
+	return w.out.err
+}
+
+// Warn implements reader.Sink.
+func (w *Writer) Warn(message string) { w.remark(w.inFile(message)) }
+
+// Incomplete implements reader.Sink.
+func (w *Writer) Incomplete() {
+	if !w.meta.Incomplete {
+		w.Warn("the export says that it is incomplete: its server returned only a part of the features")
+	}
+	w.meta.Incomplete = true
+}
+
+func (w *Writer) inFile(message string) string {
+	if w.options.Several {
+		return w.path + ": " + message
+	}
+	return message
+}
+
+func (w *Writer) remark(message string) {
+	const shown = 10
+	if w.meta.Remarks.Count++; w.meta.Remarks.Count <= shown {
+		w.meta.Remarks.First = append(w.meta.Remarks.First, message)
+	}
+}
+
+// here names the present feature.
+func (w *Writer) here() string { return w.meta.place(w.meta.Count, w.line) }
+
+// note records something about the present feature.
+func (w *Writer) note(n *notes, message string) {
+	const shown = 3
+	if n.Count++; n.Count <= shown {
+		n.First = append(n.First, w.here()+": "+message)
+	}
+}
+
+// Add implements reader.Sink.
+func (w *Writer) Add(f *reader.Feature) error {
+	w.line = f.Line
+	for _, flaw := range f.Flaws {
+		w.note(&w.meta.Flaws, flaw)
+	}
+	geometry, bounds, err := w.geometry(f)
+	if err != nil {
+		w.note(&w.meta.Flaws, "geometry: "+err.Error())
+	}
+	// The checks of a layer have a better message for misplaced features than Close has.
+	wellFormed := err == nil || errors.Is(err, geom.ErrEmpty) || errors.Is(err, errMisplaced)
+	if wellFormed && (len(f.Flaws) == 0 || w.repairs && len(f.WKB)+len(f.GeoJSON) > 0) {
+		w.usable++
+	}
+	properties, err := w.properties(f.Properties)
+	if err != nil {
+		return err
+	}
+	if uint64(len(geometry)+len(properties)+len(f.ID)) > math.MaxUint32 || w.meta.Count == math.MaxInt32 {
+		return fmt.Errorf("%s: a layer can have 2 billion features of 4 GiB at most", w.here())
+	}
+	w.store(canonical(f.ID), geometry, properties, bounds)
+	return w.out.err
+}
+
+// properties returns the properties as they are stored. A property that occurs twice has its first value for some programs
+// and its last one for others, so a filter could hide another value than clients see. Only the last one is kept.
+func (w *Writer) properties(object []byte) ([]byte, error) {
+	if name := w.options.FileColumn; name != "" {
+		if rawjson.Member(object, name) != nil {
+			return nil, fmt.Errorf("it has a column %q already; choose another name for fileColumn", name)
+		}
+		w.joined = append(w.joined[:0], '{')
+		if len(object) > len("{}") {
+			w.joined = append(append(w.joined, object[1:len(object)-1]...), ',')
+		}
+		w.joined = append(append(w.joined, w.fileMember...), '}')
+		object = w.joined
+	}
+	if !w.meta.Summary.add(w.meta.Count, object) {
+		var repeated string
+		w.distinct, repeated = rawjson.AppendDistinct(w.distinct[:0], object)
+		object = w.distinct
+		w.meta.Summary.add(w.meta.Count, object)
+		w.note(&w.meta.Flaws, fmt.Sprintf("property %q stands there twice; its last value counts", repeated))
+	}
+	if w.repairs && len(w.meta.Summary.Columns) > maxColumns {
+		return nil, fmt.Errorf("the features have more than %d different properties", maxColumns)
+	}
+	return object, nil
+}
+
+func (w *Writer) store(id, geometry, properties []byte, bounds box) {
+	w.block = append(w.block, entry{
+		box: bounds, offset: w.out.offset, line: uint32(w.line),
+		id: uint32(len(id)), geometry: uint32(len(geometry)), properties: uint32(len(properties)),
+	})
+	w.out.write(id)
+	w.out.write(geometry)
+	w.out.write(properties)
+	if w.options.IDColumn != "" {
+		id = idIn(properties, w.options.IDColumn)
+	}
+	w.ids.add(w.meta.Count, id)
+	if len(geometry) == 0 {
+		w.placeless = append(w.placeless, uint32(w.meta.Count))
+	}
+	w.extent = w.extent.union(bounds)
+	if w.meta.Count++; len(w.block) == blockFeatures {
+		w.endBlock()
+	}
+}
+
+func (w *Writer) endBlock() {
+	boxes := make([]box32, len(w.block))
+	for i := range w.block {
+		boxes[i] = w.block[i].box.rounded()
+	}
+	w.meta.Blocks = append(w.meta.Blocks, writeArray(&w.out, w.block))
+	w.boxes, w.block = append(w.boxes, boxes), w.block[:0]
+}
+
+// Close completes the index. Faulty features do not prevent the others from being served, but if there are no others, it
+// returns an UnusableError.
+func (w *Writer) Close() error {
+	m := &w.meta
+	if w.usable == 0 && m.Flaws.Count > 0 {
+		return UnusableError(m.Flaws.First[0])
+	}
+	for _, s := range w.used {
+		if !slices.Contains(m.Systems, s.code) {
+			m.Systems = append(m.Systems, s.code)
+		}
+		m.Positions = append(m.Positions, s.findings(w.repairs)...)
+	}
+	if e := w.extent; !e.empty() {
+		m.Extent = &registry.BBox{MinX: e.minX, MinY: e.minY, MaxX: e.maxX, MaxY: e.maxY, SRID: registry.WGS84}
+	}
+	if slices.ContainsFunc(m.Positions, func(f registry.Finding) bool { return !f.Warning }) && w.repairs {
+		m.Flaws = notes{} // they follow from the error, and nothing is served
+	} else if m.Extent == nil && m.Count > 0 && w.repairs {
+		w.remark("no feature has a geometry, so maps of the layer are empty")
+	}
+	w.endBlock()
+	slices.Sort(w.ids.keys)
+	m.IDs, m.TextIDs = writeArray(&w.out, w.ids.keys), w.ids.texts
+	m.Placeless = writeArray(&w.out, w.placeless)
+	w.writeTree(w.ids.keys[:0])
+	return w.out.finish(m)
+}
+
+// writeTree writes the lowest level in parts, so that the boxes are not in memory twice.
+func (w *Writer) writeTree(scratch []uint64) {
+	boxAt := func(item uint32) box32 { return w.boxes[item/blockFeatures][item%blockFeatures] }
+	keys := sortTiles(scratch, w.meta.Count, boxAt)
+	w.meta.Items = writeArray[uint32](&w.out, nil)
+	var items [fanout]uint32
+	for group := range slices.Chunk(keys, fanout) {
+		for i, key := range group {
+			items[i] = uint32(key)
+		}
+		extendArray(&w.out, &w.meta.Items, items[:len(group)])
+	}
+	leaves := writeArray[box32](&w.out, nil)
+	var boxes [fanout]box32
+	var level []box32
+	for group := range slices.Chunk(keys, fanout) {
+		for i, key := range group {
+			boxes[i] = boxAt(uint32(key))
+		}
+		extendArray(&w.out, &leaves, boxes[:len(group)])
+		level = appendParents(level, boxes[:len(group)])
+	}
+	for w.meta.Levels = []span{leaves}; len(level) > 1; level = appendParents(nil, level) {
+		w.meta.Levels = append(w.meta.Levels, writeArray(&w.out, level))
+	}
+}

@@ -1,0 +1,151 @@
+package index
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/paulmach/orb"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/geom"
+	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
+)
+
+var (
+	// errMisplaced is the fault of a geometry that is well formed, but not where its system has positions.
+	errMisplaced = errors.New("its positions")
+	errMalformed = errors.New("it is malformed, or a coordinate is no number")
+)
+
+// geometry returns a feature's geometry as it is stored, and its box. A faulty one counts as missing.
+func (w *Writer) geometry(f *reader.Feature) (text []byte, bounds box, err error) {
+	var shape orb.Geometry
+	switch {
+	case len(f.WKB) > 0:
+		text, shape, err = w.fromWKB(f.WKB)
+	case len(f.GeoJSON) > 0:
+		text, shape, err = w.fromGeoJSON(f.GeoJSON)
+	}
+	if shape == nil {
+		return nil, nowhere(), err
+	}
+	if w.repairs {
+		if separated := geom.SeparateIslands(text, shape); separated != nil {
+			w.note(&w.meta.Repairs, "a hole outside its polygon became a part of its own")
+			if text, shape, err = w.parse(separated); err != nil {
+				return nil, nowhere(), err
+			}
+		}
+	}
+	bounds = nowhere()
+	if bound := shape.Bound(); !bound.IsEmpty() {
+		bounds = boxOf(bound)
+		if bounds.mayBeDegrees() {
+			w.system.placed++
+		} else if w.misplace(bounds); w.repairs {
+			return nil, nowhere(), fmt.Errorf("%w are not all longitudes and latitudes", errMisplaced)
+		}
+	}
+	if _, known := w.meta.Types[shape.GeoJSONType()]; !known {
+		w.meta.Types[shape.GeoJSONType()] = w.meta.Count
+	}
+	return text, bounds, nil
+}
+
+// parse reads a geometry, and repairs it if that is needed and allowed.
+func (w *Writer) parse(text []byte) ([]byte, orb.Geometry, error) {
+	shape, err := geom.Parse(text)
+	if err == nil || !w.repairs {
+		return text, shape, err
+	}
+	text, done := geom.Repair(text)
+	if text == nil {
+		return nil, nil, err
+	}
+	if shape, err = geom.Parse(text); err == nil {
+		w.note(&w.meta.Repairs, strings.Join(done, ", and "))
+	}
+	return text, shape, err
+}
+
+func (w *Writer) fromGeoJSON(text []byte) ([]byte, orb.Geometry, error) {
+	if !geom.IsTidy(text) {
+		w.tidy = geom.AppendTidy(w.tidy[:0], text)
+		text = w.tidy
+	}
+	text, shape, err := w.parse(text)
+	if err != nil || w.system.transform == nil {
+		return text, shape, err
+	}
+	original := boxOf(shape.Bound())
+	w.countUnits(original)
+	w.converted = geom.ToWGS84(shape, w.system.transform, w.system.wrap).Append(w.converted[:0], text)
+	if rawjson.IsNull(w.converted) {
+		return nil, nil, w.unconvertible(original)
+	}
+	return w.parse(w.converted)
+}
+
+func (w *Writer) fromWKB(binary []byte) (text []byte, shape orb.Geometry, err error) {
+	s := w.system
+	s.original, s.failed = nowhere(), false
+	w.converted, err = wkb.AppendGeoJSON(w.converted[:0], binary, s.options)
+	w.countUnits(s.original)
+	switch {
+	case s.failed:
+		return nil, nil, w.unconvertible(s.original)
+	case err != nil:
+		return nil, nil, errMalformed
+	case rawjson.IsNull(w.converted):
+		return nil, nil, nil
+	}
+	return w.parse(w.converted)
+}
+
+func (w *Writer) unconvertible(original box) error {
+	if w.repairs {
+		w.misplace(original)
+	}
+	return fmt.Errorf("%w cannot be converted from %s", errMisplaced, w.system.name)
+}
+
+// misplace counts a feature that is not on the earth.
+func (w *Writer) misplace(b box) {
+	if w.system.misplaced++; w.system.misplaced > 1 {
+		return
+	}
+	if (box{b.minX, b.minY, b.minX, b.minY}).mayBeDegrees() {
+		b.minX, b.minY = b.maxX, b.maxY
+	}
+	w.system.firstMisplaced = w.example(b)
+}
+
+// countUnits records whether a geometry looks like degrees before it is converted.
+func (w *Writer) countUnits(b box) {
+	if b.empty() {
+		return
+	}
+	s, can := w.system, b.mayBeDegrees()
+	if s.example == "" || !can && s.degrees == s.read { // better one that cannot be degrees
+		s.example = w.example(b)
+	}
+	if s.read++; can {
+		s.degrees++
+	}
+}
+
+// example names a corner of the present feature. Its numbers are left out where the layer can be private.
+func (w *Writer) example(b box) string {
+	if w.options.Dialect >= catalog.WithAccess {
+		return "a position in " + w.here()
+	}
+	return fmt.Sprintf("position [%g, %g] in %s", b.minX, b.minY, w.here())
+}
+
+func (b box) mayBeDegrees() bool {
+	return registry.BBox{MinX: b.minX, MinY: b.minY, MaxX: b.maxX, MaxY: b.maxY}.MayBeDegrees()
+}

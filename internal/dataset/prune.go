@@ -1,0 +1,105 @@
+package dataset
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/durable"
+)
+
+// errRemoved ends the import of a file that must not be kept.
+var errRemoved = errors.New("a data file has been removed from the cluster")
+
+// Prune deletes the indexes that are not kept, not in use and not new, and whatever a crash has left behind. Those of a
+// removed file are deleted in any case, and revoked. removed may be nil.
+func (c *Cache) Prune(keep []Spec, removed func(sha256 string) bool) error {
+	kept := make(map[string]bool, len(keep))
+	for _, spec := range keep {
+		kept[spec.Key()] = !spec.has(removed)
+	}
+	for _, done := range c.cancelImports(removed) {
+		<-done
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.entries == nil {
+		return ErrClosed
+	}
+	now := time.Now()
+	maps.DeleteFunc(c.entries, func(key string, e *entry) bool {
+		if kept[key] {
+			e.expires = time.Time{}
+			return false
+		}
+		return e.evict(e.spec.has(removed), now.Before(e.expires))
+	})
+	c.retired = slices.DeleteFunc(c.retired, func(e *entry) bool { return e.evict(e.spec.has(removed), false) })
+	return c.sweep(kept)
+}
+
+// cancelImports ends the imports of removed files, and returns what to wait for.
+func (c *Cache) cancelImports(removed func(sha256 string) bool) (ends []<-chan struct{}) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, e := range c.entries {
+		if e.building() && e.spec.has(removed) {
+			e.cancel(errRemoved)
+			ends = append(ends, e.done)
+		}
+	}
+	return ends
+}
+
+// evict gives up an entry unless it is still needed, and reports whether it did.
+func (e *entry) evict(removed, recent bool) bool {
+	switch {
+	case e.building(), !removed && (recent || e.index != nil && e.index.Shared()):
+		return false
+	case e.index != nil:
+		e.index.Revoke()
+		e.index.Close()
+	}
+	return true
+}
+
+// sweep deletes the files that belong to no entry and are not kept.
+func (c *Cache) sweep(kept map[string]bool) error {
+	files, err := os.ReadDir(c.config.Directory)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return nil
+	}
+	deleted := false
+	for _, file := range files {
+		key, _, _ := strings.Cut(file.Name(), ".")
+		if e := c.entries[key]; e != nil && e.building() || file.Name() == key+indexEnding && (e != nil || kept[key]) {
+			continue
+		}
+		deleted, err = true, errors.Join(err, os.RemoveAll(filepath.Join(c.config.Directory, file.Name())))
+	}
+	if deleted { // removed data must not come back after a power loss
+		err = errors.Join(err, durable.SyncDirectory(c.config.Directory))
+	}
+	return err
+}
+
+// Discard deletes the index of a file that has been replaced. Those who have it open can go on using it.
+func (c *Cache) Discard(spec Spec) {
+	key := spec.Key()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.entries[key]
+	if e == nil || e.building() {
+		return
+	}
+	if delete(c.entries, key); e.index != nil {
+		_ = os.Remove(e.index.Path()) // Prune tries again
+		e.index.Close()
+	}
+}

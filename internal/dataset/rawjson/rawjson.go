@@ -1,0 +1,176 @@
+// Package rawjson reads JSON that is known to be valid and has no space between its tokens. Its functions check nothing,
+// and their results are slices of their arguments.
+package rawjson
+
+import (
+	"bytes"
+	"encoding/json"
+	"iter"
+)
+
+// Skip returns the index after the value that begins at i.
+func Skip(b []byte, i int) int {
+	switch b[i] {
+	case '"':
+		return skipString(b, i)
+	case '{', '[':
+		return skipNested(b, i)
+	}
+	for i < len(b) && b[i] != ',' && b[i] != '}' && b[i] != ']' {
+		i++
+	}
+	return i
+}
+
+func skipString(b []byte, i int) int {
+	for i++; b[i] != '"'; i++ {
+		if b[i] == '\\' {
+			i++
+		}
+	}
+	return i + 1
+}
+
+func skipNested(b []byte, i int) int {
+	for depth := 0; ; {
+		switch b[i] {
+		case '"':
+			i = skipString(b, i)
+			continue
+		case '{', '[':
+			depth++
+		case '}', ']':
+			depth--
+		}
+		i++
+		if depth == 0 {
+			return i
+		}
+	}
+}
+
+// Members yields the decoded keys and the values of an object. For any other value it yields nothing.
+func Members(object []byte) iter.Seq2[[]byte, []byte] {
+	return func(yield func(key, value []byte) bool) {
+		if len(object) == 0 || object[0] != '{' || object[1] == '}' {
+			return
+		}
+		for i := 1; i < len(object); i++ {
+			keyEnd := skipString(object, i)
+			valueEnd := Skip(object, keyEnd+1)
+			if !yield(Text(object[i:keyEnd]), object[keyEnd+1:valueEnd]) {
+				return
+			}
+			i = valueEnd
+		}
+	}
+}
+
+// Elements yields the values of an array. For any other value it yields nothing.
+func Elements(array []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		if len(array) == 0 || array[0] != '[' || array[1] == ']' {
+			return
+		}
+		for i := 1; i < len(array); i++ {
+			end := Skip(array, i)
+			if !yield(array[i:end]) {
+				return
+			}
+			i = end
+		}
+	}
+}
+
+// Text returns the content of a JSON string. It copies the content only if it has escapes.
+func Text(quoted []byte) []byte {
+	inner := quoted[1 : len(quoted)-1]
+	if bytes.IndexByte(inner, '\\') < 0 {
+		return inner
+	}
+	var text string
+	if err := json.Unmarshal(quoted, &text); err != nil {
+		return inner // not reached with valid JSON
+	}
+	return []byte(text)
+}
+
+// IsString reports whether a value is a string.
+func IsString(value []byte) bool { return len(value) > 0 && value[0] == '"' }
+
+// IsNumber reports whether a value is a number.
+func IsNumber(value []byte) bool {
+	return len(value) > 0 && (value[0] == '-' || '0' <= value[0] && value[0] <= '9')
+}
+
+// IsNull reports whether a value is null or missing.
+func IsNull(value []byte) bool { return len(value) == 0 || value[0] == 'n' }
+
+// Quote returns a name as JSON.
+func Quote(name string) []byte {
+	// Marshalling a string cannot fail.
+	text, _ := json.Marshal(name)
+	return text
+}
+
+// AppendOrNull adds a value, or null if it is missing.
+func AppendOrNull(out, value []byte) []byte {
+	if len(value) == 0 {
+		return append(out, "null"...)
+	}
+	return append(out, value...)
+}
+
+// Member returns a property's value, or nil if the object has no such property.
+func Member(object []byte, name string) []byte {
+	for key, value := range Members(object) {
+		if string(key) == name {
+			return value
+		}
+	}
+	return nil
+}
+
+// Shorten quotes a value of the file in a message.
+func Shorten(value []byte) string {
+	const limit = 40
+	switch {
+	case len(value) == 0:
+		return "missing"
+	case len(value) > limit:
+		return string(bytes.ToValidUTF8(value[:limit], nil)) + "…"
+	}
+	return string(value)
+}
+
+// AppendDistinct adds an object in which each member stands once, with its last value. It returns the name of a member
+// that stood there twice, or "".
+func AppendDistinct(out, object []byte) (written []byte, repeated string) {
+	values := make(map[string][]byte)
+	var order []string
+	for key, value := range Members(object) {
+		name := string(key)
+		if _, known := values[name]; known {
+			repeated = name
+		} else {
+			order = append(order, name)
+		}
+		values[name] = value
+	}
+	out = append(out, '{')
+	for i, name := range order {
+		if i > 0 {
+			out = append(out, ',')
+		}
+		out = append(append(append(out, Quote(name)...), ':'), values[name]...)
+	}
+	return append(out, '}'), repeated
+}
+
+// Plain returns an id as it appears in a path: the content of a string, or the digits of a number.
+func Plain(id []byte) []byte {
+	if IsString(id) {
+		return Text(id)
+	}
+	return id
+}

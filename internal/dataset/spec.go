@@ -1,0 +1,100 @@
+// Package dataset turns data files into indexes, and keeps those as a cache.
+//
+// The reader of a format (package reader) streams features into an index.Writer. That happens in a child process with
+// limits, which sends the index through a pipe. The Cache names it by all that its content depends on.
+package dataset
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// Spec is all that the content of an index depends on.
+type Spec struct {
+	reader.Options
+
+	// Type is that of the data source.
+	Type string
+	// Files are read in their order. Each .shp is followed by its companions.
+	Files []catalog.DataFile
+	// FileColumn and IDColumn are as in index.Options.
+	FileColumn, IDColumn string
+}
+
+// SpecOf returns how a layer reads a source with files of the repository. It leaves out what does not matter for the format,
+// so that layers share an index where they can.
+func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
+	spec := Spec{Type: source.Type, Files: source.Files, FileColumn: source.Options.FileColumn, IDColumn: layer.IDColumn}
+	if len(spec.Files) == 0 {
+		spec.Files = []catalog.DataFile{source.Data}
+	}
+	if source.Type == catalog.TypeGeoJSON {
+		spec.Dialect = max(source.Dialect, catalog.WithData)
+		if spec.Dialect >= catalog.WithAccess && layer.SRID != registry.WGS84 {
+			spec.SRID = layer.SRID
+		}
+		return spec
+	}
+	o := source.Options
+	spec.Options = reader.Options{
+		Dialect: max(source.Dialect, catalog.WithAccess), X: o.X, Y: o.Y, WKT: o.WKT, Delimiter: o.Delimiter, Encoding: o.Encoding,
+		Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID, Types: make(map[string]string, len(layer.Properties)),
+	}
+	for _, p := range layer.Properties {
+		spec.Types[p.Name] = p.Type
+	}
+	return spec
+}
+
+// Key names the index. The folder of a single file does not count, so that a copy for another environment needs no import.
+func (s Spec) Key() string {
+	if s.FileColumn == "" && len(s.groups()) == 1 {
+		s.Files = slices.Clone(s.Files)
+		for i := range s.Files {
+			s.Files[i].Path = path.Base(s.Files[i].Path)
+		}
+	}
+	sum := sha256.New()
+	_ = json.NewEncoder(sum).Encode([]any{index.Version, s}) // texts and numbers always have JSON
+	return hex.EncodeToString(sum.Sum(nil))
+}
+
+// Size returns the size of all files in bytes.
+func (s Spec) Size() (size int64) {
+	for _, file := range s.Files {
+		size += file.Size
+	}
+	return size
+}
+
+// groups returns the files that are read, each with its companions, as positions in Files.
+func (s Spec) groups() (groups [][]int) {
+	stem := "" // of the last .shp
+	for i, file := range s.Files {
+		name, ending := strings.ToLower(file.Path), endingOf(file.Path)
+		if stem != "" && name == stem+ending && ending != ".shp" && ending != ".zip" {
+			groups[len(groups)-1] = append(groups[len(groups)-1], i)
+			continue
+		}
+		if groups, stem = append(groups, []int{i}), ""; s.Type == catalog.TypeShapefile && ending == ".shp" {
+			stem = strings.TrimSuffix(name, ending)
+		}
+	}
+	return groups
+}
+
+func endingOf(name string) string { return strings.ToLower(path.Ext(name)) }
+
+// has reports whether one of the files has a hash that matches. matches may be nil.
+func (s Spec) has(matches func(sha256 string) bool) bool {
+	return matches != nil && slices.ContainsFunc(s.Files, func(file catalog.DataFile) bool { return matches(file.SHA256) })
+}

@@ -1,0 +1,28 @@
+package server
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/node"
+)
+
+const (
+	// indexFolder is the folder below Cluster.DataDirectory with the indexes of data files.
+	indexFolder = "index"
+	// indexReserve is the room on the disk that indexes leave to Raft.
+	indexReserve = 256 << 20
+)
+
+// newIndexes returns the one cache that plans, staging, previews and serving share, so that a file is imported once.
+func (srv *Server) newIndexes() *dataset.Cache {
+	root := srv.config.Cluster.DataDirectory
+	return dataset.NewCache(dataset.Config{
+		Directory: filepath.Join(root, indexFolder), Executable: srv.process.Executable, Logger: srv.component("registry"),
+		Locate: func(file catalog.DataFile) string { return filepath.Join(root, node.DataFolder, file.SHA256) },
+		// The child counts for the node's cgroup, and has to end before the kernel ends them both.
+		MaxMemory: min(dataset.DefaultMemory, cgroupMemory(os.DirFS("/"))/2), ReserveBytes: indexReserve,
+	})
+}

@@ -1,0 +1,69 @@
+package geojson
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+func specOf(d registry.Dataset) dataset.Spec { return dataset.SpecOf(*d.Source, d.Layer) }
+
+// Identify implements registry.Importer.
+func (*Driver) Identify(d registry.Dataset) (key string, size int64) {
+	spec := specOf(d)
+	return spec.Key(), spec.Size()
+}
+
+// Import implements registry.Importer.
+func (d *Driver) Import(ctx context.Context, set registry.Dataset, progress func(done int64)) error {
+	return d.indexes().Import(ctx, specOf(set), progress)
+}
+
+// Prune implements registry.Importer.
+func (d *Driver) Prune(keep []registry.Dataset, removed func(sha256 string) bool) error {
+	specs := make([]dataset.Spec, len(keep))
+	for i, set := range keep {
+		specs[i] = specOf(set)
+	}
+	return d.indexes().Prune(specs, removed)
+}
+
+// indexes returns the cache of the configuration, or else one in memory that goes when its user does.
+func (d *Driver) indexes() *dataset.Cache {
+	if d.config.Indexes != nil {
+		return d.config.Indexes
+	}
+	config := dataset.Config{Logger: d.config.Logger}
+	if d.config.RepositoryDirectory != "" {
+		config.Locate = func(file catalog.DataFile) string { return filepath.Join(d.config.RepositoryDirectory, file.SHA256) }
+	}
+	return dataset.NewCache(config)
+}
+
+// unavailable turns the error of an import into that of a source.
+func unavailable(err error) error {
+	if file := (*dataset.FileError)(nil); errors.As(err, &file) {
+		return fmt.Errorf("%s: %w: %s", file.Path, registry.ErrUnavailable, file.Reason)
+	}
+	return fmt.Errorf("%w: %w", registry.ErrUnavailable, err)
+}
+
+// IndexOf returns the index from which a layer is served, or nil if another driver serves it. The caller closes it.
+func IndexOf(ctx context.Context, layer *registry.Layer) (*index.Index, error) {
+	opened, err := layer.Source(ctx)
+	s, ours := opened.(*source)
+	if !ours {
+		return nil, err
+	}
+	now, err := s.acquire(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return now.Index, nil
+}
