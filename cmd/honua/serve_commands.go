@@ -6,13 +6,25 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // serverCommands returns the command that runs a node, and the hidden commands
 // that a node starts as separate processes to read what is not trusted.
 func serverCommands(s *session) []*cobra.Command {
-	return []*cobra.Command{newServerCommand(s), newGitWorkerCommand(), newDataWorkerCommand()}
+	return []*cobra.Command{newServerCommand(s), newGitWorkerCommand(), newDataWorkerCommand(), newImportWorkerCommand()}
+}
+
+// newImportWorkerCommand returns the command that builds the index of data files.
+func newImportWorkerCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: dataset.WorkerCommand, Hidden: true, Args: cobra.NoArgs,
+		Short: "Import data files (started by a node)",
+		Run: func(cmd *cobra.Command, _ []string) {
+			os.Exit(dataset.WorkerMain(cmd.Context(), os.Stdin, os.Stdout))
+		},
+	}
 }
 
 // newDataWorkerCommand returns the command that compares the data files of a commit with those that are deployed.

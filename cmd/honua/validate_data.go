@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
@@ -36,7 +37,15 @@ func compareWithData(ctx context.Context, environment, folder string, files []ca
 	if folder == "" {
 		folder = committed // the drivers want one, and no layer that is left reads it
 	}
-	texts, textErr := geojson.New(geojson.Config{DataDirectory: folder, RepositoryDirectory: committed, Logger: quiet})
+	scratch, err := os.MkdirTemp("", "honua-index-")
+	if err != nil {
+		return nil, 0, err
+	}
+	defer func() { _ = os.RemoveAll(scratch) }() // a folder for temporary files
+	indexes := dataset.NewCache(dataset.Config{Directory: scratch, Locate: func(file catalog.DataFile) string { return filepath.Join(committed, file.SHA256) }})
+	defer indexes.Close()
+	defer context.AfterFunc(ctx, indexes.Close)() // an import does not end with the check that asked for it
+	texts, textErr := geojson.New(geojson.Config{DataDirectory: folder, Indexes: indexes, Logger: quiet})
 	packages, packageErr := geopackage.New(geopackage.Config{DataDirectory: folder, Logger: quiet})
 	tables, tableErr := geopackage.NewSQLite(geopackage.Config{DataDirectory: folder, Logger: quiet})
 	databases, databaseErr := postgis.New(postgis.Config{Logger: quiet})
@@ -49,7 +58,7 @@ func compareWithData(ctx context.Context, environment, folder string, files []ca
 		Drivers: map[string]registry.Driver{
 			catalog.TypeGeoJSON: texts, catalog.TypeGeoPackage: packages, catalog.TypeSQLite: tables, catalog.TypePostgreSQL: databases,
 		},
-		LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet,
+		Importer: texts, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet,
 	})
 	if err != nil {
 		return nil, 0, err

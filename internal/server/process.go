@@ -22,8 +22,8 @@ type Process struct {
 	File    string
 	Recent  *logging.Recent
 	Started time.Time
-	// Executable is a program that fetches from a repository when it is started with the argument git-worker, and compares
-	// data files when it is started with data-worker. If it is "", this process does both, without a limit on its memory.
+	// Executable is a program that fetches from a repository when it is started with the argument git-worker, and imports
+	// and compares data files with import-worker and data-worker. If it is "", this process does all that, without a limit on its memory.
 	Executable string
 	// Exit ends the process at once, without any cleanup. A cleanup would wait for a disk that hangs, and must not
 	// write to one that failed.
@@ -37,6 +37,7 @@ const recentBytes = 1 << 20
 // describes until the context ends, logs to a writer, reports to systemd and reads
 // the log levels again on SIGHUP.
 func Serve(ctx context.Context, file string, log io.Writer) error {
+	limitMemory()
 	defer reserveHeap()()
 	settings, err := config.Load(file, os.Environ())
 	if err != nil {
