@@ -8,6 +8,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/stored"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
@@ -103,15 +104,15 @@ func (f *file) pass(ctx context.Context, t *table, transform projection.Function
 	defer cancel()
 	whole := emptyBox(registry.WGS84)
 	err := eachValue(bounded, f, "SELECT "+quote(t.geometry)+" FROM "+quote(t.name)+" WHERE "+quote(t.geometry)+" IS NOT NULL", func(value any) {
-		geometry, err := geometryIn(t.srid, value)
-		if err != nil || geometry.empty {
+		geometry, err := stored.GeometryIn(t.srid, value)
+		if err != nil || geometry.Empty {
 			return // shown without it
 		}
-		if geometry.bounded && transform == nil {
-			add(&whole, geometry.envelope)
+		if geometry.Bounded && transform == nil {
+			add(&whole, geometry.Envelope)
 			return
 		}
-		decoded, err := wkb.Decode(geometry.wkb)
+		decoded, err := wkb.Decode(geometry.WKB)
 		if err != nil || decoded == nil {
 			return
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/stored"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
@@ -113,7 +114,7 @@ func (p *plan) turns(ctx context.Context) int {
 func (p *plan) append(out []byte, row []any, o wkb.Options, note func(row []any, property string, problem error)) ([]byte, error) {
 	out = append(out, `{"type":"Feature"`...)
 	if row[0] != nil {
-		out, _ = appendStored(append(out, `,"id":`...), "", row[0]) // an id that cannot be shown is null
+		out, _ = stored.AppendJSON(append(out, `,"id":`...), "", row[0]) // an id that cannot be shown is null
 	}
 	out = append(out, `,"geometry":`...)
 	begin := len(out)
@@ -128,7 +129,7 @@ func (p *plan) append(out []byte, row []any, o wkb.Options, note func(row []any,
 		}
 		out = append(out, shown.key...)
 		var altered error
-		if out, altered = appendStored(out, shown.declared, row[i+2]); altered != nil {
+		if out, altered = stored.AppendJSON(out, shown.declared, row[i+2]); altered != nil {
 			note(row, shown.name, altered)
 		}
 	}
@@ -136,12 +137,12 @@ func (p *plan) append(out []byte, row []any, o wkb.Options, note func(row []any,
 }
 
 func (t *table) appendGeometry(out []byte, value any, o wkb.Options) ([]byte, error) {
-	if value == nil || isBlank(value) {
+	if value == nil || stored.IsBlank(value) {
 		return append(out, "null"...), nil
 	}
-	geometry, err := geometryIn(t.srid, value)
+	geometry, err := stored.GeometryIn(t.srid, value)
 	if err != nil {
 		return out, err
 	}
-	return wkb.AppendGeoJSON(out, geometry.wkb, o)
+	return wkb.AppendGeoJSON(out, geometry.WKB, o)
 }

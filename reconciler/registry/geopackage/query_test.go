@@ -1,6 +1,7 @@
 package geopackage
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,6 +16,7 @@ import (
 	"github.com/paulmach/orb"
 	"pgregory.net/rapid"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/stored"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
@@ -188,11 +190,11 @@ func FuzzParseBlob(f *testing.F) {
 	f.Add(lineBlob(orb.LineString{{1, 2}, {3, 4}}))
 	f.Add([]byte("GP\x00\x3f"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		parsed, err := parseBlob(b)
-		if err != nil && !errors.Is(err, errBlob) {
+		parsed, err := stored.ParseGeometry(append([]byte("GP"), bytes.TrimPrefix(b, []byte("GP"))...))
+		if err != nil && !errors.Is(err, stored.ErrGeometry) {
 			t.Fatal(err)
 		}
-		if parsed.bounded && math.IsNaN(parsed.envelope.Min[0]) {
+		if parsed.Bounded && math.IsNaN(parsed.Envelope.Min[0]) {
 			t.Fatal("a box of nothing")
 		}
 		(&table{srid: 4326}).meets(b, []orb.Bound{{Max: orb.Point{1, 1}}}, nil)

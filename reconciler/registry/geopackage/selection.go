@@ -5,6 +5,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/stored"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 	"github.com/honua-io/honua-gitops/reconciler/registry/planar"
@@ -118,7 +119,7 @@ func (p *plan) text(name, propertyType string) (string, bool) {
 	return p.properties[i].selected(), true
 }
 
-// comparison compares what features show for a column; see shownValue.
+// comparison compares what features show for a column; see stored.Value.
 func (p *plan) comparison(n *cql.Comparison) (sql string, args []any, exact bool) {
 	i, known := p.property(n.Property)
 	if !known {
@@ -161,26 +162,26 @@ func (f *feature) Value(name string) any {
 	if !known {
 		return nil
 	}
-	return shownValue(f.plan.properties[i].declared, f.row[i+2])
+	return stored.Value(f.plan.properties[i].declared, f.row[i+2])
 }
 
 // HasGeometry implements cql.Feature. A geometry that cannot be read counts as missing, because features show none then.
 func (f *feature) HasGeometry() bool {
-	geometry, err := geometryIn(f.plan.table.srid, f.row[1])
+	geometry, err := stored.GeometryIn(f.plan.table.srid, f.row[1])
 	if err != nil {
 		return false
 	}
-	_, err = wkb.Decode(geometry.wkb)
+	_, err = wkb.Decode(geometry.WKB)
 	return err == nil
 }
 
 // Meets implements cql.Feature.
 func (f *feature) Meets(area orb.Geometry, box orb.Bound) bool {
-	geometry, err := geometryIn(f.plan.table.srid, f.row[1])
-	if err != nil || geometry.empty || geometry.bounded && f.transform == nil && !geometry.envelope.Intersects(box) {
+	geometry, err := stored.GeometryIn(f.plan.table.srid, f.row[1])
+	if err != nil || geometry.Empty || geometry.Bounded && f.transform == nil && !geometry.Envelope.Intersects(box) {
 		return false
 	}
-	decoded, err := wkb.Decode(geometry.wkb)
+	decoded, err := wkb.Decode(geometry.WKB)
 	if err != nil || decoded == nil {
 		return false
 	}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/stored"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
@@ -158,8 +159,8 @@ func (s *source) readSome(ctx context.Context, f *file, t *table, layer *catalog
 	r := reader{source: s, layer: layer, plan: p, conditions: &conditions{}, options: o, emit: func([]byte) error { return nil }}
 	seen, degrees, example := 0, 0, ""
 	err = r.each(ctx, f.db, p.selectRows()+" LIMIT ?", []any{sampleRows}, func(row []any) (bool, error) {
-		if geometry, err := geometryIn(t.srid, row[1]); err == nil {
-			if decoded, err := wkb.Decode(geometry.wkb); err == nil && decoded != nil && !decoded.Bound().IsEmpty() {
+		if geometry, err := stored.GeometryIn(t.srid, row[1]); err == nil {
+			if decoded, err := wkb.Decode(geometry.WKB); err == nil && decoded != nil && !decoded.Bound().IsEmpty() {
 				b := decoded.Bound()
 				can := registry.BBox{MinX: b.Min[0], MinY: b.Min[1], MaxX: b.Max[0], MaxY: b.Max[1]}.MayBeDegrees()
 				if example == "" || !can && degrees == seen {

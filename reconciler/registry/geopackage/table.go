@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/stored"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
@@ -154,7 +155,7 @@ func (t *table) findTree(ctx context.Context, db *sql.DB, wanted tree) error {
 func (t *table) readTypes(ctx context.Context, db *sql.DB) error {
 	for i := range t.columns {
 		c := &t.columns[i]
-		shows, known := typeOf(c.declared)
+		shows, known := stored.TypeOf(c.declared)
 		if !known && c.name != t.geometry {
 			// The declared type says nothing, so the values of the first rows decide.
 			classes, err := texts(ctx, db, "SELECT DISTINCT typeof(v) FROM (SELECT "+quote(c.name)+" AS v FROM "+quote(t.name)+
@@ -213,7 +214,7 @@ func (t *table) readDeclared(ctx context.Context, db *sql.DB) error {
 		c.declared = strings.TrimSpace(c.declared)
 		if primary > 0 {
 			keys++
-			if shows, _ := typeOf(c.declared); shows == "integer" {
+			if shows, _ := stored.TypeOf(c.declared); shows == "integer" {
 				t.key = c.name
 			}
 		}

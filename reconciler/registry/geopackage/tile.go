@@ -9,6 +9,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/stored"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
@@ -120,11 +121,11 @@ func (f *file) hasMore(ctx context.Context, t *table, c *conditions, limit int) 
 
 // shapeOf returns a row's geometry, or nil if features show none, either.
 func (t *table) shapeOf(value any) orb.Geometry {
-	geometry, err := geometryIn(t.srid, value)
+	geometry, err := stored.GeometryIn(t.srid, value)
 	if err != nil {
 		return nil
 	}
-	decoded, err := wkb.Decode(geometry.wkb)
+	decoded, err := wkb.Decode(geometry.WKB)
 	if err != nil {
 		return nil
 	}

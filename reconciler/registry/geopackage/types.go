@@ -2,7 +2,6 @@ package geopackage
 
 import (
 	"slices"
-	"strings"
 )
 
 // column is one column of a table.
@@ -13,33 +12,6 @@ type column struct {
 	unique   bool   // no two rows have the same value
 	notNull  bool
 	huge     bool // the first rows have whole numbers that a floating-point number cannot hold exactly
-}
-
-// typeOf returns the property type for a declared type of SQLite. known is false if only the values show the type, as in
-// computed columns of views, which have no declared type.
-func typeOf(declared string) (shows string, known bool) {
-	has := func(parts ...string) bool {
-		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(declared, part) })
-	}
-	switch {
-	case has("BLOB", "BINARY", "POINT", "LINESTRING", "POLYGON", "GEOMETRY", "CURVE", "SURFACE"):
-		return "", true
-	case has("JSON"): // also GDAL's JSONINTEGERLIST and JSONSTRINGLIST
-		return "json", true
-	case has("BOOL"):
-		return "boolean", true
-	case declared == "DATE":
-		return "date", true
-	case has("DATETIME", "TIMESTAMP"):
-		return "datetime", true
-	case has("INT", "LONG"):
-		return "integer", true
-	case has("CHAR", "CLOB", "TEXT", "STRING", "UUID", "GUID", "TIME"):
-		return "string", true
-	case has("REAL", "FLOA", "DOUBLE", "NUM", "DEC"):
-		return "number", true
-	}
-	return "", false
 }
 
 // narrow reports whether the column's type allows only whole numbers of at most 32 bits (OGC 12-128r17, table 1).

@@ -1,23 +1,9 @@
 package geopackage
 
 import (
-	"math"
 	"strings"
 	"testing"
 )
-
-func TestNumbersThatAreDays(t *testing.T) {
-	for number, want := range map[int64]bool{
-		20200131: true, 1000_01_01: true, 9999_12_31: true, 999_12_31: false, 10000_01_01: false, 2020_00_31: false, 2020_13_01: false, 2020_01_00: false, 2020_01_32: false,
-	} {
-		if isWrittenDay(number) != want {
-			t.Errorf("%d is a day: %t", number, !want)
-		}
-	}
-	if got := shownValue("number", math.Inf(1)); got != nil {
-		t.Errorf("infinity is shown as %v", got)
-	}
-}
 
 func TestTypesOfComputedColumns(t *testing.T) {
 	for classes, want := range map[string]string{"": "string", "integer": "integer", "integer real": "number", "text integer": "string", "blob": "", "text blob": ""} {

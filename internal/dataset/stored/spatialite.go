@@ -1,4 +1,4 @@
-package geopackage
+package stored
 
 import (
 	"encoding/binary"
@@ -31,7 +31,7 @@ func isSpatiaLite(b []byte) bool {
 }
 
 // parseSpatiaLite converts a geometry from SpatiaLite's format to WKB.
-func parseSpatiaLite(b []byte) (blob, error) {
+func parseSpatiaLite(b []byte) (Geometry, error) {
 	var order binary.ByteOrder = binary.BigEndian
 	if b[1]&1 == 1 {
 		order = binary.LittleEndian
@@ -41,19 +41,19 @@ func parseSpatiaLite(b []byte) (blob, error) {
 		kinds := []uint32{1, 1001, 2001, 3001}
 		kind := int(b[6]) - 1
 		if kind < 0 || kind >= len(kinds) {
-			return blob{}, fmt.Errorf("%w: a point of kind %d", errBlob, b[6])
+			return Geometry{}, fmt.Errorf("%w: a point of kind %d", ErrGeometry, b[6])
 		}
 		l := lite{order: order, rest: body[7:]}
 		l.begin(kinds[kind])
 		l.positions(1, kinds[kind], false)
-		return blob{wkb: l.out}, l.err
+		return Geometry{WKB: l.out}, l.err
 	}
 	at := func(i int) float64 { return math.Float64frombits(order.Uint64(b[6+8*i:])) }
-	parsed := blob{envelope: orb.Bound{Min: orb.Point{at(0), at(1)}, Max: orb.Point{at(2), at(3)}}}
-	parsed.bounded = !math.IsNaN(at(0) + at(1) + at(2) + at(3))
+	parsed := Geometry{Envelope: orb.Bound{Min: orb.Point{at(0), at(1)}, Max: orb.Point{at(2), at(3)}}}
+	parsed.Bounded = !math.IsNaN(at(0) + at(1) + at(2) + at(3))
 	l := lite{order: order, rest: body[liteHeader:], out: make([]byte, 0, len(b))}
 	l.entity(0)
-	parsed.wkb = l.out
+	parsed.WKB = l.out
 	return parsed, l.err
 }
 
@@ -67,7 +67,7 @@ type lite struct {
 
 func (l *lite) fail(format string, args ...any) {
 	if l.err == nil {
-		l.err = fmt.Errorf("%w: "+format, append([]any{errBlob}, args...)...)
+		l.err = fmt.Errorf("%w: "+format, append([]any{ErrGeometry}, args...)...)
 	}
 	l.rest = nil
 }

@@ -1,4 +1,4 @@
-package geopackage
+package stored
 
 import (
 	"encoding/hex"
@@ -10,33 +10,33 @@ import (
 )
 
 // parseText reads a geometry that is written as GeoJSON, as WKT, or as WKB in hexadecimal digits.
-func parseText(text string) (blob, error) {
+func parseText(text string) (Geometry, error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
-		return blob{}, fmt.Errorf("%w: it is an empty text", errBlob)
+		return Geometry{}, fmt.Errorf("%w: it is an empty text", ErrGeometry)
 	}
 	if text[0] == '{' {
 		encoded, err := wkb.FromGeoJSON([]byte(text))
-		return blob{wkb: encoded}, err
+		return Geometry{WKB: encoded}, err
 	}
 	if text[0] == '0' {
 		decoded, err := hex.DecodeString(text)
 		if err != nil {
-			return blob{}, fmt.Errorf("%w: %s", errBlob, "it begins with hexadecimal digits, but other characters follow")
+			return Geometry{}, fmt.Errorf("%w: %s", ErrGeometry, "it begins with hexadecimal digits, but other characters follow")
 		}
-		return parseGeometry(decoded)
+		return ParseGeometry(decoded)
 	}
 	srid := 0
 	if head, rest, found := strings.Cut(text, ";"); found && strings.HasPrefix(strings.ToUpper(head), "SRID=") {
 		number, err := strconv.Atoi(strings.TrimSpace(head[len("SRID="):]))
 		if err != nil {
-			return blob{}, fmt.Errorf("%w: %.20q names no reference system", errBlob, head)
+			return Geometry{}, fmt.Errorf("%w: %.20q names no reference system", ErrGeometry, head)
 		}
 		srid, text = number, rest
 	}
 	encoded, err := wkb.FromWKT(text)
 	if err != nil {
-		return blob{}, fmt.Errorf("%w: it is read as WKT: %w", errBlob, err)
+		return Geometry{}, fmt.Errorf("%w: it is read as WKT: %w", ErrGeometry, err)
 	}
-	return blob{wkb: encoded, srid: srid}, nil
+	return Geometry{WKB: encoded, SRID: srid}, nil
 }

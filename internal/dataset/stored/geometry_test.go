@@ -1,6 +1,7 @@
-package geopackage
+package stored
 
 import (
+	"encoding/hex"
 	"errors"
 	"testing"
 )
@@ -13,7 +14,7 @@ func TestValuesThatAreNoGeometry(t *testing.T) {
 		"an extension": []byte("GP\x00\x21\x00\x00\x00\x00" + envelope), "an unknown envelope": []byte("GP\x00\x0b\x00\x00\x00\x00" + envelope),
 		"an envelope that is cut off": []byte("GP\x00\x03\x00\x00\x00\x00" + envelope[:31]),
 	} {
-		if _, err := parseGeometry(value); !errors.Is(err, errBlob) {
+		if _, err := ParseGeometry(value); !errors.Is(err, ErrGeometry) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -24,9 +25,9 @@ func TestSpatiaLitePoints(t *testing.T) {
 	full := "0001e6100000000000000000f03f0000000000000040000000000000f03f00000000000000407c01000000000000000000f03f0000000000000040fe"
 	tiny := "0081e610000001000000000000f03f0000000000000040fe"
 	for _, text := range []string{full, tiny} {
-		geometry, err := parseGeometry(unhex(t, text))
-		if want := "0101000000000000000000f03f0000000000000040"; err != nil || string(geometry.wkb) != string(unhex(t, want)) {
-			t.Errorf("%s: %x, %v", text, geometry.wkb, err)
+		geometry, err := ParseGeometry(unhex(t, text))
+		if want := "0101000000000000000000f03f0000000000000040"; err != nil || string(geometry.WKB) != string(unhex(t, want)) {
+			t.Errorf("%s: %x, %v", text, geometry.WKB, err)
 		}
 		for name, spoil := range map[string]func([]byte) []byte{
 			"cut off":       func(b []byte) []byte { return append(b[:8:8], liteEnd) },
@@ -41,8 +42,17 @@ func TestSpatiaLitePoints(t *testing.T) {
 	for _, kind := range []byte{0, 5} {
 		b := unhex(t, tiny)
 		b[6] = kind
-		if _, err := parseGeometry(b); !errors.Is(err, errBlob) {
+		if _, err := ParseGeometry(b); !errors.Is(err, ErrGeometry) {
 			t.Errorf("a point of kind %d: %v", kind, err)
 		}
 	}
+}
+
+func unhex(t *testing.T, text string) []byte {
+	t.Helper()
+	b, err := hex.DecodeString(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
 }
