@@ -1,0 +1,148 @@
+package reader
+
+import (
+	"archive/zip"
+	"bytes"
+	"path"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Identify returns the type of data source that reads a file, by its content and its name. For a file that none reads, it
+// returns what the file is and the command that helps. Both are empty if nobody can tell.
+func Identify(f File) (sourceType, advice string) {
+	start := make([]byte, 4096)
+	n, _ := f.ReadAt(start, 0) // a file that cannot be read is identified by its name
+	start = start[:n]
+	text := bytes.ToLower(bytes.TrimLeft(bytes.ReplaceAll(start, []byte{0}, nil), "\ufeff\xff\xfe\x1e \t\r\n"))
+	magic := func(prefix string) bool { return bytes.HasPrefix(start, []byte(prefix)) }
+	begins := func(prefix string) bool { return bytes.HasPrefix(text, []byte(prefix)) }
+	has := func(part string) bool { return bytes.Contains(text, []byte(part)) }
+	ending, name := strings.ToLower(path.Ext(f.Path)), shellWord(f.Path)
+	switch {
+	case magic(pointerStart):
+		return "", PointerAdvice(f)
+	case ending == ".dbf", ending == ".shx", ending == ".prj", ending == ".cpg":
+		return "", "it is a companion of a Shapefile; name " + withEnding(f.Path, ".shp")
+	case magic("\x00\x00\x27\x0a"):
+		return catalog.TypeShapefile, ""
+	case magic("PK\x03\x04"), magic("PK\x05\x06"):
+		return identifyArchive(f)
+	case magic("SQLite format 3\x00"):
+		if ending == ".gpkg" || n >= 70 && string(start[68:70]) == "GP" {
+			return catalog.TypeGeoPackage, ""
+		}
+		return "", convert(f, "an SQLite database, but no GeoPackage")
+	case magic("\x1f\x8b"):
+		return "", "it is compressed with gzip; unpack it with `gunzip " + name + "`"
+	case magic("7z\xbc\xaf"), magic("Rar!\x1a"):
+		return "", "it is an archive, but not ZIP; unpack it with `7z x " + name + "`"
+	case magic("\xd0\xcf\x11\xe0"):
+		return "", spreadsheet(f)
+	case magic("fgb\x03"):
+		return "", convert(f, "FlatGeobuf")
+	case magic("PAR1\x15"):
+		return "", convert(f, "Parquet")
+	case magic("II*\x00"), magic("MM\x00*"), magic("\x89PNG"), magic("\xff\xd8\xff"), magic("%PDF"):
+		return "", "it is an image or a document, and has no features"
+	case begins("<!doctype html"), begins("<html"):
+		return "", "it is a web page, such as a page to sign in that was saved instead of the data"
+	case begins("<") && has("<kml"):
+		return "", convert(f, "KML")
+	case begins("<") && has("<gpx"):
+		return "", convert(f, "GPX")
+	case begins("<?xml"):
+		return "", convert(f, "XML, such as GML")
+	case begins("{") && !has(`"feature`) && (has(`"topology"`) || has(`"arcs"`)):
+		return "", convert(f, "TopoJSON")
+	case begins("{") && !has(`"featurecollection"`) && has(`"esrigeometry`):
+		return "", convert(f, "Esri's JSON")
+	case begins("{"):
+		return catalog.TypeGeoJSON, ""
+	}
+	switch ending {
+	case ".csv", ".tsv", ".psv", ".txt":
+		return catalog.TypeCSV, ""
+	case ".geojson", ".json", ".geojsonl", ".geojsons", ".ndjson", ".jsonl":
+		return catalog.TypeGeoJSON, ""
+	case ".shp", ".zip":
+		return catalog.TypeShapefile, ""
+	case ".gpkg":
+		return catalog.TypeGeoPackage, ""
+	case ".tab", ".mif", ".dxf", ".gml", ".pbf":
+		return "", convert(f, "in a format that is not read here")
+	}
+	return "", ""
+}
+
+// Advice says why the reader for a type of data source fails on a file of another format, and what helps. It is empty if the
+// format is right, or not known.
+func Advice(f File, sourceType string) string {
+	found, advice := Identify(f)
+	if found == "" || found == sourceType {
+		return advice
+	}
+	return "it looks like " + found + ", not " + sourceType + "; set the type of the data source to " + found
+}
+
+const pointerStart = "version https://git-lfs"
+
+// PointerAdvice says what to do with a pointer of Git LFS. It is empty for any other file.
+func PointerAdvice(f File) string {
+	start := make([]byte, len(pointerStart))
+	if n, _ := f.ReadAt(start, 0); string(start[:n]) != pointerStart {
+		return ""
+	}
+	return "it is a pointer of Git LFS, which is not read; commit the file itself: run `git lfs pull`, `git lfs untrack` with its pattern in .gitattributes, " +
+		"and `git add --renormalize " + shellWord(f.Path) + "`"
+}
+
+func identifyArchive(f File) (sourceType, advice string) {
+	archive, _ := zip.NewReader(f, f.Size) // the reader of Shapefiles reports the error
+	if archive == nil {
+		return catalog.TypeShapefile, ""
+	}
+	advice = "it is a ZIP archive without a Shapefile; unpack it with `unzip " + shellWord(f.Path) + "`, and name the file that is in it"
+	if len(archive.File) == 0 {
+		advice = "it is an empty ZIP archive; export the data again"
+	}
+	for _, member := range archive.File {
+		switch name := strings.ToLower(member.Name); {
+		case strings.HasSuffix(name, ".shp"):
+			return catalog.TypeShapefile, ""
+		case name == "xl/workbook.xml", name == "content.xml":
+			advice = spreadsheet(f)
+		case strings.HasSuffix(name, ".kml") && strings.EqualFold(path.Ext(f.Path), ".kmz"):
+			advice = convert(f, "KMZ")
+		}
+	}
+	return "", advice
+}
+
+func convert(f File, what string) string {
+	return "it is " + what + "; convert it with `ogr2ogr " + withEnding(f.Path, ".gpkg") + " " + shellWord(f.Path) + "`"
+}
+
+func spreadsheet(f File) string {
+	return "it is a spreadsheet; save it as CSV, or convert it with `ogr2ogr " + withEnding(f.Path, ".csv") + " " + shellWord(f.Path) + "`"
+}
+
+func withEnding(name, ending string) string {
+	stem := strings.TrimSuffix(name, path.Ext(name))
+	if stem+ending == name { // a file under a wrong name must not be overwritten
+		stem += "-converted"
+	}
+	return shellWord(stem + ending)
+}
+
+// shellWord quotes a path for a command that people paste into a shell.
+func shellWord(name string) string {
+	if strings.HasPrefix(name, "-") {
+		name = "./" + name
+	}
+	if strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./") == "" {
+		return name
+	}
+	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+}

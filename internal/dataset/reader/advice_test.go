@@ -1,0 +1,44 @@
+package reader_test
+
+import (
+	"archive/zip"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/readertest"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+func TestAdvice(t *testing.T) {
+	archive := func(names ...string) string {
+		var out strings.Builder
+		w := zip.NewWriter(&out)
+		for _, name := range names {
+			if _, err := w.Create(name); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.Close()
+		return out.String()
+	}
+	for _, c := range [][3]string{
+		{"a.geojson", `{"type":"FeatureCollection","name":"topology"`, ""},
+		{"a.json", `{"type":"Topology"`, "TopoJSON; convert it with `ogr2ogr a.gpkg a.json`"},
+		{"it's $(a).kml", "\ufeff<?xml?><kml>", `ogr2ogr 'it'\''s $(a).gpkg' 'it'\''s $(a).kml'`},
+		{"-a.gpx", "<gpx>", "ogr2ogr ./-a.gpkg ./-a.gpx"},
+		{"a.csv", archive("xl/workbook.xml"), "ogr2ogr a-converted.csv a.csv"},
+		{"a.kmz", archive("doc.kml"), "it is KMZ"},
+		{"a.zip", archive(), "empty ZIP"},
+		{"a.zip", archive("a.csv"), "unzip a.zip"},
+		{"a.ZIP", archive("x/A.SHP"), "type of the data source to Shapefile"},
+		{"a.shx", "\x00\x00\x27\x0a", "name a.shp"},
+		{"a.TSV", "x\ty", "type of the data source to CSV"},
+		{"a.gpkg", "SQLite format 3\x00", "type of the data source to GeoPackage"},
+		{"a.geojson", "version https://git-lfs.github.com/spec/v1\n", "git add --renormalize a.geojson"},
+	} {
+		if got := reader.Advice(readertest.File(c[0], c[1]), catalog.TypeGeoJSON); !strings.Contains(got, c[2]) || (got == "") != (c[2] == "") {
+			t.Errorf("%s: got %q, want %q", c[0], got, c[2])
+		}
+	}
+}

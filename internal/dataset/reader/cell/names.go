@@ -1,0 +1,72 @@
+package cell
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// MaxColumns is the number of columns that a table may have. SQLite, and so a download as GeoPackage, has the same limit.
+const MaxColumns = 2000
+
+// Name returns the name of a column without the blanks around it and the line breaks in it.
+func Name(written string) string {
+	isBreak := func(r rune) bool { return unicode.IsControl(r) || r == '\ufeff' || r == '\u200b' }
+	return strings.TrimSpace(strings.Join(strings.FieldsFunc(strings.ToValidUTF8(written, "\ufffd"), isBreak), " "))
+}
+
+// Names returns a name for each column that a layer can list. A column without one is called by its number, as GDAL does.
+// A name that is repeated, in any case, gets a number too.
+func Names(written []string, warn func(string)) ([]string, error) {
+	if len(written) > MaxColumns {
+		return nil, fmt.Errorf("it has %d columns; the limit is %d", len(written), MaxColumns)
+	}
+	names := make([]string, len(written))
+	owner := map[string]int{} // by name in lower case: the number of its first column
+	for i := len(written) - 1; i >= 0; i-- {
+		if names[i] = Name(written[i]); names[i] == "" {
+			names[i] = "field_" + strconv.Itoa(i+1)
+		}
+		owner[strings.ToLower(names[i])] = i + 1
+	}
+	repeats := map[string]int{}
+	for i, name := range names {
+		if folded := strings.ToLower(name); owner[folded] != i+1 {
+			for owner[strings.ToLower(names[i])] != 0 {
+				repeats[folded]++
+				names[i] = name + "_" + strconv.Itoa(repeats[folded]+1)
+			}
+			owner[strings.ToLower(names[i])] = i + 1
+			warn(fmt.Sprintf("two columns are called %.64q; the later one is read as %.70q", name, names[i]))
+		}
+		if !catalog.ValidColumn(names[i]) {
+			return nil, fmt.Errorf("the name of column %d is longer than 256 bytes", i+1)
+		}
+	}
+	return names, nil
+}
+
+// Key returns what stands before the value of a column in a JSON object. position counts the members from 0.
+func Key(position int, name string) []byte {
+	var key []byte
+	if position > 0 {
+		key = []byte{','}
+	}
+	return append(AppendString(key, name), ':')
+}
+
+// List quotes the first names of columns or tables for a message.
+func List(names []string) string {
+	const limit = 30
+	var quoted []string
+	for _, name := range names[:min(len(names), limit)] {
+		quoted = append(quoted, fmt.Sprintf("%.100q", name))
+	}
+	if len(names) > limit {
+		quoted = append(quoted, fmt.Sprintf("and %d more", len(names)-limit))
+	}
+	return strings.Join(quoted, ", ")
+}

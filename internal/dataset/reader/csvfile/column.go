@@ -1,0 +1,113 @@
+package csvfile
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+)
+
+// column is a column of the file, and what its values rule out.
+type column struct {
+	index int
+	name  string
+	key   []byte
+	kind  string // listed by the layer, or else set by decide
+	mark  byte   // the decimal mark
+
+	filled                           bool
+	notBoolean, notDate, notDateTime bool
+	point, comma                     reading
+}
+
+// reading sums up the values of a column as numbers with one decimal mark.
+type reading struct {
+	forms       cell.Form // of all values
+	groupedLine int       // the first line with separated thousands
+	failedLine  int       // the first line without a number
+}
+
+func (r *reading) add(form cell.Form, line int) {
+	if r.failedLine == 0 && form == 0 {
+		r.failedLine = line
+	}
+	if r.groupedLine == 0 && form&cell.Grouped != 0 {
+		r.groupedLine = line
+	}
+	r.forms |= form
+}
+
+func (r *reading) fits() bool { return r.failedLine == 0 }
+
+// observe looks at one value.
+func (c *column) observe(text []byte, line int) {
+	if text = bytes.TrimSpace(text); cell.IsMissing(text) {
+		return
+	}
+	c.filled = true
+	if c.point.fits() || c.comma.fits() {
+		var scratch [40]byte
+		_, form := cell.AppendNumber(scratch[:0], text, '.')
+		if c.point.add(form, line); c.comma.fits() && form != cell.Valid|cell.Whole {
+			_, form = cell.AppendNumber(scratch[:0], text, ',')
+		}
+		c.comma.add(form, line)
+	}
+	if c.kind != "" {
+		return
+	}
+	c.notBoolean = c.notBoolean || !bytes.EqualFold(text, []byte("true")) && !bytes.EqualFold(text, []byte("false"))
+	if !c.notDateTime {
+		const dateLength = len("2030-12-31") // 20301231 is more often a number
+		_, ok := cell.DateTime(text)
+		c.notDateTime, c.notDate = !ok || len(text) < dateLength, c.notDate || len(text) != dateLength
+	}
+}
+
+// decide sets the type and the decimal mark. fileMark is that of the file, or 0 if it does not show. What may be no number stays
+// text, which loses nothing: "101,102" can be two bus routes.
+func (c *column) decide(fileMark, delimiter byte, warn func(string)) error {
+	// Values like 1,234 fit both marks. Among semicolons, points in other columns prove little: coordinates are often pasted in.
+	ambiguous := c.point.fits() && c.comma.fits() && c.comma.forms&cell.Decimal != 0 && c.point.groupedLine > 0 && fileMark != ',' && delimiter != ','
+	chosen := c.point
+	c.mark = '.'
+	if c.point.fits() && c.comma.fits() && fileMark == ',' || !c.point.fits() && (c.comma.fits() || c.comma.failedLine > c.point.failedLine) {
+		chosen, c.mark = c.comma, ','
+	}
+	switch {
+	case c.kind == "number" && ambiguous:
+		return fmt.Errorf("line %d: the comma in column %q can separate thousands or decimals; write a decimal point, or list the column as integer or string",
+			c.point.groupedLine, c.name)
+	case c.kind != "":
+	case !c.filled:
+		c.kind = "string"
+	case !c.notBoolean:
+		c.kind = "boolean"
+	case !c.notDateTime && !c.notDate:
+		c.kind = "date"
+	case !c.notDateTime:
+		c.kind = "datetime"
+	case !chosen.fits(), chosen.forms&cell.Code != 0:
+		c.kind = "string"
+	case chosen.groupedLine > 0 && chosen.forms&cell.Decimal == 0, c.mark == ',' && fileMark != ',' && delimiter == ',':
+		c.kind = "string"
+		warn(fmt.Sprintf("line %d: column %q is read as text, because the separators between its digits can mean several things; "+
+			"if it has numbers, give it the type integer or number in properties", max(chosen.groupedLine, c.point.failedLine), c.name))
+	case chosen.forms&cell.Decimal != 0:
+		c.kind = "number"
+	default:
+		c.kind = "integer"
+	}
+	return nil
+}
+
+// provenMark returns the only decimal mark that fits the column, or 0.
+func (c *column) provenMark() byte {
+	switch {
+	case c.point.fits() == c.comma.fits():
+		return 0
+	case c.point.fits():
+		return '.'
+	}
+	return ','
+}

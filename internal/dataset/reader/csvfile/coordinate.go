@@ -1,0 +1,66 @@
+package csvfile
+
+import (
+	"bytes"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+)
+
+// coordinate is the value of a cell in the column x or y.
+type coordinate struct {
+	value float64
+	json  []byte // empty if the cell has no coordinate
+	mark  byte   // its decimal mark, or 0
+}
+
+// read sets the coordinate. mark is the decimal mark in case of doubt, or 0 for degrees, which have no thousands.
+// hemispheres are the letters for positive and for negative degrees.
+func (c *coordinate) read(text []byte, mark byte, hemispheres string) {
+	text = bytes.TrimSpace(text)
+	marks := [2]byte{'.', ','}
+	if mark == ',' {
+		marks = [2]byte{',', '.'}
+	}
+	for _, c.mark = range marks {
+		var form cell.Form
+		if c.json, form = cell.AppendNumber(c.json[:0], text, c.mark); form != 0 && (mark != 0 || form&cell.Grouped == 0) {
+			c.value, _ = strconv.ParseFloat(string(c.json), 64) // it is a JSON number
+			if form&cell.Decimal == 0 {
+				c.mark = 0
+			}
+			return
+		}
+	}
+	c.json, c.mark = c.json[:0], 0
+	if value, ok := angle(text, hemispheres); ok && mark == 0 {
+		c.value, c.json = value, cell.AppendFloat(c.json, value)
+	}
+}
+
+var anglePattern = regexp.MustCompile(`^([-NSEW]?) ?([\d.,]{1,20}) ?(?:[°º] ?(?:([\d.,]{1,20}) ?['′’] ?(?:([\d.,]{1,20}) ?(?:["″”]|''))?)?)? ?([NSEW]?)$`)
+
+// angle reads degrees as people type them: 48.2°, 48.2 N or 48°12'30"N.
+func angle(text []byte, hemispheres string) (float64, bool) {
+	parts := anglePattern.FindSubmatch(text)
+	if parts == nil {
+		return 0, false
+	}
+	degrees := 0.0
+	for i, perDegree := range []float64{1, 60, 3600} {
+		value, err := strconv.ParseFloat("0"+strings.Replace(string(parts[2+i]), ",", ".", 1), 64)
+		if err != nil || i > 0 && value > 60 || string(parts[2+i]) == "." || string(parts[2+i]) == "," {
+			return 0, false
+		}
+		degrees += value / perDegree
+	}
+	switch string(parts[1]) + string(parts[5]) {
+	case "", hemispheres[:1]:
+		return degrees, true
+	case "-", hemispheres[1:]:
+		return -degrees, true
+	}
+	return 0, false
+}

@@ -1,0 +1,106 @@
+package csvfile
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+)
+
+// sampleRows is the number of rows in which the header is looked for, and the number after it that show which columns have
+// geometries.
+const sampleRows = 100
+
+// header is the row with the names of the columns.
+type header struct {
+	delimiter byte
+	line      int
+	above     int // the number of rows before it
+	names     []string
+	padded    bool // blanks follow the delimiters, and are no part of the values
+	locates   bool // it names columns with coordinates or geometries
+	hasValues bool // it has numbers or geometries, so it may be no header at all
+}
+
+// better reports whether a row is more likely the header than another.
+func (h header) better(other header) bool {
+	if h.locates != other.locates {
+		return h.locates
+	}
+	return len(h.names) > len(other.names)
+}
+
+// findHeader sets the header, and with it the delimiter.
+func (t *table) findHeader() error {
+	var failure error
+	for _, delimiter := range []byte(cmp.Or(t.in.Delimiter, ",;\t|")) {
+		h, err := t.headerWith(delimiter)
+		if failure = cmp.Or(failure, err); h.better(t.header) {
+			t.header = h
+		}
+	}
+	if t.line == 0 {
+		return cmp.Or(failure, errors.New("it is empty"))
+	}
+	if t.above > 0 {
+		t.out.Warn(fmt.Sprintf("the names of the columns are in line %d; what stands above it is left out", t.line))
+	}
+	if t.in.Delimiter == "" {
+		t.detected["delimiter"] = string(t.delimiter)
+	}
+	return nil
+}
+
+// headerWith returns the best row before the data. Titles and notes above a table have fewer cells, and name no coordinates.
+func (t *table) headerWith(delimiter byte) (best header, err error) {
+	s := t.scanner(delimiter)
+	for above := 0; above < sampleRows && s.scan(); above++ {
+		cells := s.cells[:width(s.cells)]
+		h := header{delimiter: delimiter, line: s.line, above: above, padded: len(cells) > 1}
+		for i, text := range cells {
+			text = text[:min(len(text), 1024)] // too long for a name anyway
+			_, form := cell.AppendNumber(nil, bytes.ReplaceAll(bytes.TrimSpace(text), []byte{','}, []byte{'.'}), '.')
+			h.hasValues = h.hasValues || form != 0 || isGeometry(text)
+			h.padded = h.padded && (i == 0 || bytes.HasPrefix(text, []byte{' '}))
+			h.names = append(h.names, cell.Name(string(text)))
+		}
+		if best.locates && (h.hasValues || len(h.names) == len(best.names)) {
+			break
+		}
+		if h.locates = t.namesGeometry(h.names); h.better(best) && (h.locates || !h.hasValues || best.line == 0) {
+			best = h
+		}
+	}
+	return best, s.err
+}
+
+func (t *table) namesGeometry(names []string) bool {
+	switch {
+	case t.in.WKT != "":
+		return find(names, t.in.WKT) >= 0
+	case t.in.X != "":
+		return find(names, t.in.X) >= 0 && find(names, t.in.Y) >= 0
+	}
+	return len(pairs(names)) > 0 || slices.ContainsFunc(names, isGeometryName)
+}
+
+// isRepeated reports whether a row is the header again, as in files that were joined.
+func (h *header) isRepeated(cells [][]byte) bool {
+	last := len(h.names) - 1
+	return len(cells) > last && string(bytes.TrimSpace(cells[last])) == h.names[last] &&
+		slices.EqualFunc(cells[:last], h.names[:last], func(text []byte, name string) bool { return cell.Name(string(text)) == name })
+}
+
+// describe names the columns for a message, unless they may be values of a feature.
+func (h *header) describe() string {
+	switch {
+	case h.hasValues:
+		return "the first row must have the names of the columns"
+	case len(h.names) == 1:
+		return fmt.Sprintf("with the delimiter %q it has only one column: set delimiter (--delimiter)", string(h.delimiter))
+	}
+	return "its columns are " + cell.List(h.names)
+}

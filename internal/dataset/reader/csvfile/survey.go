@@ -1,0 +1,133 @@
+package csvfile
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+
+	"github.com/honua-io/honua-gitops/internal/charset"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+)
+
+// tally counts rows, and remembers the line of the first.
+type tally struct{ count, line int }
+
+func (t *tally) add(line int) { t.count, t.line = t.count+1, cmp.Or(t.line, line) }
+
+func (t *tally) String() string {
+	if t.count == 1 {
+		return fmt.Sprintf("line %d", t.line)
+	}
+	return fmt.Sprintf("line %d and %d more", t.line, t.count-1)
+}
+
+// survey is what a first pass finds out about the positions.
+type survey struct {
+	located, missing, unreadable tally
+	outside, swapped             tally // positions that are no degrees, and those of them that would be with x and y swapped
+	commas                       int   // coordinates with a decimal comma, less those with a point
+	x, y                         coordinate
+}
+
+// survey reads all rows, because the last one can change the type of a column.
+func (t *table) survey(ctx context.Context) error {
+	var s survey
+	decoded := t.charset.Name != charset.UTF8
+	odd, err := t.eachRow(ctx, func(cells [][]byte, line int) error {
+		for i := range t.columns {
+			if decoded && bytes.Contains(cells[i], []byte("\ufffd")) {
+				return fmt.Errorf("line %d is not %s; %s", line, t.charset.Name, charset.Hint)
+			}
+			t.columns[i].observe(cells[i], line)
+		}
+		t.surveyPosition(&s, cells, line)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	switch {
+	case s.located.count == 0 && s.unreadable.count > 0:
+		return fmt.Errorf("line %d: no row has a position that can be read in %s; set x and y (--x, --y) to columns with numbers, or wkt (--wkt)",
+			s.unreadable.line, t.at.describe(t.names))
+	case 2*s.swapped.count > s.located.count:
+		return fmt.Errorf("line %d: the latitudes in %q are beyond 90 degrees; if the columns are swapped, set x and y (--x, --y), or else srid (--srid)",
+			s.swapped.line, t.names[t.at.y])
+	case 2*s.outside.count > s.located.count:
+		return fmt.Errorf("line %d: the numbers in %s are not degrees; set srid (--srid) to the EPSG code of their reference system", s.outside.line, t.at.describe(t.names))
+	}
+	t.warn(odd.notes, "left out, because there is only one cell, as in a note")
+	t.warn(odd.short, "fewer cells than columns; the last columns have no value")
+	t.warn(s.missing, "no position; served without a geometry")
+	return t.findMark(s.commas)
+}
+
+func (t *table) warn(rows tally, what string) {
+	if rows.count > 0 {
+		t.out.Warn(rows.String() + ": " + what)
+	}
+}
+
+func (t *table) surveyPosition(s *survey, cells [][]byte, line int) {
+	switch {
+	case t.lacksPosition(cells):
+		s.missing.add(line)
+	case t.at.wkt < 0:
+		if !t.readPoint(&s.x, &s.y, cells) {
+			s.unreadable.add(line)
+			return
+		}
+		if s.located.add(line); t.projected {
+			return
+		}
+		switch cmp.Or(s.x.mark, s.y.mark) {
+		case ',':
+			s.commas++
+		case '.':
+			s.commas--
+		}
+		if x, y := math.Abs(s.x.value), math.Abs(s.y.value); x > 360 || y > 90 {
+			if s.outside.add(line); x <= 90 && y <= 180 {
+				s.swapped.add(line)
+			}
+		}
+	case s.located.count == 0: // the first geometry tells the system, if it is as PostGIS writes it
+		if geometry, err := stored.ParseGeometry(string(cells[t.at.wkt])); err != nil {
+			s.unreadable.add(line)
+		} else {
+			s.located.add(line)
+			t.srid = geometry.SRID
+		}
+	}
+}
+
+func (t *table) lacksPosition(cells [][]byte) bool {
+	if t.at.wkt >= 0 {
+		return cell.IsMissing(bytes.TrimSpace(cells[t.at.wkt]))
+	}
+	return cell.IsMissing(bytes.TrimSpace(cells[t.at.x])) && cell.IsMissing(bytes.TrimSpace(cells[t.at.y]))
+}
+
+// findMark sets the decimal mark of the file: that of the coordinates, or else that of the first column that leaves no doubt.
+func (t *table) findMark(commas int) error {
+	switch {
+	case commas > 0:
+		t.mark = ','
+	case commas < 0:
+		t.mark = '.'
+	case t.projected && t.at.wkt < 0:
+		x, y := &t.columns[t.at.x], &t.columns[t.at.y]
+		t.mark = cmp.Or(x.provenMark(), y.provenMark())
+		if t.mark == 0 && x.point.fits() && x.point.forms != x.comma.forms {
+			return fmt.Errorf("line %d: the separator in column %q can stand before thousands or decimals; save coordinates without separators of thousands",
+				max(x.point.groupedLine, x.comma.groupedLine), x.name)
+		}
+	}
+	for i := 0; i < len(t.columns) && t.mark == 0 && t.delimiter != ','; i++ {
+		t.mark = t.columns[i].provenMark()
+	}
+	return nil
+}

@@ -1,0 +1,149 @@
+// Package gpkg reads a table of a GeoPackage that anybody may have committed. It reads only what is stored: views, virtual
+// tables and computed columns would run the file's own SQL.
+package gpkg
+
+import (
+	"bytes"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	_ "modernc.org/sqlite" // the driver "sqlite"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Read is the reader.Func for GeoPackages. The primary key is the id of each feature, and a property too, as it is for a
+// GeoPackage on the nodes.
+func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
+	path, err := filepath.Abs(in.DiskPath)
+	if err != nil {
+		return err
+	}
+	// With immutable, SQLite makes no files beside this one, even if QGIS left it in WAL mode.
+	options := url.Values{"mode": {"ro"}, "immutable": {"1"}, "_pragma": {"query_only(1)", "trusted_schema(0)", "cell_size_check(1)"}}
+	db, err := sql.Open("sqlite", (&url.URL{Scheme: "file", Path: filepath.ToSlash(path), RawQuery: options.Encode()}).String())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = db.Close() }() // only read from
+	t, err := describe(ctx, db, in.Options, out.Warn)
+	if err != nil {
+		return err
+	}
+	schema := reader.Schema{System: t.system}
+	if in.Table == "" {
+		schema.Detected = map[string]string{"table": t.name}
+	}
+	for _, c := range t.columns {
+		schema.Columns = append(schema.Columns, catalog.Property{Name: c.name, Type: c.kind})
+	}
+	if err := out.Begin(schema); err != nil {
+		return err
+	}
+	return t.emit(ctx, db, in.Size, out)
+}
+
+func (t *table) emit(ctx context.Context, db *sql.DB, size int64, out reader.Sink) error {
+	values := make([]value, len(t.columns)+1)
+	// The plus hides the declared type from the driver, which would otherwise parse dates.
+	selected, targets := []string{"+" + quote(t.geometry)}, []any{&values[0]}
+	for i, c := range t.columns {
+		selected, targets = append(selected, "+"+quote(c.written)), append(targets, &values[i+1])
+	}
+	rows, err := db.QueryContext(ctx, "SELECT "+strings.Join(selected, ", ")+" FROM "+quote(t.name)+" NOT INDEXED") //nolint:gosec // the names are quoted
+	if err != nil {
+		return damaged(err)
+	}
+	defer func() { _ = rows.Close() }() // rows.Err returns the error
+	var f reader.Feature
+	for number := int64(1); rows.Next(); number++ {
+		if number > size/4 { // pages that refer to one page many times
+			return damaged(errors.New("it has more rows than fit into it"))
+		}
+		if err := rows.Scan(targets...); err != nil {
+			return damaged(err)
+		}
+		if err := t.fill(&f, values, number); err != nil {
+			return err
+		}
+		if err := out.Add(&f); err != nil {
+			return err
+		}
+	}
+	return damaged(rows.Err())
+}
+
+// value takes a value from the driver without a copy. It is valid until the next row.
+type value struct{ any }
+
+// Scan implements sql.Scanner.
+func (v *value) Scan(from any) error {
+	v.any = from
+	return nil
+}
+
+// fill makes a feature of a row: its geometry, and then its columns.
+func (t *table) fill(f *reader.Feature, row []value, number int64) error {
+	out := append(f.Properties[:0], '{')
+	*f = reader.Feature{ID: f.ID[:0]}
+	if row[0].any != nil {
+		if geometry, err := stored.ParseGeometry(row[0].any); err != nil {
+			f.Flaws = append(f.Flaws, "its geometry is damaged")
+		} else if !geometry.Empty {
+			f.WKB = geometry.WKB
+		}
+	}
+	for i := range t.columns {
+		c, v := &t.columns[i], row[i+1].any
+		if id, whole := v.(int64); whole && c.isKey {
+			f.ID = strconv.AppendInt(f.ID, id, 10)
+		}
+		out = append(out, c.key...)
+		text, isText := v.(string)
+		if isText && c.kind == "string" && utf8.ValidString(text) {
+			out = cell.AppendString(out, text)
+			continue
+		}
+		begin, kind := len(out), c.stored
+		if !isText && strings.HasPrefix(c.kind, "date") { // SQLite also stores times as numbers
+			kind = c.kind
+		}
+		var err error
+		if out, err = stored.AppendJSON(out, kind, v); err != nil {
+			f.Flaws = append(f.Flaws, fmt.Sprintf("its value of %q: %v", c.name, err))
+		}
+		if c.kind == kind && kind != "json" || v == nil {
+			continue
+		}
+		if !isText {
+			text = string(bytes.Trim(out[begin:], `"`))
+		}
+		var fits bool
+		if out, fits = cell.Convert(out[:begin], c.kind, []byte(strings.ToValidUTF8(text, "\ufffd"))); !fits {
+			return cell.Misfit("row "+strconv.FormatInt(number, 10), c.name, c.kind)
+		}
+	}
+	f.Properties = append(out, '}')
+	return nil
+}
+
+// damaged wraps an error of SQLite, or returns nil.
+func damaged(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("it cannot be read as a GeoPackage; close the program that edits it, and commit it again: %w", err)
+}
+
+// quote writes a name from the file as an identifier.
+func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
