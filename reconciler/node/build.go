@@ -66,7 +66,7 @@ func (n *Node) model(state *fsm.State, environment, digest string) (*catalog.Mod
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNoBundle, err)
 	}
-	return model, n.storeData(state, model)
+	return model, nil
 }
 
 // store puts a bundle on disk. If that fails, this node ends.

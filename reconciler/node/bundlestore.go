@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"syscall"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/durable"
@@ -101,12 +102,19 @@ func (s *bundleStore) put(digest string, compressed []byte, rawSize int64) error
 	_ = binary.Write(&content, binary.BigEndian, rawSize) // a bytes.Buffer takes everything
 	content.Write(compressed)
 	failpoint.Reach(failpoint.BeforeStageSync)
-	if err := s.files.WriteFile(s.path(digest), content.Bytes()); err != nil {
+	if err := s.files.WriteFile(s.path(digest), content.Bytes()); outOfDescriptors(err) {
+		return fmt.Errorf("%w %s: %w", ErrBundle, digest, err)
+	} else if err != nil {
 		return fmt.Errorf("%w: %w %s: %w", ErrDisk, ErrBundle, digest, err)
 	}
 	s.safe.Store(digest, nil)
 	failpoint.Reach(failpoint.AfterStageSync)
 	return nil
+}
+
+// outOfDescriptors reports whether a file could not even be opened, which says nothing against the disk or the content.
+func outOfDescriptors(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
 // get returns the canonical bytes of a bundle, after it has checked their digest.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/durable"
+	"github.com/honua-io/honua-gitops/internal/replicator"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -47,6 +48,10 @@ type Config struct {
 	Files    durable.FS
 	Store    *fsm.Store
 	Registry Registry
+	// Cluster has the data files that are not in the state; optional.
+	Cluster replicator.Cluster
+	// Room returns how many more bytes of data files the disk takes; optional.
+	Room func() int64
 	// CaughtUp reports whether the state is as new as the leader's was when
 	// this process started. Until then the node does not act on the entries
 	// that raft replays.

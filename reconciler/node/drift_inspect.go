@@ -62,7 +62,7 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 		found.drift = append(found.drift, n.inspectFiles(ctx, s.Environment)...)
 	}
 	results, ok := n.config.Registry.Probe(ctx, s.Environment)
-	if slices.ContainsFunc(results, fails) && n.repairData(s.Environment) {
+	if (files || slices.ContainsFunc(results, n.failsOnDataFile(s.Environment))) && n.repairData(ctx, s.Environment) {
 		found.drift = append(found.drift, Drift{Kind: DriftContent, Object: s.Environment, Message: "a data file was damaged or missing on this node's disk", Corrected: true})
 		results, ok = n.config.Registry.Probe(ctx, s.Environment)
 	}
@@ -75,6 +75,23 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 
 // fails reports whether the source of a layer was asked and did not answer as it has to.
 func fails(r registry.ProbeResult) bool { return !r.OK && !r.Unknown }
+
+// failsOnDataFile is like fails, for the layers that read files of the repository. A database that is down is no reason
+// to read gigabytes again.
+func (n *Node) failsOnDataFile(environment string) func(registry.ProbeResult) bool {
+	return func(r registry.ProbeResult) bool {
+		if !fails(r) {
+			return false
+		}
+		current, release, ok := n.config.Registry.Current(environment)
+		if !ok {
+			return false
+		}
+		defer release()
+		source, _ := current.Model().DataSource(r.Source)
+		return source.Data.SHA256 != ""
+	}
+}
 
 // driftOf returns what is wrong with a layer. A layer that fails comes first.
 func driftOf(r registry.ProbeResult) []Drift {

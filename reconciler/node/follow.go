@@ -21,6 +21,7 @@ const caughtUpInterval = 20 * time.Millisecond
 func (n *Node) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	defer n.stages.dropAll() // before the registry closes
 	if !n.awaitCaughtUp(ctx) {
 		return nil
 	}
@@ -31,6 +32,8 @@ func (n *Node) Run(ctx context.Context) error {
 	workers.Go(func() { n.writeViews(ctx) })
 	workers.Go(func() { n.announce(ctx, next) })
 	workers.Go(func() { n.searchDrift(ctx) })
+	workers.Go(func() { n.data.Run(ctx) })
+	workers.Go(func() { n.pruneRegularly(ctx) })
 	if err := n.follow(ctx); err != nil {
 		cancel(err)
 		return err
@@ -52,10 +55,12 @@ func (n *Node) awaitCaughtUp(ctx context.Context) bool {
 // follow activates the contents that the newest state names. It may skip
 // activations that were replaced before this node saw them (I1).
 func (n *Node) follow(ctx context.Context) error {
+	data := newPrefetcher(n)
+	defer data.stop()
 	for {
 		changed, begun := n.config.Store.Changed(), n.config.Now()
 		retry := time.Hour
-		behind, err := n.CatchUp(ctx, n.config.Store.State())
+		behind, err := n.catchUp(ctx, n.config.Store.State(), data.ready)
 		if err != nil {
 			return err
 		}
@@ -72,6 +77,7 @@ func (n *Node) follow(ctx context.Context) error {
 			timer.Stop()
 			return err
 		case <-changed:
+		case <-data.succeeded:
 		case <-timer.C:
 		}
 		timer.Stop()

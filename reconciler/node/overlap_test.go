@@ -5,9 +5,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -18,17 +15,17 @@ type heldRegistry struct {
 	Registry
 	begun, goOn chan struct{}
 	builds      atomic.Int32
+	cancelled   atomic.Bool
 }
 
 func (r *heldRegistry) Build(ctx context.Context, in registry.BuildInput) (*registry.Catalog, []catalog.Problem) {
 	r.builds.Add(1)
 	r.begun <- struct{}{}
-	select {
-	case <-r.goOn:
-		return r.Registry.Build(ctx, in)
-	case <-ctx.Done():
-		return nil, nil
+	<-r.goOn
+	if ctx.Err() != nil {
+		r.cancelled.Store(true)
 	}
+	return r.Registry.Build(context.WithoutCancel(ctx), in) // as if it had been finished just before
 }
 
 type stageAnswer struct {
@@ -71,8 +68,8 @@ func TestOverlappingQuestionsToStage(t *testing.T) {
 	}
 }
 
-// If a leader gives up its question while the content is being built, that is no rejection. Others that wait for the
-// same staging get no answer, and the next question starts it again.
+// If a leader gives up its question while the content is being built, the work goes on, and later questions get
+// its answer.
 func TestQuestionToStageThatIsGivenUp(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
@@ -88,8 +85,7 @@ func TestQuestionToStageThatIsGivenUp(t *testing.T) {
 		t.Errorf("who gave up is told %v", got.response)
 	}
 	close(held.goOn)
-	// The second question either waited for the first staging, or started a new one.
-	if got := <-second; got.err != nil && status.Code(got.err) != codes.Unavailable || got.err == nil && !got.response.GetAccepted() {
+	if got := <-second; !got.response.GetAccepted() || held.cancelled.Load() || held.builds.Load() != 1 {
 		t.Errorf("the second is told %v, %v", got.response, got.err)
 	}
 	if got := <-l.ask(t.Context(), n); got.err != nil || !got.response.GetAccepted() {
@@ -126,7 +122,7 @@ func TestOperationThatEndsWhileItsContentIsBuilt(t *testing.T) {
 			<-held.begun
 			end(l, n)
 			close(held.goOn)
-			if got := <-answered; got.err != nil || !got.response.GetAccepted() {
+			if got := <-answered; !held.cancelled.Load() || !got.response.GetAccepted() {
 				t.Errorf("the leader is told %v, %v", got.response, got.err)
 			}
 			if err := n.Close(); err != nil {

@@ -20,6 +20,9 @@ func (n *Node) Preview(ctx context.Context, id string) (*registry.Catalog, []reg
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := n.loadData(ctx, allowed, n.data.Fetch, nil); errors.Is(err, errDataMissing) { // a failed import costs only its layer
+		return nil, nil, fmt.Errorf("%w: %w", ErrNoPreview, err)
+	}
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
 		Environment: deployment.Environment, Digest: deployment.Digest, ActivationLabel: "preview of " + id,
 		Model: allowed, Checks: registry.Structural,

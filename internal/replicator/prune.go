@@ -1,0 +1,51 @@
+package replicator
+
+import (
+	"maps"
+	"sync"
+	"time"
+)
+
+// reservationGrace is how long the files of a reservation outlast it. The next leader usually reserves them again, and
+// downloads then continue.
+const reservationGrace = 5 * time.Minute
+
+// Prune deletes the files that neither the state keeps, nor this node serves or has leased. The state must have caught
+// up.
+func (r *Replicator) Prune() error { return r.prune(reservationGrace) }
+
+func (r *Replicator) prune(grace time.Duration) error {
+	recent, served := r.recentlyReserved(grace), sync.OnceValue(r.config.Served)
+	return r.blobs.Prune(func(hash string) bool {
+		f := r.config.Store.State().DataFile(hash) // the newest, since this node may have just called itself a holder
+		_, wasReserved := recent[hash]
+		return f != nil || wasReserved || served()[hash]
+	})
+}
+
+// recentlyReserved returns the files that had a reservation within some time, and no version since. It also forgets
+// failures that no longer matter.
+func (r *Replicator) recentlyReserved(within time.Duration) map[string]time.Time {
+	state, now := r.config.Store.State(), r.config.Now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for reservation := range state.Reservations() {
+		for _, f := range reservation.Files {
+			r.releasedAt[f.SHA256] = time.Time{} // the time begins when the reservation ends
+		}
+	}
+	for hash, at := range r.releasedAt {
+		f := state.DataFile(hash)
+		if f == nil && at.IsZero() {
+			at, r.releasedAt[hash] = now, now
+		}
+		if f == nil && now.Sub(at) >= within || f != nil && f.Reservations == 0 {
+			delete(r.releasedAt, hash)
+		}
+	}
+	maps.DeleteFunc(r.failures, func(hash string, _ error) bool {
+		f := state.DataFile(hash)
+		return f == nil || !f.Complete() || r.blobs.Has(hash)
+	})
+	return maps.Clone(r.releasedAt)
+}

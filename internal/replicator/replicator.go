@@ -1,0 +1,163 @@
+// Package replicator keeps the data files that the state names on a node's disk (I20). It fetches them from other
+// nodes, tells the cluster which ones it has, replaces damaged ones, and deletes those that nothing needs.
+//
+// Each step compares the newest state with the disk, so a step that was lost or repeated does no harm. Run takes the
+// steps, or the simulator does.
+package replicator
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/durable"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Cluster reaches the other nodes.
+type Cluster interface {
+	// Download writes a node's copy of a file, from an offset on.
+	Download(ctx context.Context, w io.Writer, node, hash string, offset int64) error
+	// Propose returns when this node's state has the command.
+	Propose(ctx context.Context, payload *pb.Payload) error
+}
+
+// Config is what a Replicator needs.
+type Config struct {
+	NodeID, Incarnation string
+	// Directory, Files and Room are those of the blobstore.
+	Directory string
+	Files     durable.FS
+	Room      func() int64
+	Store     *fsm.Store
+	// Cluster is nil for a node that gets files only from the state.
+	Cluster Cluster
+	// Served returns the files that this node's layers read. The state may have dropped them.
+	Served func() map[string]bool
+	Now    func() time.Time
+	Logger *slog.Logger
+}
+
+// ErrConfig means that a Config is incomplete.
+var ErrConfig = errors.New("replicator: NodeID, Incarnation, Directory, Store, Served, Now and Logger are required")
+
+// Validate returns ErrConfig if something is missing.
+func (c Config) Validate() error {
+	if c.NodeID == "" || c.Incarnation == "" || c.Directory == "" || c.Store == nil || c.Served == nil || c.Now == nil || c.Logger == nil {
+		return ErrConfig
+	}
+	return nil
+}
+
+// Replicator looks after one node's data files. It is safe for concurrent use.
+type Replicator struct {
+	pb.UnimplementedBlobServiceServer
+	config   Config
+	blobs    *blobstore.Store
+	progress progress
+	// diskChanged wakes the loop that reports.
+	diskChanged chan struct{}
+
+	mu sync.Mutex
+	// failures has the reason why the last attempt to get a file failed.
+	failures map[string]error
+	// releasedAt says when the reservation of a file ended; zero while it lasts.
+	releasedAt map[string]time.Time
+	// attempts spreads downloads over the holders.
+	attempts int
+}
+
+// Open opens the node's blobstore.
+func Open(config Config) (*Replicator, error) {
+	if err := config.Validate(); err != nil {
+		return nil, err
+	}
+	r := &Replicator{config: config, diskChanged: make(chan struct{}, 1), failures: map[string]error{}, releasedAt: map[string]time.Time{}}
+	var err error
+	r.blobs, err = blobstore.Open(blobstore.Config{Directory: config.Directory, Files: config.Files, Room: config.Room, Banned: r.Removed})
+	return r, err
+}
+
+// Blobs returns the node's store.
+func (r *Replicator) Blobs() *blobstore.Store { return r.blobs }
+
+// Removed reports whether an operator has removed a file.
+func (r *Replicator) Removed(hash string) bool {
+	f := r.config.Store.State().DataFile(hash)
+	return f != nil && f.RemovedAtMs != 0
+}
+
+// Pauses of the loops.
+const (
+	// minPause and maxPause bound the pause after a step, so that many entries in a short time cause few steps.
+	minPause = 5 * time.Millisecond
+	maxPause = 100 * time.Millisecond
+	// retryPause follows a step that failed.
+	retryPause = 500 * time.Millisecond
+	// idlePause is the longest time without a step. Files also come from Git and from operators.
+	idlePause = 5 * time.Second
+)
+
+// Run does the work until ctx ends. The state must have caught up, or files would be deleted that a later entry needs.
+func (r *Replicator) Run(ctx context.Context) {
+	var loops sync.WaitGroup
+	defer loops.Wait()
+	loops.Go(func() { r.repeat(ctx, r.Report, r.diskChanged) })
+	loops.Go(func() { r.repeat(ctx, r.FetchReserved, nil) })
+	loops.Go(func() { r.repeat(ctx, r.FetchRetained, nil) }) // apart, so that no commit waits for old versions
+	loops.Go(func() { r.reportProgress(ctx) })
+	r.scrub(ctx)
+}
+
+func (r *Replicator) repeat(ctx context.Context, step func(context.Context) error, wake <-chan struct{}) {
+	for ctx.Err() == nil {
+		changed, begun := r.config.Store.Changed(), time.Now()
+		if err := step(ctx); err != nil {
+			r.config.Logger.DebugContext(ctx, "data files are not replicated yet", "error", err)
+			sleep(ctx, retryPause)
+			continue
+		}
+		sleep(ctx, min(max(minPause, 4*time.Since(begun)), maxPause))
+		select {
+		case <-ctx.Done():
+		case <-changed:
+		case <-wake:
+		case <-time.After(idlePause):
+		}
+	}
+}
+
+func (r *Replicator) noteDiskChanged() {
+	select {
+	case r.diskChanged <- struct{}{}:
+	default:
+	}
+}
+
+// sleep reports false if ctx has ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err() == nil
+}
+
+// meter passes writes on until its function refuses.
+type meter struct {
+	to    io.Writer
+	wrote func(n int) error
+}
+
+func (m meter) Write(p []byte) (int, error) {
+	n, err := m.to.Write(p)
+	if err != nil {
+		return n, err
+	}
+	return n, m.wrote(n)
+}

@@ -1,0 +1,80 @@
+package replicator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// maxReported is the number of files in one command. The entry that records them causes the next report.
+const maxReported = 1000
+
+// Report corrects what the state says of this node's disk. It calls itself a holder only of files that it has checked
+// and synced (I20).
+func (r *Replicator) Report(ctx context.Context) error {
+	state := r.config.Store.State()
+	self := state.Node(r.config.NodeID)
+	if !r.reports(state) || self == nil || self.Incarnation != r.config.Incarnation {
+		return nil
+	}
+	m := &pb.RecordData{NodeId: self.ID, Incarnation: self.Incarnation, Index: state.Index()}
+	reported := func() int { return len(m.GetHeld()) + len(m.GetMissing()) + len(m.GetNoRoom()) }
+	for f := range state.DataFiles() {
+		if reported() == maxReported || ctx.Err() != nil {
+			break
+		}
+		held := slices.Contains(f.Copies, fsm.DataCopy{NodeID: self.ID, Incarnation: self.Incarnation})
+		full := slices.Contains(f.Copies, fsm.DataCopy{NodeID: self.ID, Incarnation: self.Incarnation, NoRoom: true})
+		switch {
+		case !f.Complete():
+		case r.blobs.Has(f.SHA256):
+			if !held && r.noteDamage(r.blobs.Verify(f.SHA256)) == nil {
+				m.Held = append(m.Held, f.SHA256)
+			}
+		case r.lacksRoom(f.SHA256):
+			if !full {
+				m.NoRoom = append(m.NoRoom, f.SHA256)
+			}
+		case held || full:
+			m.Missing = append(m.Missing, f.SHA256)
+		}
+	}
+	if reported() == 0 {
+		return nil
+	}
+	if err := r.blobs.Sync(); err != nil {
+		return err
+	}
+	return r.config.Cluster.Propose(ctx, &pb.Payload{Command: &pb.Payload_RecordData{RecordData: m}})
+}
+
+// reports says whether the cluster understands reports.
+func (r *Replicator) reports(state *fsm.State) bool {
+	return r.config.Cluster != nil && state.FormatEnabled(fsm.FourthFormat)
+}
+
+func (r *Replicator) lacksRoom(hash string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return errors.Is(r.failures[hash], blobstore.ErrNoRoom)
+}
+
+// Warnings says why this node lacks files, and what to do.
+func (r *Replicator) Warnings() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(r.failures) == 0 {
+		return nil
+	}
+	err, remedy := r.failures[slices.Min(slices.Collect(maps.Keys(r.failures)))], "it keeps trying"
+	if errors.Is(err, blobstore.ErrNoRoom) {
+		remedy = "free space on its disk, or lower GitOps.Limits.MaxDataBytes"
+	}
+	return []string{fmt.Sprintf("it lacks %d of the data files (%v): %s", len(r.failures), err, remedy)}
+}
