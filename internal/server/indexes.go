@@ -26,3 +26,13 @@ func (srv *Server) newIndexes() *dataset.Cache {
 		MaxMemory: min(dataset.DefaultMemory, cgroupMemory(os.DirFS("/"))/2), ReserveBytes: indexReserve,
 	})
 }
+
+// storedAmongFiles implements registry.Config.Stored. By default, Registry.DataDirectory is the folder of the stored files.
+func (srv *Server) storedAmongFiles(sha256 string) bool {
+	stored := filepath.Join(srv.config.Cluster.DataDirectory, node.DataFolder, sha256)
+	if within, err := filepath.Rel(srv.config.Registry.DataDirectory, stored); err != nil || !filepath.IsLocal(within) {
+		return false
+	}
+	_, err := os.Stat(stored)
+	return err == nil
+}

@@ -114,6 +114,9 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 	if err != nil {
 		return nil, fmt.Errorf("data source %q: %w", b.spec.ID, err)
 	}
+	if b.spec.Type != catalog.TypePostgreSQL && b.registry.namesStoredFile(expanded.value) {
+		return nil, fmt.Errorf("data source %q: %w: it names a file that came with a commit; use path for those", b.spec.ID, ErrConnectionString)
+	}
 	key := expanded.value
 	if strings.Contains(b.spec.ConnectionString, "${file:") {
 		key += "\x00" + b.spec.ConnectionString // files that are equal now can rotate apart

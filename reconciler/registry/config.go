@@ -20,6 +20,9 @@ type Config struct {
 	// Private reports whether a placeholder, NAME or file:PATH, names a secret of the node itself, such as its keys.
 	// Connection strings must not use those. Nil means that nothing is private.
 	Private func(reference string) bool
+	// Stored reports whether the folder in which drivers look for files has a file of the repository under this hash.
+	// Connection strings must not name it, because it may be private or belong to another environment. It may be nil.
+	Stored func(sha256 string) bool
 	// Logger logs events of the data sources. Required.
 	Logger *slog.Logger
 

@@ -2,7 +2,10 @@ package registry
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -29,6 +32,12 @@ type Importer interface {
 
 // isCommitted reports whether the data of a source are files of the repository.
 func isCommitted(source *catalog.DataSource) bool { return source.Data.SHA256 != "" }
+
+// namesStoredFile reports whether a connection string has the name under which a file of the repository is on disk.
+func (r *Registry) namesStoredFile(connection string) bool {
+	words := strings.FieldsFunc(strings.ToLower(connection), func(c rune) bool { return !strings.ContainsRune("0123456789abcdef", c) })
+	return r.config.Stored != nil && slices.ContainsFunc(words, func(word string) bool { return len(word) == 2*sha256.Size && r.config.Stored(word) })
+}
 
 // datasets returns the dataset of each layer that reads files of the repository.
 func datasets(model *catalog.Model) []Dataset {
