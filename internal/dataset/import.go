@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -13,7 +14,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/gpkg"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -37,6 +41,12 @@ func readerOf(sourceType string) reader.Func {
 	switch sourceType {
 	case catalog.TypeGeoJSON:
 		return jsonfile.Read
+	case catalog.TypeCSV:
+		return csvfile.Read
+	case catalog.TypeShapefile:
+		return shapefile.Read
+	case catalog.TypeGeoPackage:
+		return gpkg.Read
 	}
 	return nil
 }
@@ -127,7 +137,7 @@ func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *i
 		}
 	}
 	if err != nil {
-		return &FileError{Path: in.Path, Reason: err.Error(), Invalid: true}
+		return &FileError{Path: in.Path, Reason: cmp.Or(reader.Advice(in.File, j.Spec.Type), err.Error()), Invalid: true}
 	}
 	return nil
 }
