@@ -1,12 +1,15 @@
 package ogc
 
 import (
+	"cmp"
+
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 type landing struct {
 	Title       string `json:"title"`
 	Description string `json:"description"`
+	Attribution string `json:"attribution,omitempty"`
 	Links       []link `json:"links"`
 }
 
@@ -23,6 +26,8 @@ type collection struct {
 	ID          string   `json:"id"`
 	Title       string   `json:"title"`
 	Description string   `json:"description,omitempty"`
+	Attribution string   `json:"attribution,omitempty"`
+	License     string   `json:"license,omitempty"`
 	Keywords    []string `json:"keywords,omitempty"`
 	Links       []link   `json:"links"`
 	Extent      *extent  `json:"extent,omitempty"`
@@ -50,16 +55,18 @@ type spatial struct {
 }
 
 func landingDocument(base string, c *registry.Catalog) landing {
+	about := c.Model().About
 	return landing{
-		Title:       "Honua: " + c.Environment(),
-		Description: "Features of the environment " + c.Environment() + " over OGC API - Features.",
-		Links: []link{
+		Title:       titleOfCatalog(c),
+		Description: cmp.Or(about.Description, "Features of the environment "+c.Environment()+" over OGC API - Features."),
+		Attribution: attributionOf(about.Terms),
+		Links: append([]link{
 			{Href: base, Rel: "self", Type: typeJSON, Title: "This document"},
 			{Href: base + "/api", Rel: "service-desc", Type: typeOpenAPI, Title: "API definition"},
 			{Href: base + "/conformance", Rel: "conformance", Type: typeJSON, Title: "Conformance classes"},
 			{Href: base + "/collections", Rel: "data", Type: typeJSON, Title: "Collections"},
 			{Href: base + "/tileMatrixSets", Rel: relTilingSchemes, Type: typeJSON, Title: "Tile matrix sets"},
-		},
+		}, licenseLinks(about.Terms.License)...),
 	}
 }
 
@@ -98,7 +105,7 @@ func collectionDocument(base string, served *registry.Layer) collection {
 	at := collectionURL(base, layer.ID)
 	document := collection{
 		ID: layer.ID, Title: titleOf(layer), Description: layer.Description, Keywords: layer.Keywords(), ItemType: "feature",
-		CRS: systems(layer), StorageCRS: storageSystem(layer),
+		CRS: systems(layer), StorageCRS: storageSystem(layer), Attribution: attributionOf(layer.Terms), License: layer.Terms.License.Name,
 		Links: []link{
 			{Href: at, Rel: "self", Type: typeJSON, Title: "This collection"},
 			{Href: at + "/items", Rel: "items", Type: typeGeoJSON, Title: titleOf(layer)},
@@ -118,6 +125,7 @@ func collectionDocument(base string, served *registry.Layer) collection {
 			document.Extent.Temporal = &temporal{Interval: intervals, TRS: gregorian}
 		}
 	}
+	document.Links = append(document.Links, licenseLinks(layer.Terms.License)...)
 	for _, l := range layer.Links() {
 		document.Links = append(document.Links, link{Href: l.Href, Rel: l.Rel, Type: l.Type, Title: l.Title})
 	}

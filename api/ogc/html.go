@@ -110,6 +110,9 @@ type pageData struct {
 	// Layer is the title of the collection.
 	Layer                        string
 	Assets, BaseMap, Attribution string
+	// Catalog is the title of all services. Terms are those of the layer, or on the landing page those of the catalog.
+	Catalog string
+	Terms   catalog.Terms
 	// Home is the path of the landing page, Self the URL of the JSON document.
 	Home, Self string
 	// Inner is Home without the path that a proxy adds, as scripts need it.
@@ -171,7 +174,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	at, prefix := x.at, h.originOf(r).Path
 	data = pageData{
-		Form: data.Form, Chips: chips(r.URL.Query()), Others: h.others(prefix, at.environment), WebClosed: !about.web,
+		Form: data.Form, Chips: chips(r.URL.Query()), Others: h.others(prefix, at.environment), WebClosed: !about.web, Catalog: about.catalog, Terms: about.terms,
 		Route: at.route, Environment: at.environment, Collection: at.collection, Layer: cmp.Or(x.title, at.collection),
 		Home: prefix + h.config.Mount + at.prefix, Inner: h.config.Mount + at.prefix,
 		Assets: prefix + h.config.Pages.Assets, BaseMap: h.config.Pages.BaseMap, Attribution: h.config.Pages.Attribution,
@@ -266,7 +269,7 @@ func (h *Handler) pagePolicy() string {
 
 // complete fills in the title, the breadcrumbs and the columns from the document.
 func (d *pageData) complete(query url.Values, properties []catalog.Property) {
-	d.Crumbs = []crumb{{"Honua: " + d.Environment, d.Home}}
+	d.Crumbs = []crumb{{cmp.Or(d.Catalog, "Honua: "+d.Environment), d.Home}}
 	collection := d.Home + "/collections/" + url.PathEscape(d.Collection)
 	switch d.Route {
 	case routeLanding, routeUnknown:
@@ -339,6 +342,8 @@ func (d *pageData) complete(query url.Values, properties []catalog.Property) {
 type layerFacts struct {
 	properties []catalog.Property // in the order of the layer
 	web        bool               // pages of other sites may read it
+	catalog    string             // the title of all services
+	terms      catalog.Terms
 }
 
 // aboutLayer returns the facts about the layer that a request names, if its sender may see it.
@@ -349,11 +354,15 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 	x.r.URL.RawQuery = ""
 	x.resolve(r.Context(), func(ctx context.Context) {
 		facts.web = x.documents.cors.settings.Enabled
+		about := x.documents.catalog.Model().About
+		if facts.catalog = about.Title; x.at.route == routeLanding {
+			facts.terms = about.Terms
+		}
 		layer := x.view.layer
 		if layer == nil {
 			return
 		}
-		facts.properties = layer.Definition().Properties
+		facts.properties, facts.terms = layer.Definition().Properties, layer.Definition().Terms
 		if x.at.route != routeItems && x.at.route != routeItem {
 			return
 		}

@@ -44,12 +44,18 @@ func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer) any
 			paths["/collections/"+url.PathEscape(definition.ID)+"/items"] = describedItems(definition)
 		}
 	}
+	info := object{
+		"title": titleOfCatalog(c), "version": c.Digest(),
+		"description": "OGC API - Features 1.0 (Core, GeoJSON, CRS, queryables, filters in CQL2, sorting) of the environment " + c.Environment() + ".",
+	}
+	if license := c.Model().About.Terms.License; license.Name != "" {
+		named := object{"name": license.Name}
+		setText(named, "url", license.URL)
+		info["license"] = named
+	}
 	return object{
 		"openapi": "3.0.3",
-		"info": object{
-			"title": "Honua: " + c.Environment(), "version": c.Digest(),
-			"description": "OGC API - Features 1.0 (Core, GeoJSON, CRS, queryables, filters in CQL2, sorting) of the environment " + c.Environment() + ".",
-		},
+		"info":    info,
 		"servers": []object{{"url": base}},
 		"paths":   paths,
 		"components": object{

@@ -128,9 +128,9 @@ func tilesetDocument(base string, served *registry.Layer, description *registry.
 			templated{link{Href: at + "/{tileMatrix}/{tileRow}/{tileCol}", Rel: "item", Type: typeTile, Title: "Tiles"}, true},
 		},
 	}
-	if layer.Description != "" {
-		document["description"] = layer.Description
-	}
+	setText(document, "description", layer.Description)
+	setText(document, "attribution", attributionOf(layer.Terms))
+	setText(document, "license", layer.Terms.License.Name)
 	if box := boxOf(served); box != nil {
 		document["boundingBox"] = object{"lowerLeft": box[:len(box)/2][:2], "upperRight": box[len(box)/2:][:2], "crs": crs84}
 	}
@@ -155,9 +155,8 @@ func tileJSON(base string, served *registry.Layer, description *registry.Descrip
 			"id": layer.ID, "description": layer.Description, "fields": fields, "minzoom": 0, "maxzoom": registry.TileMatrices - 1,
 		}},
 	}
-	if layer.Description != "" {
-		document["description"] = layer.Description
-	}
+	setText(document, "description", layer.Description)
+	setText(document, "attribution", creditOf(layer.Terms))
 	if box := boxOf(served); box != nil {
 		half := len(box) / 2
 		west, east := box[0], box[half]

@@ -3,6 +3,7 @@
 
 import { outside } from './address.js';
 import { classes } from './classes.js';
+import { addCredit } from './credits.js';
 import { credit, land } from './land.js';
 import { number } from './text.js';
 import { decode, evened, squares } from './tiles.js';
@@ -269,7 +270,7 @@ export class HonuaMap {
     let placeless = 0;
     const boxes = await Promise.all(this.layers.map(async (layer) => {
       if (!layer.feature) layer.extent ??= await fetch(outside(layer.url), { headers: { Accept: 'application/json' } })
-        .then((r) => (r.ok ? r.json() : {})).then((c) => c.extent?.spatial?.bbox?.[0]).catch(() => null);
+        .then((r) => (r.ok ? r.json() : {})).then((c) => addCredit(this.attribution, c).extent?.spatial?.bbox?.[0]).catch(() => null);
       const extent = layer.extent?.length === 6 ? [layer.extent[0], layer.extent[1], layer.extent[3], layer.extent[4]] : layer.extent;
       if (extent && extent[2] - extent[0] < 350 && !layer.changes) return [extent];
       const page = await this.fetch(layer, '').then((all) => (!layer.changes && all.features?.length >= LIMIT ? this.tilesOf(layer, [0, 0], [0.99, 0.99], TILE) : all)).catch(() => null);

@@ -1,0 +1,41 @@
+package ogc
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+func TestTermsAndTitleAreWhereClientsLook(t *testing.T) {
+	b := townBench(t, func(c *Config) { c.Pages = &Pages{Assets: "/ui/static"} })
+	model := townModel()
+	model.About = catalog.About{Title: "Open maps", Terms: catalog.Terms{License: catalog.License{Name: "CC0-1.0", URL: "https://example.org/zero"}}}
+	model.Services[0].Layers[0].Terms = catalog.Terms{Attribution: "The <script> town", License: catalog.License{Name: "ODbL-1.0", URL: "https://example.org/odbl"}}
+	b.activate("digest-2", model)
+	const tiles, credit = "/collections/towns/tiles/WebMercatorQuad", "The &lt;script&gt; town"
+	const anchor = `<a rel="license" href="https://example.org/odbl">ODbL-1.0</a>`
+	for path, wanted := range map[string][]string{
+		"":                                {`"title":"Open maps"`, `"https://example.org/zero","rel":"license"`},
+		"/api":                            {`"title":"Open maps"`, `"license":{"name":"CC0-1.0","url":"https://example.org/zero"}`},
+		"/collections":                    {`"attribution":"` + credit, `"https://example.org/odbl","rel":"license"`},
+		tiles:                             {`"attribution":"` + credit, `"license":"ODbL-1.0"`},
+		tiles + "?f=tilejson":             {credit + ` (<a href=\"https://example.org/odbl\">ODbL-1.0</a>)`},
+		"?f=html":                         {"<h1>Open maps", `href="https://example.org/zero"`},
+		"/collections/towns?f=html":       {">Open maps</a>", credit, anchor},
+		"/collections/towns/items?f=html": {credit, anchor},
+	} {
+		body := strings.NewReplacer(`\u003c`, "<", `\u003e`, ">", `\u0026`, "&").Replace(string(b.get("/ogc" + path).body))
+		for _, want := range wanted {
+			if !strings.Contains(body, want) || strings.Contains(body, "<script>") || strings.Contains(body, `href="/zero"`) {
+				t.Errorf("%s: want %s in\n%.2000s", path, want, body)
+			}
+		}
+	}
+	model = townModel()
+	model.Services[0].Layers[0].Private, model.Services[0].Layers[0].Terms.Attribution = true, "confidential"
+	b.activate("digest-3", model)
+	if body := string(b.get("/ogc/collections/towns?f=html").body); strings.Contains(body, "confidential") {
+		t.Errorf("the page of a private layer shows its terms:\n%s", body)
+	}
+}

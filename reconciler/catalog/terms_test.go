@@ -1,0 +1,44 @@
+package catalog
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestTermsAreInherited(t *testing.T) {
+	files := func(license string) []File {
+		return []File{{Path: MetadataPath("production"), Content: []byte(strings.ReplaceAll(`{
+"catalog": {"title": "Maps", "license": `+license+`, "attribution": "Town"},
+"dataSources": [{"id": "d", "type": "GeoJSON", "connectionString": "a"}],
+"services": [
+ {"id": "s", "layers": [{"id": "a", REST}, {"id": "b", "license": "https://example.org/l", REST}]},
+ {"id": "t", "attribution": "County", "license": {"name": "Ours", "url": "javascript:alert(1)"}, "layers": [{"id": "c", REST}]}]}`,
+			"REST", `"datasource": "d", "geometryType": "Point"`))}}
+	}
+	parsed := ParseIn(WithAccess, "production", files(`"CC-BY-4.0"`))
+	if parsed.Model == nil || parsed.Model.About.Title != "Maps" || parsed.Dialect != WithAccess || parsed.Must || len(parsed.Problems) != 1 {
+		t.Fatalf("%+v", parsed)
+	}
+	for id, want := range map[string]Terms{
+		"a": {License{"CC-BY-4.0", "https://spdx.org/licenses/CC-BY-4.0.html"}, "Town"},
+		"b": {License{"https://example.org/l", "https://example.org/l"}, "Town"},
+		"c": {License{Name: "Ours"}, "County"},
+	} {
+		if layer, _ := parsed.Model.Layer(id); layer.Terms != want {
+			t.Errorf("%s: %+v", id, layer.Terms)
+		}
+	}
+	var changed []string
+	for _, change := range Diff(parsed.Model, ParseIn(WithAccess, "production", files(`"CC0-1.0"`)).Model).Modified {
+		if slices.Contains(change.Fields, "license") {
+			changed = append(changed, change.ID)
+		}
+	}
+	if !slices.Equal(changed, []string{"s", "a"}) {
+		t.Errorf("another licence changes %q", changed)
+	}
+	if earlier := ParseIn(WithData, "production", files(`"CC0-1.0"`)).Model; earlier.About != (About{}) || earlier.Services[1].Terms != (Terms{}) {
+		t.Errorf("a version of an earlier dialect changes its meaning: %+v", earlier)
+	}
+}
