@@ -20,6 +20,8 @@ type change struct {
 	told uint64
 	// earlierBegins is when the approved deployment that waits will begin, as the leader knows it; 0 if it does not.
 	earlierBegins int64
+	// unreviewed are the environments whose gates have to be looked at; see reviewGates.
+	unreviewed map[string]bool
 }
 
 func newChange(s *State, e Entry, envelope *pb.Envelope) *change {
@@ -84,6 +86,7 @@ func (c *change) decide(env *Environment) {
 func (c *change) touch(env *Environment) {
 	env.Changed = c.entry.Index
 	c.noteTurn(env)
+	c.reviewLater(env.Name)
 	c.environments.put(env)
 }
 

@@ -105,6 +105,14 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.ReportHealth, (*change).reportHealth).since(SecondFormat)
 	case *pb.Payload_RemindApproval:
 		return decided(m.RemindApproval, (*change).remindApproval).since(SecondFormat)
+	case *pb.Payload_ReplanDeployment:
+		return decided(m.ReplanDeployment, (*change).replan).since(FourthFormat)
+	case *pb.Payload_StoreManifest:
+		return decided(m.StoreManifest, (*change).storeManifest).since(FourthFormat)
+	case *pb.Payload_ObserveAncestry:
+		return decided(m.ObserveAncestry, (*change).observeAncestry).since(FourthFormat)
+	case *pb.Payload_ObserveGates:
+		return decided(m.ObserveGates, (*change).observeGates).since(FourthFormat)
 	case *pb.Payload_CorrectTime:
 		return decided(m.CorrectTime, (*change).correctTime).since(ThirdFormat)
 	case *pb.Payload_AddSessionKey:

@@ -132,7 +132,7 @@ func (c *change) tellOf(d *Deployment, e Event) {
 func (c *change) tellMove(d *Deployment, from DeploymentState) {
 	switch {
 	case d.State == AwaitingApproval:
-		e := Event{Kind: EventApproval, Reason: strings.Join(d.ApprovalReasons, ", "), Required: d.Required, Until: d.ApprovalExpires()}
+		e := Event{Kind: EventApproval, Reason: strings.Join(d.ApprovalReasons, ", "), Required: d.Required, Until: d.ApprovalExpires(), AskedAgain: d.AskedAgain}
 		c.nameEarlier(d, &e)
 		c.tellOf(d, e)
 	case d.State == Failed:

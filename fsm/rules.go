@@ -13,19 +13,22 @@ type rules struct {
 	deployment  func(id string) *Deployment
 	freeze      *Pause
 	now         int64
+	// observed is the time of the newest entry of the log, and format the one in force.
+	observed int64
+	format   uint32
 }
 
 func (c *change) rules() rules {
 	return rules{
 		node: c.nodes.get, hold: c.holds.get, bundle: c.bundles.get, environment: c.environments.get, deployment: c.deployments.get,
-		freeze: c.meta.Freeze, now: c.now(),
+		freeze: c.meta.Freeze, now: c.now(), observed: c.now(), format: c.meta.Format,
 	}
 }
 
 func (s *State) rules() rules {
 	return rules{
 		node: s.nodes.get, hold: s.holds.get, bundle: s.bundles.get, environment: s.environments.get, deployment: s.deployments.get,
-		freeze: s.meta.Freeze, now: s.meta.Now,
+		freeze: s.meta.Freeze, now: s.meta.Now, observed: s.meta.Now, format: s.meta.Format,
 	}
 }
 
@@ -78,6 +81,9 @@ func (r rules) mayBegin(env *Environment, d *Deployment) error {
 		return refuse(ClassPrecondition, ReasonPaused, "all environments are paused: %s", r.freeze.Reason)
 	case !r.passage(d, r.now).Open:
 		return refuse(ClassPrecondition, ReasonGate, "environment %q has to serve commit %s first", d.Gate().Environment, short(d.Commit))
+	}
+	if r.planStale(d) {
+		return refuse(ClassPrecondition, ReasonStalePlan, "another version became active since deployment %s was planned", d.ID)
 	}
 	if held := r.hold(join(env.Name, d.Digest)); held != nil {
 		return refuse(ClassPrecondition, "held", "the content is held: %s", held.Reason)

@@ -28,18 +28,20 @@ func (t *tenure) follow(ctx context.Context, state *fsm.State) {
 		p.watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 			return t.Comparer.Models(pollCtx, before, after, open)
 		}
+		p.reviewer = &reviewer{template: p.watcher.fork(), reads: make(chan func(Repository)), stopped: pollCtx.Done()}
 		t.pollers[branch] = p
 		t.workers.Go(func() { p.run(pollCtx) })
 	}
 }
 
-// poller watches one branch. Everything but kick belongs to its goroutine.
+// poller watches one branch. Everything but kick and the reviewer belongs to its goroutine.
 type poller struct {
 	*tenure
-	watcher *BranchWatcher
-	stop    context.CancelFunc
-	kicked  chan struct{}
-	head    string
+	watcher  *BranchWatcher
+	reviewer *reviewer
+	stop     context.CancelFunc
+	kicked   chan struct{}
+	head     string
 	// comparisons has the newest one of each environment.
 	comparisons map[string]*comparison
 	// begun and answered are the times at which the head was asked for last, and at which the answer came.
@@ -91,20 +93,25 @@ func (p *poller) run(ctx context.Context) {
 				p.planner.Polled(poll, candidates)
 			}
 		})
-		requested = p.await(ctx, next)
+		requested = p.await(ctx, repository, next)
 	}
 }
 
 // preparer is a Repository that reads sooner if it is told before a poll that a new commit is expected.
 type preparer interface{ Prepare() }
 
-// await returns when the next poll is due or requested, and says whether it was requested.
-func (p *poller) await(ctx context.Context, next time.Time) (requested bool) {
+// await returns when the next poll is due or requested, and says whether it was requested. Meanwhile it reads for reviews.
+func (p *poller) await(ctx context.Context, repository Repository, next time.Time) (requested bool) {
 	timer := time.NewTimer(next.Sub(p.Now()))
 	defer timer.Stop()
 	for {
 		changed := p.Store.Changed()
 		if p.watcher.Hinted(p.Store.State()) {
+			select { // a stream of requests must not starve the reviews
+			case read := <-p.reviewer.reads:
+				read(repository)
+			default:
+			}
 			return true
 		}
 		select {
@@ -114,6 +121,8 @@ func (p *poller) await(ctx context.Context, next time.Time) (requested bool) {
 			return false
 		case <-p.kicked:
 			return true
+		case read := <-p.reviewer.reads:
+			read(repository)
 		case <-changed:
 		}
 	}

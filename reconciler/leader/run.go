@@ -157,6 +157,10 @@ func (t *tenure) look(ctx context.Context) time.Duration {
 // failed.
 func (t *tenure) start(ctx context.Context, action Action) {
 	turn, weight := t.turn(action)
+	var by *reviewer
+	if action.Review != nil {
+		by = t.pollers[action.Review.Branch].reviewer
+	}
 	t.workers.Go(func() {
 		if turn != nil {
 			if turn.Acquire(ctx, weight) != nil {
@@ -164,7 +168,7 @@ func (t *tenure) start(ctx context.Context, action Action) {
 			}
 			defer turn.Release(weight)
 		}
-		done := t.carryOut(ctx, action)
+		done := t.carryOut(ctx, action, by)
 		t.post(ctx, func() {
 			t.planner.Finish(action.Key, t.Now().Sub(t.begun), done != nil)
 			if done != nil {
@@ -178,6 +182,8 @@ func (t *tenure) start(ctx context.Context, action Action) {
 // not wait.
 func (t *tenure) turn(action Action) (*semaphore.Weighted, int64) {
 	switch {
+	case action.Review != nil && action.Review.kind == reviewManifest:
+		return t.uploads, uploadLeast
 	case action.Upload != nil:
 		return t.uploads, int64(min(max(len(action.Upload.Encoded), uploadLeast), fsm.MaxChunk))
 	case action.Question != nil:
@@ -191,8 +197,10 @@ func (t *tenure) turn(action Action) (*semaphore.Weighted, int64) {
 	}
 }
 
-func (t *tenure) carryOut(ctx context.Context, action Action) func() {
+func (t *tenure) carryOut(ctx context.Context, action Action, by *reviewer) func() {
 	switch {
+	case action.Review != nil:
+		return t.review(ctx, by, *action.Review)
 	case action.Question != nil:
 		return t.question(ctx, *action.Question)
 	case action.Upload != nil:

@@ -17,6 +17,9 @@ import (
 type Gate struct {
 	Environment string
 	HealthyFor  time.Duration // 0, or 1 s to 365 days
+	// Feeds are the layers that change more often than the gate lasts, sorted and with spaces between them: one text, because
+	// gates can be compared. The other environment may replace them at any time.
+	Feeds string
 }
 
 // RemovedFeatures says from which loss of features on a change has at least a risk.
@@ -71,19 +74,34 @@ func defaultRemovedFeatures() RemovedFeatures {
 func gate(f field) (Gate, bool) {
 	var environment *string
 	var healthyFor *time.Duration
+	var feeds []string
 	before := len(f.reader.problems)
 	f.mapping(map[string]func(field){
 		"environment": into(&environment, environmentName),
 		"healthyFor":  into(&healthyFor, approvalTimeout),
+		"feeds":       func(f field) { feeds = layerIDs(f) },
 	}, "environment")
 	if len(f.reader.problems) > before || environment == nil {
 		return Gate{}, false
 	}
-	g := Gate{Environment: *environment}
+	g := Gate{Environment: *environment, Feeds: strings.Join(feeds, " ")}
 	if healthyFor != nil {
 		g.HealthyFor = *healthyFor
 	}
 	return g, true
+}
+
+// layerIDs reads a list of layers, and returns each once, sorted.
+func layerIDs(f field) (ids []string) {
+	for _, item := range f.list() {
+		if id, ok := item.text(); ok && catalog.ValidID(id) {
+			ids = append(ids, id)
+		} else if ok {
+			item.fail(catalog.CodeInvalid, "must be the id of a layer")
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 func environmentName(f field) (string, bool) {
@@ -124,7 +142,10 @@ func canonicalGate(g Gate) any {
 	if g == (Gate{}) {
 		return nil
 	}
-	said := map[string]string{"environment": g.Environment}
+	said := map[string]any{"environment": g.Environment}
+	if g.Feeds != "" {
+		said["feeds"] = strings.Fields(g.Feeds)
+	}
 	if g.HealthyFor > 0 {
 		said["healthyFor"] = duration.Format(g.HealthyFor)
 	}

@@ -24,7 +24,7 @@ func readFile(t *testing.T, entry string) (Policy, []catalog.Problem) {
 
 func TestGateAndRemovedFeatures(t *testing.T) {
 	p, problems := readFile(t, `after: { environment: staging, healthyFor: "24:00:00" }`)
-	if want := (Gate{"staging", 24 * time.Hour}); p.After != want || len(problems) > 0 {
+	if want := (Gate{Environment: "staging", HealthyFor: 24 * time.Hour}); p.After != want || len(problems) > 0 {
 		t.Errorf("%+v, %v", p.After, problems)
 	}
 	value, err := p.Value()

@@ -119,7 +119,7 @@ func TestParseMeaning(t *testing.T) {
 		},
 		AutoRollback: true, AfterRollback: Approve, ForcePush: Approve, MinimumRiskLevelForApproval: catalog.RiskMedium,
 		HealthCheckTimeout: 90 * time.Second, StagingTimeout: 2 * time.Minute,
-		After: Gate{"staging", 24 * time.Hour}, RemovedFeaturesRisk: RemovedFeatures{0.25, catalog.RiskCritical},
+		After: Gate{Environment: "staging", HealthyFor: 24 * time.Hour}, RemovedFeaturesRisk: RemovedFeatures{0.25, catalog.RiskCritical},
 	}
 	got.Window.location = nil
 	if diff := cmp.Diff(want, got, cmp.AllowUnexported(Window{})); diff != "" {

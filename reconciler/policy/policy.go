@@ -211,7 +211,7 @@ func (p Policy) Value() (*pb.PolicyValue, error) {
 	}
 	var after *pb.GateValue
 	if p.After != (Gate{}) {
-		after = &pb.GateValue{Environment: p.After.Environment, HealthyForMs: p.After.HealthyFor.Milliseconds()}
+		after = &pb.GateValue{Environment: p.After.Environment, HealthyForMs: p.After.HealthyFor.Milliseconds(), Feeds: strings.Fields(p.After.Feeds)}
 	}
 	return &pb.PolicyValue{
 		RequiresApproval:         p.RequiresApproval,

@@ -218,6 +218,11 @@ func (t *tenure) deadline() int64 {
 			take(state.Passage(state.Deployment(id), now).Opens)
 		}
 	}
+	for _, gate := range state.Gates() {
+		if gate.HealthyFor > 0 {
+			take(now + gateLook)
+		}
+	}
 	if freeze := state.Meta().Freeze; freeze != nil {
 		take(freeze.Until)
 	}
@@ -239,6 +244,8 @@ func (t *tenure) carryOut(action leader.Action) {
 	switch {
 	case action.Question != nil:
 		t.ask(*action.Question, done)
+	case action.Review != nil:
+		t.review(*action.Review, done)
 	case action.Upload != nil:
 		t.upload(action.Upload, done)
 	default:

@@ -1,0 +1,96 @@
+package fsm
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Manifest returns the manifest of an environment's bundle, or nil until it is complete.
+func (s *State) Manifest(environment, digest string) *Manifest {
+	return s.manifest(environment, digest)
+}
+
+func (t *tables) manifest(environment, digest string) *Manifest {
+	if digest == "" { // nothing is active
+		return &Manifest{}
+	}
+	if m := t.manifests.get(join(environment, digest)); m != nil && len(m.Components) == int(m.Total) {
+		return m
+	}
+	return nil
+}
+
+// storeManifest takes one part of a manifest. The parts arrive in order, and the first one begins anew.
+func (c *change) storeManifest(command *pb.StoreManifest) (Result, error) {
+	env, err := c.environment(command.GetEnvironment())
+	if err != nil {
+		return Result{}, err
+	}
+	if !slices.Contains(env.Kept, command.GetDigest()) || c.manifest(env.Name, command.GetDigest()) != nil {
+		return Result{}, refuse(ClassExists, "not_needed", "environment %q needs no manifest of %s", env.Name, short(command.GetDigest()))
+	}
+	m := &Manifest{Environment: env.Name, Digest: command.GetDigest(), Total: command.GetTotal()}
+	if begun := c.manifests.get(join(m.Environment, m.Digest)); begun != nil && command.GetOffset() > 0 {
+		m.Components = slices.Clip(begun.Components)
+	}
+	if len(m.Components) != int(command.GetOffset()) {
+		return Result{}, refuse(ClassAborted, "chunk_out_of_order", "component %d of a manifest came when %d were there", command.GetOffset(), len(m.Components))
+	}
+	for _, v := range command.GetComponents() {
+		m.Components = append(m.Components, Component{Name: v.GetName(), Definition: v.GetDefinition(), Data: v.GetData()})
+	}
+	c.manifests.put(m)
+	c.reviewLater(env.Name)
+	return result(env, ""), nil
+}
+
+// dropManifests drops the manifests of bundles that an environment does not keep any more.
+func (c *change) dropManifests(env *Environment) {
+	for m := range c.manifests.all(env.Name + "\x00") {
+		if !slices.Contains(env.Kept, m.Digest) {
+			c.manifests.drop(join(m.Environment, m.Digest))
+		}
+	}
+}
+
+// ChangedComponents yields each component that differs between two lists, as it was and as it becomes. One that a list lacks
+// has only its name. The lists are sorted by name.
+func ChangedComponents(before, after []Component) iter.Seq2[Component, Component] {
+	return func(yield func(was, is Component) bool) {
+		for before, after := before, after; len(before)+len(after) > 0; {
+			var was, is Component
+			switch {
+			case len(after) == 0 || len(before) > 0 && before[0].Name < after[0].Name:
+				was, is, before = before[0], Component{Name: before[0].Name}, before[1:]
+			case len(before) == 0 || after[0].Name < before[0].Name:
+				was, is, after = Component{Name: after[0].Name}, after[0], after[1:]
+			default:
+				was, is, before, after = before[0], after[0], before[1:], after[1:]
+			}
+			if was != is && !yield(was, is) {
+				return
+			}
+		}
+	}
+}
+
+// removal stands for the definition of a component that is removed.
+const removal = "removed"
+
+// Has reports whether a digest that Brings returns is a part of the component.
+func (c Component) Has(digest string) bool {
+	return digest == orText(c.Definition, removal) || digest == c.Data
+}
+
+// Brings returns the digests of what is new in a component. Definition and data count separately, because environments
+// often share a file, and describe it differently.
+func (c Component) Brings(before Component) []string {
+	return slices.DeleteFunc([]string{orText(c.Definition, removal), c.Data}, func(digest string) bool {
+		return digest == "" || before.Has(digest)
+	})
+}
+
+func (c Component) isLayer() bool { return !strings.Contains(c.Name, " ") }

@@ -1,0 +1,242 @@
+package fsm
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// passageByContent is passage from the fourth format on.
+func (r rules) passageByContent(own, other *Environment, d *Deployment, now int64) Passage {
+	e := d.Evidence
+	switch {
+	case e == nil:
+		return Passage{}
+	case len(e.Rejected) > 0:
+		return Passage{Lost: true}
+	case e.Since == 0:
+		return Passage{Lost: r.lost(other, d)}
+	}
+	p := Passage{Replaced: len(e.Replaced) > 0 && !d.AfterReplaced}
+	since := other.healthySince(now)
+	if since == 0 {
+		return p
+	}
+	if now-r.observed >= healthSettles {
+		since = now
+	}
+	since = max(since, e.Since)
+	p.Opens, p.Healthy = since+d.Gate().HealthyFor, max(0, now-since)
+	// The evidence is not final during a verification or a rollback, nor before the leader has looked at a new head.
+	op := other.Operation
+	final := other.TrialIndex == other.Base().Activation && (op == nil || op.Kind == Deploy && op.Phase != Verifying) && d.Head == own.LatestCommit
+	over := now >= p.Opens && other.AilingSince == 0 && final
+	p.Open, p.Asks = over && !p.Replaced, over && p.Replaced
+	return p
+}
+
+// noteUnobserved restarts the time at all gates if no leader has written anything for as long as an outage lasts.
+func (c *change) noteUnobserved() {
+	if c.meta.Format < FourthFormat || c.now()-c.base.meta.Now < healthSettles {
+		return
+	}
+	for known := range c.environments.all("") {
+		if known.HealthySince != 0 {
+			env := *known
+			env.HealthySince = c.now()
+			c.environments.put(&env)
+		}
+	}
+}
+
+// observeGates moves the replicated clock, and looks at the gates whose time may be over.
+func (c *change) observeGates(command *pb.ObserveGates) (Result, error) {
+	if c.now() < command.GetDueMs() {
+		return Result{}, refuse(ClassAborted, "not_due", "the replicated clock has not reached that time")
+	}
+	for env := range c.environments.all("") {
+		for d := range c.waiting(env) {
+			if c.rules().passage(d, c.now()).Asks {
+				c.reviewLater(env.Name)
+			}
+		}
+	}
+	return Result{}, nil
+}
+
+// observeAncestry supersedes a deployment at a gate whose commit has left the branch.
+func (c *change) observeAncestry(command *pb.ObserveAncestry) (Result, error) {
+	d, env, err := c.deployment(command.GetDeploymentId())
+	if err != nil {
+		return Result{}, err
+	}
+	if command.GetHead() != env.LatestCommit || !d.AncestryUnknown(env) {
+		return Result{}, refuse(ClassAborted, "stale_head", "deployment %s or its branch has moved on", d.ID)
+	}
+	d.Head = env.LatestCommit
+	if !command.GetOnBranch() {
+		if err := c.move(d, Superseded, "commit "+short(d.Commit)+" is not on the branch any more, which is at "+short(d.Head)); err != nil {
+			return Result{}, err
+		}
+		c.unwait(env, d.ID)
+		env.Sequence++
+	}
+	c.deployments.put(d)
+	c.retain(env)
+	c.touch(env)
+	return result(env, d.ID), nil
+}
+
+// AncestryUnknown reports whether a deployment waits at a gate, and the branch may have dropped its commit.
+func (d *Deployment) AncestryUnknown(env *Environment) bool {
+	return d.State.Waiting() && d.Gate() != nil && !d.Overridden && d.Head != env.LatestCommit
+}
+
+// Gates yields the environments that have a gate, with that of the policy in force or those of their first deployments.
+func (s *State) Gates() iter.Seq2[*Environment, *Gate] { return s.gates(s.meta.Settings) }
+
+func (t *tables) gates(settings *Settings) iter.Seq2[*Environment, *Gate] {
+	return func(yield func(*Environment, *Gate) bool) {
+		for i := 0; settings != nil && i < len(settings.Environments); i++ {
+			env, policy := t.environments.get(settings.Environments[i].Name), settings.Environments[i].Policy
+			if env.Active != nil && env.Active.Policy != nil {
+				policy = env.Active.Policy
+			}
+			if policy != nil && policy.After != nil {
+				if !yield(env, policy.After) {
+					return
+				}
+				continue
+			}
+			for d := range waiting(t.deployments.get, env) {
+				if gate := d.Gate(); gate != nil && !yield(env, gate) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// reviewLater notes that the gates before and behind an environment have to be looked at when the command is done.
+func (c *change) reviewLater(environment string) {
+	if c.meta.Format < FourthFormat || c.manifests.len() == 0 {
+		return
+	}
+	if c.unreviewed == nil {
+		c.unreviewed = map[string]bool{}
+	}
+	c.unreviewed[environment] = true
+}
+
+func (c *change) reviewAllLater() {
+	for env := range c.environments.all("") {
+		c.reviewLater(env.Name)
+	}
+}
+
+// reviewGates brings trials and evidence up to date at the end of a command, so that no state has any that are behind.
+func (c *change) reviewGates() error {
+	if len(c.unreviewed) == 0 {
+		return nil
+	}
+	changed := maps.Clone(c.unreviewed)
+	followers := map[string][]string{}
+	for env, gate := range c.gates(c.meta.Settings) {
+		if changed[env.Name] || changed[gate.Environment] {
+			followers[gate.Environment] = append(followers[gate.Environment], env.Name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(followers)) {
+		if other := c.environments.get(name); other != nil && (changed[name] || other.TrialIndex != other.Base().Activation) {
+			c.updateTrials(other)
+		}
+		reader := &trialReader{c: c, environment: name, used: map[periodKey]bool{}}
+		for _, follower := range followers[name] {
+			if err := c.reviewGate(*c.environments.get(follower), reader); err != nil {
+				return err
+			}
+		}
+		if changed[name] { // else not all followers were looked at
+			c.trimTrials(name, reader.used)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(changed)) {
+		c.dropManifests(c.environments.get(name))
+	}
+	return nil
+}
+
+// reviewGate weighs the deployments of an environment that wait for the reader's environment.
+func (c *change) reviewGate(env Environment, reader *trialReader) error {
+	for known := range c.waiting(&env) {
+		if gate := known.Gate(); gate == nil || gate.Environment != reader.environment {
+			continue
+		}
+		d := *known
+		if d.Commit == env.LatestCommit {
+			d.Head = d.Commit
+		}
+		crossed := c.cross(&d)
+		d.Evidence = reader.evidence(&env, &d)
+		if err := c.askAfterReplaced(&env, &d); err != nil {
+			return err
+		}
+		if !crossed && d.AfterReplaced == known.AfterReplaced && d.Head == known.Head && d.Evidence.equal(known.Evidence) {
+			continue
+		}
+		updated := env
+		c.deployments.put(&d)
+		c.touch(&updated)
+	}
+	return nil
+}
+
+// askAfterReplaced asks for an approval when the time of a deployment is over and the other environment has replaced one of
+// its changes. It takes the question back if that environment returns to them.
+func (c *change) askAfterReplaced(env *Environment, d *Deployment) error {
+	switch {
+	case c.rules().passage(d, c.now()).Asks:
+		d.AfterReplaced = true
+		return c.askAgain(env, d, d.Gate().Environment+" replaced "+strings.Join(d.Evidence.ReplacedNames(), ", ")+" before the time was over")
+	case d.AfterReplaced && d.Evidence != nil && len(d.Evidence.Replaced) == 0:
+		d.AfterReplaced = false
+		return c.dropReasons(env, d)
+	}
+	return nil
+}
+
+// ReplacedNames returns the names of the components in Replaced.
+func (e *Evidence) ReplacedNames() (names []string) {
+	for _, r := range e.Replaced {
+		names = append(names, r.Name)
+	}
+	return names
+}
+
+// supersedeAtGate leaves three deployments at a gate: the newest, the oldest that can still pass unaided, and the newest
+// approved one. If none is approved, that place goes to the oldest that will ask because it was replaced: on a branch that
+// replaces everything in time, nobody would be asked otherwise.
+func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
+	var unaided, approved, replaced string
+	for _, d := range slices.SortedFunc(c.waiting(env), byOrdinal) {
+		switch p := c.rules().passage(d, c.now()); {
+		case p.Lost || p.Unfit:
+		case p.Replaced || d.AfterReplaced && d.State != Pending:
+			replaced = orText(replaced, d.ID)
+		default:
+			unaided = orText(unaided, d.ID)
+		}
+		if d.State == Pending && (d.Required > 0 || d.Overridden) {
+			approved = d.ID
+		}
+	}
+	return c.supersedeWhere(env, by, func(d *Deployment) bool {
+		return d.Ordinal < by.Ordinal && d.ID != unaided && d.ID != orText(approved, replaced)
+	})
+}
+
+func byOrdinal(a, b *Deployment) int { return cmp.Compare(a.Ordinal, b.Ordinal) }

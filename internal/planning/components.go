@@ -1,0 +1,133 @@
+package planning
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+// ErrNotKept means that a state does not have a bundle.
+var ErrNotKept = errors.New("the bundle is not kept")
+
+// Stored parses a bundle of a state. The digest "" stands for an environment that serves nothing.
+func Stored(state *fsm.State, environment, digest string) (Version, error) {
+	if digest == "" {
+		return Version{}, nil
+	}
+	stored := state.Bundle(digest)
+	if stored == nil {
+		return Version{}, ErrNotKept
+	}
+	b, err := content.Unpack(stored.Compressed, stored.RawSize)
+	if err != nil {
+		return Version{}, err
+	}
+	return VersionOf(environment, "", b)
+}
+
+// Components returns what a version consists of, sorted by name. The digests do not depend on the environment, nor on
+// where something is written.
+func (v Version) Components() []fsm.Component {
+	if v.Model == nil {
+		return nil
+	}
+	settings := v.Model.Settings
+	settings.Sources, settings.Overridden = nil, nil
+	list := []fsm.Component{{Name: "the settings", Definition: digest(settings, v.Model.About)}}
+	if len(v.Policy) > 0 {
+		list = append(list, fsm.Component{Name: "the policy", Definition: digest(string(v.Policy))})
+	}
+	sources := make(map[string]catalog.DataSource, len(v.Model.DataSources))
+	for _, s := range v.Model.DataSources {
+		sources[s.ID] = s
+		if s.Data.SHA256 == "" { // each environment has a database of its own, which says nothing about the layers
+			list = append(list, fsm.Component{Name: "data source " + strings.ToLower(s.ID), Definition: digest(s.Type, s.ConnectionString)})
+		}
+	}
+	for _, service := range v.Model.Services {
+		for _, layer := range service.Layers {
+			source := sources[layer.DataSource]
+			layer.Field = ""
+			if source.Data.SHA256 != "" {
+				layer.DataSource = ""
+			}
+			list = append(list, fsm.Component{Name: strings.ToLower(layer.ID), Definition: digest(layer, source.Type, source.Options), Data: dataDigest(source)})
+		}
+		service.Layers = nil
+		list = append(list, fsm.Component{Name: "service " + strings.ToLower(service.ID), Definition: digest(service)})
+	}
+	slices.SortFunc(list, func(a, b fsm.Component) int { return cmp.Compare(a.Name, b.Name) })
+	return list
+}
+
+// dataDigest leaves out the paths, so that files which are copied to another environment stay the same.
+func dataDigest(source catalog.DataSource) string {
+	if source.Data.SHA256 == "" {
+		return ""
+	}
+	files := source.Files
+	if len(files) == 0 {
+		files = []catalog.DataFile{source.Data}
+	}
+	hashes := make([]string, len(files))
+	for i, file := range files {
+		hashes[i] = file.SHA256
+	}
+	return digest(hashes)
+}
+
+func digest(values ...any) string {
+	sum := sha256.New()
+	for _, value := range values {
+		writeValue(sum, reflect.ValueOf(value))
+	}
+	return hex.EncodeToString(sum.Sum(nil)[:16])
+}
+
+// writeValue writes all fields but positions and zeros. So a new field of the model counts without being named here, and
+// changes no digest that an earlier build has stored.
+func writeValue(w io.Writer, v reflect.Value) {
+	fmt.Fprint(w, "(")
+	switch v.Kind() {
+	case reflect.Struct:
+		for i := range v.NumField() {
+			if field := v.Field(i); !field.IsZero() && field.Type() != reflect.TypeFor[catalog.Position]() {
+				fmt.Fprint(w, v.Type().Field(i).Name)
+				writeValue(w, field)
+			}
+		}
+	case reflect.Slice:
+		for i := range v.Len() {
+			writeValue(w, v.Index(i))
+		}
+	case reflect.Pointer:
+		writeValue(w, v.Elem())
+	default: // fmt sorts the keys of maps
+		fmt.Fprintf(w, "%q", fmt.Sprint(v))
+	}
+	fmt.Fprint(w, ")")
+}
+
+// SharedChanges names the components in which two versions bring the same change to a third one.
+func SharedChanges(base, one, other Version) (names []string) {
+	served, brings := base.Components(), map[string][]string{}
+	for was, is := range fsm.ChangedComponents(served, one.Components()) {
+		brings[is.Name] = is.Brings(was)
+	}
+	for _, is := range fsm.ChangedComponents(served, other.Components()) {
+		if slices.ContainsFunc(brings[is.Name], is.Has) {
+			names = append(names, is.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,155 @@
+package leader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Review is a question about something on record whose answer takes too long for Plan, because bundles or the repository
+// have to be read. The watcher of Branch answers it.
+type Review struct {
+	Branch string
+
+	kind        reviewKind
+	environment string
+	// object is the id of a deployment, or the digest of a bundle.
+	object string
+}
+
+type reviewKind string
+
+const (
+	reviewPlan     reviewKind = "plan"
+	reviewAncestry reviewKind = "ancestry"
+	reviewManifest reviewKind = "manifest"
+)
+
+const (
+	// manifestPart is the number of components in one command.
+	manifestPart = 500
+	// reviewPause is the pause after a review that failed, because another attempt may start a fetch.
+	reviewPause = 5 * time.Second
+)
+
+func (r Review) key() string { return string(r.kind) + "/" + r.environment + "/" + r.object }
+
+// readFunc reads the repository.
+type readFunc = func(gitsync.Request) (*gitsync.Reading, error)
+
+// Review returns the commands that answer a review, in their order. There are none if the state has moved on.
+func (w *BranchWatcher) Review(state *fsm.State, r Review, read func(gitsync.Request) (*gitsync.Reading, error)) ([]*pb.Payload, error) {
+	env, d := state.Environment(r.environment), state.Deployment(r.object)
+	switch {
+	case r.kind == reviewManifest:
+		return manifestCommands(state, r.environment, r.object)
+	case d != nil && r.kind == reviewPlan && state.PlanStale(d):
+		m, err := w.replan(state, env, d, read)
+		return []*pb.Payload{{Command: &pb.Payload_ReplanDeployment{ReplanDeployment: m}}}, err
+	case d != nil && r.kind == reviewAncestry && d.AncestryUnknown(env):
+		onBranch, err := w.onBranch(state, env, d, read)
+		m := &pb.ObserveAncestry{DeploymentId: d.ID, Head: env.LatestCommit, OnBranch: onBranch}
+		return []*pb.Payload{{Command: &pb.Payload_ObserveAncestry{ObserveAncestry: m}}}, err
+	}
+	return nil, nil
+}
+
+func manifestCommands(state *fsm.State, environment, digest string) (commands []*pb.Payload, err error) {
+	version, err := planning.Stored(state, environment, digest)
+	if errors.Is(err, planning.ErrNotKept) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	components := version.Components()
+	for part := range slices.Chunk(components, manifestPart) {
+		m := &pb.StoreManifest{Environment: environment, Digest: digest, Offset: uint32(len(commands) * manifestPart), Total: uint32(len(components))}
+		for _, c := range part {
+			m.Components = append(m.Components, &pb.ComponentValue{Name: c.Name, Definition: c.Definition, Data: c.Data})
+		}
+		commands = append(commands, &pb.Payload{Command: &pb.Payload_StoreManifest{StoreManifest: m}})
+	}
+	return commands, nil
+}
+
+// onBranch reports whether the head on record descends from the commit of a deployment.
+func (w *BranchWatcher) onBranch(state *fsm.State, env *fsm.Environment, d *fsm.Deployment, read readFunc) (bool, error) {
+	reading, err := read(w.request(state, env.Name, env.LatestCommit, d.Commit))
+	if err == nil {
+		return reading.Relation != gitsync.Rewritten, nil
+	}
+	if gitsync.KindOf(err) != gitsync.Content {
+		return false, err
+	}
+	// The files of the head are refused, but its history is there. An ancestor has no commit that the head lacks.
+	reading, err = read(w.request(state, env.Name, d.Commit, env.LatestCommit))
+	if errors.Is(err, gitsync.ErrCommitNotFound) {
+		return false, nil
+	}
+	return err == nil && len(reading.Contributors) == 0, err
+}
+
+// fork returns a watcher with the same configuration for another goroutine.
+func (w *BranchWatcher) fork() *BranchWatcher {
+	forked := *w
+	forked.models, forked.known = map[string]*baseline{}, map[string]*Candidate{}
+	return &forked
+}
+
+// reviewer answers reviews beside a poller. Only the reads are done by the poller's goroutine, which owns the repository.
+type reviewer struct {
+	// template is never changed.
+	template *BranchWatcher
+	reads    chan func(Repository)
+	// stopped is closed when the poller ends.
+	stopped <-chan struct{}
+}
+
+var errPollerStopped = errors.New("the settings changed, or the term ended")
+
+func (r *reviewer) read(ctx context.Context, request gitsync.Request) (reading *gitsync.Reading, err error) {
+	done := make(chan struct{})
+	err = fmt.Errorf("%w: the repository is not open", gitsync.ErrUnavailable)
+	select {
+	case r.reads <- func(repository Repository) {
+		defer close(done)
+		if repository != nil {
+			repository.ReadEach(ctx, []gitsync.Request{request}, func(_ int, found *gitsync.Reading, failure error) { reading, err = found, failure })
+		}
+	}:
+		<-done
+		return reading, err
+	case <-r.stopped:
+		return nil, errPollerStopped
+	}
+}
+
+// review answers a review, and proposes the answer.
+func (t *tenure) review(ctx context.Context, by *reviewer, r Review) func() {
+	commands, err := by.template.fork().Review(t.Store.State(), r, func(request gitsync.Request) (*gitsync.Reading, error) {
+		return by.read(ctx, request)
+	})
+	select {
+	case <-by.stopped: // a comparison may have been cut short
+		return nil
+	default:
+	}
+	if err != nil {
+		t.Logger.WarnContext(ctx, "a deployment has to wait, because something cannot be read", "review", r.key(), "error", err)
+		pause(ctx, reviewPause)
+		return nil
+	}
+	for _, command := range commands {
+		if t.proposal(ctx, r.key(), command) == nil {
+			return nil
+		}
+	}
+	return func() {}
+}
