@@ -142,6 +142,12 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	if t.turnsAway(id, target) {
 		return errMoving
 	}
+	return sendInBatches(args, resp, func(batch *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+		return t.replicate(id, target, batch, resp)
+	})
+}
+
+func (t *transport) replicate(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	err := t.append(id, target, args, resp)
 	if err == nil || !t.awaitPeer(id, target, time.Now()) {
 		return err
