@@ -213,6 +213,15 @@ func (n *Node) Conn(nodeID string) (grpc.ClientConnInterface, error) {
 	return n.dial(nodeID)
 }
 
+// DataConn is like Conn, for data files. It is a connection of its own, so that no command waits behind a file.
+func (n *Node) DataConn(nodeID string) (grpc.ClientConnInterface, error) {
+	address := n.grpcAddress(nodeID)
+	if address == "" {
+		return nil, fmt.Errorf("%w: %s", ErrUnknownNode, nodeID)
+	}
+	return n.peers.connFor("data/"+nodeID, nodeID, address)
+}
+
 func (n *Node) dial(nodeID string) (*grpc.ClientConn, error) {
 	address := n.grpcAddress(nodeID)
 	if address == "" {

@@ -52,9 +52,14 @@ func newPeers(cfg *Config, who peerPolicy) *peers {
 // conn returns the connection to a node; it is made when it is first used.
 // A node has one address at a time: the connection to the one before is closed.
 func (p *peers) conn(id, address string) (*grpc.ClientConn, error) {
+	return p.connFor(id, id, address)
+}
+
+// connFor is like conn, for the connection that is kept under a key.
+func (p *peers) connFor(key, id, address string) (*grpc.ClientConn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	c, err := p.keep(id, id, address)
+	c, err := p.keep(key, id, address)
 	if err != nil {
 		return nil, err
 	}

@@ -45,6 +45,9 @@ func (c *change) restoreData(before *State) {
 		}
 		again := *gone
 		again.RemovedIndex = c.entry.Index
+		if saved := c.base.dataFiles.get(gone.SHA256); saved != nil && again.Path == "" {
+			again.Path, again.Size = saved.Path, saved.Size
+		}
 		c.dataFiles.put(&again)
 		if saved := c.base.dataFiles.get(gone.SHA256); saved == nil || saved.RemovedAtMs == 0 { // else the audit of the backup has it
 			c.audit("data.remove", "", gone.SHA256, gone.Reason, "removed by "+gone.RemovedBy+" before the restore")

@@ -100,6 +100,11 @@ func (s *clusters) RemoveServer(ctx context.Context, r *pb.RemoveServerRequest) 
 		return nil, err
 	}
 	id, _ := s.requestID(ctx, r.GetRequestId())
+	if !r.GetForce() {
+		if err := s.checkLastHolder(ctx, r.GetId()); err != nil {
+			return nil, err
+		}
+	}
 	index, err := s.Membership.Remove(ctx, s.callerOf(ctx), r.GetId())
 	if err != nil {
 		return nil, s.changeFailed(s.suggestNode(err, r.GetId()), id)

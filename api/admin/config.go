@@ -58,6 +58,8 @@ type Config struct {
 	Previews Previews
 	// Compare says how the features of the layers change that read files of the repository. Nil: only configurations are compared.
 	Compare Compare
+	// Data has the data files. Nil: only those in the state can be compared, saved and restored.
+	Data DataStore
 	// Debug collects the files of a support bundle about this node. It may be nil.
 	Debug Collect
 	// Denied is called for each denied call. known says whether the caller was identified. It may be nil.

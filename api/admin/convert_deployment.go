@@ -82,13 +82,14 @@ func addNodes(m *pb.Deployment, state *fsm.State, d *fsm.Deployment) {
 		participants[p.NodeID] = p
 	}
 	for n := range state.Nodes() {
-		progress := &pb.NodeProgress{NodeId: n.ID, Unavailable: !n.Available}
+		progress := &pb.NodeProgress{NodeId: n.ID, Unavailable: !n.Available, Data: stagingProgress(env.Operation, d.ID, n.ID)}
 		if served, ok := n.Serving(d.Environment); ok {
 			progress.ServedIndex = served.Index
 		}
 		if p, ok := participants[n.ID]; ok {
 			progress.Participant, progress.Problems = true, p.Problems
-			progress.Staged, progress.Rejected = p.Staged == fsm.AnswerYes, p.Staged == fsm.AnswerNo
+			progress.Staged, progress.Rejected = p.Staged == fsm.AnswerYes, p.Staged == fsm.AnswerNo && !p.Abstained
+			progress.Abstained = p.Abstained
 			progress.Verified = p.Verified == fsm.AnswerYes
 		}
 		m.Nodes = append(m.Nodes, progress)

@@ -118,6 +118,9 @@ func (s *deployments) features(ctx context.Context, state *fsm.State) features {
 			return nil // nobody waits any more
 		}
 		return s.Compare(ctx, before, after, func(sha256 string) io.WriterTo {
+			if s.Data != nil {
+				return s.Data.File(ctx, sha256)
+			}
 			if file := state.DataFile(sha256); file != nil && file.Complete() {
 				return file
 			}

@@ -227,7 +227,7 @@ func (h *Handler) environments(ctx context.Context, environment string, after ui
 }
 
 func (h *Handler) deployments(ctx context.Context, environment string, after uint64) (receive, error) {
-	watch, err := pb.NewDeploymentServiceClient(h.config.Conn).WatchDeployments(ctx, &pb.WatchDeploymentsRequest{Environment: environment, AfterIndex: after})
+	watch, err := pb.NewDeploymentServiceClient(h.config.Conn).WatchDeployments(ctx, &pb.WatchDeploymentsRequest{Environment: environment, AfterIndex: after, Progress: true})
 	return func() (string, proto.Message, uint64, error) {
 		m, err := watch.Recv()
 		return eventDeployment, m, m.GetIndex(), err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"time"
 
@@ -21,7 +22,9 @@ type Config struct {
 	// ClusterName and NodeID are part of the files' names.
 	ClusterName, NodeID string
 	// Read returns a state that holds everything that was acknowledged.
-	Read   func(ctx context.Context) (*fsm.State, error)
+	Read func(ctx context.Context) (*fsm.State, error)
+	// Write writes a state with its data files. If it is nil, only states that have all their files can be saved.
+	Write  func(ctx context.Context, w io.Writer, state *fsm.State) error
 	Now    func() time.Time
 	Logger *slog.Logger
 }

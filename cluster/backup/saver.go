@@ -58,6 +58,11 @@ func New(cfg Config) (*Saver, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
+	if cfg.Write == nil {
+		cfg.Write = func(_ context.Context, w io.Writer, state *fsm.State) error {
+			return fsm.WriteBackup(w, state, func(io.Writer, *fsm.DataFile) error { return fsm.ErrDetached })
+		}
+	}
 	return &Saver{cfg: cfg, status: Status{Directory: cfg.Directory, Interval: cfg.Interval}}, nil
 }
 
@@ -154,7 +159,7 @@ func (s *Saver) save(ctx context.Context, now time.Time) (size int64, err error)
 	}
 	path := filepath.Join(s.cfg.Directory, fileName(s.cfg.ClusterName, s.cfg.NodeID, now, state.Index()))
 	err = durable.Write(path, func(file durable.File) error {
-		if err := fsm.WriteSnapshot(file, state); err != nil {
+		if err := s.cfg.Write(ctx, file, state); err != nil {
 			return err
 		}
 		if _, err := file.Seek(0, io.SeekStart); err != nil {

@@ -190,6 +190,9 @@ func environmentsAttention(environments []view.Environment) []string {
 func environmentAttention(e view.Environment) []string {
 	var lines []string
 	say := func(format string, args ...any) { lines = append(lines, e.Name+": "+fmt.Sprintf(format, args...)) }
+	for _, warning := range e.DataWarnings {
+		say("%s", warning)
+	}
 	switch {
 	case e.PollError == "":
 	case strings.Contains(e.PollError, leader.WaitsForUpgrade):

@@ -44,7 +44,7 @@ because its Cluster.Join names a member. Use this command for a node without suc
 
 func newClusterRemoveCommand(s *session) *cobra.Command {
 	var write writeFlags
-	var yes bool
+	var yes, force bool
 	command := &cobra.Command{
 		Use:   "remove NODE",
 		Short: "Remove a node from the cluster",
@@ -58,7 +58,7 @@ Removing a voter changes how many nodes may fail, so it asks first.`,
 					return err
 				}
 			}
-			request := &pb.RemoveServerRequest{RequestId: write.id(), Id: args[0]}
+			request := &pb.RemoveServerRequest{RequestId: write.id(), Id: args[0], Force: force}
 			return s.reconfigure(cmd.Context(), args[0], "was removed", func(ctx context.Context, c *client.Client) (uint64, error) {
 				answer, err := c.Cluster().RemoveServer(ctx, request)
 				return answer.GetAppliedIndex(), err
@@ -66,6 +66,7 @@ Removing a voter changes how many nodes may fail, so it asks first.`,
 		},
 	}
 	command.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	command.Flags().BoolVar(&force, "force", false, "remove it even if no other node has some of its data files")
 	write.register(command.Flags())
 	return command
 }

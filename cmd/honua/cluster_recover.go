@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/logging"
 	"github.com/honua-io/honua-gitops/internal/tlsfiles"
+	"github.com/honua-io/honua-gitops/reconciler/node"
 )
 
 // recoveredView is the answer of `cluster recover`.
@@ -27,6 +28,8 @@ type recoveredView struct {
 	LostServers   []string `json:"lostServers"`
 	AppliedIndex  uint64   `json:"appliedIndex"`
 	StateHash     string   `json:"stateHash"`
+	// MissingData are the data files that only lost nodes have, each with its SHA-256 and its path.
+	MissingData []string `json:"missingData,omitempty"`
 }
 
 func newClusterRecoverCommand(s *session) *cobra.Command {
@@ -161,7 +164,16 @@ data directories that they have, they set their logs aside and join %[1]s.
 		NodeID: id, DataDirectory: directory, ClusterID: done.ClusterID, LostServers: lost,
 		AppliedIndex: done.AppliedIndex, StateHash: fmt.Sprintf("%x", done.StateHash),
 	}
+	for _, f := range done.MissingData {
+		shown.MissingData = append(shown.MissingData, f.SHA256+" "+f.Path)
+	}
 	return s.print(shown, func(w io.Writer) error {
+		if len(shown.MissingData) > 0 {
+			fmt.Fprintf(w, "%s lacks these data files. Copy each into %s, with its SHA-256 as its name:\n", id, filepath.Join(directory, node.DataFolder))
+		}
+		for _, file := range shown.MissingData {
+			fmt.Fprintln(w, " ", safe(file))
+		}
 		_, err := fmt.Fprintf(w, "%[1]s is the only member now, at index %[2]d.\n"+
 			"Next: start it, then the others, on empty data directories or on those that they have: they join as learners and vote after about ten seconds.\n"+
 			"Never start the others while %[1]s does not run.\n", id, done.AppliedIndex)

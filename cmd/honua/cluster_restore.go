@@ -20,12 +20,17 @@ import (
 // parts that have arrived. Nothing has changed then, and the file can be sent again.
 const restoreTries = 3
 
+// slowestSpread is how many bytes of a backup reach the other nodes in a second, at the least.
+const slowestSpread = 100 << 10
+
 // restoredView is the answer of `cluster snapshot restore`.
 type restoredView struct {
 	File         string `json:"file"`
 	Epoch        uint64 `json:"epoch"`
 	Environments uint32 `json:"environments"`
 	AppliedIndex uint64 `json:"appliedIndex"`
+	// MissingData names the data files that active versions need and do not get.
+	MissingData []string `json:"missingData,omitempty"`
 }
 
 func newSnapshotRestoreCommand(s *session) *cobra.Command {
@@ -94,8 +99,12 @@ func (s *session) restoreSnapshot(ctx context.Context, path string, tries int, h
 		return err
 	}
 	shown := restoredView{File: path, Epoch: answer.GetEpoch(), Environments: answer.GetEnvironments(), AppliedIndex: answer.GetAppliedIndex()}
+	shown.MissingData = answer.GetMissingData()
 	return s.print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s is restored at index %d: epoch %d, %s activated again\n", path, shown.AppliedIndex, shown.Epoch, count(int(shown.Environments), "environment"))
+		for _, missing := range shown.MissingData {
+			fmt.Fprintln(w, safe(missing))
+		}
 		return err
 	})
 }
@@ -115,7 +124,7 @@ func (s *session) sendSnapshot(ctx context.Context, file io.ReadSeeker, header *
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.flags.forOutcome())
+	ctx, extend, cancel := s.whileProgressing(ctx)
 	defer cancel()
 	stream, err := c.Cluster().RestoreSnapshot(ctx)
 	if err != nil {
@@ -130,6 +139,7 @@ func (s *session) sendSnapshot(ctx context.Context, file io.ReadSeeker, header *
 		} else if err != nil {
 			return nil, err
 		}
+		extend(0)
 		n, err := file.Read(part)
 		if errors.Is(err, io.EOF) {
 			break
@@ -139,5 +149,7 @@ func (s *session) sendSnapshot(ctx context.Context, file io.ReadSeeker, header *
 		}
 		message = &pb.RestoreSnapshotRequest{Data: part[:n]}
 	}
-	return stream.CloseAndRecv()
+	extend(time.Duration(header.GetSize()/slowestSpread) * time.Second)
+	answer, err := stream.CloseAndRecv()
+	return answer, stalled(ctx, err)
 }

@@ -56,7 +56,10 @@ protect it as you protect the repository.`,
 			if err := s.saveSnapshot(cmd.Context(), args[0], read); err != nil {
 				return err
 			}
-			return s.inspectSnapshot(args[0])
+			if err := s.inspectSnapshot(args[0]); !errors.Is(err, fsm.ErrSnapshotFormat) {
+				return err
+			}
+			return s.printLaterSnapshot(args[0])
 		},
 	}
 	read.register(command.Flags())
@@ -68,7 +71,7 @@ func (s *session) saveSnapshot(ctx context.Context, path string, read readFlags)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.flags.forOutcome())
+	ctx, extend, cancel := s.whileProgressing(ctx)
 	defer cancel()
 	stream, err := c.Cluster().SaveSnapshot(ctx, &pb.SaveSnapshotRequest{Consistency: read.consistency()})
 	if err != nil {
@@ -81,8 +84,9 @@ func (s *session) saveSnapshot(ctx context.Context, path string, read readFlags)
 				break
 			}
 			if err != nil {
-				return err
+				return stalled(ctx, err)
 			}
+			extend(0)
 			if _, err := file.Write(part.GetData()); err != nil {
 				return err
 			}
@@ -91,12 +95,54 @@ func (s *session) saveSnapshot(ctx context.Context, path string, read readFlags)
 	})
 }
 
-// checkSnapshot reads a snapshot again after it was written, so that only a file that can be restored is kept.
+// checkSnapshot reads a snapshot again after it was written, so that only a file that can be restored is kept. Of a
+// later format it checks only the checksum, so that a nightly job survives an upgrade of the cluster.
 func checkSnapshot(file io.ReadSeeker) error {
+	size, err := file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return err
+	}
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	_, err := fsm.ReadSnapshotInfo(file)
+	if _, err := fsm.ReadSnapshotInfo(file); !errors.Is(err, fsm.ErrSnapshotFormat) {
+		return err
+	}
+	if _, err := file.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	return fsm.VerifySnapshot(file, size)
+}
+
+// printLaterSnapshot says what is known of a file that checkSnapshot has accepted by its checksum.
+func (s *session) printLaterSnapshot(path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	return s.print(snapshotView{File: path, Size: info.Size(), Records: map[string]uint64{}}, func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "%s is whole: %d bytes, in a later format: inspect and restore it with the cluster's version of honua\n", path, info.Size())
+		return err
+	})
+}
+
+// whileProgressing bounds the transfer of a backup, which may have any size. Unless --timeout is given, each call of
+// extend grants the usual time again, and some more.
+func (s *session) whileProgressing(ctx context.Context) (_ context.Context, extend func(more time.Duration), cancel func()) {
+	if s.flags.timeout > 0 {
+		ctx, cancel = context.WithTimeout(ctx, s.flags.timeout)
+		return ctx, func(time.Duration) {}, cancel
+	}
+	ctx, end := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(waitTimeout, func() { end(fmt.Errorf("%w: the backup has stopped moving, and the outcome is unknown", errTimeout)) })
+	return ctx, func(more time.Duration) { timer.Reset(waitTimeout + more) }, func() { timer.Stop(); end(nil) }
+}
+
+// stalled replaces the error of a call that whileProgressing has ended.
+func stalled(ctx context.Context, err error) error {
+	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errTimeout) {
+		return cause
+	}
 	return err
 }
 

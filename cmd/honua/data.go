@@ -1,14 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -41,6 +44,12 @@ type dataFileView struct {
 	Size     int64  `json:"size"`
 	Path     string `json:"path"`
 	Contents uint32 `json:"contents"`
+	// Commit is the oldest of the kept versions with the file.
+	Commit       string   `json:"commit,omitempty"`
+	CommittedAt  string   `json:"committedAt,omitempty"`
+	Environments []string `json:"environments"`
+	// Nodes are those that have the file.
+	Nodes []string `json:"nodes"`
 	// RemovedBy, RemovedAt and Reason are set if somebody removed the file.
 	RemovedBy string `json:"removedBy,omitempty"`
 	RemovedAt string `json:"removedAt,omitempty"`
@@ -66,15 +75,7 @@ func newDataListCommand(s *session) *cobra.Command {
 			}
 			list := newDataView(answer)
 			return s.print(list, func(w io.Writer) error {
-				t := newTable(w, "SHA256", "BYTES", "VERSIONS", "PATH")
-				for _, f := range list.Files {
-					path := f.Path
-					if f.RemovedAt != "" {
-						path += " (removed by " + f.RemovedBy + ": " + f.Reason + ")"
-					}
-					t.row(f.SHA256, fmt.Sprint(f.Size), fmt.Sprint(f.Contents), safe(path))
-				}
-				if err := t.flush(); err != nil {
+				if err := printDataFiles(w, list.Files); err != nil {
 					return err
 				}
 				if _, err := fmt.Fprintf(w, "%d of %d bytes are in use (GitOps.Limits.MaxDataBytes)\n", list.Bytes, list.MaxBytes); err != nil {
@@ -89,6 +90,22 @@ func newDataListCommand(s *session) *cobra.Command {
 			})
 		},
 	}
+}
+
+func printDataFiles(w io.Writer, files []dataFileView) error {
+	t := newTable(w, "SHA256", "BYTES", "VERSIONS", "PATH", "COMMIT", "DATE", "ENVIRONMENTS", "NODES")
+	byAge := func(a, b dataFileView) int {
+		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(b.CommittedAt, a.CommittedAt))
+	}
+	for _, f := range slices.SortedStableFunc(slices.Values(files), byAge) {
+		path := f.Path
+		if f.RemovedAt != "" {
+			path += " (removed by " + f.RemovedBy + ": " + f.Reason + ")"
+		}
+		t.row(f.SHA256, fmt.Sprint(f.Size), fmt.Sprint(f.Contents), safe(path), view.Short(f.Commit), f.CommittedAt,
+			safe(strings.Join(f.Environments, ",")), fmt.Sprint(len(f.Nodes)))
+	}
+	return t.flush()
 }
 
 func (s *session) listData(ctx context.Context) (answer *pb.ListDataFilesResponse, err error) {
@@ -112,6 +129,10 @@ func newDataView(answer *pb.ListDataFilesResponse) dataView {
 	for _, f := range answer.GetFiles() {
 		shown := dataFileView{
 			SHA256: f.GetSha256(), Size: f.GetSize(), Path: f.GetPath(), Contents: f.GetContents(), RemovedBy: f.GetRemovedBy(), Reason: f.GetReason(),
+			Commit: f.GetCommit(), Environments: append([]string{}, f.GetEnvironments()...), Nodes: append([]string{}, f.GetNodes()...),
+		}
+		if f.GetCommittedAtMs() != 0 {
+			shown.CommittedAt = time.UnixMilli(f.GetCommittedAtMs()).UTC().Format(time.RFC3339)
 		}
 		if f.GetRemovedAtMs() != 0 {
 			shown.RemovedAt = time.UnixMilli(f.GetRemovedAtMs()).UTC().Format(time.RFC3339)

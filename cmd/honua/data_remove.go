@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,6 +16,8 @@ import (
 // removedDataView is the answer of `data remove`.
 type removedDataView struct {
 	SHA256 string `json:"sha256"`
+	// Unknown means that the cluster kept no such file.
+	Unknown bool `json:"unknown,omitempty"`
 	// Remains are the nodes that still have the file. It is empty unless the command did not wait for them.
 	Remains []dataRemainsView `json:"remains"`
 }
@@ -22,7 +25,7 @@ type removedDataView struct {
 // notErased is what the command says of the copies that it cannot reach.
 const notErased = `This command does not reach:
   the Git repository: rewrite its history, then run this command again, because nodes clone what is there
-  backups, and what they bring back when they are restored
+  backups, and what they bring back when they are restored into another cluster
   copies that browsers, proxies and other programs made
   blocks of the disks that the file system has not used again yet
 `
@@ -45,14 +48,16 @@ replaced first. Deployments that had the file cannot be rolled back to any more.
 				return err
 			}
 			request := &pb.RemoveDataFileRequest{RequestId: write.id(), Sha256: args[0], Reason: write.reason}
+			unknown := false
 			err := s.call(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				_, err := c.DataFiles().RemoveDataFile(ctx, request)
+				answer, err := c.DataFiles().RemoveDataFile(ctx, request)
+				unknown = answer.GetUnknown()
 				return err
 			})
 			if err != nil {
 				return err
 			}
-			return s.removedData(cmd.Context(), args[0], write.async)
+			return s.removedData(cmd.Context(), args[0], write.async, unknown)
 		},
 	}
 	command.Flags().StringVar(&write.reason, "reason", "", "why the file is removed (required)")
@@ -66,7 +71,7 @@ replaced first. Deployments that had the file cannot be rolled back to any more.
 const erasePoll = 500 * time.Millisecond
 
 // removedData waits until no node has the file any more, and says what the command cannot reach.
-func (s *session) removedData(ctx context.Context, hash string, async bool) error {
+func (s *session) removedData(ctx context.Context, hash string, async, unknown bool) error {
 	var remains []dataRemainsView
 	if !async {
 		if err := s.untilErased(ctx, hash); err != nil {
@@ -75,7 +80,10 @@ func (s *session) removedData(ctx context.Context, hash string, async bool) erro
 	} else if answer, err := s.listData(ctx); err == nil {
 		remains = remainsOf(answer)
 	}
-	return s.print(removedDataView{SHA256: hash, Remains: append([]dataRemainsView{}, remains...)}, func(w io.Writer) error {
+	return s.print(removedDataView{SHA256: hash, Unknown: unknown, Remains: append([]dataRemainsView{}, remains...)}, func(w io.Writer) error {
+		if unknown {
+			return s.printUnknownData(ctx, w, hash)
+		}
 		done := "no node has it any more"
 		if async {
 			done = "the nodes take it off their disks (honua data list)"
@@ -83,6 +91,17 @@ func (s *session) removedData(ctx context.Context, hash string, async bool) erro
 		_, err := fmt.Fprintf(w, "Removed %s: it is refused from now on, and %s.\n%s", safe(hash), done, notErased)
 		return err
 	})
+}
+
+// printUnknownData helps to find the right hash. That of a working copy differs if Git changed its line endings.
+func (s *session) printUnknownData(ctx context.Context, w io.Writer, hash string) error {
+	answer, err := s.listData(ctx)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(w, "Nothing was removed: the cluster keeps no file with the SHA-256 %s. Such a file is refused from now on.\n"+
+		"A working copy may have other line endings than the commit. The cluster keeps these files:\n", safe(hash))
+	return printDataFiles(w, slices.DeleteFunc(newDataView(answer).Files, func(f dataFileView) bool { return f.RemovedAt != "" }))
 }
 
 func (s *session) untilErased(ctx context.Context, hash string) error {

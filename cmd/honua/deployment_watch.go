@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -26,7 +27,7 @@ If the node stops, the command continues at another one, without a gap. With -o 
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			request := &pb.WatchDeploymentsRequest{Environment: environment, AfterIndex: after}
+			request := &pb.WatchDeploymentsRequest{Environment: environment, AfterIndex: after, Progress: !s.structured()}
 			if len(args) == 1 {
 				request.Id = args[0]
 				return s.watchOne(cmd.Context(), request)
@@ -101,6 +102,14 @@ type eventView struct {
 }
 
 func (s *session) printEvent(m *pb.WatchDeploymentsResponse) error {
+	if t := m.GetTransfer(); t != nil {
+		var nodes []string
+		for _, n := range t.GetNodes() {
+			nodes = append(nodes, safe(n.GetNodeId())+" "+view.NewDataProgress(n).String())
+		}
+		_, err := fmt.Fprintf(s.err, "%s  %s  %s\n", safe(t.GetEnvironment()), view.Short(t.GetCommit()), strings.Join(nodes, "; "))
+		return err
+	}
 	if m.GetDeployment() == nil {
 		return nil
 	}

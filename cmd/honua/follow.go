@@ -25,7 +25,7 @@ func (s *session) untilSettled(ctx context.Context, from decided) (*pb.Deploymen
 	defer display.close()
 	last := from.deployment
 	display.deployment(last)
-	request := &pb.WatchDeploymentsRequest{Id: last.GetId(), AfterIndex: from.index}
+	request := &pb.WatchDeploymentsRequest{Id: last.GetId(), AfterIndex: from.index, Progress: true}
 	err = c.WatchDeployments(bounded, request, func(m *pb.WatchDeploymentsResponse) error {
 		if m.GetDeployment() == nil {
 			return nil

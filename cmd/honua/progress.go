@@ -139,6 +139,10 @@ func nodeStep(n view.Progress, activation uint64) string {
 		return "active"
 	case n.Staged:
 		return "staged"
+	case n.Abstained:
+		return "abstains: " + clip(strings.Join(n.Problems, "; "), 100)
+	case n.Data != nil:
+		return n.Data.String()
 	}
 	return "staging"
 }

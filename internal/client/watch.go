@@ -17,7 +17,7 @@ import (
 func (c *Client) WatchDeployments(ctx context.Context, request *pb.WatchDeploymentsRequest, handle func(*pb.WatchDeploymentsResponse) error) error {
 	return follow(ctx, c, request.GetAfterIndex(), func(ctx context.Context, after uint64) (receiver[*pb.WatchDeploymentsResponse], error) {
 		return c.Deployments().WatchDeployments(ctx, &pb.WatchDeploymentsRequest{
-			Id: request.GetId(), Environment: request.GetEnvironment(), AfterIndex: after,
+			Id: request.GetId(), Environment: request.GetEnvironment(), AfterIndex: after, Progress: request.GetProgress(),
 		})
 	}, handle)
 }

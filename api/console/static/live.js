@@ -56,7 +56,7 @@ function hear({ name, data: text, refused }) {
     case 'environment': to.environments.set(data.name, data); break;
     case 'deployment':
       if (data.deployment) to.deployments.set(data.deployment.id, data.deployment);
-      dispatchEvent(new CustomEvent('deployment', { detail: data }));
+      if (!data.transfer) dispatchEvent(new CustomEvent('deployment', { detail: data }));
       break;
     case 'status': data.servers?.sort((a, b) => a.id.localeCompare(b.id)); to.status = data; break;
     case 'ready':

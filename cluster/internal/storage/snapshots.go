@@ -150,7 +150,13 @@ func (s *checkedSnapshots) verify(firstEntry uint64, log *slog.Logger) error {
 	newest, problems := uint64(0), []error(nil)
 	s.bad = map[string]bool{}
 	for _, entry := range entries {
-		if !entry.IsDir() || filepath.Ext(entry.Name()) == ".tmp" {
+		if !entry.IsDir() {
+			continue
+		}
+		if filepath.Ext(entry.Name()) == ".tmp" { // the process died while it wrote this one
+			if err := os.RemoveAll(filepath.Join(s.directory, SnapshotFolder, entry.Name())); err != nil {
+				log.Warn("an unfinished snapshot cannot be deleted", "error", err)
+			}
 			continue
 		}
 		meta, content, err := s.open(entry.Name())

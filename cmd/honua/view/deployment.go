@@ -105,6 +105,9 @@ type Progress struct {
 	Unavailable bool     `json:"unavailable"`
 	ServedIndex uint64   `json:"servedIndex"`
 	Problems    []string `json:"problems"`
+	// Abstained means that the node has no room for the data files.
+	Abstained bool          `json:"abstained,omitempty"`
+	Data      *DataProgress `json:"data,omitempty"`
 }
 
 // DeploymentList is the answer of `deployment list`.
@@ -176,6 +179,6 @@ func newProgress(n *pb.NodeProgress) Progress {
 	return Progress{
 		NodeID: n.GetNodeId(), Participant: n.GetParticipant(), Staged: n.GetStaged(), Rejected: n.GetRejected(),
 		Verified: n.GetVerified(), Unavailable: n.GetUnavailable(), ServedIndex: n.GetServedIndex(),
-		Problems: texts(n.GetProblems()),
+		Problems: texts(n.GetProblems()), Abstained: n.GetAbstained(), Data: NewDataProgress(n.GetData()),
 	}
 }

@@ -1,4 +1,5 @@
 import { h } from '../dom.js';
+import { progressText } from '../dataprogress.js';
 import { call } from '../api.js';
 import { live } from '../live.js';
 import { action, badge, cause, commit, facts, failed, learn, loaded, newest, paused, perNode, productionFirst, riskBadge, section, stamp, stateBadge, table, title, waits, when } from '../parts.js';
@@ -210,5 +211,5 @@ function nodes(d) {
   const active = (n) => Number(d.activationIndex) > 0 && Number(n.servedIndex) >= Number(d.activationIndex);
   return h('div', { 'data-key': 'nodes' }, table(['Node', 'Staged', 'Activated', 'Verified', 'Notes'], list.map((n) => [
     h('strong', n.nodeId), n.rejected ? badge('rejected', 'bad') : mark(n.staged), mark(active(n)), mark(n.verified),
-    n.unavailable ? 'not available' : n.rejected ? '' : (n.problems || []).join('; ') || (stateOf(d) === 'Applying' && !n.verified ? phaseOf(d).toLowerCase() : '')]), '', { kind: 'even' }));
+    n.unavailable ? 'not available' : n.rejected ? '' : n.data ? progressText(n.data) : (n.problems || []).join('; ') || (stateOf(d) === 'Applying' && !n.verified ? phaseOf(d).toLowerCase() : '')]), '', { kind: 'even' }));
 }

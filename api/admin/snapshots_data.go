@@ -1,0 +1,170 @@
+package admin
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// DataStore has the data files that are beside the state.
+type DataStore interface {
+	// Blobs returns the files on this node's disk.
+	Blobs() *blobstore.Store
+	// File returns a file of the cluster, or nil if this node cannot get it.
+	File(ctx context.Context, sha256 string) io.WriterTo
+	// WriteBackup writes a state with its data files.
+	WriteBackup(ctx context.Context, w io.Writer, state *fsm.State) error
+}
+
+// writeBackup writes everything that a restore needs.
+func (s *clusters) writeBackup(ctx context.Context, w io.Writer, state *fsm.State) error {
+	if s.Data == nil {
+		return fsm.WriteBackup(w, state, func(io.Writer, *fsm.DataFile) error { return fsm.ErrDetached })
+	}
+	if err := s.Data.WriteBackup(ctx, w, state); err != nil {
+		return &problem{failure: Precondition, reason: "backup_failed", message: err.Error()}
+	}
+	return nil
+}
+
+// releaseTimeout bounds the attempt to end the reservation of a restore. It ends with the leader's term anyway.
+const releaseTimeout = 5 * time.Second
+
+// restoreWithData brings the data files of a backup to a majority of the voters (I20), and only the rest into the log.
+// It completes the command, and then calls restore.
+func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHeader, file io.Reader, command *pb.RestoreBackup, restore func() error) error {
+	lease := s.Data.Blobs().Lease()
+	defer lease.Release()
+	saved, err := readBackup(h, file, lease)
+	if err != nil {
+		return err
+	}
+	var snapshot bytes.Buffer
+	if err := fsm.WriteSnapshot(&snapshot, saved); err != nil {
+		return err
+	}
+	command.Digest = bundle.Digest(snapshot.Bytes())
+	var files []bundle.Reference
+	for f := range saved.DataFiles() {
+		if f.Complete() && f.Refs > 0 && lease.Has(f.SHA256) { // neither lost nor removed
+			files = append(files, bundle.Reference{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
+		}
+	}
+	if len(files) > 0 {
+		defer s.releaseBackup(ctx, command.GetDigest())
+		if command.Voters, err = s.replicate(ctx, command.GetDigest(), files); err != nil {
+			return err
+		}
+	}
+	if err := s.bring(ctx, command.GetUploadId(), &pb.RestoreSnapshotHeader{Digest: command.GetDigest(), Size: uint64(snapshot.Len())}, &snapshot); err != nil {
+		return err
+	}
+	return restore()
+}
+
+// readBackup checks a whole backup, and stores its data files on this node.
+func readBackup(h *pb.RestoreSnapshotHeader, file io.Reader, lease *blobstore.Lease) (*fsm.State, error) {
+	sum, in := sha256.New(), &io.LimitedReader{R: file, N: int64(h.GetSize())}
+	saved, err := fsm.ReadBackup(io.TeeReader(in, sum), func(hash string, size int64, content io.Reader) error {
+		if lease.Has(hash) {
+			return nil
+		}
+		got, err := lease.Put(size, content)
+		if err == nil && got != hash {
+			return fmt.Errorf("%w: data file %s has the SHA-256 %s", fsm.ErrSnapshotDamaged, hash, got)
+		}
+		return err
+	})
+	refuse := func(failure Failure, reason, format string, args ...any) (*fsm.State, error) {
+		return nil, &problem{failure: failure, reason: reason, message: fmt.Sprintf(format, args...) + ": nothing was changed"}
+	}
+	switch {
+	case errors.Is(err, blobstore.ErrNoRoom):
+		return refuse(Exhausted, fsm.ReasonNoRoom, "%v", err)
+	case errors.Is(err, fsm.ErrSnapshotFormat):
+		return refuse(Precondition, "backup_newer", "the backup is of a later format: %v", err)
+	case err != nil && !errors.Is(err, fsm.ErrSnapshotDamaged):
+		return nil, err
+	}
+	if _, err := io.Copy(sum, in); err != nil { // to tell damage on the way from damage in the file
+		return nil, err
+	}
+	switch got := hex.EncodeToString(sum.Sum(nil)); {
+	case in.N > 0:
+		return refuse(Invalid, "cut_off", "the file ended %d bytes early", in.N)
+	case got != h.GetDigest():
+		return refuse(Invalid, "backup_digest", "the backup arrived with SHA-256 %s, not %s", got, h.GetDigest())
+	case err != nil:
+		return refuse(Invalid, "backup_damaged", "the backup cannot be restored: %v", err)
+	}
+	return saved, nil
+}
+
+// replicate reserves files that this node has, and returns the voters once a majority of them has the files.
+func (s *clusters) replicate(ctx context.Context, digest string, files []bundle.Reference) ([]string, error) {
+	for _, payload := range fsm.ReserveData("", digest, "", files) {
+		if _, _, err := s.execute(ctx, change{requestID: newRequestID(s.Now()), payload: payload}); err != nil {
+			return nil, err
+		}
+	}
+	for {
+		changed, state, voters := s.Store.Changed(), s.Store.State(), s.voterIDs()
+		if r := state.Reservation(""); !r.Granted() || r.Digest != digest {
+			return nil, &problem{failure: Aborted, reason: "backup_incomplete",
+				message: "the data files of the backup are no longer reserved: the leader changed meanwhile, or another upload began; begin again"}
+		}
+		if refusal := state.NoRoomFor(files, voters); refusal != nil {
+			return nil, &problem{failure: Exhausted, reason: refusal.Reason, message: refusal.Message}
+		}
+		if !slices.ContainsFunc(files, func(f bundle.Reference) bool { return !state.DataReplicated(f.SHA256, voters) }) {
+			return voters, nil
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-changed:
+		}
+	}
+}
+
+func (s *clusters) voterIDs() (ids []string) {
+	for _, server := range s.Membership.Status().Servers {
+		if server.Voter {
+			ids = append(ids, server.ID)
+		}
+	}
+	return ids
+}
+
+// releaseBackup lets the nodes delete the files of a restore that did not happen.
+func (s *clusters) releaseBackup(ctx context.Context, digest string) {
+	if s.Store.State().Reservation("") == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	defer cancel()
+	if _, _, err := s.execute(ctx, change{requestID: newRequestID(s.Now()), payload: fsm.ReserveData("", digest, "", nil)[0]}); err != nil {
+		s.Logger.Warn("the data files of a backup that was not restored stay until the leader changes", "error", err)
+	}
+}
+
+// missingData names the files that active versions need and do not get.
+func missingData(state *fsm.State) (missing []string) {
+	for env := range state.Environments() {
+		for _, text := range missingActiveData(state, env) {
+			missing = append(missing, env.Name+": "+text)
+		}
+	}
+	return missing
+}

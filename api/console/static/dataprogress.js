@@ -1,0 +1,28 @@
+// @ts-check
+
+/**
+ * How far a node has come with data files. Sizes are 64-bit numbers, which JSON has as text.
+ * @typedef {{nodeId?: string, step?: string, doneBytes?: string, totalBytes?: string}} DataProgress
+ */
+
+/** @param {string | undefined} bytes */
+const megabytes = (bytes) => (Number(bytes ?? 0) / 1e6).toFixed(1);
+
+/**
+ * @param {DataProgress} progress
+ * @returns {string}
+ */
+export function progressText(progress) {
+  const verb = progress.step === 'import' ? 'imports' : 'fetches';
+  return `${verb} data: ${megabytes(progress.doneBytes)} of ${megabytes(progress.totalBytes)} MB`;
+}
+
+/**
+ * Describes a commit whose deployment waits until a majority of the nodes has its files.
+ * @param {{commit?: string, nodes?: DataProgress[]}} transfer
+ * @returns {string}
+ */
+export function transferText(transfer) {
+  const nodes = (transfer.nodes ?? []).map((node) => ` ${node.nodeId} ${progressText(node)}.`);
+  return `The data of commit ${(transfer.commit ?? '').slice(0, 7)} are on their way to the nodes.${nodes.join('')}`;
+}

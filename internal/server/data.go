@@ -1,0 +1,44 @@
+package server
+
+import (
+	"context"
+	"io"
+	"math"
+
+	"github.com/honua-io/honua-gitops/cluster"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/clock"
+	"github.com/honua-io/honua-gitops/internal/replicator"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// dataPeers gives the replicator access to the cluster.
+type dataPeers struct{ cluster *cluster.Node }
+
+func (p dataPeers) Download(ctx context.Context, w io.Writer, node, hash string, offset int64) error {
+	conn, err := p.cluster.DataConn(node)
+	if err != nil {
+		return err
+	}
+	return replicator.Download(ctx, w, conn, hash, offset)
+}
+
+func (p dataPeers) Propose(ctx context.Context, payload *pb.Payload) error {
+	result, err := p.cluster.Propose(ctx, cluster.Command{IssuedAt: clock.Now().UnixMilli(), Payload: payload, Awaited: true})
+	if err != nil {
+		return err
+	}
+	if _, err := p.cluster.Store().Wait(ctx, result.Index); err != nil {
+		return err
+	}
+	return result.Err()
+}
+
+// roomForData returns how many more bytes of data files the disk takes, and still has room for Raft.
+func (srv *Server) roomForData() int64 {
+	disk, err := diskOf(srv.config.Cluster.DataDirectory)
+	if err != nil {
+		return math.MaxInt64
+	}
+	return int64(disk.Free) - blobstore.Reserve(int64(disk.Size))
+}
