@@ -95,7 +95,7 @@ func BenchmarkRead(b *testing.B) {
 // treeOf returns the tree of the branch's head.
 func treeOf(b *testing.B, repo *gitserver.Repo) string {
 	b.Helper()
-	store, err := openObjects(repository.Layout{Common: repo.Dir, Own: repo.Dir}, "")
+	store, err := openObjects(repository.Layout{Common: repo.Dir, Own: repo.Dir}, "", nil)
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -18,7 +18,11 @@ type trees struct {
 }
 
 func (o *objects) treesOf(c commit, environment string) (t trees, err error) {
-	environments, err := o.folder(c.tree, "", environmentsFolder)
+	root, err := o.root(c.tree)
+	if err != nil {
+		return t, err
+	}
+	environments, err := o.folder(root, "", environmentsFolder)
 	if err != nil {
 		return t, err
 	}
@@ -28,13 +32,13 @@ func (o *objects) treesOf(c commit, environment string) (t trees, err error) {
 	if t.common, err = o.folder(environments, environmentsFolder, commonFolder); err != nil {
 		return t, err
 	}
-	t.policy, err = o.folder(c.tree, "", policyFolder)
+	t.policy, err = o.folder(root, "", policyFolder)
 	return t, err
 }
 
 // changing returns those of the commits that change an environment, in the same order. A merge does if it has other
 // files than each of its parents. A commit that cannot be compared is listed too, because nobody knows what it changes.
-func (o *objects) changing(ctx context.Context, commits []string, environment string) ([]CommitInfo, error) {
+func (o *objects) changing(ctx context.Context, commits []string, environment string, data *namedFiles) ([]CommitInfo, error) {
 	var found []CommitInfo
 	for i, sha := range commits {
 		if i == maxCompared || len(found) == maxCommits {
@@ -47,7 +51,7 @@ func (o *objects) changing(ctx context.Context, commits []string, environment st
 		if err != nil {
 			return nil, err
 		}
-		if !o.equalsParent(c, environment) {
+		if !o.equalsParent(c, environment) || data.changedBy(ctx, c) {
 			found = append(found, c.info)
 		}
 	}

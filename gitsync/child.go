@@ -1,6 +1,7 @@
 package gitsync
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,9 +9,8 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"sync"
-	"time"
 
+	"github.com/honua-io/honua-gitops/gitsync/internal/untrusted"
 	"github.com/honua-io/honua-gitops/internal/confined"
 )
 
@@ -24,58 +24,44 @@ func startChild(executable string) *confined.Process {
 
 // runWorker runs a job in a child process. If the child fails at a request, the failure is the answer to this request,
 // and another child continues with the next one. c is a child that was started before, or nil.
-func runWorker(ctx context.Context, c *confined.Process, executable string, j job, log *slog.Logger, answer func(i int, reading *Reading, err error)) {
-	for next := 0; next < len(j.Requests); {
-		rest := j
-		rest.Requests = j.Requests[next:]
-		w := worker{job: rest, log: log, answer: func(reading *Reading, err error) {
-			answer(next, reading, err)
-			next++
-		}}
+func runWorker(ctx context.Context, c *confined.Process, executable string, j job, log *slog.Logger, to *caller) {
+	for ; to.next < len(j.Requests); c = nil {
+		w := worker{job: j, log: log, to: to}
+		w.job.Requests = j.Requests[to.next:]
 		if c == nil {
 			c = startChild(executable)
 		}
-		err := w.run(ctx, c)
-		c = nil
-		if err == nil {
-			return
-		}
-		answer(next, nil, err)
-		next++
-		for ; next < len(j.Requests) && (!w.ready || ctx.Err() != nil); next++ {
-			answer(next, nil, err)
+		switch err := w.run(ctx, c); {
+		case err == nil:
+		case !w.ready || ctx.Err() != nil:
+			to.failRest(err)
+		default:
+			_ = to.answer(nil, err) // never fails
 		}
 	}
 }
 
 // worker is a job that one child does.
 type worker struct {
-	job    job
-	log    *slog.Logger
-	answer func(reading *Reading, err error)
+	job job
+	log *slog.Logger
+	to  *caller
 	// ready is set once the commit was fetched. An error before that is the answer to all requests.
 	ready bool
 }
 
 // run gives the job to a child and reads its answers. The child is killed with everything it started when ctx ends, or
-// when it takes longer than FetchTimeout to be ready, or for one answer.
+// when its time is over.
 func (w *worker) run(ctx context.Context, c *confined.Process) error {
-	request, err := json.Marshal(w.job) //nolint:gosec // the child needs the password, and reads it from a pipe
-	if err != nil {
-		c.Dismiss()
-		return fmt.Errorf("%w: %w", ErrWorker, err)
-	}
 	in, out, err := c.Pipes()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrWorker, err)
 	}
-	bounded, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	timer := time.AfterFunc(w.job.Limits.FetchTimeout, func() { cancel(ErrTimeout) })
-	defer timer.Stop()
+	bounded, cancel := w.to.watch(ctx, w.job.Limits.FetchTimeout)
+	defer cancel()
 	stop := context.AfterFunc(bounded, c.Cancel)
 	defer stop()
-	err = w.converse(c, in, out, request, timer)
+	err = w.converse(c, in, out)
 	switch {
 	case err == nil || bounded.Err() == nil:
 		return err
@@ -85,18 +71,13 @@ func (w *worker) run(ctx context.Context, c *confined.Process) error {
 	return context.Cause(bounded)
 }
 
-func (w *worker) converse(c *confined.Process, in io.WriteCloser, out io.Reader, request []byte, timer *time.Timer) error {
-	var written sync.WaitGroup
-	written.Go(func() {
-		_, _ = in.Write(request) // a child that does not read it gives no answer
-		_ = in.Close()
-	})
-	answerErr := w.listen(out, timer)
+func (w *worker) converse(c *confined.Process, in io.WriteCloser, out io.Reader) error {
+	answerErr := w.listen(in, bufio.NewReader(out))
+	in.Close()
 	if errors.Is(answerErr, ErrWorker) {
 		_ = c.Kill() // it may still be writing
 	}
 	waitErr := c.End()
-	written.Wait()
 	state := c.State()
 	w.log.Debug("fetch process ended", "cpu_ms", (state.UserTime() + state.SystemTime()).Milliseconds(),
 		"max_rss_bytes", confined.MaxResident(state))
@@ -106,22 +87,63 @@ func (w *worker) converse(c *confined.Process, in io.WriteCloser, out io.Reader,
 	return answerErr
 }
 
-// listen reads the answers. It returns an error if the child fails, or reports one for all requests.
-func (w *worker) listen(out io.Reader, timer *time.Timer) error {
-	if err := readReady(out); err != nil {
-		return err
-	}
-	w.ready = true
-	for range w.job.Requests {
-		timer.Reset(w.job.Limits.FetchTimeout)
-		reading, err := readAnswer(out, w.job.Limits)
-		if errors.Is(err, ErrWorker) {
+// listen sends the job, and serves the child until all requests are answered. It returns an error if the child fails,
+// or reports one for all requests. A write that fails needs no check, because that child gives no answer.
+func (w *worker) listen(in io.Writer, out io.Reader) error {
+	replies := json.NewEncoder(in)
+	_ = replies.Encode(w.job) //nolint:gosec // the child needs the password, and reads it from a pipe
+	for w.to.next < len(w.to.requests) {
+		header, err := readHeader(out)
+		switch {
+		case err != nil:
 			return err
+		case header.Kind == frameProgress:
+			w.to.progress()
+		case header.Kind == frameReady:
+			w.ready = true
+			w.to.progress()
+		case !w.ready && header.Error != nil:
+			return header.Error.unpack()
+		case !w.ready:
+			return errUntimely
+		case header.Kind == frameAnswer:
+			reading, err := header.answer(out, w.job.Limits)
+			if errors.Is(err, ErrWorker) {
+				return err
+			}
+			_ = w.to.answer(reading, err) // never fails
+		default:
+			r, err := w.reply(header, out)
+			if errors.Is(err, ErrWorker) {
+				return err
+			}
+			if err != nil {
+				r.Error = packError(err)
+			}
+			_ = replies.Encode(r)
 		}
-		timer.Stop() // the caller's time does not count
-		w.answer(reading, err)
 	}
 	return nil
+}
+
+// reply answers a question of the child.
+func (w *worker) reply(question frameHeader, out io.Reader) (r reply, err error) {
+	switch request := w.to.requests[w.to.next]; {
+	case question.Kind == frameChoose && request.Selector != nil:
+		var files []File
+		if files, err = question.files(out, w.job.Limits); err == nil {
+			r.Selection, err = w.to.choose(files)
+		}
+	case question.Kind == frameStored && request.Store != nil:
+		r.Stored, err = w.to.stored(question.IDs)
+	case question.Kind != framePut || request.Store == nil || !untrusted.IsObjectName(question.ID):
+		err = errUntimely
+	case question.Size < 0 || question.Size > w.job.Limits.MaxDataFileBytes:
+		err = errOversized
+	default:
+		r.SHA256, err = w.to.put(question.ID, question.Size, &chunkReader{from: out, progress: w.to.progress, afterChunk: question.Size})
+	}
+	return r, err
 }
 
 // exitError says why a child ended without an answer. It does not repeat the child's error output, which may show what

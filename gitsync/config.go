@@ -2,12 +2,14 @@ package gitsync
 
 import (
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
 	"github.com/honua-io/honua-gitops/gitsync/internal/untrusted"
+	"github.com/honua-io/honua-gitops/internal/tagrange"
 )
 
 // Config describes one repository and branch.
@@ -16,6 +18,10 @@ type Config struct {
 	URL string
 	// Branch is the short name of the branch, such as "main".
 	Branch string
+	// Tag is followed instead of a Branch: the name of a tag, or a range of versions such as ">=1.0.0 <2.0.0".
+	Tag string
+	// Directory is the folder of the repository that has the configuration, or "" for its root. All paths begin there.
+	Directory string
 	// MirrorDir is the absolute path of a directory of our own; see Place. Not used for file://.
 	MirrorDir string
 	// Credentials for the server; unused for file://.
@@ -38,13 +44,29 @@ func (c Config) Validate() error {
 	if err != nil {
 		return err
 	}
-	if err := validateBranch(c.Branch); err != nil {
+	if err := c.validateRef(); err != nil {
 		return err
+	}
+	if c.Directory != "" && (!fs.ValidPath(c.Directory) || c.Directory == ".") {
+		return fmt.Errorf("%w: %q is not a folder of a repository", ErrConfig, c.Directory)
 	}
 	if r.Scheme != "file" && !filepath.IsAbs(c.MirrorDir) {
 		return fmt.Errorf("%w: the mirror's directory %q is not absolute", ErrConfig, c.MirrorDir)
 	}
 	return c.Limits.Validate()
+}
+
+func (c Config) validateRef() error {
+	if c.Tag == "" {
+		return validateBranch(c.Branch)
+	}
+	if c.Branch != "" {
+		return fmt.Errorf("%w: there is both a branch and a tag", ErrConfig)
+	}
+	if _, err := tagrange.Parse(c.Tag); err != nil {
+		return fmt.Errorf("%w: %w", ErrConfig, err)
+	}
+	return nil
 }
 
 // validateBranch applies the rules of git check-ref-format.

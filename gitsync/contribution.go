@@ -96,7 +96,11 @@ func (o *objects) touch(ctx context.Context, c commit, t *touched, left *int) er
 
 // areas returns the folders of a commit's tree that environments are made of, by path.
 func (o *objects) areas(tree plumbing.Hash) (map[string]object.TreeEntry, error) {
-	top, err := o.names(tree, "")
+	root, err := o.root(tree)
+	if err != nil {
+		return nil, err
+	}
+	top, err := o.names(root, "")
 	if err != nil {
 		return nil, err
 	}
@@ -127,6 +131,8 @@ func (o *objects) areasOf(hash plumbing.Hash) (map[string]object.TreeEntry, erro
 // common.
 type merge struct {
 	store *objects
+	// trees are those of the commits in common, and bases their areas.
+	trees []plumbing.Hash
 	bases []map[string]object.TreeEntry
 	// left is the number of folders that may still be read.
 	left int
@@ -157,10 +163,10 @@ func (o *objects) merge(ctx context.Context, parents []plumbing.Hash, left *int)
 		if err != nil {
 			return nil, err
 		}
-		m.bases = append(m.bases, areas)
+		m.trees, m.bases = append(m.trees, n.commit.tree), append(m.bases, areas)
 	}
 	if len(m.bases) == 0 { // the histories have nothing in common
-		m.bases = append(m.bases, nil)
+		m.trees, m.bases = append(m.trees, plumbing.ZeroHash), append(m.bases, nil)
 	}
 	return m, nil
 }
@@ -256,10 +262,42 @@ func namesIn(folders []map[string]object.TreeEntry) map[string]bool {
 	return names
 }
 
+// findContributions adds the people of the commits that change an environment, and returns these commits. Unless all
+// are needed, it does not compare the data files of commits whose people are known already, as those of a nightly job.
+func (r *Reading) findContributions(ctx context.Context, line lineage, environment string, data *namedFiles, all bool) (map[string]bool, error) {
+	changes := map[string]bool{}
+	touches := line.touches
+	for _, sha := range line.fresh {
+		if len(touches) > 0 && touches[0].sha == sha {
+			if touches[0].includes(environment) {
+				r.contribute(sha, touches[0].people)
+				changes[sha] = true
+			}
+			touches = touches[1:]
+		}
+		if changes[sha] || data.wanted == nil {
+			continue
+		}
+		c, err := data.store.commit(plumbing.NewHash(sha))
+		if err = errors.Join(err, ctx.Err()); err != nil {
+			return nil, err
+		}
+		if people := c.contributors(); (all || slices.ContainsFunc(people, r.lacks)) && data.changedBy(ctx, c) {
+			r.contribute(sha, people)
+			changes[sha] = true
+		}
+	}
+	return changes, nil
+}
+
+func (r *Reading) lacks(person Contributor) bool {
+	return !slices.ContainsFunc(r.Contributions, func(c Contribution) bool { return c.Contributor.key() == person.key() })
+}
+
 // contribute adds people of a commit that changes the environment, each role of each address once.
 func (r *Reading) contribute(commit string, people []Contributor) {
 	for _, person := range people {
-		if slices.ContainsFunc(r.Contributions, func(c Contribution) bool { return c.Contributor.key() == person.key() }) {
+		if !r.lacks(person) {
 			continue
 		}
 		if len(r.Contributions) >= maxContributors {

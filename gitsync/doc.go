@@ -16,8 +16,13 @@
 //   - Inside an environment's folders only plainly named regular files are accepted.
 //
 // A local repository (file://) is read in place: its head from the ref files, its
-// objects from its own object store. Every other repository is mirrored: a full
-// bare clone of a single branch, kept under [Config.MirrorDir], disposable at any time.
+// objects from its own object store. Every other repository is mirrored: a bare
+// clone of a single branch, kept under [Config.MirrorDir], disposable at any time. It has
+// all commits and folders. Where the server has filters, it gets only the files that are
+// read; old versions of large files are pruned in any case.
+//
+// A [Selector] says which files are data. They stream from the child into a [DataStore],
+// and are not read again while it has them.
 //
 // One fetch at a time owns a mirror: reads wait for each other, and a file lock
 // keeps other processes away. Polls need no lock.

@@ -95,7 +95,7 @@ func TestManyEnvironmentsAreFoundInOneFolder(t *testing.T) {
 		files[fmt.Sprintf("environments/e%d/metadata.json", i)] = gitserver.File{Content: "{}"}
 	}
 	head := s.repo.Commit(gitserver.Change{Files: files})
-	store, err := openObjects(repository.Layout{Common: s.repo.Dir, Own: s.repo.Dir}, "")
+	store, err := openObjects(repository.Layout{Common: s.repo.Dir, Own: s.repo.Dir}, "", nil)
 	must(t, err)
 	defer store.Close()
 	commit, err := store.commit(plumbing.NewHash(head))
@@ -118,7 +118,7 @@ func TestEnvironmentsAreListedOnce(t *testing.T) {
 	s := newSite(t)
 	first := s.repo.Commit(gitserver.Change{Files: sample(nil)})
 	second := s.repo.Commit(gitserver.Change{Files: sample(map[string]string{"environments/lab/metadata.json": "{}"})})
-	store, err := localObjects(s.repo.Dir)(t.Context(), false)
+	store, err := localObjects(s.repo.Dir, nil)(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,21 +39,23 @@ var (
 	ErrEmptyRepository = failure.ErrEmptyRepository
 	// ErrBranchNotFound means that the repository has branches, but not this one.
 	ErrBranchNotFound = failure.ErrBranchNotFound
+	// ErrTagNotFound means that no tag matches Config.Tag.
+	ErrTagNotFound = failure.ErrTagNotFound
 	// ErrCommitNotFound means that the commit is not in the repository (any more).
 	ErrCommitNotFound = failure.ErrCommitNotFound
 	// ErrMissingObject means that an object that a commit refers to does not exist.
 	ErrMissingObject = failure.ErrMissingObject
 	// ErrDamaged means that an object or a pack cannot be read, or does not match its hash.
 	ErrDamaged = failure.ErrDamaged
-	// ErrTimeout means that fetching and reading took longer than Limits.FetchTimeout.
+	// ErrTimeout means that fetching and reading took longer than Limits.FetchTimeout allows.
 	ErrTimeout = failure.ErrTimeout
 	// ErrMemory means that fetching and reading needed more than Limits.FetchMemoryBytes.
 	ErrMemory = failure.ErrMemory
-	// ErrTransferSize means that the server sent more than Limits.MaxTransferBytes.
+	// ErrTransferSize means that the server sent more than Limits allow.
 	ErrTransferSize = failure.ErrTransferSize
 	// ErrWorker means that the child process ended without an answer.
 	ErrWorker = failure.ErrWorker
-	// ErrStorage means that the mirror's directory cannot be read or written.
+	// ErrStorage means that the mirror's directory or the DataStore cannot be read or written.
 	ErrStorage = failure.ErrStorage
 	// ErrKeys means that the files that say who may sign commits cannot be used.
 	ErrKeys = failure.ErrKeys

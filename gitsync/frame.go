@@ -10,24 +10,57 @@ import (
 	"time"
 )
 
-// An answer travels from the child as the length of a header, the header in JSON, and the contents of the files one
-// after the other. Before the first answer, a header without files says that the commit was fetched. An error in its
-// place is the answer to all requests. The reader limits all sizes, because it does not trust the child: the child
+// The child sends frames: the length of a header, the header in JSON, and the contents that it announces. The parent
+// sends JSON: the job, and a reply to each question. It limits all sizes, because it does not trust the child: the child
 // reads data that nobody checked.
 
 // maxHeaderBytes bounds paths, history and contributors.
 const maxHeaderBytes = 32 * mib
 
-type answerHeader struct {
-	Ready   bool       `json:",omitempty"`
+type frameKind int
+
+const (
+	// frameAnswer has a Reading with its Files, or an Error. An error before frameReady answers all requests.
+	frameAnswer frameKind = iota
+	// frameReady says that the commit was fetched.
+	frameReady
+	frameProgress
+	// frameChoose has Files, and asks for a Selection.
+	frameChoose
+	// frameStored asks which of the IDs are stored.
+	frameStored
+	// framePut begins a data file with an ID and a Size, and asks for its hash. Its content follows in frameChunks, up to
+	// one without a Size, which may have an Error.
+	framePut
+	frameChunk
+)
+
+type frameHeader struct {
+	Kind    frameKind
 	Error   *wireError `json:",omitempty"`
 	Reading *Reading   `json:",omitempty"`
-	Paths   []string
-	Sizes   []int64
-	// Stored are the hashes, by path, of the files whose contents are left out because the reader has them.
-	Stored map[string]string `json:",omitempty"`
-	// PolicySize is -1 if there is no policy.
-	PolicySize int64
+	Files   []wireFile `json:",omitempty"`
+	// Policy says that the policy follows the files, with Size bytes.
+	Policy bool     `json:",omitempty"`
+	IDs    []string `json:",omitempty"`
+	ID     string   `json:",omitempty"`
+	Size   int64    `json:",omitempty"`
+}
+
+type wireFile struct {
+	Path   string
+	Size   int64
+	SHA256 string `json:",omitempty"`
+	// Stored says that the content is left out, because the parent has it.
+	Stored bool `json:",omitempty"`
+}
+
+// reply is the parent's answer to a question.
+type reply struct {
+	Error     *wireError
+	Selection Selection
+	Stored    map[string]storedBlob `json:",omitempty"`
+	SHA256    string
 }
 
 // wireError is an error of this package in a form that survives the pipe.
@@ -40,43 +73,29 @@ type wireError struct {
 	Until time.Time
 }
 
-// writeAnswer writes what run returned.
+// writeAnswer writes the answer to a request.
 func writeAnswer(to io.Writer, reading *Reading, failed error) error {
-	header := answerHeader{PolicySize: -1}
-	var contents [][]byte
 	if failed != nil {
-		header.Error = packError(failed)
-	} else {
-		bare := *reading
-		bare.Files, bare.Policy = nil, nil
-		header.Reading = &bare
-		for _, file := range reading.Files {
-			header.Paths = append(header.Paths, file.Path)
-			if file.Content == nil && file.SHA256 != "" {
-				if header.Stored == nil {
-					header.Stored = map[string]string{}
-				}
-				header.Stored[file.Path] = file.SHA256
-				header.Sizes = append(header.Sizes, file.Size)
-				continue
-			}
-			header.Sizes = append(header.Sizes, int64(len(file.Content)))
-			contents = append(contents, file.Content)
-		}
-		if reading.Policy != nil {
-			header.PolicySize = int64(len(reading.Policy))
-			contents = append(contents, reading.Policy)
-		}
+		return writeFrame(to, frameHeader{Error: packError(failed)})
 	}
-	return writeFrame(to, header, contents)
+	bare := *reading
+	bare.Files, bare.Policy = nil, nil
+	files, contents := packFiles(reading.Files)
+	header := frameHeader{Reading: &bare, Files: files, Policy: reading.Policy != nil, Size: int64(len(reading.Policy))}
+	return writeFrame(to, header, append(contents, reading.Policy)...)
 }
 
-// writeReady says that answers follow.
-func writeReady(to io.Writer) error {
-	return writeFrame(to, answerHeader{Ready: true, PolicySize: -1}, nil)
+func packFiles(files []File) (packed []wireFile, contents [][]byte) {
+	for _, file := range files {
+		packed = append(packed, wireFile{
+			Path: file.Path, SHA256: file.SHA256, Size: max(file.Size, int64(len(file.Content))), Stored: file.Content == nil && file.SHA256 != "",
+		})
+		contents = append(contents, file.Content)
+	}
+	return packed, contents
 }
 
-func writeFrame(to io.Writer, header answerHeader, contents [][]byte) error {
+func writeFrame(to io.Writer, header frameHeader, contents ...[]byte) error {
 	text, err := json.Marshal(header)
 	if err != nil {
 		return err
@@ -84,46 +103,17 @@ func writeFrame(to io.Writer, header answerHeader, contents [][]byte) error {
 	if len(text) > math.MaxInt32 {
 		return fmt.Errorf("header of %d bytes", len(text))
 	}
-	prefix := binary.BigEndian.AppendUint32(nil, uint32(len(text)))
-	for _, part := range append([][]byte{prefix, text}, contents...) {
-		if _, err := to.Write(part); err != nil {
-			return err
+	_, err = to.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(text))), text...))
+	for _, part := range contents {
+		if err == nil && len(part) > 0 {
+			_, err = to.Write(part)
 		}
 	}
-	return nil
+	return err
 }
 
-// readAnswer reads what writeAnswer wrote. An answer that is cut off or oversized is ErrWorker.
-func readAnswer(from io.Reader, limits Limits) (*Reading, error) {
-	header, err := readHeader(from)
-	if err != nil {
-		return nil, err
-	}
-	if header.Error != nil {
-		return nil, header.Error.unpack()
-	}
-	if header.Reading == nil || len(header.Paths) != len(header.Sizes) {
-		return nil, fmt.Errorf("%w: incomplete header", ErrWorker)
-	}
-	return header.contents(from, limits)
-}
-
-// readReady reads what writeReady wrote, or the error in its place.
-func readReady(from io.Reader) error {
-	header, err := readHeader(from)
-	switch {
-	case err != nil:
-		return err
-	case header.Error != nil:
-		return header.Error.unpack()
-	case !header.Ready:
-		return fmt.Errorf("%w: an answer before its time", ErrWorker)
-	}
-	return nil
-}
-
-func readHeader(from io.Reader) (answerHeader, error) {
-	var header answerHeader
+func readHeader(from io.Reader) (frameHeader, error) {
+	var header frameHeader
 	var prefix [4]byte
 	if _, err := io.ReadFull(from, prefix[:]); err != nil {
 		return header, fmt.Errorf("%w: no answer", ErrWorker)
@@ -143,36 +133,104 @@ func readHeader(from io.Reader) (answerHeader, error) {
 	return header, nil
 }
 
-// contents reads the files that the header announces.
-func (h answerHeader) contents(from io.Reader, limits Limits) (*Reading, error) {
-	gather := gathering{limits: limits}
-	reading := h.Reading
-	reading.Files, reading.Policy = nil, nil
-	for i, path := range h.Paths {
-		if h.Sizes[i] < 0 || h.Sizes[i] > limits.MaxFileBytes || gather.room(path, h.Sizes[i]) != nil {
-			return nil, fmt.Errorf("%w: more content than allowed", ErrWorker)
-		}
-		if hash := h.Stored[path]; hash != "" {
-			gather.addStored(File{Path: path, SHA256: hash, Size: h.Sizes[i]})
-			continue
-		}
-		content := make([]byte, h.Sizes[i])
-		if _, err := io.ReadFull(from, content); err != nil {
-			return nil, fmt.Errorf("%w: content cut off", ErrWorker)
-		}
-		if err := gather.add(path, content); err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrWorker, err)
-		}
+var (
+	errOversized = fmt.Errorf("%w: more content than allowed", ErrWorker)
+	errCutOff    = fmt.Errorf("%w: content cut off", ErrWorker)
+	errUntimely  = fmt.Errorf("%w: an unexpected message", ErrWorker)
+)
+
+// answer reads the rest of what writeAnswer wrote. An answer that is cut off or oversized is ErrWorker.
+func (h frameHeader) answer(from io.Reader, limits Limits) (reading *Reading, err error) {
+	if h.Error != nil {
+		return nil, h.Error.unpack()
 	}
-	reading.Files = gather.files
-	if h.PolicySize > maxPolicyBytes {
-		return nil, fmt.Errorf("%w: more content than allowed", ErrWorker)
+	if reading = h.Reading; reading == nil {
+		return nil, fmt.Errorf("%w: incomplete header", ErrWorker)
 	}
-	if h.PolicySize >= 0 {
-		reading.Policy = make([]byte, h.PolicySize)
-		if _, err := io.ReadFull(from, reading.Policy); err != nil {
-			return nil, fmt.Errorf("%w: content cut off", ErrWorker)
-		}
+	if reading.Files, err = h.files(from, limits); err == nil && h.Policy {
+		reading.Policy, err = readContent(from, h.Size, maxPolicyBytes)
+	}
+	if err != nil {
+		return nil, err
 	}
 	return reading, nil
+}
+
+// files reads the files that the header announces.
+func (h frameHeader) files(from io.Reader, limits Limits) (files []File, err error) {
+	if len(h.Files) > limits.MaxFiles {
+		return nil, errOversized
+	}
+	left := limits.MaxBundleBytes
+	for _, f := range h.Files {
+		file := File{Path: f.Path}
+		if f.SHA256 != "" {
+			file.SHA256, file.Size = f.SHA256, f.Size
+		}
+		if !f.Stored {
+			if file.Content, err = readContent(from, f.Size, min(left, limits.MaxFileBytes)); err != nil {
+				return nil, err
+			}
+			left -= f.Size
+		}
+		files = append(files, file)
+	}
+	return files, nil
+}
+
+func readContent(from io.Reader, size, limit int64) ([]byte, error) {
+	if size < 0 || size > limit {
+		return nil, errOversized
+	}
+	content := make([]byte, size)
+	if _, err := io.ReadFull(from, content); err != nil {
+		return nil, errCutOff
+	}
+	return content, nil
+}
+
+// chunkReader reads the content that follows a framePut.
+type chunkReader struct {
+	from     io.Reader
+	progress func()
+	// inChunk and afterChunk are the bytes that are still to come.
+	inChunk, afterChunk int64
+	err                 error
+}
+
+func (r *chunkReader) Read(p []byte) (int, error) {
+	for r.inChunk == 0 && r.err == nil {
+		r.err = r.next()
+	}
+	if r.err != nil {
+		return 0, r.err
+	}
+	n, err := r.from.Read(p[:min(int64(len(p)), r.inChunk)])
+	if r.inChunk -= int64(n); err != nil {
+		r.err = errCutOff
+	}
+	return n, r.err
+}
+
+func (r *chunkReader) next() error {
+	header, err := readHeader(r.from)
+	switch {
+	case err != nil:
+		return err
+	case header.Kind == frameProgress:
+		r.progress()
+	case header.Kind != frameChunk:
+		return errUntimely
+	case header.Error != nil:
+		return header.Error.unpack()
+	case header.Size < 0 || header.Size > r.afterChunk:
+		return errOversized
+	case header.Size > 0:
+		r.inChunk, r.afterChunk = header.Size, r.afterChunk-header.Size
+	case r.afterChunk > 0:
+		return errCutOff
+	default:
+		return io.EOF
+	}
+	return nil
 }

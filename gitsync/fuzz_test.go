@@ -3,6 +3,7 @@ package gitsync
 import (
 	"bytes"
 	"errors"
+	"io"
 	"strings"
 	"testing"
 )
@@ -12,26 +13,36 @@ var shaA = strings.Repeat("a", 40)
 // FuzzAnswer checks that no answer of a child makes the parent crash, or use
 // more memory than its limits allow.
 func FuzzAnswer(f *testing.F) {
-	var good bytes.Buffer
-	reading := &Reading{Files: []File{{Path: "a", Content: []byte("content")}}, Policy: []byte("policy")}
-	if err := writeAnswer(&good, reading, nil); err != nil {
-		f.Fatal(err)
-	}
-	var bad bytes.Buffer
-	if err := writeAnswer(&bad, nil, errors.Join(ErrGarbage)); err != nil {
-		f.Fatal(err)
-	}
+	var good, bad bytes.Buffer
+	must(f, errors.Join(
+		writeFrame(&good, frameHeader{Kind: frameReady}),
+		writeFrame(&good, frameHeader{Kind: frameChoose}),
+		writeFrame(&good, frameHeader{Kind: framePut, ID: shaA, Size: 4}),
+		writeFrame(&good, frameHeader{Kind: frameChunk, Size: 4}, []byte("data")),
+		writeFrame(&good, frameHeader{Kind: frameChunk}),
+		writeAnswer(&good, &Reading{Files: []File{{Path: "a", Content: []byte("content")}}, Policy: []byte("policy")}, nil),
+		writeAnswer(&bad, nil, ErrGarbage),
+	))
 	for _, seed := range [][]byte{good.Bytes(), bad.Bytes(), good.Bytes()[:good.Len()-3], {0xff, 0xff, 0xff, 0xff}, {}} {
 		f.Add(seed)
 	}
-	limits := Limits{MaxFileBytes: 64, MaxBundleBytes: 100, MaxFiles: 3, FetchMemoryBytes: 64 * mib}
+	limits := Limits{MaxFileBytes: 64, MaxDataFileBytes: 8, MaxBundleBytes: 100, MaxFiles: 3, FetchMemoryBytes: 64 * mib}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		got, err := readAnswer(bytes.NewReader(data), limits)
-		if (got == nil) == (err == nil) {
-			t.Fatalf("%v and %v", got, err)
-		}
-		if got != nil && len(got.Files) > limits.MaxFiles {
-			t.Errorf("%d files", len(got.Files))
+		store := &memoryStore{}
+		to := &caller{requests: []Request{{Store: store, Selector: listSelector{}}}, answers: func(_ int, got *Reading, err error) {
+			if (got == nil) == (err == nil) {
+				t.Fatalf("%v and %v", got, err)
+			}
+			if got != nil && len(got.Files) > limits.MaxFiles {
+				t.Errorf("%d files", len(got.Files))
+			}
+		}}
+		w := worker{job: job{Limits: limits}, to: to}
+		to.failRest(w.listen(io.Discard, bytes.NewReader(data)))
+		for _, content := range store.puts {
+			if int64(len(content)) > limits.MaxDataFileBytes {
+				t.Errorf("%d bytes were stored", len(content))
+			}
 		}
 	})
 }

@@ -5,6 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
+	"slices"
+
+	"github.com/go-git/go-git/v5/plumbing"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
@@ -13,8 +17,10 @@ import (
 // job has everything that a child needs to fetch and read. It is sent to the child with its secrets, and is never
 // logged.
 type job struct {
-	URL        string
+	URL string
+	// Branch is empty if tags are followed.
 	Branch     string
+	Directory  string
 	MirrorDir  string
 	Username   string
 	Password   string
@@ -26,27 +32,41 @@ type job struct {
 	// Server is what polls found out about the server, or nil.
 	Server *protocol.Discovery
 	// Requests are of one commit.
-	Requests []Request
+	Requests []task
+}
+
+// task is a Request as it travels to the child. Its Selector and its Store stay with the host.
+type task struct {
+	Request
+	Selects, Streams bool
+}
+
+func tasks(requests ...Request) []task {
+	list := make([]task, len(requests))
+	for i, r := range requests {
+		list[i] = task{Request: r, Selects: r.Selector != nil, Streams: r.Store != nil}
+	}
+	return list
 }
 
 func newJob(c Config, login protocol.Login, requests []Request) job {
 	return job{
-		URL: c.URL, Branch: c.Branch, MirrorDir: c.MirrorDir,
+		URL: c.URL, Branch: c.Branch, Directory: c.Directory, MirrorDir: c.MirrorDir,
 		Username: login.Username, Password: login.Password, KeyFile: login.KeyFile, KnownHosts: login.KnownHostsFile, CAFile: login.CAFile,
-		Limits: c.Limits, Keys: c.Keys, Requests: requests,
+		Limits: c.Limits, Keys: c.Keys, Requests: tasks(requests...),
 	}
 }
 
 // receiver gets the results of a job: first that the commit was fetched, then an answer for each request, in order. An
 // error of the receiver ends the job.
 type receiver interface {
+	host
 	ready() error
 	answer(reading *Reading, err error) error
 }
 
-// objectStore opens the objects of a repository. again says that those which it opened before are damaged or
-// incomplete.
-type objectStore func(ctx context.Context, again bool) (*objects, error)
+// objectStore opens the objects of a repository. doubt is nil, or says what is wrong with those that it opened before.
+type objectStore func(ctx context.Context, doubt error) (*objects, error)
 
 // run does the work in this process. An error is the answer to all requests that have none yet.
 func (j job) run(ctx context.Context, to receiver, log *slog.Logger) error {
@@ -55,7 +75,7 @@ func (j job) run(ctx context.Context, to receiver, log *slog.Logger) error {
 		return err
 	}
 	if r.Scheme == "file" {
-		return j.each(ctx, localObjects(r.Path), isStale, to)
+		return j.each(ctx, localObjects(r.Path, progressTo(to)), isStale, to)
 	}
 	dir, err := openMirrorDir(ctx, j.MirrorDir, j.identity())
 	if err != nil {
@@ -67,13 +87,13 @@ func (j job) run(ctx context.Context, to receiver, log *slog.Logger) error {
 		return err
 	}
 	defer source.Close()
-	f := fetcher{dir: dir, source: source, branch: j.Branch, memory: j.Limits.childMemory(), log: log}
-	return j.each(ctx, f.objectStore(j.Requests[0].Commit), isDamage, to)
+	f := fetcher{dir: dir, source: source, branch: j.Branch, limits: j.Limits, progress: progressTo(to), log: log}
+	return j.each(ctx, f.objectStore(j.Requests[0].Commit), needsClone, to)
 }
 
 // each answers the requests. If an answer shows that the opened repository may be damaged, it is opened again, once.
 func (j job) each(ctx context.Context, open objectStore, doubtful func(error) bool, to receiver) error {
-	store, err := open(ctx, false)
+	store, err := j.open(ctx, open, nil)
 	if err != nil {
 		return err
 	}
@@ -83,14 +103,14 @@ func (j job) each(ctx context.Context, open objectStore, doubtful func(error) bo
 	}
 	again := true
 	for _, request := range j.Requests {
-		reading, err := j.read(ctx, store, request)
+		reading, err := j.read(ctx, store, request, to)
 		if again && doubtful(err) {
 			again = false
 			var fresh *objects
-			if fresh, err = open(ctx, true); err == nil {
+			if fresh, err = j.open(ctx, open, err); err == nil {
 				store.Close()
 				store = fresh
-				reading, err = j.read(ctx, store, request)
+				reading, err = j.read(ctx, store, request, to)
 			}
 		}
 		if err := to.answer(reading, err); err != nil {
@@ -100,26 +120,79 @@ func (j job) each(ctx context.Context, open objectStore, doubtful func(error) bo
 	return nil
 }
 
+// open opens the objects, and fetches the configuration of all requests at once if a mirror lacks it.
+func (j job) open(ctx context.Context, open objectStore, doubt error) (*objects, error) {
+	store, err := open(ctx, doubt)
+	if err != nil {
+		return nil, err
+	}
+	if store.directory = j.Directory; store.fetchBlobs == nil {
+		return store, nil
+	}
+	if err := store.fetch(ctx, j.configuration(ctx, store)); err != nil && !needsClone(err) {
+		store.Close()
+		return nil, err
+	}
+	return store, nil
+}
+
+// configuration lists the files that the requests will certainly read. It passes over faults, which the read of the
+// environment finds again.
+func (j job) configuration(ctx context.Context, store *objects) []entry {
+	head, err := store.commit(plumbing.NewHash(j.Requests[0].Commit))
+	if err != nil {
+		return nil
+	}
+	files := map[entry]bool{}
+	for _, request := range j.Requests {
+		l := listing{tree: store, limits: j.Limits}
+		parts, err := store.roots(head.tree, request.Environment)
+		if err != nil {
+			continue
+		}
+		if _, err := l.environment(ctx, parts, request.Environment); err != nil {
+			continue
+		}
+		for _, file := range append(l.files, entry{hash: parts.policy}) {
+			if !inDataFolder(file.path) && !file.hash.IsZero() {
+				files[entry{hash: file.hash}] = true
+			}
+		}
+	}
+	return slices.Collect(maps.Keys(files))
+}
+
+// progressTo tells a host each time that progressBytes were unpacked.
+func progressTo(h host) repository.Progress {
+	pending := 0
+	return func(bytes int) {
+		if pending += bytes; pending >= progressBytes {
+			pending = 0
+			h.progress()
+		}
+	}
+}
+
 // read reads one environment. A panic comes from a damaged or hostile object that the library did not expect, and is
 // reported as ErrDamaged.
-func (j job) read(ctx context.Context, store *objects, request Request) (reading *Reading, err error) {
+func (j job) read(ctx context.Context, store *objects, request task, h host) (reading *Reading, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			reading, err = nil, fmt.Errorf("%w: %v", ErrDamaged, p)
 		}
 	}()
-	return readCommit(ctx, store, request, j.Limits, j.Keys)
+	return readCommit(ctx, store, newCollector(store, request, h, j.Limits), j.Keys)
 }
 
 // localObjects reads a local repository in place. A repack that runs at the same time may remove a pack that was just
 // found, so a missing object is looked up once more with fresh indexes.
-func localObjects(dir string) objectStore {
-	return func(context.Context, bool) (*objects, error) {
+func localObjects(dir string, progress repository.Progress) objectStore {
+	return func(context.Context, error) (*objects, error) {
 		layout, err := repository.Find(dir)
 		if err != nil {
 			return nil, err
 		}
-		return openObjects(layout, "")
+		return openObjects(layout, "", progress)
 	}
 }
 

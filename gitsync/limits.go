@@ -13,19 +13,27 @@ type Limits struct {
 	MaxBundleBytes int64
 	// MaxFiles bounds the number of files of an environment. Default 10,000.
 	MaxFiles int
-	// FetchTimeout bounds fetching and reading together, in wall-clock time. Default 60 s.
+	// FetchTimeout ends a fetch that unpacks less than 1 MiB in this time, or takes 30 times as long. Default 60 s.
 	FetchTimeout time.Duration
 	// FetchMemoryBytes bounds the memory of the child process together with the node that waits for it: a quarter is
 	// left to the node. Default 512 MiB, at least 64 MiB.
 	FetchMemoryBytes int64
-	// MaxTransferBytes limits the size of one fetch. Default 4 GiB.
+	// MaxTransferBytes limits the size of one fetch. By default it is a little more than MaxMirrorBytes.
 	MaxTransferBytes int64
+	// MaxDataFileBytes is the largest file that goes into a DataStore; such files count for neither MaxFileBytes nor
+	// MaxBundleBytes. Default 512 MiB, or MaxFileBytes if that is not its own default.
+	MaxDataFileBytes int64
+	// MaxMirrorBytes bounds the packs of a mirror on disk. Default 4 GiB.
+	MaxMirrorBytes int64
+	// MaxHistoryBytes bounds what one fetch unpacks to, beside 64 KiB for each object. Default 32 GiB.
+	MaxHistoryBytes int64
 }
 
 const (
 	mib = 1 << 20
 	gib = 1 << 30
 
+	defaultMaxFileBytes = 16 * mib
 	// minFetchMemory is the least memory with which the child process works.
 	minFetchMemory = 64 * mib
 )
@@ -35,12 +43,18 @@ func (l Limits) childMemory() int64 { return l.FetchMemoryBytes / 4 * 3 }
 
 // withDefaults returns the limits with every zero replaced.
 func (l Limits) withDefaults() Limits {
-	setDefault(&l.MaxFileBytes, 16*mib)
+	setDefault(&l.MaxFileBytes, defaultMaxFileBytes)
+	if l.MaxFileBytes != defaultMaxFileBytes {
+		setDefault(&l.MaxDataFileBytes, l.MaxFileBytes)
+	}
+	setDefault(&l.MaxDataFileBytes, 512*mib)
 	setDefault(&l.MaxBundleBytes, 64*mib)
 	setDefault(&l.MaxFiles, 10_000)
 	setDefault(&l.FetchTimeout, 60*time.Second)
 	setDefault(&l.FetchMemoryBytes, 512*mib)
-	setDefault(&l.MaxTransferBytes, 4*gib)
+	setDefault(&l.MaxMirrorBytes, 4*gib)
+	setDefault(&l.MaxHistoryBytes, 32*gib)
+	setDefault(&l.MaxTransferBytes, l.MaxMirrorBytes+l.MaxMirrorBytes/16+16*mib) // for framing and the list of refs
 	return l
 }
 
@@ -54,7 +68,8 @@ func setDefault[T int | int64 | time.Duration](value *T, to T) {
 func (l Limits) Validate() error {
 	l = l.withDefaults()
 	switch {
-	case l.MaxFileBytes < 0, l.MaxBundleBytes < 0, l.MaxFiles < 0, l.FetchTimeout < 0, l.MaxTransferBytes < 0:
+	case l.MaxFileBytes < 0, l.MaxBundleBytes < 0, l.MaxFiles < 0, l.FetchTimeout < 0, l.MaxTransferBytes < 0,
+		l.MaxDataFileBytes < 0, l.MaxMirrorBytes < 0, l.MaxHistoryBytes < 0:
 		return fmt.Errorf("%w: limits must not be negative", ErrConfig)
 	case l.FetchMemoryBytes < minFetchMemory:
 		return fmt.Errorf("%w: FetchMemoryBytes must be at least %d", ErrConfig, minFetchMemory)

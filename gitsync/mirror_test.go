@@ -17,7 +17,7 @@ import (
 func TestDamagedMirror(t *testing.T) {
 	truncate := func(t *testing.T, pattern string) {
 		t.Helper()
-		for _, file := range glob(t, pattern) {
+		for _, file := range mustGlob(t, pattern) {
 			must(t, os.Chmod(file, 0o600))
 			info, err := os.Stat(file)
 			must(t, err)
@@ -28,7 +28,7 @@ func TestDamagedMirror(t *testing.T) {
 		"truncated pack":  func(t *testing.T, mirror string) { truncate(t, mirror+"/objects/pack/*.pack") },
 		"truncated index": func(t *testing.T, mirror string) { truncate(t, mirror+"/objects/pack/*.idx") },
 		"flipped bits": func(t *testing.T, mirror string) {
-			for _, file := range glob(t, mirror+"/objects/pack/*.pack") {
+			for _, file := range mustGlob(t, mirror+"/objects/pack/*.pack") {
 				data, err := os.ReadFile(file)
 				must(t, err)
 				for i := 20; i < len(data)-20; i += 7 {
@@ -39,7 +39,7 @@ func TestDamagedMirror(t *testing.T) {
 			}
 		},
 		"no pack":    func(t *testing.T, mirror string) { must(t, os.RemoveAll(mirror+"/objects/pack")) },
-		"no index":   func(t *testing.T, mirror string) { must(t, os.Remove(glob(t, mirror+"/objects/pack/*.idx")[0])) },
+		"no index":   func(t *testing.T, mirror string) { must(t, os.Remove(mustGlob(t, mirror+"/objects/pack/*.idx")[0])) },
 		"no objects": func(t *testing.T, mirror string) { must(t, os.RemoveAll(mirror+"/objects")) },
 		"no HEAD":    func(t *testing.T, mirror string) { must(t, os.Remove(mirror+"/HEAD")) },
 		"no branch":  func(t *testing.T, mirror string) { must(t, os.RemoveAll(mirror+"/refs")) },
@@ -84,7 +84,7 @@ func currentMirror(t *testing.T, m *Mirror) string {
 	return path
 }
 
-func glob(t *testing.T, pattern string) []string {
+func mustGlob(t *testing.T, pattern string) []string {
 	t.Helper()
 	found, err := filepath.Glob(pattern)
 	if err != nil || len(found) == 0 {
@@ -126,7 +126,7 @@ func TestPacksPileUp(t *testing.T) {
 	m := s.open(s.httpURL())
 	read(t, m, Request{Commit: s.repo.Commit(gitserver.Change{Files: sample(nil)})})
 	mirror := currentMirror(t, m)
-	pack := glob(t, mirror+"/objects/pack/*.pack")[0]
+	pack := mustGlob(t, mirror+"/objects/pack/*.pack")[0]
 	for i := range maxPacks {
 		for _, kind := range []string{".pack", ".idx"} {
 			data, err := os.ReadFile(strings.TrimSuffix(pack, ".pack") + kind)
@@ -139,10 +139,10 @@ func TestPacksPileUp(t *testing.T) {
 		t.Errorf("%v", paths(got.Files))
 	}
 	fresh := currentMirror(t, m)
-	if packs := glob(t, fresh+"/objects/pack/*.pack"); fresh == mirror || len(packs) != 1 {
+	if packs := mustGlob(t, fresh+"/objects/pack/*.pack"); fresh == mirror || len(packs) != 1 {
 		t.Errorf("%s, before %s, with %d packs", fresh, mirror, len(packs))
 	}
-	if left := glob(t, m.config.MirrorDir+"/mirror-*"); len(left) != 1 {
+	if left := mustGlob(t, m.config.MirrorDir+"/mirror-*"); len(left) != 1 {
 		t.Errorf("left over: %v", left)
 	}
 }

@@ -22,7 +22,9 @@ const (
 	// pointerFile names the repository inside the directory, so that people can use git there.
 	pointerFile  = ".git"
 	identityFile = "honua-identity"
-	clonePrefix  = "mirror-"
+	// partialFile marks a mirror that was cloned without the contents of files.
+	partialFile = "honua-partial"
+	clonePrefix = "mirror-"
 	// lockPatience is the pause before a lock that another process holds is tried again.
 	lockPatience = 20 * time.Millisecond
 )
@@ -185,4 +187,24 @@ func (h *mirrorDir) sweep(keep string) {
 			_ = os.RemoveAll(other)
 		}
 	}
+}
+
+// size returns the bytes in the packs of all mirrors, with their indexes.
+func (h *mirrorDir) size() (bytes int64) {
+	files, _ := filepath.Glob(filepath.Join(h.dir, clonePrefix+"*", "objects", "pack", "*"))
+	for _, name := range files {
+		if info, err := os.Stat(name); err == nil {
+			bytes += info.Size()
+		}
+	}
+	return bytes
+}
+
+func isPartial(path string) bool { return exists(filepath.Join(path, partialFile)) }
+
+func markPartial(path string) error {
+	if err := os.WriteFile(filepath.Join(path, partialFile), nil, 0o600); err != nil {
+		return fmt.Errorf("%w: %w", ErrStorage, err)
+	}
+	return nil
 }

@@ -63,3 +63,17 @@ func foldName(name string) string {
 	}
 	return norm.NFC.String(cases.Fold().String(norm.NFD.String(name)))
 }
+
+// dataNameProblem is nameProblem outside the folders of environments. It is lenient, because people publish these files
+// as they are, and nodes store them by their hashes.
+func dataNameProblem(path, name string) string {
+	switch {
+	case name == "" || name == "." || name == ".." || strings.Contains(name, "/") || strings.EqualFold(name, ".git"):
+		return "is not a name"
+	case len(path) > maxPathBytes:
+		return fmt.Sprintf("has a path longer than %d bytes", maxPathBytes)
+	case !utf8.ValidString(name) || strings.ContainsFunc(name, untrusted.IsHidden):
+		return nameProblem(name)
+	}
+	return ""
+}

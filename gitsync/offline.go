@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"iter"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 
@@ -21,31 +20,63 @@ import (
 // tree with changes not committed yet, or no repository at all. The rules and limits are those
 // of Mirror.Read. A folder that does not exist is ErrConfig.
 func ReadWorkingTree(dir, environment string, limits Limits) (files []File, policy []byte, err error) {
-	limits = limits.withDefaults()
-	if err := validateEnvironment(environment); err != nil {
+	reading, err := ReadLocal(context.Background(), dir, Request{Environment: environment}, limits) //nolint:forbidigo // the released signature has no context
+	if err != nil {
 		return nil, nil, err
 	}
-	w := diskWalker{root: dir, limits: limits, gather: gathering{limits: limits}}
-	own := environmentsFolder + "/" + environment
-	if !repository.IsDir(filepath.Join(dir, filepath.FromSlash(own))) {
-		return nil, nil, fmt.Errorf("%w: there is no folder %s in %s", ErrConfig, own, dir)
+	return reading.Files, reading.Policy, nil
+}
+
+// ReadLocal reads the configuration in dir, which may be any folder of a repository. The request's Commit is a revision
+// as for ReadRevision, or empty for the files on disk. An environment without a folder on disk is ErrConfig.
+func ReadLocal(ctx context.Context, dir string, request Request, limits Limits) (*Reading, error) {
+	if err := validateEnvironment(request.Environment); err != nil {
+		return nil, err
 	}
-	for _, folder := range []string{own, environmentsFolder + "/" + commonFolder} {
-		if folder != own && !exists(filepath.Join(dir, filepath.FromSlash(folder))) {
-			continue
-		}
-		if err := w.folder(folder, 1); err != nil {
-			return nil, nil, err
-		}
+	if request.Commit == "" {
+		return readDisk(ctx, dir, request, limits.withDefaults())
 	}
-	policyPath := policyFolder + "/" + policyFile
-	if exists(filepath.Join(dir, filepath.FromSlash(policyPath))) {
-		if policy, err = w.content(policyPath, min(maxPolicyBytes, limits.MaxFileBytes)); err != nil {
-			return nil, nil, err
-		}
-		return w.gather.sorted(), policy, nil
+	return readRevision(ctx, dir, request, limits.withDefaults())
+}
+
+func readDisk(ctx context.Context, dir string, request Request, limits Limits) (reading *Reading, err error) {
+	if !repository.IsDir(filepath.Join(dir, environmentsFolder, request.Environment)) {
+		return nil, fmt.Errorf("%w: there is no folder %s/%s in %s", ErrConfig, environmentsFolder, request.Environment, dir)
 	}
-	return w.gather.sorted(), nil, misnamedPolicy(filesIn(filepath.Join(dir, policyFolder)))
+	reading = &Reading{}
+	files := newCollector(diskTree(dir), tasks(request)[0], &caller{requests: []Request{request}}, limits)
+	if err := files.collect(ctx, roots{}, reading); err != nil {
+		return nil, err
+	}
+	if exists(filepath.Join(dir, policyFolder, policyFile)) {
+		reading.Policy, err = files.readPolicy(ctx, roots{})
+	} else {
+		err = misnamedPolicy(filesIn(filepath.Join(dir, policyFolder)))
+	}
+	if err != nil {
+		return nil, err
+	}
+	reading.Environments, err = ListEnvironments(dir)
+	return reading, err
+}
+
+// Locate returns the repository that a folder is in, and the folder's path there, which is "" for its root. It fails
+// with ErrConfig if there is none.
+func Locate(dir string) (root, directory string, err error) {
+	if root, err = filepath.Abs(dir); err == nil {
+		root, err = filepath.EvalSymlinks(root)
+	}
+	for err == nil {
+		bare := exists(filepath.Join(root, "HEAD")) && repository.IsDir(filepath.Join(root, "objects"))
+		if bare || exists(filepath.Join(root, ".git")) {
+			return root, directory, nil
+		}
+		if filepath.Dir(root) == root {
+			break
+		}
+		root, directory = filepath.Dir(root), path.Join(filepath.Base(root), directory)
+	}
+	return "", "", fmt.Errorf("%w: %s is not a Git repository", ErrConfig, dir)
 }
 
 // filesIn returns the names in a folder, none if it cannot be read.
@@ -78,110 +109,34 @@ func ListEnvironments(dir string) ([]string, error) {
 	return names, nil
 }
 
-// diskWalker collects files from a working tree on disk, as collector does from a commit.
-type diskWalker struct {
-	root   string
-	limits Limits
-	gather gathering
-}
-
-func (w *diskWalker) folder(path string, depth int) error {
-	if err := w.gather.enter(path, depth); err != nil {
-		return err
-	}
-	full := filepath.Join(w.root, filepath.FromSlash(path))
-	info, err := os.Lstat(full)
-	if err != nil {
-		return fmt.Errorf("%w: %w", ErrStorage, err)
-	}
-	if !info.IsDir() {
-		return reject(path, fileProblem(info.Mode())+", not a folder")
-	}
-	entries, err := os.ReadDir(full)
-	if err != nil {
-		return fmt.Errorf("%w: %w", ErrStorage, err)
-	}
-	names := map[string]string{}
-	for _, entry := range entries {
-		child := joinPath(path, entry.Name())
-		if err := checkName(names, child, entry.Name()); err != nil {
-			return err
-		}
-		if entry.IsDir() {
-			err = w.folder(child, depth+1)
-		} else {
-			err = w.file(child)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (w *diskWalker) file(path string) error {
-	if err := w.gather.room(path, 0); err != nil {
-		return err
-	}
-	content, err := w.content(path, w.limits.MaxFileBytes)
-	if err != nil {
-		return err
-	}
-	return w.gather.add(path, content)
-}
-
-func (w *diskWalker) content(path string, limit int64) ([]byte, error) {
-	full := filepath.Join(w.root, filepath.FromSlash(path))
-	info, err := os.Lstat(full)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrStorage, err)
-	}
-	if !info.Mode().IsRegular() {
-		return nil, reject(path, fileProblem(info.Mode()))
-	}
-	file, err := os.Open(full)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrStorage, err)
-	}
-	defer func() { _ = file.Close() }()
-	content, err := io.ReadAll(io.LimitReader(file, limit+1))
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrStorage, err)
-	}
-	if int64(len(content)) > limit {
-		return nil, reject(path, fmt.Sprintf("is larger than %d bytes", limit))
-	}
-	return content, checkContent(path, content)
-}
-
-func fileProblem(mode fs.FileMode) string {
-	switch {
-	case mode&fs.ModeSymlink != 0:
-		return "is a symbolic link"
-	case mode.IsRegular():
-		return "is a file"
-	}
-	return "is a device, pipe or socket"
-}
-
 // ReadRevision reads an environment of the local repository that dir is in, at a revision as git
 // rev-parse understands it: a branch, a tag, "HEAD~2", a commit or its beginning. It fails with
 // ErrConfig if there is no such revision, otherwise as Mirror.Read does. There is no deployed
 // commit to compare with.
 func ReadRevision(ctx context.Context, dir, revision, environment string, limits Limits) (*Reading, error) {
-	sha, err := resolveRevision(dir, revision)
+	return readRevision(ctx, dir, Request{Commit: revision, Environment: environment}, limits.withDefaults())
+}
+
+func readRevision(ctx context.Context, dir string, request Request, limits Limits) (reading *Reading, err error) {
+	root, directory, err := Locate(dir)
 	if err != nil {
 		return nil, err
 	}
-	request := Request{Commit: sha, Environment: environment}
+	if directory != "" { // else messages name the folder as it was given
+		dir = root
+	}
+	revision := request.Commit
+	if request.Commit, err = resolveRevision(dir, revision); err != nil {
+		return nil, err
+	}
 	if err := request.validate(); err != nil {
 		return nil, err
 	}
-	j := job{Limits: limits.withDefaults(), Requests: []Request{request}}
-	var reading *Reading
-	to := &caller{answers: func(_ int, r *Reading, e error) { reading, err = r, e }}
-	if failed := j.each(ctx, localObjects(dir), isStale, to); failed != nil {
-		return nil, failed
+	j := job{Directory: directory, Limits: limits, Requests: tasks(request)}
+	to := &caller{requests: []Request{request}, answers: func(_ int, r *Reading, e error) { reading, err = r, e }}
+	to.failRest(j.each(ctx, localObjects(dir, nil), isStale, to))
+	if errors.Is(err, errNoDirectory) && repository.IsDir(filepath.Join(root, directory, environmentsFolder)) { // the configuration is newer
+		return &Reading{Commit: CommitInfo{SHA: request.Commit}, NoEnvironment: true, Relation: New}, nil
 	}
 	if isStale(err) {
 		err = fmt.Errorf("%w%s", err, fetchHint(dir, revision))

@@ -129,7 +129,7 @@ func TestLongHistoryIsNotVerified(t *testing.T) {
 	r := &Reading{Commit: CommitInfo{SHA: strings.Repeat("1", 40)}}
 	s := newSite(t)
 	sha := s.repo.Commit(gitserver.Change{Files: sample(nil), Sign: grace.sign})
-	store, err := openObjects(repository.Layout{Common: s.repo.Dir, Own: s.repo.Dir}, "")
+	store, err := openObjects(repository.Layout{Common: s.repo.Dir, Own: s.repo.Dir}, "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestMostCommitsThatAreVerified(t *testing.T) {
 	s := newSite(t)
 	earlier := s.repo.Commit(gitserver.Change{Files: sample(nil), Sign: grace.sign})
 	head := s.repo.Commit(gitserver.Change{Files: sample(nil), Sign: grace.sign})
-	store, err := openObjects(repository.Layout{Common: s.repo.Dir, Own: s.repo.Dir}, "")
+	store, err := openObjects(repository.Layout{Common: s.repo.Dir, Own: s.repo.Dir}, "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

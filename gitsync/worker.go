@@ -3,6 +3,7 @@ package gitsync
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"log/slog"
 
@@ -13,22 +14,23 @@ import (
 // must then call WorkerMain, before anything else.
 const WorkerCommand = "git-worker"
 
-// maxJobBytes bounds the request, which holds settings and the names of environments.
-const maxJobBytes = 16 * mib
+// chunkBytes is how much of a data file is in memory on its way to the parent.
+const chunkBytes = 64 << 10
 
 // WorkerMain fetches and reads for one job. The job comes from stdin, and the answers go to stdout. It limits its own
 // memory first, because the data are not trusted. It returns the exit code of the process, which is 0 if all answers
 // were written, even if they are errors.
 func WorkerMain(ctx context.Context, stdin io.Reader, stdout io.Writer) int {
 	var j job
-	if err := json.NewDecoder(io.LimitReader(stdin, maxJobBytes)).Decode(&j); err != nil || len(j.Requests) == 0 {
+	from := json.NewDecoder(stdin)
+	if err := from.Decode(&j); err != nil || len(j.Requests) == 0 {
 		return exitBadRequest
 	}
 	ctx, stop := context.WithCancel(ctx)
 	watch := confined.LimitMemory(ctx, j.Limits.childMemory())
 	defer watch.Wait()
 	defer stop()
-	to := &answerWriter{to: stdout}
+	to := &parent{to: stdout, from: from, chunk: make([]byte, chunkBytes)}
 	if err := j.run(ctx, to, slog.New(slog.DiscardHandler)); err != nil && !to.begun {
 		to.failed = writeAnswer(stdout, nil, err)
 	}
@@ -38,22 +40,75 @@ func WorkerMain(ctx context.Context, stdin io.Reader, stdout io.Writer) int {
 	return 0
 }
 
-// answerWriter is the receiver of a job in the child.
-type answerWriter struct {
-	to     io.Writer
-	begun  bool
+// parent is the receiver of a job in the child.
+type parent struct {
+	to    io.Writer
+	from  *json.Decoder
+	chunk []byte
+	begun bool
+	// failed is the first error of the pipes.
 	failed error
 }
 
-func (w *answerWriter) ready() error {
-	w.begun = true
-	w.failed = writeReady(w.to)
-	return w.failed
+func (p *parent) send(header frameHeader, contents ...[]byte) {
+	if p.failed == nil {
+		p.failed = writeFrame(p.to, header, contents...)
+	}
 }
 
-func (w *answerWriter) answer(reading *Reading, err error) error {
-	w.failed = writeAnswer(w.to, reading, err)
-	return w.failed
+// ask sends a frame, and waits for the reply.
+func (p *parent) ask(header frameHeader, contents ...[]byte) (reply, error) {
+	r := reply{Stored: map[string]storedBlob{}}
+	if p.send(header, contents...); p.failed == nil {
+		p.failed = p.from.Decode(&r)
+	}
+	if r.Error != nil {
+		return r, r.Error.unpack()
+	}
+	return r, p.failed
+}
+
+func (p *parent) ready() error {
+	p.begun = true
+	p.send(frameHeader{Kind: frameReady})
+	return p.failed
+}
+
+func (p *parent) answer(reading *Reading, err error) error {
+	if p.failed == nil {
+		p.failed = writeAnswer(p.to, reading, err)
+	}
+	return p.failed
+}
+
+func (p *parent) progress() { p.send(frameHeader{Kind: frameProgress}) }
+
+func (p *parent) choose(files []File) (Selection, error) {
+	packed, contents := packFiles(files)
+	r, err := p.ask(frameHeader{Kind: frameChoose, Files: packed}, contents...)
+	return r.Selection, err
+}
+
+func (p *parent) stored(ids []string) (map[string]storedBlob, error) {
+	r, err := p.ask(frameHeader{Kind: frameStored, IDs: ids})
+	return r.Stored, err
+}
+
+func (p *parent) put(id string, size int64, content io.Reader) (string, error) {
+	p.send(frameHeader{Kind: framePut, ID: id, Size: size})
+	var err error
+	for err == nil && p.failed == nil {
+		var n int
+		if n, err = content.Read(p.chunk); n > 0 {
+			p.send(frameHeader{Kind: frameChunk, Size: int64(n)}, p.chunk[:n])
+		}
+	}
+	last := frameHeader{Kind: frameChunk}
+	if err != nil && !errors.Is(err, io.EOF) {
+		last.Error = packError(err)
+	}
+	r, err := p.ask(last)
+	return r.SHA256, err
 }
 
 // Exit codes of the child.

@@ -83,11 +83,11 @@ func unpackCases() []Case {
 			s.send(p)
 		}),
 		withFile(Bombs, Unpack, "delta of 128 MiB elsewhere", Accepted, "elsewhere/zeros", big.name, big.differences),
-		unpack(Bombs, "deltas of 16 GiB in all", "transfer_too_large", func(s *Site) {
+		unpack(Bombs, "deltas of 40 GiB in all", "transfer_too_large", func(s *Site) {
 			p := s.pack(s.Push(nil), nil)
 			base := p.Next()
 			p.Deflated("blob", mib, zeros(1))
-			for range 16 {
+			for range 40 {
 				p.Delta(base, copies(mib, 1024*mib))
 			}
 			s.send(p)

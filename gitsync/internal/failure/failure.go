@@ -54,6 +54,7 @@ var (
 	ErrGarbage         error = &failure{"garbage_answer", Transient, "the Git server sent an invalid answer"}
 	ErrEmptyRepository error = &failure{"empty_repository", Transient, "the repository is empty"}
 	ErrBranchNotFound  error = &failure{"branch_not_found", Transient, "branch not found"}
+	ErrTagNotFound     error = &failure{"tag_not_found", Transient, "tag not found"}
 	ErrCommitNotFound  error = &failure{"commit_not_found", Transient, "commit not found"}
 	ErrMissingObject   error = &failure{"missing_object", Transient, "an object is missing"}
 	ErrDamaged         error = &failure{"damaged_object", Transient, "the object store is damaged"}
@@ -70,7 +71,7 @@ var (
 func All() []error {
 	return []error{
 		ErrConfig, ErrAuth, ErrHostKey, ErrRedirect, ErrUnsupported, ErrUnavailable, ErrGarbage,
-		ErrEmptyRepository, ErrBranchNotFound, ErrCommitNotFound, ErrMissingObject, ErrDamaged,
+		ErrEmptyRepository, ErrBranchNotFound, ErrTagNotFound, ErrCommitNotFound, ErrMissingObject, ErrDamaged,
 		ErrTimeout, ErrMemory, ErrTransferSize, ErrWorker, ErrStorage, ErrKeys, ErrRejectedTree,
 	}
 }

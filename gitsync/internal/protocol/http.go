@@ -126,32 +126,36 @@ func (h *HTTPRemote) Close() {
 	h.client.CloseIdleConnections()
 }
 
-// Head returns the commit that a branch points to. After an error it forgets what it remembered about the server, which
-// may have been replaced.
+// Head returns the commit that a branch points to.
 func (h *HTTPRemote) Head(ctx context.Context, branch string, login Login) (string, error) {
+	scan, err := h.list(ctx, branch, login)
+	if err != nil {
+		return "", err
+	}
+	return scan.result()
+}
+
+// list asks for refs. After an error it forgets what it remembered about the server, which may have been replaced.
+func (h *HTTPRemote) list(ctx context.Context, branch string, login Login) (refScan, error) {
 	if found := h.Discovery(); found != nil {
-		commit, err := listBranch(ctx, found.advertisement(), h.asker(found.Base, login), branch)
-		if err == nil || errors.Is(err, failure.ErrBranchNotFound) || errors.Is(err, failure.ErrEmptyRepository) {
-			return commit, err
+		scan, err := listRefs(ctx, found.advertisement(), h.asker(found.Base, login), branch)
+		if err == nil {
+			return scan, nil
 		}
 		h.remember(nil)
 		if ctx.Err() != nil {
-			return "", err
+			return scan, err
 		}
 	}
 	scan := refScan{branch: branch}
 	ad, base, err := h.discover(ctx, login, &scan)
-	if err != nil {
-		return "", err
+	if err != nil || ad.version != 2 {
+		return scan, err
 	}
-	if ad.version != 2 {
-		return scan.result()
-	}
-	commit, err := listBranch(ctx, ad, h.asker(base, login), branch)
-	if err == nil {
+	if scan, err = listRefs(ctx, ad, h.asker(base, login), branch); err == nil {
 		h.remember(&Discovery{Base: base, Capabilities: ad.capabilities})
 	}
-	return commit, err
+	return scan, err
 }
 
 // Discovery returns what is known of the server, or nil.

@@ -8,19 +8,23 @@ import (
 // asker sends one version 2 request and returns the answer.
 type asker func(ctx context.Context, request string) (io.ReadCloser, error)
 
-// listBranch asks for one branch. If that does not exist, it asks for all others, to tell a deleted branch from an
-// empty repository.
-func listBranch(ctx context.Context, ad advertisement, ask asker, branch string) (string, error) {
+// listRefs asks for one branch, or for the tags if branch is empty. If the branch does not exist, it asks for all others,
+// to tell a deleted branch from an empty repository.
+func listRefs(ctx context.Context, ad advertisement, ask asker, branch string) (refScan, error) {
 	scan := refScan{branch: branch}
-	for _, prefix := range []string{"refs/heads/" + branch, "refs/heads/"} {
+	prefixes := []string{"refs/heads/" + branch, "refs/heads/"}
+	if branch == "" {
+		prefixes = []string{tagsPrefix}
+	}
+	for _, prefix := range prefixes {
 		if err := listInto(ctx, ask, listRequest(ad, prefix), &scan); err != nil {
-			return "", err
+			return scan, err
 		}
 		if scan.commit != "" || scan.otherCount > 0 {
 			break
 		}
 	}
-	return scan.result()
+	return scan, nil
 }
 
 func listInto(ctx context.Context, ask asker, request string, scan *refScan) error {

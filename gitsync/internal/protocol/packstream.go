@@ -9,14 +9,16 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync/internal/failure"
 )
 
-// packStream is a pack that is being received, with the connection to close afterwards.
-type packStream struct {
+// Pack is a pack that is being received, with the connection to close afterwards.
+type Pack struct {
 	io.Reader
-	closer func() error
+	// Filtered means that the contents of files are left out.
+	Filtered bool
+	closer   func() error
 }
 
 // Close ends the transfer.
-func (p packStream) Close() error { return p.closer() }
+func (p *Pack) Close() error { return p.closer() }
 
 // openPack reads the answer to a fetch up to the first byte of the pack.
 func openPack(answer io.Reader, ad advertisement) (io.Reader, error) {

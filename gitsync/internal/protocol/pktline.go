@@ -93,9 +93,15 @@ func streamError(err error) error {
 	return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 }
 
+// ErrFilter means that a server offers filters, but not the one that was asked for.
+var ErrFilter = fmt.Errorf("%w with a filter", failure.ErrUnavailable)
+
 // serverError wraps what the server says about itself, made printable.
 func serverError(text string) error {
-	if strings.Contains(text, "not our ref") {
+	if strings.HasPrefix(text, "filter ") {
+		return fmt.Errorf("%w: the server says %s", ErrFilter, untrusted.Printable(strings.TrimSpace(text)))
+	}
+	if strings.Contains(text, "not our ref") || strings.HasPrefix(text, "want ") { // Git, and JGit's "want … not valid"
 		return fmt.Errorf("%w: the server says %s", failure.ErrCommitNotFound, untrusted.Printable(strings.TrimSpace(text)))
 	}
 	return fmt.Errorf("%w: the server says %s", failure.ErrUnavailable, untrusted.Printable(strings.TrimSpace(text)))

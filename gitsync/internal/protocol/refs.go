@@ -16,13 +16,15 @@ const (
 	maxCapabilities = 256
 )
 
-// refScan looks for one branch among the refs that a server lists.
+// refScan looks for one branch among the refs that a server lists. Without a branch it collects the tags.
 type refScan struct {
 	branch string
 	commit string
 	// others are some of the other branches that were listed, otherCount is the number of all.
 	others     []string
 	otherCount int
+	// tags has what each tag points to, and peeled the commits of the annotated ones.
+	tags, peeled map[string]string
 }
 
 // maxNamed is how many branches an error names.
@@ -38,6 +40,8 @@ func (s *refScan) add(sha, name string) error {
 	}
 	short, isBranch := strings.CutPrefix(name, "refs/heads/")
 	switch {
+	case s.branch == "" && strings.HasPrefix(name, tagsPrefix):
+		s.addTag(sha, strings.TrimPrefix(name, tagsPrefix))
 	case !isBranch:
 	case short != s.branch:
 		if s.otherCount++; len(s.others) < maxNamed && !slices.Contains(s.others, short) {
@@ -209,6 +213,9 @@ func listRequest(ad advertisement, prefix string) string {
 	w.line("command=ls-refs")
 	ad.common(&w)
 	w.delim()
+	if prefix == tagsPrefix {
+		w.line("peel")
+	}
 	w.line("ref-prefix %s", prefix)
 	w.flush()
 	return w.String()
@@ -234,7 +241,14 @@ func readListing(from io.Reader, scan *refScan) error {
 		if sha == "unborn" {
 			continue
 		}
-		name, _, _ := strings.Cut(rest, " ") // attributes follow
+		name, attributes, _ := strings.Cut(rest, " ")
+		for attribute := range strings.FieldsSeq(attributes) {
+			if target, is := strings.CutPrefix(attribute, "peeled:"); is {
+				if err := scan.add(target, name+peeledSuffix); err != nil {
+					return err
+				}
+			}
+		}
 		if err := scan.add(sha, name); err != nil {
 			return err
 		}

@@ -22,20 +22,26 @@ func (s SSHHead) Close() {}
 
 // Head returns the commit that a branch points to.
 func (s SSHHead) Head(ctx context.Context, branch string, login Login) (string, error) {
-	session, err := dialSSH(ctx, s.Remote, login)
+	scan, err := s.list(ctx, branch, login)
 	if err != nil {
 		return "", err
 	}
-	defer session.close()
+	return scan.result()
+}
+
+func (s SSHHead) list(ctx context.Context, branch string, login Login) (refScan, error) {
 	scan := refScan{branch: branch}
-	ad, err := readAdvertisement(&boundedReader{from: session.out, left: PollAnswerBytes}, &scan)
+	session, err := dialSSH(ctx, s.Remote, login)
 	if err != nil {
-		return "", session.explain(err)
+		return scan, err
 	}
-	if ad.version != 2 {
-		return scan.result()
+	defer session.close()
+	session.out = &boundedReader{from: session.out, left: PollAnswerBytes}
+	ad, err := readAdvertisement(session.out, &scan)
+	if err != nil || ad.version != 2 {
+		return scan, session.explain(err)
 	}
-	return listBranch(ctx, ad, session.ask, branch)
+	return listRefs(ctx, ad, session.ask, branch)
 }
 
 // sshSession is one git-upload-pack on the server. It ends when the context that it was

@@ -4,8 +4,10 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/sha1" //nolint:gosec // the format has it
 	"errors"
 	"fmt"
+	"hash"
 	"io"
 	"os"
 	"path/filepath"
@@ -19,10 +21,9 @@ import (
 const (
 	// objectMemory is what indexing needs for each object of a pack, with what the runtime adds, in bytes.
 	objectMemory = 80
-	// maxUnpackedBytes and unpackedForEach limit the total size of a pack's unpacked objects. It can be large without
-	// any bad intent, because a long history has each version of a large folder.
-	maxUnpackedBytes = 8 << 30
-	unpackedForEach  = 64 << 10
+	// unpackedForEach is what each object may unpack to beside PackLimits.Unpacked, because a long history has each
+	// version of a large folder.
+	unpackedForEach = 64 << 10
 	// reservedType is a kind of object that does not exist yet.
 	reservedType = plumbing.ObjectType(5)
 	// maxDeltaDepth is git's own limit of a chain of deltas.
@@ -39,6 +40,8 @@ type unpacking struct {
 	// is applied.
 	objects []packedObject
 	kin     deltaIndex
+	// descendants has the number of deltas that depend on each object.
+	descendants []uint32
 	// left is the number of bytes that may still be unpacked.
 	left    int64
 	scratch scratch
@@ -63,19 +66,19 @@ func (p kindAndOffset) kind() plumbing.ObjectType { return plumbing.ObjectType(p
 func (p kindAndOffset) offset() int64             { return int64(p & (1<<56 - 1)) }
 
 // indexPack reads a whole pack from stream, and returns its objects and its checksum. file already has what was read
-// from stream. memory is the number of bytes that the index may take.
-func indexPack(ctx context.Context, stream io.Reader, file *os.File, memory int64) ([]packedObject, plumbing.Hash, error) {
-	u := &unpacking{check: ctx.Err, scratch: scratch{dir: filepath.Dir(file.Name())}, buffer: make([]byte, 32<<10)}
+// from stream.
+func indexPack(ctx context.Context, stream io.Reader, file *os.File, limits PackLimits) ([]packedObject, plumbing.Hash, error) {
+	u := &unpacking{check: ctx.Err, scratch: scratch{dir: filepath.Dir(file.Name()), progress: limits.Progress}, buffer: make([]byte, 32<<10)}
 	scanner := packfile.NewScanner(struct{ io.Reader }{stream}) // hides Seek, because the pack is still arriving
 	_, count, err := scanner.Header()
 	if err != nil {
 		return nil, plumbing.ZeroHash, err
 	}
-	if limit := memory / objectMemory; int64(count) > limit {
+	if limit := limits.Memory / objectMemory; int64(count) > limit {
 		return nil, plumbing.ZeroHash, fmt.Errorf("%w: the history has %d objects, and there is memory for %d; raise GitOps.Limits.FetchMemoryBytes",
 			failure.ErrTransferSize, count, limit)
 	}
-	u.left = maxUnpackedBytes + int64(count)*unpackedForEach
+	u.left = limits.Unpacked + int64(count)*unpackedForEach
 	u.objects = make([]packedObject, 0, count) // if the number is wrong, memory that is not written to costs nothing
 	for range count {
 		if err := u.next(scanner); err != nil {
@@ -110,7 +113,7 @@ func (u *unpacking) next(scanner *packfile.Scanner) error {
 	if header.Type.IsDelta() {
 		return u.difference(scanner, header)
 	}
-	hasher := plumbing.NewHasher(header.Type, header.Length)
+	hasher := u.newNamer(header.Type, header.Length)
 	crc, err := readObject(scanner, header, hasher)
 	if err != nil {
 		return err
@@ -122,7 +125,7 @@ func (u *unpacking) next(scanner *packfile.Scanner) error {
 // difference reads a delta as it arrives. It counts the claimed size of the result already now, before the delta is
 // applied.
 func (u *unpacking) difference(scanner *packfile.Scanner, header *packfile.ObjectHeader) error {
-	var start beginning
+	start := beginning{progress: u.scratch.progress}
 	crc, err := readObject(scanner, header, &start)
 	if err != nil {
 		return err
@@ -145,9 +148,13 @@ func readObject(scanner *packfile.Scanner, header *packfile.ObjectHeader, to io.
 }
 
 // beginning keeps the first written bytes, in which the two sizes of a delta are.
-type beginning struct{ bytes []byte }
+type beginning struct {
+	bytes    []byte
+	progress Progress
+}
 
 func (b *beginning) Write(p []byte) (int, error) {
+	b.progress.add(len(p))
 	b.bytes = append(b.bytes, p[:min(len(p), 32-len(b.bytes))]...)
 	return len(p), nil
 }
@@ -155,7 +162,7 @@ func (b *beginning) Write(p []byte) (int, error) {
 // spend counts bytes before they are unpacked, and fails if there are too many.
 func (u *unpacking) spend(bytes int64) error {
 	if bytes > u.left {
-		return fmt.Errorf("%w: the pack unpacks to more than is allowed for its number of objects", failure.ErrTransferSize)
+		return fmt.Errorf("%w: the pack unpacks to more than GitOps.Limits.MaxHistoryBytes", failure.ErrTransferSize)
 	}
 	u.left -= bytes
 	return nil
@@ -176,3 +183,23 @@ func endsWith(file *os.File, checksum plumbing.Hash) error {
 	}
 	return nil
 }
+
+// namer computes the name of an object. It does not look for collisions of SHA-1, which would take most of the time of
+// a long history: an object that is used is hashed again when it is read, with that check.
+type namer struct {
+	hash     hash.Hash
+	progress Progress
+}
+
+func (u *unpacking) newNamer(kind plumbing.ObjectType, size int64) namer {
+	n := namer{hash: sha1.New(), progress: u.scratch.progress} //nolint:gosec // the format has it
+	fmt.Fprintf(n.hash, "%s %d\x00", kind, size)
+	return n
+}
+
+func (n namer) Write(p []byte) (int, error) {
+	n.progress.add(len(p))
+	return n.hash.Write(p)
+}
+
+func (n namer) Sum() plumbing.Hash { return plumbing.Hash(n.hash.Sum(nil)) }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/go-git/go-git/v5/plumbing"
@@ -83,6 +84,9 @@ func (s *objectFolder) look() error {
 		return err
 	}
 	for _, name := range names {
+		if slices.ContainsFunc(s.packs, func(p *storedPack) bool { return p.index.file.Name() == name }) {
+			continue
+		}
 		index, err := openIndex(name)
 		if err != nil {
 			return fmt.Errorf("%s: %w", filepath.Base(name), err)
@@ -106,15 +110,15 @@ func (p *storedPack) open() error {
 	return nil
 }
 
-// read returns an object of at most limit bytes, or ErrTooLarge before it is unpacked.
-func (s *objectFolder) read(at place, limit int64) (plumbing.ObjectType, []byte, error) {
+// open opens an object of at most limit bytes, or returns ErrTooLarge before it is unpacked.
+func (s *objectFolder) open(at place, limit int64) (stream, error) {
 	if at.pack == nil {
-		return readLoose(at.file, limit)
+		return openLoose(at.file, limit)
 	}
 	if err := at.pack.open(); err != nil {
-		return plumbing.InvalidObject, nil, err
+		return stream{}, err
 	}
-	return s.readPacked(at.pack, at.offset, limit)
+	return s.openPacked(at.pack, at.offset, limit)
 }
 
 // storeError tells a store that cannot be read at all from one whose content is wrong.

@@ -39,11 +39,11 @@ type recentObject struct {
 
 // Open opens the object store of a repository and those that it borrows from. folderForScratch is where large contents
 // are unpacked to for a moment; "" means the system's folder for temporary files.
-func Open(l Layout, folderForScratch string) (*Objects, error) {
+func Open(l Layout, folderForScratch string, progress Progress) (*Objects, error) {
 	o := &Objects{
 		remembered: map[plumbing.Hash]recentObject{}, Shallow: map[string]bool{},
 	}
-	room := &scratch{dir: folderForScratch}
+	room := &scratch{dir: folderForScratch, progress: progress}
 	pending := []string{filepath.Join(l.Common, "objects")}
 	seen := map[string]bool{}
 	for len(pending) > 0 {
@@ -100,6 +100,13 @@ func (o *Objects) Close() {
 	}
 }
 
+// Rescan finds the packs that were stored since the objects were opened.
+func (o *Objects) Rescan() {
+	for _, folder := range o.folders {
+		folder.looked = false
+	}
+}
+
 // Empty reports whether there is no folder of objects at all.
 func (o *Objects) Empty() bool { return len(o.folders) == 0 }
 
@@ -128,15 +135,14 @@ func (o *Objects) find(hash plumbing.Hash) (*objectFolder, place, error) {
 func (o *Objects) Read(hash plumbing.Hash, kind plumbing.ObjectType, limit int64) ([]byte, error) {
 	found, known := o.remembered[hash]
 	if !known {
-		store, at, err := o.find(hash)
+		content, size, err := o.Stream(hash, kind, limit)
 		if err != nil {
 			return nil, err
 		}
-		if found.kind, found.content, err = store.read(at, limit); err != nil {
-			return nil, storeError(hash, err)
-		}
-		if got := plumbing.ComputeHash(found.kind, found.content); got != hash {
-			return nil, fmt.Errorf("%w: %s holds what is named %s", failure.ErrDamaged, hash, got)
+		defer content.Close()
+		found.kind = kind
+		if found.content, err = ReadAll(content, size); err != nil {
+			return nil, err
 		}
 		o.remember(hash, found)
 	}

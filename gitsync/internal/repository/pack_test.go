@@ -61,7 +61,7 @@ func TestIndexIsThatOfGit(t *testing.T) {
 		want, err := os.ReadFile(stem + ".idx")
 		must(t, err)
 		dir := t.TempDir()
-		must(t, writePack(t.Context(), dir, bytes.NewReader(pack), 1<<20))
+		must(t, writePack(t.Context(), dir, bytes.NewReader(pack), withMemory(1<<20)))
 		got, err := os.ReadFile(filepath.Join(dir, filepath.Base(stem)+".idx"))
 		must(t, err)
 		if !bytes.Equal(got, want) {
@@ -84,7 +84,7 @@ func TestDamagedPacksAreNotStored(t *testing.T) {
 			t.Helper()
 			dir := t.TempDir()
 			must(t, os.MkdirAll(filepath.Join(dir, "objects", "pack"), 0o700))
-			err := StorePack(t.Context(), dir, bytes.NewReader(data), 1<<20)
+			err := StorePack(t.Context(), dir, bytes.NewReader(data), withMemory(1<<20))
 			if left := entries(t, filepath.Join(dir, "objects", "pack")); !errors.Is(err, failure.ErrGarbage) || len(left) != 0 {
 				t.Errorf("%s, %s: %v, left is %v", name, what, err, left)
 			}
@@ -149,7 +149,7 @@ func FuzzIndexPack(f *testing.F) {
 		}
 		defer os.RemoveAll(file.Name())
 		defer file.Close()
-		objects, _, err := indexPack(t.Context(), io.TeeReader(bytes.NewReader(data), file), file, 1<<20)
+		objects, _, err := indexPack(t.Context(), io.TeeReader(bytes.NewReader(data), file), file, withMemory(1<<20))
 		for _, object := range objects {
 			if err == nil && object.name == plumbing.ZeroHash {
 				t.Errorf("an object without a name at %d", object.place.offset())
@@ -229,9 +229,13 @@ func TestMostObjects(t *testing.T) {
 	pack, err := os.ReadFile(packsOfGit(t)["whole"] + ".pack")
 	must(t, err)
 	count := int64(binary.BigEndian.Uint32(pack[8:]))
-	must(t, writePack(t.Context(), t.TempDir(), bytes.NewReader(pack), count*objectMemory))
-	err = writePack(t.Context(), t.TempDir(), bytes.NewReader(pack), count*objectMemory-1)
+	must(t, writePack(t.Context(), t.TempDir(), bytes.NewReader(pack), withMemory(count*objectMemory)))
+	err = writePack(t.Context(), t.TempDir(), bytes.NewReader(pack), withMemory(count*objectMemory-1))
 	if !errors.Is(err, failure.ErrTransferSize) || !strings.Contains(err.Error(), "FetchMemoryBytes") {
 		t.Error(err)
 	}
+}
+
+func withMemory(bytes int64) PackLimits {
+	return PackLimits{Memory: bytes, Disk: 1 << 30, Unpacked: 1 << 30}
 }

@@ -160,3 +160,11 @@ func (x *packIndex) offset(i uint32) (int64, error) {
 	}
 	return int64(binary.BigEndian.Uint64(number[:]) & math.MaxInt64), nil
 }
+
+// entry returns the object at a place of the index.
+func (x *packIndex) entry(i uint32) (name plumbing.Hash, offset int64, err error) {
+	if _, err = x.file.ReadAt(name[:], int64(indexNames)+int64(i)*nameBytes); err == nil {
+		offset, err = x.offset(i)
+	}
+	return name, offset, err
+}

@@ -2,7 +2,6 @@ package repository
 
 import (
 	"bufio"
-	"compress/zlib"
 	"errors"
 	"fmt"
 	"io"
@@ -12,38 +11,42 @@ import (
 
 	"github.com/go-git/go-git/v5/plumbing"
 	"github.com/go-git/go-git/v5/plumbing/format/packfile"
+	"github.com/klauspost/compress/zlib"
 )
 
-// readPacked unpacks an object. If it is a delta, its base is unpacked within the limits of scratch, because a small
-// file may be a delta of a huge one.
-func (s *objectFolder) readPacked(p *storedPack, offset, limit int64) (plumbing.ObjectType, []byte, error) {
-	chain, root, err := p.chain(offset)
+// openPacked opens an object. If it is a delta, its base is unpacked within the limits of scratch, because a small file
+// may be a delta of a huge one.
+func (s *objectFolder) openPacked(p *storedPack, offset, limit int64) (stream, error) {
+	chain, root, size, err := p.describe(offset)
 	if err != nil {
-		return plumbing.InvalidObject, nil, err
+		return stream{}, err
 	}
-	size := root.Length
-	if len(chain) > 0 {
-		if size, err = p.resultSize(chain[0]); err != nil {
-			return plumbing.InvalidObject, nil, err
-		}
+	if size < 0 || size > limit {
+		return stream{}, fmt.Errorf("%w: %d bytes of at most %d", ErrTooLarge, size, limit)
 	}
-	if size > limit {
-		return plumbing.InvalidObject, nil, fmt.Errorf("%w: %d bytes of at most %d", ErrTooLarge, size, limit)
+	if len(chain) == 0 {
+		whole, err := p.scanner.ReadObject()
+		return stream{Reader: whole, kind: root.Type, size: size, close: func() { whole.Close() }}, err
 	}
 	content, err := s.unpackAt(p, root)
 	for i := len(chain) - 1; i >= 0 && err == nil; i-- {
 		content, err = s.applied(p, chain[i], content)
 	}
 	if err != nil {
-		return plumbing.InvalidObject, nil, err
+		return stream{}, err
 	}
-	defer content.release()
-	data := content.data
-	if data == nil {
-		data = make([]byte, content.size)
-		_, err = content.at.ReadAt(data, 0)
+	return stream{Reader: io.NewSectionReader(content.at, 0, size), kind: root.Type, size: size, close: content.release}, nil
+}
+
+// describe is chain with the size of the object. If that is no delta, the scanner stands at its content afterwards.
+func (p *storedPack) describe(offset int64) (chain []int64, root *packfile.ObjectHeader, size int64, err error) {
+	if chain, root, err = p.chain(offset); err != nil {
+		return nil, nil, 0, err
 	}
-	return root.Type, data, err
+	if size = root.Length; len(chain) > 0 {
+		size, err = p.resultSize(chain[0])
+	}
+	return chain, root, size, err
 }
 
 // chain follows a delta through its bases to a whole object. It returns the offsets of the deltas, the last one first,
@@ -122,7 +125,7 @@ func (s *objectFolder) applied(p *storedPack, offset int64, base *scratchFile) (
 	if err != nil {
 		return nil, err
 	}
-	// There is no check here, because the process is killed if it takes longer than FetchTimeout.
+	// There is no check here, because the process is killed when its time is over.
 	if err := change.apply(content, func() error { return nil }); err != nil {
 		content.release()
 		return nil, err
@@ -133,48 +136,39 @@ func (s *objectFolder) applied(p *storedPack, offset int64, base *scratchFile) (
 // maxLooseHeader is more than "commit", a space and the longest size.
 const maxLooseHeader = 32
 
-// readLoose reads an object that is a file of its own.
-func readLoose(name string, limit int64) (kind plumbing.ObjectType, content []byte, err error) {
+// openLoose opens an object that is a file of its own.
+func openLoose(name string, limit int64) (stream, error) {
 	file, err := os.Open(name)
 	if err != nil {
-		return kind, nil, err
+		return stream{}, err
 	}
-	defer func() { _ = file.Close() }()
+	s := stream{close: func() { _ = file.Close() }}
+	if err = s.readLooseHeader(file); err == nil && s.size > limit {
+		err = fmt.Errorf("%w: %d bytes of at most %d", ErrTooLarge, s.size, limit)
+	}
+	if err != nil {
+		s.close()
+	}
+	return s, err
+}
+
+func (s *stream) readLooseHeader(file io.Reader) error {
 	inflated, err := zlib.NewReader(bufio.NewReader(file))
 	if err != nil {
-		return kind, nil, err
+		return err
 	}
-	reader := bufio.NewReader(inflated)
-	var header strings.Builder
-	for {
-		b, err := reader.ReadByte()
-		if err != nil {
-			return kind, nil, err
-		}
-		if b == 0 {
-			break
-		}
-		if header.WriteByte(b); header.Len() > maxLooseHeader {
-			return kind, nil, errors.New("it has no header")
-		}
+	content := bufio.NewReaderSize(inflated, maxLooseHeader)
+	header, err := content.ReadSlice(0)
+	if err != nil {
+		return fmt.Errorf("it has no header: %w", err)
 	}
-	word, number, _ := strings.Cut(header.String(), " ")
-	if kind, err = plumbing.ParseObjectType(word); err != nil {
-		return kind, nil, err
+	word, number, _ := strings.Cut(string(header[:len(header)-1]), " ")
+	if s.kind, err = plumbing.ParseObjectType(word); err != nil {
+		return err
 	}
-	size, err := strconv.ParseInt(number, 10, 64)
-	if err != nil || size < 0 {
-		return kind, nil, errors.New("its size is no number")
+	if s.size, err = strconv.ParseInt(number, 10, 64); err != nil || s.size < 0 {
+		return errors.New("its size is no number")
 	}
-	if size > limit {
-		return kind, nil, fmt.Errorf("%w: %d bytes of at most %d", ErrTooLarge, size, limit)
-	}
-	content = make([]byte, size)
-	if _, err := io.ReadFull(reader, content); err != nil {
-		return kind, nil, err
-	}
-	if _, err := reader.ReadByte(); !errors.Is(err, io.EOF) {
-		return kind, nil, errors.New("it is larger than it says, or damaged at its end")
-	}
-	return kind, content, nil
+	s.Reader = content
+	return nil
 }

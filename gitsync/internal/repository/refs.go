@@ -24,10 +24,11 @@ func (l Layout) Branch(branch string) (string, error) {
 	if err != nil || commit != "" {
 		return commit, err
 	}
-	others, err := l.branches()
+	found, err := l.refs("refs/heads/")
 	if err != nil {
 		return "", err
 	}
+	others := slices.Sorted(maps.Keys(found))
 	if len(others) == 0 {
 		return "", failure.ErrEmptyRepository
 	}
@@ -105,14 +106,30 @@ func (l Layout) packedRef(name string) (string, error) {
 	return "", nil
 }
 
-// branches lists all branches, sorted.
-func (l Layout) branches() ([]string, error) {
-	found := map[string]bool{}
-	heads := filepath.Join(l.Common, "refs", "heads")
-	err := filepath.WalkDir(heads, func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.Type().IsRegular() {
-			if name, err := filepath.Rel(heads, path); err == nil {
-				found[filepath.ToSlash(name)] = true
+// Tags returns what each tag points to, by its name.
+func (l Layout) Tags() (map[string]string, error) {
+	tags, err := l.refs("refs/tags/")
+	if err != nil {
+		return nil, err
+	}
+	for name, target := range tags {
+		if target == "" {
+			if tags[name], err = l.Ref("refs/tags/" + name); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return tags, nil
+}
+
+// refs lists the refs in a folder by their short names: the packed ones with their targets, the others with "".
+func (l Layout) refs(prefix string) (map[string]string, error) {
+	found := map[string]string{}
+	folder := filepath.Join(l.Common, filepath.FromSlash(prefix))
+	err := filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() && !strings.HasSuffix(path, ".lock") {
+			if name, err := filepath.Rel(folder, path); err == nil {
+				found[filepath.ToSlash(name)] = ""
 			}
 		}
 		return err
@@ -122,7 +139,7 @@ func (l Layout) branches() ([]string, error) {
 	}
 	file, err := os.Open(filepath.Join(l.Common, "packed-refs"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return slices.Sorted(maps.Keys(found)), nil
+		return found, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
@@ -130,12 +147,13 @@ func (l Layout) branches() ([]string, error) {
 	defer func() { _ = file.Close() }()
 	lines := bufio.NewScanner(file)
 	for lines.Scan() {
-		_, ref, _ := strings.Cut(lines.Text(), " ")
-		if name, is := strings.CutPrefix(ref, "refs/heads/"); is {
-			found[name] = true
+		target, ref, _ := strings.Cut(lines.Text(), " ")
+		name, is := strings.CutPrefix(ref, prefix)
+		if _, loose := found[name]; is && !loose {
+			found[name] = target
 		}
 	}
-	return slices.Sorted(maps.Keys(found)), lines.Err()
+	return found, lines.Err()
 }
 
 // SetBranch writes a branch's ref, for the next fetch and for people who look with git.

@@ -72,6 +72,7 @@ func (k *deltaIndex) expected(offset int64) bool {
 // deltas to it, then the deltas of these results, and so on.
 func (u *unpacking) resolve(scanner *packfile.Scanner) error {
 	u.kin.sort()
+	u.countDescendants()
 	for i := range u.objects {
 		root := u.objects[i]
 		if root.place.kind().IsDelta() {
@@ -95,6 +96,18 @@ func (u *unpacking) resolve(scanner *packfile.Scanner) error {
 		return ErrNoBase
 	}
 	return nil
+}
+
+// countDescendants counts the deltas that depend on each object by its offset. A base stands before these.
+func (u *unpacking) countDescendants() {
+	u.descendants = make([]uint32, len(u.objects))
+	base := len(u.objects) - 1
+	for _, delta := range slices.Backward(u.kin.byPlace) {
+		for base > 0 && u.objects[base].place.offset() > delta.base {
+			base--
+		}
+		u.descendants[base] += 1 + u.descendants[delta.child]
+	}
 }
 
 func (u *unpacking) unpackWhole(scanner *packfile.Scanner, offset int64) (*scratchFile, error) {
@@ -122,7 +135,9 @@ func (u *unpacking) descend(scanner *packfile.Scanner, kind plumbing.ObjectType,
 	if depth > maxDeltaDepth {
 		return errDeepened
 	}
-	for _, child := range children {
+	// The largest family comes last, when its base is freed. So few versions of a large file are unpacked at once.
+	slices.SortStableFunc(children, func(a, b uint32) int { return cmp.Compare(u.descendants[a], u.descendants[b]) })
+	for i, child := range children {
 		if err := u.check(); err != nil {
 			return err
 		}
@@ -134,6 +149,9 @@ func (u *unpacking) descend(scanner *packfile.Scanner, kind plumbing.ObjectType,
 		name, content, err := u.apply(scanner, kind, base, offset, u.kin.expected(offset))
 		if err != nil {
 			return err
+		}
+		if i == len(children)-1 {
+			base.release()
 		}
 		object.name = name
 		u.kin.found++
@@ -163,7 +181,7 @@ func (u *unpacking) apply(scanner *packfile.Scanner, kind plumbing.ObjectType, b
 	if err != nil {
 		return name, nil, err
 	}
-	hasher := plumbing.NewHasher(kind, p.size)
+	hasher := u.newNamer(kind, p.size)
 	to := io.Writer(hasher)
 	if keep {
 		if content, err = u.scratch.room(p.size); err != nil {

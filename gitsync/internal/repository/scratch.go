@@ -20,9 +20,10 @@ const (
 type scratch struct {
 	// dir is the folder of the files. Each is unlinked right after it was made, so that it disappears when it is
 	// closed.
-	dir    string
-	memory int64
-	files  int64
+	dir      string
+	memory   int64
+	files    int64
+	progress Progress
 }
 
 // scratchFile is a content that is written once from beginning to end, and then read at any offset.
@@ -72,6 +73,7 @@ func (k *scratchFile) Write(p []byte) (int, error) {
 		n = copy(k.data[k.written:], p)
 	}
 	k.written += int64(n)
+	k.scratch.progress.add(n)
 	return n, err
 }
 
@@ -86,5 +88,5 @@ func (k *scratchFile) release() {
 	} else {
 		k.scratch.memory -= k.size
 	}
-	k.scratch = nil
+	k.scratch, k.data, k.at = nil, nil, nil
 }

@@ -1,0 +1,73 @@
+package gitsync
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/go-git/go-git/v5/plumbing"
+
+	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
+	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
+	"github.com/honua-io/honua-gitops/gitsync/internal/untrusted"
+	"github.com/honua-io/honua-gitops/internal/tagrange"
+)
+
+// highestTag returns the highest tag of Config.Tag, and its commit.
+func (m *Mirror) highestTag(ctx context.Context, login protocol.Login) (commit, tag string, err error) {
+	wanted, err := tagrange.Parse(m.config.Tag)
+	if err != nil {
+		return "", "", fmt.Errorf("%w: %w", ErrConfig, err)
+	}
+	tags, err := m.poller.Tags(ctx, login)
+	if err != nil {
+		return "", "", err
+	}
+	maps.DeleteFunc(tags, func(name, _ string) bool { return validateBranch(name) != nil })
+	if tag = wanted.Highest(maps.Keys(tags)); tag == "" {
+		return "", "", fmt.Errorf("%w: none of the repository's %d tags matches %q", ErrTagNotFound, len(tags), m.config.Tag)
+	}
+	commit = tags[tag]
+	if local, ok := m.poller.(localHead); ok { // a server does this for us
+		commit, err = local.peel(commit)
+	}
+	return commit, tag, err
+}
+
+// Tags implements headReader. Annotated tags are not peeled.
+func (l localHead) Tags(context.Context, protocol.Login) (map[string]string, error) {
+	found, err := repository.Find(l.dir)
+	if err != nil {
+		return nil, err
+	}
+	return found.Tags()
+}
+
+// maxNestedTags bounds a chain of tags of tags.
+const maxNestedTags = 8
+
+// peel follows annotated tags to their commit.
+func (l localHead) peel(name string) (string, error) {
+	found, err := repository.Find(l.dir)
+	if err != nil {
+		return "", err
+	}
+	store, err := repository.Open(found, "", nil)
+	if err != nil {
+		return "", err
+	}
+	defer store.Close()
+	for i := 0; i < maxNestedTags && untrusted.IsObjectName(name); i++ {
+		if _, err := store.Read(plumbing.NewHash(name), plumbing.CommitObject, maxCommitBytes); err == nil {
+			return name, nil
+		}
+		raw, err := store.Read(plumbing.NewHash(name), plumbing.TagObject, maxCommitBytes)
+		if err != nil {
+			return "", fmt.Errorf("%w: the tag names no commit: %w", ErrGarbage, err)
+		}
+		line, _, _ := strings.Cut(string(raw), "\n")
+		name = strings.TrimPrefix(line, "object ")
+	}
+	return "", fmt.Errorf("%w: the tag names no commit", ErrGarbage)
+}
