@@ -1,0 +1,79 @@
+package dataset
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestPruneKeepsWhatIsNeeded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t)
+		previous, forgotten, served, planned, replaced := l.commit(pointsFile(1)), l.commit(pointsFile(2)), l.commit(pointsFile(3)), l.commit(pointsFile(4)), l.commit(pointsFile(5))
+		earlier, c := l.start(Config{}), l.start(Config{})
+		l.must(errors.Join(earlier.Import(t.Context(), previous, nil), earlier.Import(t.Context(), forgotten, nil), c.Import(t.Context(), planned, nil), c.Import(t.Context(), replaced, nil)))
+		l.must(os.WriteFile(filepath.Join(l.indexes, previous.Key()+".1"+temporaryEnding), nil, 0o600))
+		x := l.open(c, served)
+		l.must(c.Prune([]Spec{previous, replaced}, nil))
+		l.expectOnDisk(previous, served, planned, replaced)
+		l.must(c.Prune([]Spec{previous}, nil))
+		l.expectOnDisk(previous, served, planned)
+		time.Sleep(grace)
+		l.must(c.Prune([]Spec{previous}, nil))
+		if l.expectOnDisk(previous, served); x.Revoked() {
+			t.Error("the served index is revoked")
+		}
+	})
+}
+
+func TestRemovalReachesEveryIndex(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t)
+		secret := pointsFile(1)
+		served, unopened, waiting, other := l.commit(secret), l.commit(pointsFile(2), secret), l.commit(pointsFile(large), secret), l.commit(pointsFile(2))
+		l.must(l.start(Config{}).Import(t.Context(), unopened, nil))
+		c := l.start(Config{})
+		deleted := l.open(c, served)
+		l.must(os.Remove(deleted.Path()))
+		rebuilt, innocent := l.open(c, served), l.open(c, other)
+		release, err := c.Acquire(t.Context())
+		l.must(err)
+		defer release()
+		outcome := make(chan error, 1)
+		go func() { outcome <- c.Import(t.Context(), waiting, nil) }()
+		synctest.Wait()
+		l.must(c.Prune([]Spec{served, unopened, waiting}, func(hash string) bool { return hash == served.Files[0].SHA256 }))
+		if err := <-outcome; !errors.Is(err, errRemoved) || !deleted.Revoked() || !rebuilt.Revoked() || innocent.Revoked() {
+			t.Errorf("%v; revoked: %t, %t, %t", err, deleted.Revoked(), rebuilt.Revoked(), innocent.Revoked())
+		}
+		l.expectOnDisk(other)
+	})
+}
+
+// A large import waits for other heavy work, and a small one does not. A caller that gives up takes no other with it.
+func TestOneHeavyJobAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t)
+		c, heavy, small := l.start(Config{}), l.commit(pointsFile(large)), l.commit(pointsFile(1))
+		release, err := c.Acquire(t.Context())
+		l.must(err)
+		impatient, cancel := context.WithCancel(t.Context())
+		outcomes := make(chan error, 2)
+		for _, ctx := range []context.Context{impatient, t.Context()} {
+			go func() { outcomes <- c.Import(ctx, heavy, nil) }()
+			synctest.Wait()
+		}
+		l.open(c, small)
+		l.expectOnDisk(small)
+		if cancel(); !errors.Is(<-outcomes, context.Canceled) {
+			t.Error("the first caller was not cancelled")
+		}
+		release()
+		l.must(<-outcomes)
+		l.expectOnDisk(small, heavy)
+	})
+}
