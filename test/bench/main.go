@@ -40,6 +40,8 @@ func measurements() []measurement {
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
 		{"restart", "stop of everything, and of one node, to ready", 10, restart},
 		{"features", "OGC API Features from a GeoJSON file with 8 connections", 5, features},
+		{"indexed", "pages, boxes, filters and first tiles of 200,000 points, in turns with the release that kept them in memory", 3, indexed},
+		{"import", "100 MB of each format into an index, in turns with ogr2ogr; GDAL needed", 3, imports},
 		{"crowd", "200 visitors, a quarter of them slow, on every public route of a leader with large geometries", 1, crowd},
 		{"postgis", "the same from a PostGIS on this machine; Debian packages needed", 5, postgis},
 		{"tiles", "the first tiles of a web map of 200,000 points, from that PostGIS and from a GeoJSON file; Debian packages needed", 5, tiles},
@@ -53,6 +55,8 @@ type bench struct {
 	rounds int
 	// environments is the number of environments in a long history.
 	environments int
+	// importMegabytes is the size of imported files.
+	importMegabytes int
 	// program is the honua binary.
 	program string
 	// scratch is a temporary folder for this measurement.
@@ -92,6 +96,7 @@ func measure(ctx context.Context, args []string) error {
 	out := flags.String("out", filepath.Join("dist", "bench"), "write the results into this folder")
 	program := flags.String("honua", "", "measure this binary instead of building one")
 	environments := flags.Int("environments", 500, "history: how many environments, with 200 deployments each")
+	importMegabytes := flags.Int("import-mb", 100, "import: the size of each file")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
 	if err := flags.Parse(args); err != nil {
@@ -128,6 +133,7 @@ func measure(ctx context.Context, args []string) error {
 			continue
 		}
 		b := &bench{report: report, rounds: m.rounds, environments: *environments, program: *program, scratch: filepath.Join(scratch, m.name)}
+		b.importMegabytes = *importMegabytes
 		if *rounds > 0 {
 			b.rounds = *rounds
 		}

@@ -69,6 +69,14 @@ func rssOf(pid int) float64 {
 // peakRSS returns the largest resident memory that a process had, without its descendants, in the same unit.
 func peakRSS(pid int) float64 { return statusField(pid, "VmHWM:") }
 
+// peakOfChildren returns the sum of peakRSS for the running descendants of this process.
+func peakOfChildren() (total float64) {
+	for _, pid := range withDescendants(os.Getpid())[1:] {
+		total += peakRSS(pid)
+	}
+	return total
+}
+
 func statusField(pid int, name string) float64 {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {

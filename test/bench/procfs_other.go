@@ -17,6 +17,8 @@ func rssOf(int) float64 { return 0 }
 
 func peakRSS(int) float64 { return 0 }
 
+func peakOfChildren() float64 { return 0 }
+
 func load() string { return "unknown" }
 
 func processor() string { return "unknown" }

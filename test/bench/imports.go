@@ -1,0 +1,136 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// importFormat is a format with the way in which ogr2ogr writes it.
+type importFormat struct {
+	sourceType string
+	endings    []string
+	options    []string
+}
+
+// imports measures each reader in the child process of a node, in turns with ogr2ogr, which makes a GeoPackage of the same file.
+func imports(ctx context.Context, b *bench) (err error) {
+	for _, format := range []importFormat{
+		{catalog.TypeGeoJSON, []string{".geojson"}, nil},
+		{catalog.TypeCSV, []string{".csv"}, []string{"-lco", "GEOMETRY=AS_WKT"}},
+		{catalog.TypeShapefile, []string{".shp", ".dbf", ".prj", ".shx"}, []string{"-lco", "RESIZE=YES"}},
+		{catalog.TypeGeoPackage, []string{".gpkg"}, nil},
+	} {
+		err = errors.Join(err, format.measure(ctx, b), os.RemoveAll(b.scratch))
+	}
+	return err
+}
+
+func (f importFormat) measure(ctx context.Context, b *bench) error {
+	const sampleCount = 2000
+	sample, err := f.write(ctx, filepath.Join(b.scratch, "sample"), sampleCount)
+	if err != nil {
+		return err
+	}
+	count := int(int64(b.importMegabytes) * 1e6 * sampleCount / sample.Size())
+	whole, err := f.write(ctx, filepath.Join(b.scratch, "whole"), count)
+	if err != nil {
+		return err
+	}
+	tenth, err := f.write(ctx, filepath.Join(b.scratch, "tenth"), count/10)
+	if err != nil {
+		return err
+	}
+	var times, ratios, growths, peaks []float64
+	for range b.rounds {
+		short, _, shortErr := importOnce(ctx, b, tenth, count/10)
+		took, peak, err := importOnce(ctx, b, whole, count)
+		begun, target := time.Now(), filepath.Join(b.scratch, "converted.gpkg")
+		convertErr := convertWithGDAL(ctx, target, whole.Files[0].Path)
+		ratios = append(ratios, took/milliseconds(time.Since(begun)))
+		if err := errors.Join(shortErr, err, convertErr, os.Remove(target)); err != nil {
+			return err
+		}
+		times, growths, peaks = append(times, took), append(growths, took/short), append(peaks, peak)
+	}
+	name := "import/" + strings.ToLower(f.sourceType)
+	b.add(name, "ms", goal{}, times...)
+	b.add(name+"/beside-ogr2ogr", "times", atMost(0.5), ratios...)
+	b.add(name+"/beside-a-tenth", "times", atMost(12), growths...)
+	b.add(name+"/memory", "MB", always(200), peaks...)
+	return nil
+}
+
+// importOnce returns the milliseconds until the index is open, and the megabytes of the child at its peak.
+func importOnce(ctx context.Context, b *bench, spec dataset.Spec, count int) (took, peak float64, err error) {
+	folder := filepath.Join(b.scratch, "index")
+	defer os.RemoveAll(folder)
+	cache := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(f catalog.DataFile) string { return f.Path }})
+	defer cache.Close()
+	begun, looked := time.Now(), time.Time{}
+	err = cache.Import(ctx, spec, func(int64) {
+		if time.Since(looked) > 20*time.Millisecond {
+			peak, looked = max(peak, peakOfChildren()), time.Now()
+		}
+	})
+	if took = milliseconds(time.Since(begun)); err != nil {
+		return 0, 0, err
+	}
+	x, err := cache.Open(ctx, spec)
+	if err != nil {
+		return 0, 0, err
+	}
+	defer x.Close()
+	if x.Len() != count || len(x.Warnings()) > 0 {
+		err = fmt.Errorf("%s: %d of %d features, %v", spec.Type, x.Len(), count, x.Warnings())
+	}
+	return took, peak, err
+}
+
+// write makes the files for a number of areas with twelve corners and five columns.
+func (f importFormat) write(ctx context.Context, folder string, count int) (dataset.Spec, error) {
+	random := rand.New(rand.NewPCG(1, 2))
+	text := []byte(`{"type":"FeatureCollection","features":[ `)
+	for i := range count {
+		text = fmt.Appendf(text, "\n"+`{"type":"Feature","id":%d,"properties":{"parcel":"P-%07[1]d","street":"Street %d","value":%d,"area":%.2f,"zone":"R%d"},`,
+			i+1, random.IntN(900), random.IntN(1e6), random.Float64()*1e4, i%7)
+		text = append(text, `"geometry":{"type":"Polygon","coordinates":[[`...)
+		x, y := 7+random.Float64(), 51+random.Float64()
+		for corner := range 13 {
+			sin, cos := math.Sincos(float64(corner%12) * math.Pi / 6)
+			text = fmt.Appendf(text, "[%.7f,%.7f],", x+cos/5000, y+sin/5000)
+		}
+		text = append(text[:len(text)-1], "]]}},"...)
+	}
+	stem := filepath.Join(folder, "areas")
+	err := errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(stem+".geojson", append(text[:len(text)-1], "]}"...), 0o600))
+	if err == nil && f.sourceType != catalog.TypeGeoJSON {
+		err = convertWithGDAL(ctx, stem+f.endings[0], stem+".geojson", f.options...)
+	}
+	source := catalog.DataSource{Type: f.sourceType, Dialect: catalog.NewestDialect}
+	for _, ending := range f.endings {
+		content, readErr := os.ReadFile(stem + ending)
+		err = cmp.Or(err, readErr)
+		source.Files = append(source.Files, catalog.DataFile{Path: stem + ending, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Size: int64(len(content))})
+	}
+	return dataset.SpecOf(source, &catalog.Layer{}), err
+}
+
+func convertWithGDAL(ctx context.Context, to, from string, options ...string) error {
+	if out, err := exec.CommandContext(ctx, "ogr2ogr", append(options, to, from)...).CombinedOutput(); err != nil {
+		return fmt.Errorf("ogr2ogr: %w: %s", err, out)
+	}
+	return nil
+}
