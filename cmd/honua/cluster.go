@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -91,11 +91,11 @@ func (s *session) clusterStatus(ctx context.Context, read readFlags) (status vie
 // anyLed is called if one node knows no leader. It asks the other nodes of --address, because that node may have been
 // removed or cut off while the cluster works.
 func (s *session) anyLed(ctx context.Context, status view.ClusterStatus) view.ClusterStatus {
-	addresses, err := client.ParseAddresses(s.flags.address)
-	if err != nil || len(addresses) < 2 {
+	target, err := s.target()
+	if err != nil || len(target.Addresses) < 2 {
 		return status
 	}
-	for _, address := range addresses {
+	for _, address := range target.Addresses {
 		other, err := s.statusOf(ctx, address)
 		if err == nil && other.Led() {
 			return other

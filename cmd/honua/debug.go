@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
-	"github.com/honua-io/honua-gitops/internal/client"
 	"github.com/honua-io/honua-gitops/internal/durable"
 	"github.com/honua-io/honua-gitops/internal/support"
 )
@@ -71,14 +70,14 @@ func (s *session) bundle(ctx context.Context, f support.CollectorConfig, path, r
 	if _, err := os.Lstat(path); err == nil {
 		return fmt.Errorf("%s is there already: name another file", path)
 	}
-	addresses, err := client.ParseAddresses(s.flags.address)
+	target, err := s.target()
 	if err != nil {
 		return err
 	}
 	var index support.Index
 	err = durable.Write(path, func(file durable.File) error {
-		archive := support.NewArchive(file, root, now, support.Index{Version: buildinfo.Get().Version, Addresses: addresses})
-		f.Addresses, f.Connect, f.Token, f.Cluster, f.Input = addresses, s.clientOf, s.token(), s.clusterParts, s.in
+		archive := support.NewArchive(file, root, now, support.Index{Version: buildinfo.Get().Version, Addresses: target.Addresses})
+		f.Addresses, f.Connect, f.Token, f.Cluster, f.Input = target.Addresses, s.clientOf, target.Token, s.clusterParts, s.in
 		if err := support.Collect(ctx, archive, f); err != nil {
 			return err
 		}

@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

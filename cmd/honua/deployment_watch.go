@@ -8,8 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -85,7 +86,7 @@ func (s *session) watchEvents(ctx context.Context, request *pb.WatchDeploymentsR
 		defer cancel()
 	}
 	for {
-		err := c.WatchDeployments(ctx, request, handle)
+		err := connection.Each(c.WatchDeployments(ctx, request), handle)
 		if !errors.Is(err, client.ErrGap) {
 			return err
 		}

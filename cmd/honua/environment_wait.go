@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -45,20 +44,14 @@ func (s *session) waitFor(ctx context.Context, name, commit string) error {
 	defer cancel()
 	display := s.newProgress()
 	defer display.close()
-	var last *pb.Environment
-	err := s.watchEnvironment(bounded, name, func(m *pb.WatchEnvironmentsResponse) error {
-		last = m.GetEnvironment()
-		if holds(last, commit) && !inFlight(last) {
-			return errSettled
+	c, err := s.client()
+	if err != nil {
+		return err
+	}
+	last, err := c.WaitForCommit(bounded, name, commit, func(e *pb.Environment) {
+		if inFlight(e) {
+			display.deployment(e.GetCurrentDeployment())
 		}
-		current := last.GetCurrentDeployment()
-		if inFlight(last) {
-			display.deployment(current)
-		}
-		if strings.HasPrefix(current.GetCommit(), strings.ToLower(commit)) && current.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_FAILED {
-			return errors.New(current.GetId() + " failed: " + current.GetErrorMessage())
-		}
-		return nil
 	})
 	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))
 	if err := s.watched(ctx, err, state); err != nil {

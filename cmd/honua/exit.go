@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 )
 
 // These are the exit codes. Scripts rely on them.
@@ -105,7 +107,7 @@ func (s *session) report(err error) {
 		return
 	}
 	fmt.Fprintf(s.err, "Error: %s\n", client.Message(err))
-	for _, hint := range hints(err, s.flags.address) {
+	for _, hint := range hints(err, strings.Join(s.resolved.Addresses, ",")) {
 		fmt.Fprintf(s.err, "%s\n", hint)
 	}
 }
@@ -133,7 +135,7 @@ func hints(err error, address string) []string {
 		// A node runs there, and the message says what to do.
 	case errors.Is(err, client.ErrUnreachable):
 		lines = append(lines, fmt.Sprintf("Tried %s. Is a node running there? Name others with --address or %s; 'honua dev' starts a cluster here.",
-			address, envAddress))
+			address, connection.EnvAddress))
 	case errors.Is(err, client.ErrNoLeader):
 		lines = append(lines, "A majority of the voters has to run and reach each other; 'honua status --stale' shows what a node knows.")
 	}

@@ -5,38 +5,25 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // globalFlags are the flags that every command has.
 type globalFlags struct {
-	address       string
-	ca, cert, key string
-	token         string
-	output        string
-	timeout       time.Duration
+	connection.Options
+	output  string
+	timeout time.Duration
 }
 
-// These environment variables are the defaults of flags.
-const (
-	envAddress = "HONUA_ADDRESS"
-	envCA      = "HONUA_CA"
-	envCert    = "HONUA_CERT"
-	envKey     = "HONUA_KEY"
-	envToken   = "HONUA_TOKEN"
-)
-
-func (g *globalFlags) register(flags *pflag.FlagSet, env func(string) string) {
-	address := env(envAddress)
-	if address == "" {
-		address = client.DefaultAddress
-	}
-	flags.StringVar(&g.address, "address", address, "gRPC addresses of nodes, host:port[,host:port…] ($"+envAddress+")")
-	flags.StringVar(&g.ca, "ca", env(envCA), "file with the authorities to trust, PEM ($"+envCA+")")
-	flags.StringVar(&g.cert, "cert", env(envCert), "file with the client's certificate, PEM ($"+envCert+")")
-	flags.StringVar(&g.key, "key", env(envKey), "file with the certificate's private key, PEM ($"+envKey+")")
-	flags.StringVar(&g.token, "token", "", "access token ($"+envToken+", which ps does not show)")
+func (g *globalFlags) register(flags *pflag.FlagSet) {
+	flags.StringVar(&g.Context, "context", "", "the cluster, by its name in honua context list ($"+connection.EnvContext+")")
+	flags.StringVar(&g.Address, "address", "", "gRPC addresses of nodes, host:port[,host:port…] ($"+connection.EnvAddress+"; else the context's, or "+connection.DefaultAddress+")")
+	flags.StringVar(&g.CA, "ca", "", "file with the authorities to trust, PEM ($"+connection.EnvCA+")")
+	flags.StringVar(&g.Cert, "cert", "", "file with the client's certificate, PEM ($"+connection.EnvCert+")")
+	flags.StringVar(&g.Key, "key", "", "file with the certificate's private key, PEM ($"+connection.EnvKey+")")
+	flags.StringVar(&g.Token, "token", "", "access token ($"+connection.EnvToken+", which ps does not show)")
 	flags.StringVarP(&g.output, "output", "o", formatTable, "output format: table, wide, json or yaml")
 	flags.DurationVar(&g.timeout, "timeout", 0, "give up after this time (default 10s for a call, 5m for an outcome)")
 }

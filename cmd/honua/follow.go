@@ -5,7 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -26,7 +27,7 @@ func (s *session) untilSettled(ctx context.Context, from decided) (*pb.Deploymen
 	last := from.deployment
 	display.deployment(last)
 	request := &pb.WatchDeploymentsRequest{Id: last.GetId(), AfterIndex: from.index, Progress: true}
-	err = c.WatchDeployments(bounded, request, func(m *pb.WatchDeploymentsResponse) error {
+	err = connection.Each(c.WatchDeployments(bounded, request), func(m *pb.WatchDeploymentsResponse) error {
 		if m.GetDeployment() == nil {
 			return nil
 		}
@@ -61,7 +62,7 @@ func (s *session) watchEnvironment(ctx context.Context, name string, done func(*
 	if err != nil {
 		return err
 	}
-	return c.WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: name}, done)
+	return connection.Each(c.WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: name}), done)
 }
 
 // environmentWith reads one environment.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 )
 
 func newHealthCommand(s *session) *cobra.Command {
@@ -38,12 +39,12 @@ func (s *session) health(ctx context.Context, address, check string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.flags.forCall())
 	defer cancel()
-	secured, err := client.LoadTLS(s.flags.ca, "", "")
+	secured, err := connection.LoadTLS(cmp.Or(s.flags.CA, s.env(connection.EnvCA)), "", "")
 	if err != nil {
 		return err
 	}
-	body, err := client.GetHealth(ctx, secured, address, check)
-	if err != nil && !errors.Is(err, client.ErrUnhealthy) {
+	body, err := connection.GetHealth(ctx, secured, address, check)
+	if err != nil && !errors.Is(err, connection.ErrUnhealthy) {
 		return err
 	}
 	printed := s.print(body, func(w io.Writer) error { return healthLines(w, check, body) })

@@ -30,7 +30,12 @@ func newRootCommand(s *session) *cobra.Command {
 	root.SetOut(s.out)
 	root.SetErr(s.err)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return &usageError{cmd, err} })
-	s.flags.register(root.PersistentFlags(), s.env)
+	s.flags.register(root.PersistentFlags())
+	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
+		if cmd.Flags().Lookup("request-id") != nil { // before the command asks for a confirmation
+			s.nameContext()
+		}
+	}
 	root.AddGroup(
 		&cobra.Group{ID: groupRun, Title: "Run:"},
 		&cobra.Group{ID: groupOperate, Title: "Operate a cluster:"},
@@ -42,6 +47,7 @@ func newRootCommand(s *session) *cobra.Command {
 		newStatusCommand(s), newUICommand(s), newDeploymentCommand(s), newEnvironmentCommand(s), newClusterCommand(s), newSettingsCommand(s),
 		newNotificationCommand(s), newAuditCommand(s), newDataCommand(s), newTokenCommand(s), newDebugCommand(s))...)
 	root.AddCommand(grouped(groupAuthor, newInitCommand(s), newValidateCommand(s), newPlanCommand(s), newSchemaCommand(s))...)
+	root.AddCommand(grouped(groupOperate, newLoginCommand(s), newLogoutCommand(s), newWhoamiCommand(s), newContextCommand(s))...)
 	root.AddCommand(newVersionCommand(s))
 	explainUsage(root)
 	return root

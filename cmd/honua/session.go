@@ -2,12 +2,17 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
+	"strings"
+	"sync"
 
 	"golang.org/x/term"
+	"google.golang.org/grpc"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 )
 
 // session has the streams and environment variables of one command line, and the flags that all commands share.
@@ -21,7 +26,10 @@ type session struct {
 	colour bool
 	flags  globalFlags
 
-	connection *client.Client
+	resolving, naming sync.Once
+	resolved          connection.Target
+	resolveErr        error
+	connection        *client.Client
 }
 
 func newSession(in io.Reader, out, err io.Writer, env func(string) string) *session {
@@ -38,34 +46,63 @@ func isTerminal(stream any) bool {
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 
-// client returns the client for the nodes that the flags name. It is created once.
+// target returns the nodes and credentials that flags, variables and the context name.
+func (s *session) target() (connection.Target, error) {
+	s.resolving.Do(func() {
+		s.resolved, s.resolveErr = connection.Resolve(s.flags.Options, s.env)
+		if s.resolved.Ignored != "" {
+			fmt.Fprintf(s.err, "Warning: the context %s is not used, because --address or %s names %s.\n",
+				s.resolved.Ignored, connection.EnvAddress, strings.Join(s.resolved.Addresses, ","))
+		}
+	})
+	return s.resolved, s.resolveErr
+}
+
+// nameContext says once in which context a command changes something.
+func (s *session) nameContext() {
+	s.naming.Do(func() {
+		if target, err := s.target(); err == nil && target.Context != "" {
+			fmt.Fprintf(s.err, "Context: %s (%s)\n", target.Context, strings.Join(target.Addresses, ","))
+		}
+	})
+}
+
+// client returns the client for the target. It is created once.
 func (s *session) client() (*client.Client, error) {
 	if s.connection != nil {
 		return s.connection, nil
 	}
-	addresses, err := client.ParseAddresses(s.flags.address)
+	target, err := s.target()
 	if err != nil {
 		return nil, err
 	}
-	s.connection, err = s.clientOf(addresses)
+	s.connection, err = s.connect(target)
 	return s.connection, err
 }
 
 // clientOf returns a new client for the nodes at these addresses.
 func (s *session) clientOf(addresses []string) (*client.Client, error) {
-	tls, err := client.LoadTLS(s.flags.ca, s.flags.cert, s.flags.key)
+	target, err := s.target()
+	if err == nil {
+		target, err = target.At(addresses)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return client.New(client.Config{Addresses: addresses, TLS: tls, CertFile: s.flags.cert, Token: s.token(), Timeout: s.flags.forCall()})
+	return s.connect(target)
 }
 
-// token returns the token that is sent with calls, or "" if there is none.
-func (s *session) token() string {
-	if s.flags.token != "" {
-		return s.flags.token
+func (s *session) connect(target connection.Target) (*client.Client, error) {
+	beforeChange := func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+		if !connection.ReadOnly(method) {
+			s.nameContext()
+		}
+		return invoke(ctx, method, request, reply, conn, options...)
 	}
-	return s.env(envToken)
+	return client.New(client.Config{
+		Addresses: target.Addresses, TLS: target.TLS, CertFile: target.CertFile, Token: target.Token, TokenSource: target.TokenSource,
+		Timeout: s.flags.forCall(), DialOptions: []grpc.DialOption{grpc.WithUnaryInterceptor(beforeChange)},
+	})
 }
 
 // call runs one request against the cluster.

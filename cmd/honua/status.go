@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -86,8 +86,8 @@ func (s *session) overview(ctx context.Context, read readFlags) (overview, error
 		o.Notifications = list.Notifications
 	}
 	o.Attention = attention(o)
-	if c, err := s.client(); err == nil && c.OwnCertificate() != "" {
-		o.Attention = append(o.Attention, "your own "+strings.TrimPrefix(c.OwnCertificate(), "the ")+": make another one with honua tls client")
+	if notice := s.resolved.CertificateNotice(); notice != "" {
+		o.Attention = append(o.Attention, "your own "+strings.TrimPrefix(notice, "the ")+": make another one with honua tls client")
 	}
 	return o, nil
 }

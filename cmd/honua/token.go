@@ -13,8 +13,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/api/auth"
+	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
 )
 
 // violations lists the problems of single fields as "field: problem". It leaves out those that are in the error's

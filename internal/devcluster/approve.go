@@ -4,7 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -27,7 +28,7 @@ func (c *Cluster) approveScaffold(ctx context.Context) error {
 	defer cluster.Close()
 	approved := ""
 	for {
-		err := cluster.WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: c.layout.environment}, func(m *pb.WatchEnvironmentsResponse) error {
+		err := connection.Each(cluster.WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: c.layout.environment}), func(m *pb.WatchEnvironmentsResponse) error {
 			d := m.GetEnvironment().GetCurrentDeployment()
 			switch {
 			case m.GetEnvironment().GetDeployedCommit() != "":

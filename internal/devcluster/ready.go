@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 )
 
 const (
@@ -52,12 +52,12 @@ func untilReady(ctx context.Context, node Node) string {
 	reason := "it does not answer"
 	for {
 		attempt, cancel := context.WithTimeout(ctx, time.Second)
-		body, err := client.GetHealth(attempt, nil, node.http, "ready")
+		body, err := connection.GetHealth(attempt, nil, node.http, "ready")
 		cancel()
 		switch {
 		case err == nil:
 			return ""
-		case errors.Is(err, client.ErrUnhealthy):
+		case errors.Is(err, connection.ErrUnhealthy):
 			reason = notReadyReasons(body)
 		case ctx.Err() == nil:
 			reason = err.Error()

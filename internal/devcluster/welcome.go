@@ -9,7 +9,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -57,7 +58,7 @@ func seconds(d time.Duration) string { return fmt.Sprintf("%.1fs", d.Seconds()) 
 // next suggests commands. They name the address if this cluster does not have the default one.
 func (c *Cluster) next(w io.Writer) {
 	first, address := c.layout.nodes[0], ""
-	if first.grpc != client.DefaultAddress {
+	if first.grpc != connection.DefaultAddress {
 		address = " --address " + first.grpc
 	}
 	e := c.layout.environment

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/client"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/connection"
 	"github.com/honua-io/honua-gitops/internal/tlsfiles"
 )
 
@@ -80,7 +80,7 @@ func (d *doctor) checkClocks(ctx context.Context) {
 	}
 	scheme, asker := "http://", &http.Client{Timeout: clockTimeout}
 	if d.config.API.TLS.Enabled() {
-		secured, err := client.LoadTLS(d.config.API.TLS.CAFile, "", "")
+		secured, err := connection.LoadTLS(d.config.API.TLS.CAFile, "", "")
 		if err != nil {
 			return
 		}

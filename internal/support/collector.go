@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
-	"github.com/honua-io/honua-gitops/internal/client"
 	"github.com/honua-io/honua-gitops/internal/config"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/connection"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/harness"
@@ -116,7 +117,7 @@ func failVerification(t *testing.T, c *harness.Cluster, commit string) *pb.Deplo
 		t.Fatal(err)
 	}
 	staged := false
-	err = c.Client().WatchDeployments(t.Context(), &pb.WatchDeploymentsRequest{Id: d.GetId(), AfterIndex: answer.GetAppliedIndex() - 1}, func(m *pb.WatchDeploymentsResponse) error {
+	err = connection.Each(c.Client().WatchDeployments(t.Context(), &pb.WatchDeploymentsRequest{Id: d.GetId(), AfterIndex: answer.GetAppliedIndex() - 1}), func(m *pb.WatchDeploymentsResponse) error {
 		if m.GetEvent().GetAction() != "deployment.applying" {
 			return nil
 		}

@@ -6,7 +6,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -49,7 +50,7 @@ func follow(t *testing.T, addresses []string, before string, begun chan<- struct
 		return nil, err
 	}
 	defer c.Close()
-	err = c.WatchDeployments(t.Context(), &pb.WatchDeploymentsRequest{Environment: production}, func(m *pb.WatchDeploymentsResponse) error {
+	err = connection.Each(c.WatchDeployments(t.Context(), &pb.WatchDeploymentsRequest{Environment: production}), func(m *pb.WatchDeploymentsResponse) error {
 		told()
 		if m.GetEvent() == nil || m.GetDeployment().GetId() == before {
 			return nil

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
 )
 
 const hookSecret = "a secret for measurements"

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/api/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/chaos/clients"
 	"github.com/honua-io/honua-gitops/test/chaos/history"

@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/connection"
 )
 
 // binaryVariable is the environment variable with the program to test. If it is not set, Main
@@ -15,6 +17,10 @@ const binaryVariable = "HONUA_TEST_BINARY"
 // Main builds the program, runs the tests and returns their exit code. The program is built without
 // the race detector, because the tests measure and kill what operators run.
 func Main(m *testing.M) int {
+	// A command without --address would otherwise go to the current context of whoever runs the tests.
+	if err := os.Setenv(connection.EnvContextsFile, os.DevNull); err != nil {
+		return complain(err)
+	}
 	if os.Getenv(binaryVariable) == "" {
 		dir, err := os.MkdirTemp("", "honua-test-")
 		if err != nil {

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/client"
+	"github.com/honua-io/honua-gitops/internal/connection"
 )
 
 // Credentials are what a client identifies itself with. Empty ones identify nobody.
@@ -76,7 +76,7 @@ func (c *Cluster) TLS(as Credentials) *tls.Config {
 	if !c.options.Secure {
 		return nil
 	}
-	config, err := client.LoadTLS(c.CAFile(), as.Cert, as.Key)
+	config, err := connection.LoadTLS(c.CAFile(), as.Cert, as.Key)
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/honua-io/honua-gitops/internal/connection"
 	"github.com/honua-io/honua-gitops/internal/tlsfiles"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -103,7 +104,7 @@ func TestWhyANodeCannotBeCalled(t *testing.T) {
 	old, oldKey := person(year + time.Hour)
 	foreign, foreignKey := theirs.issue("eve", 0, func(ca *tlsfiles.Authority) (tlsfiles.Pair, error) { return ca.IssueClient("eve", year) })
 	secured := func(ca, cert, key string) *tls.Config {
-		config, err := LoadTLS(ca, cert, key)
+		config, err := connection.LoadTLS(ca, cert, key)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/honua-io/honua-gitops/internal/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -88,7 +89,7 @@ func TestChangesAreNoReads(t *testing.T) {
 					continue
 				}
 				changes++
-				if name := "/" + string(service.FullName()) + "/" + string(method.Name()); readOnly(name) {
+				if name := "/" + string(service.FullName()) + "/" + string(method.Name()); connection.ReadOnly(name) {
 					t.Errorf("%s carries a request id, and is taken for a read", name)
 				}
 			}

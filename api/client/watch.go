@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"iter"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -11,22 +12,22 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// WatchDeployments calls handle with every message of a watch, in order. If a node fails, it continues on another one
-// after the last index, so that no event is lost or repeated. It returns the error of handle or of the context, an
-// *Error if the watch is refused, or one that wraps ErrGap if the cluster no longer has the next events.
-func (c *Client) WatchDeployments(ctx context.Context, request *pb.WatchDeploymentsRequest, handle func(*pb.WatchDeploymentsResponse) error) error {
+// WatchDeployments yields every message of a watch, in order. If a node fails, it continues on another one after the last
+// index, so that no event is lost or repeated. Unless the loop is left, it ends with an error: that of the context, or an
+// *Error, which wraps ErrGap if the cluster no longer has the next events.
+func (c *Client) WatchDeployments(ctx context.Context, request *pb.WatchDeploymentsRequest) iter.Seq2[*pb.WatchDeploymentsResponse, error] {
 	return follow(ctx, c, request.GetAfterIndex(), func(ctx context.Context, after uint64) (receiver[*pb.WatchDeploymentsResponse], error) {
 		return c.Deployments().WatchDeployments(ctx, &pb.WatchDeploymentsRequest{
 			Id: request.GetId(), Environment: request.GetEnvironment(), AfterIndex: after, Progress: request.GetProgress(),
 		})
-	}, handle)
+	})
 }
 
 // WatchEnvironments does the same as WatchDeployments for environments.
-func (c *Client) WatchEnvironments(ctx context.Context, request *pb.WatchEnvironmentsRequest, handle func(*pb.WatchEnvironmentsResponse) error) error {
+func (c *Client) WatchEnvironments(ctx context.Context, request *pb.WatchEnvironmentsRequest) iter.Seq2[*pb.WatchEnvironmentsResponse, error] {
 	return follow(ctx, c, request.GetAfterIndex(), func(ctx context.Context, after uint64) (receiver[*pb.WatchEnvironmentsResponse], error) {
 		return c.Environments().WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: request.GetName(), AfterIndex: after})
-	}, handle)
+	})
 }
 
 // indexed is a message with the index after which a watch can resume.
@@ -34,26 +35,37 @@ type indexed interface{ GetIndex() uint64 }
 
 type receiver[M indexed] interface{ Recv() (M, error) }
 
-// follow keeps a watch open until the context ends.
-func follow[M indexed](ctx context.Context, c *Client, after uint64, open func(context.Context, uint64) (receiver[M], error), handle func(M) error) error {
+// opener opens a watch after an index.
+type opener[M indexed] func(context.Context, uint64) (receiver[M], error)
+
+func follow[M indexed](ctx context.Context, c *Client, after uint64, open opener[M]) iter.Seq2[M, error] {
+	return func(yield func(M, error) bool) {
+		if err := resume(ctx, c, after, open, func(m M) bool { return yield(m, nil) }); err != nil {
+			var none M
+			yield(none, err)
+		}
+	}
+}
+
+// resume keeps a watch open. It returns nil when yield wants no more.
+func resume[M indexed](ctx context.Context, c *Client, after uint64, open opener[M], yield func(M) bool) error {
 	heard, broken := false, time.Time{}
 	for {
 		began := after
-		err := receive(ctx, after, open, func(m M) error {
+		err := receive(ctx, after, open, func(m M) bool {
 			heard, after = true, max(after, m.GetIndex())
-			return handle(m)
+			return yield(m)
 		})
-		var stop *handlerError
 		switch {
-		case errors.As(err, &stop):
-			return stop.err
+		case err == nil:
+			return nil
 		case ctx.Err() != nil:
 			return ctx.Err()
 		}
 		if reason := watchEnds(err); reason != nil {
 			return &Error{Method: "Watch", Reason: reason, Cause: err}
 		}
-		if unreached := (*Error)(nil); !heard && errors.As(err, &unreached) {
+		if unopened := (*Error)(nil); errors.As(err, &unopened) && (!heard || errors.Is(err, ErrRefused)) {
 			return err
 		}
 		if after != began || broken.IsZero() {
@@ -64,8 +76,8 @@ func follow[M indexed](ctx context.Context, c *Client, after uint64, open func(c
 	}
 }
 
-// receive opens the watch once, and passes on its messages until it breaks.
-func receive[M indexed](ctx context.Context, after uint64, open func(context.Context, uint64) (receiver[M], error), handle func(M) error) error {
+// receive opens the watch once, and passes on its messages until it breaks or yield wants no more.
+func receive[M indexed](ctx context.Context, after uint64, open opener[M], yield func(M) bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := open(ctx, after)
@@ -74,19 +86,11 @@ func receive[M indexed](ctx context.Context, after uint64, open func(context.Con
 	}
 	for {
 		message, err := stream.Recv()
-		if err != nil {
+		if err != nil || !yield(message) {
 			return err
-		}
-		if err := handle(message); err != nil {
-			return &handlerError{err}
 		}
 	}
 }
-
-// handlerError distinguishes errors of the handler from those of the stream.
-type handlerError struct{ err error }
-
-func (e *handlerError) Error() string { return e.err.Error() }
 
 // watchEnds returns the reason why a watch cannot continue, or nil if it can.
 func watchEnds(err error) error {

@@ -1,4 +1,4 @@
-package client
+package connection
 
 import (
 	"context"
@@ -44,7 +44,7 @@ func GetHealth(ctx context.Context, secured *tls.Config, address, check string) 
 	if errors.Is(err, http.ErrSchemeMismatch) {
 		return nil, fmt.Errorf("the node has no TLS at %s: write --http-address http://%[1]s", request.URL.Host)
 	}
-	if why := (Config{TLS: secured}).explain(request.URL.Host, request.URL.Hostname(), err); err != nil && why != "" {
+	if why := (Target{TLS: secured}).explain(request.URL.Host, request.URL.Hostname(), err); err != nil && why != "" {
 		return nil, fmt.Errorf("%w: %s", ErrTrust, why)
 	}
 	if err != nil {

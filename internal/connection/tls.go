@@ -1,7 +1,6 @@
-package client
+package connection
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -38,15 +37,3 @@ func LoadTLS(caFile, certFile, keyFile string) (*tls.Config, error) {
 	}
 	return config, nil
 }
-
-// bearer sends a token with each call. Validate has made sure that it only travels encrypted or on this machine.
-type bearer struct {
-	token  string
-	secure bool
-}
-
-func (b bearer) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
-	return map[string]string{"authorization": "Bearer " + b.token}, nil
-}
-
-func (b bearer) RequireTransportSecurity() bool { return b.secure }

@@ -14,6 +14,9 @@ func (c *Client) NewStream(ctx context.Context, desc *grpc.StreamDesc, method st
 	if err != nil {
 		return nil, err
 	}
+	if ctx, err = c.authorize(ctx); err != nil {
+		return nil, &Error{Method: method, Reason: ErrRefused, Cause: err}
+	}
 	stream, err := conn.NewStream(ctx, desc, method, opts...)
 	if err != nil {
 		c.pool.avoid(node, time.Now().Add(avoidUnhelpful))

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/internal/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -36,7 +37,7 @@ func TestWatchResumesWithoutAGap(t *testing.T) {
 	first, second := startNode(t, &fakeNode{watch: serve}), startNode(t, &fakeNode{watch: serve})
 	c := newTestClient(t, Config{Addresses: []string{first.address, second.address}})
 	var got []uint64
-	err := c.WatchDeployments(withDeadline(t, 5*time.Second), &pb.WatchDeploymentsRequest{}, func(m *pb.WatchDeploymentsResponse) error {
+	err := connection.Each(c.WatchDeployments(withDeadline(t, 5*time.Second), &pb.WatchDeploymentsRequest{}), func(m *pb.WatchDeploymentsResponse) error {
 		if got = append(got, m.GetIndex()); len(got) == events {
 			return errEnough
 		}
@@ -73,7 +74,7 @@ func TestWatchEnds(t *testing.T) {
 				return test.answer
 			}})
 			c := newTestClient(t, Config{Addresses: []string{node.address}})
-			err := c.WatchDeployments(withDeadline(t, 5*time.Second), &pb.WatchDeploymentsRequest{AfterIndex: 3}, func(*pb.WatchDeploymentsResponse) error { return nil })
+			err := connection.Each(c.WatchDeployments(withDeadline(t, 5*time.Second), &pb.WatchDeploymentsRequest{AfterIndex: 3}), func(*pb.WatchDeploymentsResponse) error { return nil })
 			if !errors.Is(err, test.reason) {
 				t.Errorf("%v", err)
 			}
@@ -83,7 +84,7 @@ func TestWatchEnds(t *testing.T) {
 
 func TestWatchOfNothingThatAnswers(t *testing.T) {
 	c := newTestClient(t, Config{Addresses: []string{closedPort(t)}, GiveUp: 30 * time.Millisecond})
-	err := c.WatchDeployments(withDeadline(t, 5*time.Second), &pb.WatchDeploymentsRequest{}, func(*pb.WatchDeploymentsResponse) error { return nil })
+	err := connection.Each(c.WatchDeployments(withDeadline(t, 5*time.Second), &pb.WatchDeploymentsRequest{}), func(*pb.WatchDeploymentsResponse) error { return nil })
 	if !errors.Is(err, ErrUnreachable) {
 		t.Errorf("%v", err)
 	}
@@ -105,7 +106,7 @@ func TestCallsAndWatchesThatNobodyWaitsFor(t *testing.T) {
 	if _, err := c.Deployments().WatchDeployments(ctx, &pb.WatchDeploymentsRequest{}); !errors.Is(err, ErrCanceled) {
 		t.Errorf("a stream: %v", err)
 	}
-	if err := c.WatchDeployments(ctx, &pb.WatchDeploymentsRequest{}, nil); !errors.Is(err, context.Canceled) {
+	if err := connection.Each(c.WatchDeployments(ctx, &pb.WatchDeploymentsRequest{}), nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("a watch: %v", err)
 	}
 	if calls, _ := node.seen(); calls != 1 {

@@ -8,6 +8,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/honua-io/honua-gitops/internal/connection"
 )
 
 // These are the times for which a node is not tried again: after it could not be reached, did not answer, or could not
@@ -76,7 +78,12 @@ func (a *attempts) next(ctx context.Context, reply any) (done bool, err error) {
 		return a.unreachable(ctx, node, fresh, err)
 	}
 	a.lost = time.Time{}
-	attempt, cancel := context.WithTimeout(ctx, a.silence)
+	authorized, err := a.client.authorize(ctx)
+	if err != nil {
+		a.last = err
+		return true, a.failure(ErrRefused)
+	}
+	attempt, cancel := context.WithTimeout(authorized, a.silence)
 	err = conn.Invoke(attempt, a.call.method, a.call.message, reply, a.options...)
 	silent := attempt.Err() != nil && ctx.Err() == nil
 	cancel()
@@ -149,7 +156,7 @@ func (a *attempts) failed(ctx context.Context, node *endpoint, silent bool, err 
 		a.silence *= 2
 	}
 	a.client.pool.avoid(node, now.Add(rest))
-	if leader := leaderHint(err); leader != "" && leader != node.address {
+	if leader := leaderHint(err); leader != "" && leader != node.address && a.client.config.mayFollow(leader) {
 		a.client.pool.hint(leader, now)
 	}
 	a.client.config.Logger.Debug("trying again", "method", a.call.method, "address", node.address, "error", err)
@@ -172,7 +179,8 @@ func (a *attempts) ended(ctx context.Context) error {
 
 // unreachableFor returns the error of a call for which no node could be reached, with the reason if one is found.
 func (a *attempts) unreachableFor(ctx context.Context) error {
-	if why := a.client.config.diagnose(ctx); why != nil {
+	config := a.client.config
+	if why := (connection.Target{Addresses: config.Addresses, TLS: config.TLS, CertFile: config.CertFile}).Diagnose(ctx); why != nil {
 		a.last = why
 	}
 	return a.failure(ErrUnreachable)

@@ -1,23 +1,21 @@
 package client
 
 import (
+	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc"
+
+	"github.com/honua-io/honua-gitops/internal/connection"
 )
 
-// DefaultAddress is the default address of a node's API.
-const DefaultAddress = "127.0.0.1:7700"
-
 // ErrConfig says that a Config cannot be used.
-var ErrConfig = errors.New("invalid client configuration")
+var ErrConfig = connection.ErrConfig
 
 // Config says which nodes to call and how.
 type Config struct {
@@ -29,6 +27,9 @@ type Config struct {
 	CertFile string
 	// Token is sent with each call. Without TLS it is only accepted for loopback addresses.
 	Token string
+	// TokenSource is used instead of Token for tokens that change. It is called before each attempt, from several
+	// goroutines. Its tokens go only to Addresses, never to a leader that an answer names.
+	TokenSource func(context.Context) (string, error)
 	// Timeout limits a call whose context has no deadline. Default 10 s.
 	Timeout time.Duration
 	// ConnectTimeout limits one connection attempt. Default 200 ms, or 2 s with TLS.
@@ -45,46 +46,16 @@ type Config struct {
 	DialOptions []grpc.DialOption
 }
 
-// ParseAddresses splits a comma-separated list of host:port. A host without a port gets the default one.
-func ParseAddresses(list string) ([]string, error) {
-	_, defaultPort, _ := net.SplitHostPort(DefaultAddress)
-	var addresses []string
-	for part := range strings.SplitSeq(list, ",") {
-		address := strings.TrimSpace(part)
-		if address == "" {
-			continue
-		}
-		host, port, err := net.SplitHostPort(address)
-		if err != nil {
-			host, port = strings.Trim(address, "[]"), defaultPort
-			if strings.Contains(host, ":") && net.ParseIP(host) == nil {
-				return nil, fmt.Errorf("%w: %q is not host:port", ErrConfig, address)
-			}
-		}
-		if host == "" {
-			host = "127.0.0.1"
-		}
-		if joined := net.JoinHostPort(host, port); !slices.Contains(addresses, joined) {
-			addresses = append(addresses, joined)
-		}
-	}
-	if len(addresses) == 0 {
-		return nil, fmt.Errorf("%w: no address was given", ErrConfig)
-	}
-	return addresses, nil
-}
-
 // Validate checks the configuration and returns an error that wraps ErrConfig.
 func (c Config) Validate() error {
 	if len(c.Addresses) == 0 {
 		return fmt.Errorf("%w: Addresses is required", ErrConfig)
 	}
 	for _, address := range c.Addresses {
-		host, _, err := net.SplitHostPort(address)
-		if err != nil {
+		if _, _, err := net.SplitHostPort(address); err != nil {
 			return fmt.Errorf("%w: %q is not host:port", ErrConfig, address)
 		}
-		if c.Token != "" && c.TLS == nil && !loopback(host) {
+		if c.hasToken() && c.TLS == nil && !connection.Loopback(address) {
 			return fmt.Errorf("%w: a token is not sent to %s without TLS; name the cluster's CA", ErrConfig, address)
 		}
 	}
@@ -94,11 +65,11 @@ func (c Config) Validate() error {
 	return nil
 }
 
-func loopback(host string) bool {
-	if host == "localhost" {
-		return true
-	}
-	return net.ParseIP(host).IsLoopback()
+func (c Config) hasToken() bool { return c.Token != "" || c.TokenSource != nil }
+
+// mayFollow reports whether a leader's address in an answer may be called, with the caller's credentials.
+func (c Config) mayFollow(address string) bool {
+	return slices.Contains(c.Addresses, address) || c.TokenSource == nil && (c.Token == "" || c.TLS != nil || connection.Loopback(address))
 }
 
 func (c Config) withDefaults() Config {

@@ -3,38 +3,10 @@ package client
 import (
 	"crypto/tls"
 	"errors"
-	"os"
-	"path/filepath"
 	"regexp"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 )
-
-func TestParseAddresses(t *testing.T) {
-	tests := []struct {
-		list string
-		want []string
-	}{
-		{"127.0.0.1:7700", []string{"127.0.0.1:7700"}},
-		{"a:1, b:2,,a:1", []string{"a:1", "b:2"}},
-		{"node1", []string{"node1:7700"}},
-		{":7710", []string{"127.0.0.1:7710"}},
-		{"::1", []string{"[::1]:7700"}},
-		{"[::1]", []string{"[::1]:7700"}},
-		{"[::1]:1", []string{"[::1]:1"}},
-		{"", nil},
-		{" , ", nil},
-		{"a:b:c", nil},
-	}
-	for _, test := range tests {
-		got, err := ParseAddresses(test.list)
-		if (err != nil) != (test.want == nil) || !slices.Equal(got, test.want) {
-			t.Errorf("%q: %q, %v", test.list, got, err)
-		}
-	}
-}
 
 func TestValidate(t *testing.T) {
 	tests := []struct {
@@ -82,21 +54,6 @@ func TestEachSettingIsChecked(t *testing.T) {
 	} {
 		if err := config.Validate(); !errors.Is(err, ErrConfig) {
 			t.Errorf("%s: %v", name, err)
-		}
-	}
-}
-
-func TestFilesForTLS(t *testing.T) {
-	empty := filepath.Join(t.TempDir(), "ca.pem")
-	if err := os.WriteFile(empty, []byte("to be filled\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for want, files := range map[string][3]string{
-		"holds no certificate":                         {empty, "", ""},
-		"a certificate and its key are given together": {"", "", "ann.key"},
-	} {
-		if _, err := LoadTLS(files[0], files[1], files[2]); !errors.Is(err, ErrConfig) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", files, err)
 		}
 	}
 }

@@ -1,10 +1,10 @@
 package client
 
 import (
-	"strings"
-
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/honua-io/honua-gitops/internal/connection"
 )
 
 // effect says when a call may be repeated.
@@ -32,7 +32,7 @@ const requestIDField = protoreflect.Name("request_id")
 // newCall classifies a call. It adds a request id to a copy of a change that can have one and does not.
 func newCall(method string, message any, newID func() string) call {
 	c := call{method: method, message: message, effect: once}
-	if readOnly(method) {
+	if connection.ReadOnly(method) {
 		c.effect = reads
 		return c
 	}
@@ -52,16 +52,4 @@ func newCall(method string, message any, newID func() string) call {
 		c.message = copied
 	}
 	return c
-}
-
-// readOnly reports whether a method changes nothing. In this API, the names of such methods begin with one of these
-// verbs.
-func readOnly(method string) bool {
-	name := method[strings.LastIndexByte(method, '/')+1:]
-	for _, verb := range []string{"Get", "List", "Watch", "Plan", "Verify", "Check", "ServerReflection"} {
-		if strings.HasPrefix(name, verb) {
-			return true
-		}
-	}
-	return false
 }

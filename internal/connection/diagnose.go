@@ -1,4 +1,4 @@
-package client
+package connection
 
 import (
 	"context"
@@ -20,8 +20,8 @@ var ErrTrust = errors.New("the connection is not trusted")
 // diagnoseTimeout limits the search for the reason why no node can be called.
 const diagnoseTimeout = time.Second
 
-// diagnose finds out why none of the addresses could be called. It returns nil if nobody accepts connections there.
-func (c Config) diagnose(ctx context.Context) error {
+// Diagnose finds out why none of the addresses could be called. It returns nil if nobody accepts connections there.
+func (c Target) Diagnose(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), diagnoseTimeout)
 	defer cancel()
 	for _, address := range c.Addresses {
@@ -34,7 +34,7 @@ func (c Config) diagnose(ctx context.Context) error {
 
 // greet begins a connection as gRPC does, and says in words why it fails. It returns "" if nobody answers, or if all is
 // well by now.
-func (c Config) greet(ctx context.Context, address string) string {
+func (c Target) greet(ctx context.Context, address string) string {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return ""
@@ -67,7 +67,7 @@ func (c Config) greet(ctx context.Context, address string) string {
 }
 
 // explain says in words what is wrong with a certificate, and what to do; "" for other errors.
-func (c Config) explain(address, name string, err error) string {
+func (c Target) explain(address, name string, err error) string {
 	var (
 		invalid   x509.CertificateInvalidError
 		authority x509.UnknownAuthorityError
@@ -92,7 +92,7 @@ func (c Config) explain(address, name string, err error) string {
 	case errors.As(err, &record):
 		return fmt.Sprintf("the node at %s has no TLS: leave out --ca, --cert and --key, and HONUA_CA, HONUA_CERT and HONUA_KEY", address)
 	case errors.As(err, &alert), errors.As(err, &operation) && operation.Op == "remote error":
-		if notice := c.ownCertificate(); notice != "" {
+		if notice := c.CertificateNotice(); notice != "" {
 			return "your own " + strings.TrimPrefix(notice, "the ") + ": make another one with honua tls client"
 		}
 		return fmt.Sprintf("the node at %s refuses your certificate (%v): it has to be of an authority that the node trusts; make one with honua tls client", address, err)
@@ -110,13 +110,10 @@ func namesIn(certificate *x509.Certificate) []string {
 	return names
 }
 
-// ownCertificate says that the caller's certificate has expired or soon will, or "".
-func (c Config) ownCertificate() string {
+// CertificateNotice says that the caller's certificate has expired or soon will, or "".
+func (c Target) CertificateNotice() string {
 	if c.TLS == nil || len(c.TLS.Certificates) == 0 || c.TLS.Certificates[0].Leaf == nil {
 		return ""
 	}
 	return tlsfiles.NoticeOf(c.CertFile, c.TLS.Certificates[0].Leaf, time.Now())
 }
-
-// OwnCertificate says, with the file and the date, that the caller's certificate has expired or soon will; "" if neither.
-func (c *Client) OwnCertificate() string { return c.config.ownCertificate() }

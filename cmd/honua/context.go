@@ -1,0 +1,181 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/internal/connection"
+)
+
+func newContextCommand(s *session) *cobra.Command {
+	return newGroup("context", "Name clusters, and switch between them",
+		newContextListCommand(s), newContextUseCommand(s), newContextAddCommand(s), newContextRemoveCommand(s))
+}
+
+// contextView is a context without its secrets.
+type contextView struct {
+	Name       string   `json:"name"`
+	Current    bool     `json:"current"`
+	Addresses  []string `json:"addresses"`
+	Credential string   `json:"credential"`
+}
+
+func newContextListCommand(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "List the contexts", Example: "  honua context list", Args: cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error {
+			all, err := connection.NewStore(s.env).Load()
+			if err := cmp.Or(s.checkFormat(), err); err != nil {
+				return err
+			}
+			views := []contextView{}
+			for _, name := range sortedKeys(all.ByName) {
+				views = append(views, contextView{name, name == s.contextName(all), all.ByName[name].Addresses, all.ByName[name].Credential()})
+			}
+			return s.print(map[string]any{"contexts": views}, func(w io.Writer) error {
+				t := newTable(w, "NAME", "CURRENT", "ADDRESSES", "CREDENTIAL")
+				for _, c := range views {
+					t.row(c.Name, yesNo(c.Current), strings.Join(c.Addresses, ","), c.Credential)
+				}
+				return t.flush()
+			})
+		},
+	}
+}
+
+// contextName returns the name of the context that a command means, or "".
+func (s *session) contextName(all *connection.Contexts) string {
+	return cmp.Or(s.flags.Context, s.env(connection.EnvContext), all.Current)
+}
+
+func newContextUseCommand(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "use NAME", Short: "Make a context the current one", Example: "  honua context use production", Args: cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			err := connection.NewStore(s.env).Update(func(all *connection.Contexts) error {
+				all.Current = args[0]
+				_, err := all.Get(args[0])
+				return err
+			})
+			if err == nil {
+				s.announceCurrent(args[0])
+			}
+			return err
+		},
+	}
+}
+
+// announceCurrent names the new current context, and the variables that would keep it from being used.
+func (s *session) announceCurrent(name string) {
+	fmt.Fprintf(s.err, "The current context is %s.\n", name)
+	for _, variable := range []string{connection.EnvContext, connection.EnvAddress, connection.EnvToken, connection.EnvCert} {
+		if s.env(variable) != "" {
+			fmt.Fprintf(s.err, "Warning: %s is set, and wins over it.\n", variable)
+		}
+	}
+}
+
+func newContextAddCommand(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "add NAME [ADDRESS]", Short: "Save addresses and a certificate or token under a name",
+		Long: `Save what --address, --ca, --cert, --key and --token or their variables say under a name.
+The first context becomes the current one.`,
+		Example: "  honua context add production node1,node2,node3 --ca ca.pem --cert admin.pem --key admin.key\n  honua context add dev 127.0.0.1:7700",
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: func(_ *cobra.Command, args []string) error {
+			name, options := args[0], s.flags.WithEnvironment(s.env)
+			if len(args) > 1 {
+				options.Address = args[1]
+			}
+			added, err := newContext(options, options.Token != "")
+			if err := cmp.Or(checkContextName(name), err); err != nil {
+				return err
+			}
+			first := false
+			err = connection.NewStore(s.env).Update(func(all *connection.Contexts) error {
+				if all.ByName[name] != nil {
+					return fmt.Errorf("the context %s exists: choose another name, or first: honua context remove %[1]s", name)
+				}
+				if first = len(all.ByName) == 0; first {
+					all.Current = name
+				}
+				all.ByName[name] = added
+				return nil
+			})
+			switch {
+			case err != nil:
+			case first:
+				s.announceCurrent(name)
+			default:
+				fmt.Fprintf(s.err, "Added. To switch to it: honua context use %s\n", name)
+			}
+			return err
+		},
+	}
+}
+
+var contextNamePattern = regexp.MustCompile(`^[\pL\pN\[][\pL\pN._:@\]-]*$`)
+
+func checkContextName(name string) error {
+	if !contextNamePattern.MatchString(name) {
+		return fmt.Errorf("%q cannot name a context: use letters, digits, '.', '_' and '-'", name)
+	}
+	return nil
+}
+
+// newContext returns a context whose files are found from any folder. Tokens leave this machine only with TLS.
+func newContext(o connection.Options, withTokens bool) (*connection.Context, error) {
+	if strings.Contains(o.Address, "://") {
+		return nil, fmt.Errorf("%q is a URL: write the node's gRPC address, such as node1.example.org:7700", o.Address)
+	}
+	addresses, err := connection.ParseAddresses(o.Address)
+	if err != nil {
+		return nil, err
+	}
+	c := &connection.Context{Addresses: addresses, CA: o.CA, Cert: o.Cert, Key: o.Key, Token: o.Token}
+	c.TLS = withTokens && slices.ContainsFunc(addresses, func(a string) bool { return !connection.Loopback(a) })
+	if err := makeAbsolute(&c.CA, &c.Cert, &c.Key); err != nil {
+		return nil, err
+	}
+	_, err = c.LoadTLS()
+	return c, err
+}
+
+func makeAbsolute(paths ...*string) (err error) {
+	for _, path := range paths {
+		if *path != "" && err == nil {
+			*path, err = filepath.Abs(*path)
+		}
+	}
+	return err
+}
+
+func newContextRemoveCommand(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "remove NAME", Short: "Sign out of a context, and forget it", Example: "  honua context remove staging", Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var removed *connection.Context
+			err := connection.NewStore(s.env).Update(func(all *connection.Contexts) (err error) {
+				removed, err = all.Get(args[0])
+				delete(all.ByName, args[0])
+				if all.Current == args[0] {
+					all.Current = ""
+				}
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			s.revoke(cmd.Context(), removed.Login)
+			fmt.Fprintf(s.err, "The context %s is removed.\n", args[0])
+			return nil
+		},
+	}
+}

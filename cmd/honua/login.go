@@ -1,0 +1,207 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/honua-io/honua-gitops/internal/connection"
+	"github.com/honua-io/honua-gitops/internal/login"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+type loginFlags struct {
+	name, issuerCA string
+	device         bool
+	port           uint16
+}
+
+func newLoginCommand(s *session) *cobra.Command {
+	var flags loginFlags
+	command := &cobra.Command{
+		Use: "login [ADDRESS]", Short: "Sign in with your organisation, and make the cluster the current context",
+		Long: `Sign in at the cluster's OpenID Connect issuer, and save the cluster as the current context. Commands renew the
+sign-in for as long as the issuer allows. Without ADDRESS, sign in to the current context again.`,
+		Example: "  honua login node1,node2,node3 --ca ca.pem --name production\n  honua login --device",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := cmp.Or(s.checkFormat(), makeAbsolute(&flags.issuerCA)); err != nil {
+				return err
+			}
+			if len(args) > 0 {
+				s.flags.Address = args[0]
+			}
+			ctx, cancel := context.WithTimeout(cmd.Context(), s.flags.forOutcome())
+			defer cancel()
+			return s.login(ctx, flags)
+		},
+	}
+	command.Flags().StringVar(&flags.name, "name", "", "name of the context (default: the first address)")
+	command.Flags().BoolVar(&flags.device, "device", false, "sign in with a code on another device, such as over SSH")
+	command.Flags().Uint16Var(&flags.port, "callback-port", 0, "port of http://127.0.0.1/callback, if the issuer wants a fixed one")
+	command.Flags().StringVar(&flags.issuerCA, "issuer-ca", "", "file with the issuer's authority, if the system does not trust it, PEM")
+	return command
+}
+
+// loginContext returns the context to sign in to. It has the earlier sign-in, if there was one.
+func (s *session) loginContext(name string) (string, *connection.Context, error) {
+	all, err := connection.NewStore(s.env).Load()
+	if err != nil {
+		return "", nil, err
+	}
+	o := s.flags.WithEnvironment(s.env)
+	name = cmp.Or(name, s.flags.Context)
+	if o.Address == "" {
+		if name = cmp.Or(name, s.contextName(all)); name == "" {
+			return "", nil, errors.New("name the cluster: honua login ADDRESS")
+		}
+		known, err := all.Get(name)
+		if err != nil {
+			return "", nil, err
+		}
+		o.Address = strings.Join(known.Addresses, ",")
+	}
+	c, err := newContext(connection.Options{Address: o.Address, CA: o.CA}, true)
+	if err != nil {
+		return "", nil, err
+	}
+	for _, other := range sortedKeys(all.ByName) {
+		if known := all.ByName[other]; name == "" && known.Cert+known.Token == "" && slices.Equal(known.Addresses, c.Addresses) {
+			name = other
+		}
+	}
+	name = cmp.Or(name, c.Addresses[0])
+	if known := all.ByName[name]; known != nil {
+		if known.Cert+known.Token != "" {
+			return "", nil, fmt.Errorf("the context %s has a %s, which a sign-in would replace: honua login %s --name OTHER", name, known.Credential(), o.Address)
+		}
+		c.CA, c.Login = cmp.Or(c.CA, known.CA), known.Login
+	}
+	return name, c, checkContextName(name)
+}
+
+func (s *session) login(ctx context.Context, flags loginFlags) error {
+	name, saved, err := s.loginContext(flags.name)
+	if err != nil {
+		return err
+	}
+	if saved.Login != nil {
+		flags.issuerCA = cmp.Or(flags.issuerCA, saved.Login.CAFile)
+	}
+	var token string
+	target := connection.Target{Context: name, Addresses: saved.Addresses, TokenSource: func(context.Context) (string, error) { return token, nil }}
+	if target.TLS, err = saved.LoadTLS(); err != nil {
+		return err
+	}
+	s.resolving.Do(func() { s.resolved = target })
+	if saved.Login, err = s.signIn(ctx, flags); err != nil {
+		return err
+	}
+	token = saved.Login.Token
+	who, err := s.identity(ctx)
+	if err == nil {
+		err = connection.NewStore(s.env).Update(func(all *connection.Contexts) error {
+			all.Current, all.ByName[name] = name, saved
+			return nil
+		})
+	}
+	if err != nil {
+		s.revoke(ctx, saved.Login)
+		return err
+	}
+	s.announceCurrent(name)
+	return s.print(who, who.print)
+}
+
+// signIn asks the cluster for its issuer, and sends the person there.
+func (s *session) signIn(ctx context.Context, flags loginFlags) (*login.Session, error) {
+	c, err := s.client()
+	if err != nil {
+		return nil, err
+	}
+	config, err := c.Identity().GetLoginConfig(ctx, &pb.GetLoginConfigRequest{})
+	switch {
+	case status.Code(err) == codes.Unimplemented:
+		return nil, errors.New("this node is too old for honua login: upgrade it, or save a token or certificate with honua context add")
+	case err != nil:
+		return nil, err
+	case config.GetIssuer() == "":
+		return nil, errors.New("this cluster has no Auth.Oidc.CliClientId: save its address, with a token or certificate if it needs one, with honua context add")
+	}
+	issuer := login.Client{
+		Issuer: config.GetIssuer(), ID: config.GetClientId(), Secret: config.GetClientSecret(), Scopes: config.GetScopes(), Claims: config.GetClaims(), CAFile: flags.issuerCA,
+	}
+	if flags.device {
+		return issuer.WithDevice(ctx, func(page, code string) {
+			fmt.Fprintf(s.err, "Open this page on any device, and enter the code %s:\n\n  %s\n\n", safe(code), safe(page))
+		})
+	}
+	return issuer.WithBrowser(ctx, flags.port, func(page string) {
+		fmt.Fprintf(s.err, "Sign in on this page, with a browser on this machine (or use --device):\n\n  %s\n\n", safe(page))
+		s.openBrowser(ctx, page)
+	})
+}
+
+// openBrowser shows a page to a person at a terminal, or with the program in BROWSER. It may fail: the address is printed too.
+func (s *session) openBrowser(ctx context.Context, page string) {
+	program := strings.Fields(s.env("BROWSER"))
+	switch {
+	case len(program) > 0:
+	case !s.live:
+		return
+	case runtime.GOOS == "darwin":
+		program = []string{"open"}
+	case runtime.GOOS == "windows":
+		program = []string{"rundll32", "url.dll,FileProtocolHandler"}
+	default:
+		program = []string{"xdg-open"}
+	}
+	browser := exec.CommandContext(context.WithoutCancel(ctx), program[0], append(program[1:], page)...)
+	if browser.Start() == nil {
+		_ = browser.Process.Release() // it outlives this command
+	}
+}
+
+func newLogoutCommand(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "logout", Short: "Forget the credentials of the context, and end its sign-in", Example: "  honua logout\n  honua logout --context staging", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			var name string
+			var before *connection.Context
+			err := connection.NewStore(s.env).Update(func(all *connection.Contexts) (err error) {
+				if name = s.contextName(all); name == "" {
+					return errors.New("there is no current context: name one with --context")
+				}
+				if before, err = all.Get(name); err == nil {
+					all.ByName[name] = &connection.Context{Addresses: before.Addresses, TLS: before.TLS || before.Cert != "", CA: before.CA}
+				}
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			s.revoke(cmd.Context(), before.Login)
+			fmt.Fprintf(s.err, "Signed out of %s.\n", name)
+			return nil
+		},
+	}
+}
+
+// revoke ends a sign-in that is not stored any more. It may be nil.
+func (s *session) revoke(ctx context.Context, ended *login.Session) {
+	if ended == nil {
+		return
+	}
+	if err := ended.Revoke(ctx); err != nil {
+		fmt.Fprintf(s.err, "Warning: the sign-in is deleted here, but the issuer did not revoke it: %s\n", safe(err.Error()))
+	}
+}

@@ -1,0 +1,59 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func newWhoamiCommand(s *session) *cobra.Command {
+	return &cobra.Command{
+		Use: "whoami", Short: "Show who you are for the cluster, and your roles", Example: "  honua whoami", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := s.checkFormat(); err != nil {
+				return err
+			}
+			who, err := s.identity(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return s.print(who, who.print)
+		},
+	}
+}
+
+// identityView is the answer of `whoami` and `login`.
+type identityView struct {
+	Name           string   `json:"name"`
+	Authentication string   `json:"authentication"`
+	Roles          []string `json:"roles"`
+	Groups         []string `json:"groups"`
+	Context        string   `json:"context"`
+	Addresses      []string `json:"addresses"`
+}
+
+func (s *session) identity(ctx context.Context) (who identityView, err error) {
+	err = s.call(ctx, func(ctx context.Context, c *client.Client) error {
+		answer, err := c.Identity().GetIdentity(ctx, &pb.GetIdentityRequest{})
+		who = identityView{
+			Name: answer.GetName(), Authentication: answer.GetAuthentication(), Context: s.resolved.Context, Addresses: s.resolved.Addresses,
+			Roles: append([]string{}, answer.GetRoles()...), Groups: append([]string{}, answer.GetGroups()...),
+		}
+		return err
+	})
+	return who, err
+}
+
+func (v identityView) print(w io.Writer) error {
+	_, err := fmt.Fprintf(w, "Name:     %s (authentication: %s)\nRoles:    %s\nContext:  %s (%s)\n",
+		safe(cmp.Or(v.Name, "anonymous")), safe(v.Authentication), safe(cmp.Or(strings.Join(v.Roles, ", "), "none; an administrator can give you one")),
+		cmp.Or(v.Context, "none"), strings.Join(v.Addresses, ","))
+	return err
+}

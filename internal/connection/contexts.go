@@ -1,0 +1,183 @@
+package connection
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/honua-io/honua-gitops/internal/durable"
+	"github.com/honua-io/honua-gitops/internal/login"
+)
+
+// EnvContextsFile names the file of the contexts, instead of honua/contexts.json in the user's folder for settings.
+const EnvContextsFile = "HONUA_CONTEXTS_FILE"
+
+// Context is a cluster and the credentials for it. Its paths are absolute.
+type Context struct {
+	Addresses []string `json:"addresses"`
+	// TLS encrypts the connections even without CA, which means the system's authorities.
+	TLS   bool           `json:"tls,omitempty"`
+	CA    string         `json:"ca,omitempty"`
+	Cert  string         `json:"cert,omitempty"`
+	Key   string         `json:"key,omitempty"`
+	Token string         `json:"token,omitempty"`
+	Login *login.Session `json:"login,omitempty"`
+}
+
+// NoCredential is the Credential of a context that has only addresses.
+const NoCredential = "none"
+
+// Credential names the kind of the context's credentials.
+func (c *Context) Credential() string {
+	switch {
+	case c.Login != nil:
+		return "login"
+	case c.Token != "":
+		return "token"
+	case c.Cert != "":
+		return "certificate"
+	}
+	return NoCredential
+}
+
+// LoadTLS returns the TLS configuration of the context, or nil for none.
+func (c *Context) LoadTLS() (*tls.Config, error) {
+	config, err := LoadTLS(c.CA, c.Cert, c.Key)
+	if config == nil && err == nil && c.TLS {
+		config = &tls.Config{MinVersion: tls.VersionTLS13}
+	}
+	return config, err
+}
+
+// Contexts is the content of the file.
+type Contexts struct {
+	Current string              `json:"current"`
+	ByName  map[string]*Context `json:"contexts"`
+}
+
+// Get returns a context, or an error that names the others.
+func (c *Contexts) Get(name string) (*Context, error) {
+	if found := c.ByName[name]; found != nil {
+		return found, nil
+	}
+	known := cmp.Or(strings.Join(slices.Sorted(maps.Keys(c.ByName)), ", "), "none")
+	return nil, fmt.Errorf("%w: there is no context %q (known: %s); honua login and honua context add make one", ErrConfig, name, known)
+}
+
+// Store is the file of a user's contexts. It has mode 0600, and several processes may use it at once.
+type Store struct{ path string }
+
+// NewStore returns the store that the variables name. A user without a home has no contexts.
+func NewStore(env func(string) string) Store {
+	if path := env(EnvContextsFile); path != "" {
+		return Store{path}
+	}
+	folder := cmp.Or(env("XDG_CONFIG_HOME"), env("APPDATA"))
+	if folder == "" && env("HOME") == "" {
+		return Store{}
+	}
+	return Store{filepath.Join(cmp.Or(folder, filepath.Join(env("HOME"), ".config")), "honua", "contexts.json")}
+}
+
+// Load reads the contexts. A file that is missing or empty has none.
+func (s Store) Load() (*Contexts, error) {
+	all := &Contexts{}
+	content, err := os.ReadFile(s.path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
+		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+	}
+	if content = bytes.TrimSpace(bytes.TrimPrefix(content, []byte("\ufeff"))); len(content) > 0 {
+		if err := json.Unmarshal(content, all); err != nil {
+			return nil, fmt.Errorf("%w: %s: %w; correct the file, or delete it and sign in again", ErrConfig, s.path, err)
+		}
+	}
+	if all.ByName == nil {
+		all.ByName = map[string]*Context{}
+	}
+	maps.DeleteFunc(all.ByName, func(_ string, c *Context) bool { return c == nil })
+	return all, nil
+}
+
+// Update changes the contexts while no other process does. It writes nothing if change fails.
+func (s Store) Update(change func(*Contexts) error) error {
+	if info, err := os.Stat(s.path); s.path == "" || err == nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("%w: there is no file for contexts: set HOME or %s", ErrConfig, EnvContextsFile)
+	}
+	if err := os.MkdirAll(filepath.Dir(s.path), 0o700); err != nil {
+		return err
+	}
+	lock, err := os.OpenFile(s.path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = lock.Close() }() // it is empty, and closing unlocks it
+	if err := lockFile(lock); err != nil {
+		return fmt.Errorf("locking %s: %w", lock.Name(), err)
+	}
+	all, err := s.Load()
+	if err != nil {
+		return err
+	}
+	if err := change(all); err != nil {
+		return err
+	}
+	content, err := json.MarshalIndent(all, "", "  ")
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(s.path, append(content, '\n'))
+}
+
+// tokenSource returns the source of a context's token, or nil if it has none.
+func (s Store) tokenSource(name string, saved *Context) func(context.Context) (string, error) {
+	if saved.Login == nil {
+		if saved.Token == "" {
+			return nil
+		}
+		return func(context.Context) (string, error) { return saved.Token, nil }
+	}
+	var mu sync.Mutex
+	session := saved.Login
+	return func(ctx context.Context) (string, error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if session.Due() {
+			switch renewed, err := s.renew(ctx, name, saved.Addresses); {
+			case err == nil:
+				session = renewed
+			case session.Expired():
+				return "", fmt.Errorf("context %s: %w; sign in again: honua login --context %[1]s", name, err)
+			}
+		}
+		return session.Token, nil
+	}
+}
+
+// renew renews a sign-in under the lock, unless another process has just done so: an issuer may end a session whose refresh
+// token comes twice.
+func (s Store) renew(ctx context.Context, name string, addresses []string) (session *login.Session, err error) {
+	var refusal error
+	err = s.Update(func(all *Contexts) error {
+		saved := all.ByName[name]
+		if saved == nil || saved.Login == nil || !containsAll(saved.Addresses, addresses) {
+			return login.ErrEnded
+		}
+		if session = saved.Login; session.Due() {
+			refusal = session.Renew(ctx) // the session is stored in any case, because its refresh token may have changed
+		}
+		return nil
+	})
+	return session, cmp.Or(err, refusal)
+}
