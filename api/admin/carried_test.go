@@ -55,7 +55,8 @@ func TestCommandsAreWhole(t *testing.T) {
 		pb.EnvironmentService_ImportEnvironment_FullMethodName: {&pb.ImportEnvironmentRequest{}, nil, filled.Names{"deployments": other}},
 		pb.TokenService_CreateToken_FullMethodName: {&pb.CreateTokenRequest{}, func(m proto.Message) {
 			m.(*pb.CreateTokenRequest).Hash, m.(*pb.CreateTokenRequest).ExpiresAt = make([]byte, 32), timestamppb.New(epoch.AddDate(0, 0, 1))
-		}, filled.Names{"expires_at_ms": other, "grants": other}},
+			m.(*pb.CreateTokenRequest).Grants = []*pb.Grant{{Role: pb.Role_ROLE_VIEWER}}
+		}, filled.Names{"expires_at_ms": other, "grants": other, "reads": other}},
 		pb.TokenService_RevokeToken_FullMethodName: {&pb.RevokeTokenRequest{}, nil, filled.Names{"token_id": "Id"}},
 	} {
 		filled.Message(test.request)
@@ -98,6 +99,7 @@ func TestMessagesAreWhole(t *testing.T) {
 	audited := record(&fsm.AuditRecord{}).(*fsm.AuditRecord)
 	activation := record(&fsm.Activation{}).(*fsm.Activation)
 	token := record(&fsm.Token{}).(*fsm.Token)
+	token.Reads = nil // they are further grants
 	const other = filled.Other
 	for name, test := range map[string]struct {
 		message proto.Message
@@ -113,11 +115,11 @@ func TestMessagesAreWhole(t *testing.T) {
 			"last_successful_deployment_id": "LastCompletedID", "last_updated": "LastPoll", "awaiting_approval": "Gated", "operation_id": "Operation",
 			"deployed_commit": other, "active_digest": other, "activation_index": other, "active_deployment_id": other, "current_deployment": other,
 			"health": other, "sync_status": other, "holds": other, "reconciliations": other, "reconciliation_failures": other, "served_by": other,
-			"policy_digest": other, "kind": other, "waiting": other,
+			"policy_digest": other, "kind": other, "waiting": other, "kept_private": other,
 		}},
 		"audit record": {auditMessage(audited), audited, filled.Names{"hash": other}},
 		"activation":   {activationMessage(activation), activation, filled.Names{"kind": other}},
-		"token":        {tokenMessage(token), token, nil},
+		"token":        {tokenMessage(token), token, filled.Names{"service": other}},
 	} {
 		for _, difference := range filled.Differences(test.message, test.record, test.names) {
 			t.Errorf("%s: %s", name, difference)

@@ -50,7 +50,7 @@ func TestLoadFullFile(t *testing.T) {
 		},
 		API:      API{GRPCAddress: ":7700", HTTPAddress: ":8080", MetricsAddress: ":8080"},
 		UI:       UI{Preview: "approvers"},
-		Auth:     Auth{OIDC: OIDC{IdentityClaim: "email", GroupsClaim: "groups"}},
+		Auth:     Auth{ReadersWithoutLeader: 24 * time.Hour, OIDC: OIDC{IdentityClaim: "email", GroupsClaim: "groups"}},
 		Backup:   Backup{Directory: "/var/honua/backups", Interval: 6 * time.Hour, Keep: 7},
 		Registry: Registry{DataDirectory: "/var/honua/cluster/data", ProbeInterval: 10 * time.Second},
 		Serilog:  Serilog{MinimumLevel{Default: "Warning", Override: map[string]string{"Honua.Server.Core.GitOps": "Debug"}}},

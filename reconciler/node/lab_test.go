@@ -36,6 +36,8 @@ type lab struct {
 	disk     durable.FS
 	registry *registry.Registry
 	caughtUp atomic.Bool
+	// dialect is that of the next bundles.
+	dialect catalog.Dialect
 }
 
 func newLab(t *testing.T) *lab {
@@ -99,7 +101,11 @@ func (l *lab) environment() *fsm.Environment { return l.store.State().Environmen
 // begin records a bundle with the given layers and takes it to staging.
 func (l *lab) begin(file string, layers ...string) {
 	l.t.Helper()
-	id := l.record(file, layers...)
+	l.beginRecorded(l.record(file, layers...))
+}
+
+func (l *lab) beginRecorded(id string) {
+	l.t.Helper()
 	l.lead(&pb.Payload{Command: &pb.Payload_BeginStaging{BeginStaging: &pb.BeginStaging{
 		Environment: l.focus, ExpectedSequence: l.environment().Sequence, DeploymentId: id,
 		Participants: []*pb.ParticipantValue{{NodeId: "n1", Incarnation: "i1"}}, Voters: []string{"n1"},
@@ -122,10 +128,14 @@ func (l *lab) record(file string, layers ...string) string {
 // recordFiles is record with the texts of both files.
 func (l *lab) recordFiles(sources, metadata string) string {
 	l.t.Helper()
-	encoded, digest, err := content.Encode(content.Bundle{Files: []catalog.File{
+	files := content.Bundle{Dialect: l.dialect, Files: []catalog.File{
 		{Path: catalog.DataSourcesPath(l.focus), Content: []byte(sources)},
 		{Path: catalog.MetadataPath(l.focus), Content: []byte(metadata)},
-	}})
+	}}
+	if model := files.Parse(l.focus).Model; model != nil {
+		files.Restrictions = model.Restrictions()
+	}
+	encoded, digest, err := content.Encode(files)
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -156,6 +166,7 @@ func (l *lab) activate() {
 	}}})
 	l.lead(&pb.Payload{Command: &pb.Payload_Activate{Activate: &pb.Activate{
 		Environment: l.focus, ExpectedSequence: l.environment().Sequence, Operation: op.ID, Voters: []string{"n1"},
+		Lifted: l.store.State().LiftedRestrictions(l.focus, func(string) bool { return true }),
 	}}})
 }
 

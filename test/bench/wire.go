@@ -20,22 +20,27 @@ var errAnswer = errors.New("not a good answer")
 type wire struct {
 	connection net.Conn
 	reader     *bufio.Reader
-	host       string
+	headers    string
 }
 
+// dialWire connects to host:port, or to token@host:port.
 func dialWire(ctx context.Context, host string) (*wire, error) {
+	headers := "Host: " + host
+	if token, address, found := strings.Cut(host, "@"); found {
+		host, headers = address, "Host: "+address+"\r\nAuthorization: Bearer "+token
+	}
 	connection, err := (&net.Dialer{}).DialContext(ctx, "tcp", host)
 	if err != nil {
 		return nil, err
 	}
-	return &wire{connection: connection, reader: bufio.NewReaderSize(connection, 64<<10), host: host}, nil
+	return &wire{connection: connection, reader: bufio.NewReaderSize(connection, 64<<10), headers: headers}, nil
 }
 
 func (w *wire) close() { _ = w.connection.Close() }
 
 // get requests a path, and reads the answer to its end.
 func (w *wire) get(path string) error {
-	if _, err := io.WriteString(w.connection, "GET "+path+" HTTP/1.1\r\nHost: "+w.host+"\r\n\r\n"); err != nil {
+	if _, err := io.WriteString(w.connection, "GET "+path+" HTTP/1.1\r\n"+w.headers+"\r\n\r\n"); err != nil {
 		return err
 	}
 	status, err := w.line()

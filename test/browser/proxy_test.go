@@ -59,8 +59,16 @@ func newProxied(t *testing.T) *proxied {
 		"127.0.0.1:5000", first, "listen 443", fmt.Sprintf("listen 127.0.0.1:%d", ports.Base()), "gis.example.org", "localhost",
 		"/etc/nginx/tls/gis.crt", p.certificate(), "/etc/nginx/tls/gis.key", key,
 	).Replace(pages.One(t, "text nginx").Text)
-	settings := fmt.Sprintf("user root;\npid nginx.pid;\nerror_log stderr warn;\ndaemon off;\nevents {}\nhttp {\naccess_log off;\nclient_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;\n%s\n%s}\n",
-		manual, p.ingressServer(second, ports.Base()+1, key))
+	p.startNginx(manual + "\n" + p.ingressServer(second, ports.Base()+1, key))
+	return p
+}
+
+// startNginx runs nginx with the servers until the test ends.
+func (p *proxied) startNginx(servers string) {
+	t := p.t
+	t.Helper()
+	settings := fmt.Sprintf("user root;\npid nginx.pid;\nerror_log stderr warn;\ndaemon off;\nevents {}\nhttp {\naccess_log off;\nclient_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;\n%s}\n",
+		servers)
 	file := filepath.Join(p.dir, "nginx.conf")
 	if err := os.WriteFile(file, []byte(settings), 0o600); err != nil {
 		t.Fatal(err)
@@ -72,7 +80,6 @@ func newProxied(t *testing.T) *proxied {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = nginx.Wait() }) // the end of the test's context ends it
-	return p
 }
 
 func (p *proxied) certificate() string { return filepath.Join(p.dir, "gis.crt") }
