@@ -203,6 +203,10 @@ func environmentAttention(e view.Environment) []string {
 	if e.Health == "Unhealthy" || e.Health == "Degraded" {
 		say("%s: %s", e.Health, orElse(e.HealthMessage, "honua environment show "+e.Name))
 	}
+	if len(e.KeptPrivate) > 0 {
+		say(`kept private, although the version that came back calls them public: %s; the next deployment decides: commit "access": "private" or "public"`,
+			strings.Join(e.KeptPrivate, ", "))
+	}
 	if e.Pause != nil {
 		say("paused%s; to continue: honua environment resume %s", pauseText(*e.Pause), e.Name)
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -31,6 +32,8 @@ type restoredView struct {
 	AppliedIndex uint64 `json:"appliedIndex"`
 	// MissingData names the data files that active versions need and do not get.
 	MissingData []string `json:"missingData,omitempty"`
+	// PublicLayers are those of environments that served nothing before, as environment/layer.
+	PublicLayers []string `json:"publicLayers,omitempty"`
 }
 
 func newSnapshotRestoreCommand(s *session) *cobra.Command {
@@ -100,8 +103,12 @@ func (s *session) restoreSnapshot(ctx context.Context, path string, tries int, h
 	}
 	shown := restoredView{File: path, Epoch: answer.GetEpoch(), Environments: answer.GetEnvironments(), AppliedIndex: answer.GetAppliedIndex()}
 	shown.MissingData = answer.GetMissingData()
+	shown.PublicLayers = answer.GetPublicLayers()
 	return s.print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s is restored at index %d: epoch %d, %s activated again\n", path, shown.AppliedIndex, shown.Epoch, count(int(shown.Environments), "environment"))
+		if len(shown.PublicLayers) > 0 {
+			fmt.Fprintf(w, "These layers are public, even if they were made private after the backup: %s\n", safe(strings.Join(shown.PublicLayers, ", ")))
+		}
 		for _, missing := range shown.MissingData {
 			fmt.Fprintln(w, safe(missing))
 		}

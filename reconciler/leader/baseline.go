@@ -30,6 +30,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 		w.models[env.Name] = known
 	}
 	b := *known
+	b.model = b.model.Restricted(state.Restrictions(env.Name))
 	b.stored, b.refuses, b.compare = storedData(state), state.RefusesData, w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
 	b.dialect = dialect
