@@ -52,6 +52,7 @@ func folderRules() []folderRule {
 		{"internal", []string{"proto", "api/client"}, "what everybody may import can import nothing of the server"},
 		{"internal/dataset", []string{"reconciler/catalog", "reconciler/registry"}, "data files are read and indexed without a cluster"},
 		{"internal/replicator", []string{"fsm", "proto"}, "it compares a disk with the state, and knows nothing of what the files mean"},
+		{"internal/checkout", []string{"gitsync", "reconciler/catalog"}, "which files belong to a version can be asked offline, without a cluster"},
 		{"internal/scaffold", []string{"gitsync"}, "it makes a repository, and knows nothing of clusters"},
 		{"internal/planning", []string{"fsm", "reconciler/catalog", "reconciler/content", "reconciler/policy"}, "a plan follows from two versions, with or without a cluster"},
 		{"internal/pairing", []string{"reconciler/catalog"}, "features are paired by what they hold, wherever they come from"},

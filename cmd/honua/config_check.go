@@ -39,7 +39,7 @@ of its settings, its history and its configuration. It changes nothing.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if installation != "" {
-				return s.migrate(installation)
+				return s.migrate(cmd.Context(), installation)
 			}
 			loaded, err := config.Load(args[0], os.Environ())
 			var shown doctor.Report

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -59,7 +61,7 @@ const aloneJSON = `add "Cluster": { "DataDirectory": "/var/honua/cluster", "Raft
 	`"Api": { "GrpcAddress": "127.0.0.1:7700" }`
 
 // migrate examines an installation, and changes nothing.
-func (s *session) migrate(dir string) error {
+func (s *session) migrate(ctx context.Context, dir string) error {
 	m := &migration{Directory: dir, Ready: true, Findings: []migrating{}}
 	files, err := settingsFiles(dir)
 	if err != nil {
@@ -72,7 +74,7 @@ func (s *session) migrate(dir string) error {
 		if settings := m.settings(file); settings != nil {
 			m.data(settings)
 			m.history(dir, settings)
-			m.repository(dir, settings)
+			m.repository(ctx, dir, settings)
 		}
 	}
 	if len(files) > 1 {
@@ -192,25 +194,32 @@ func (m *migration) history(dir string, c *config.Config) {
 
 // repository reports whether a node could deploy the commit in the old server's clone, and what the deployment would
 // wait for.
-func (m *migration) repository(dir string, c *config.Config) {
+func (m *migration) repository(ctx context.Context, dir string, c *config.Config) {
 	clone, ok := within(dir, c.GitOps.RepositoryPath)
 	if !ok {
 		m.add(isWarning, clone, "honua validate DIR -e ENVIRONMENT, in a clone", "there is no clone whose files could be checked")
 		return
 	}
+	clone = filepath.Join(clone, c.GitOps.Directory)
+	local, err := checkout.Open(clone, readLimits(c.GitOps.Limits))
+	if err != nil {
+		m.add(isError, clone, "", "the files cannot be checked: %v", err)
+		return
+	}
+	defer local.Close()
 	for _, e := range c.GitOps.EnvironmentList() {
-		reading, err := readWorkingTree(clone, e.Name)
+		version, err := local.Read(ctx, "", e.Name)
 		if err != nil {
 			m.add(isError, clone, "", "environment %s cannot be read: %v", e.Name, err)
 			continue
 		}
-		found := validate(e.Name, reading)
+		found := validate(version)
 		for _, p := range found.Problems {
 			position := catalog.Position{File: filepath.Join(clone, filepath.FromSlash(p.File)), Line: p.Line, Column: p.Column}
 			m.add(p.Severity, position.File, "", "%v", catalog.Problem{Position: position, Field: p.Field, Message: p.Message})
 		}
 		if found.Valid {
-			m.add(isInformation, clone, firstStep(e.Name, reading.Policy, c.GitOps.PolicyFor(e.Name)),
+			m.add(isInformation, clone, firstStep(e.Name, version.Reading.Policy, c.GitOps.PolicyFor(e.Name)),
 				"environment %s is valid: %s, %s", e.Name, count(found.Services, "service"), count(found.Layers, "layer"))
 		}
 	}

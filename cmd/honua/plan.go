@@ -5,10 +5,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
@@ -38,13 +39,20 @@ staging, at one revision. Policies are not compared.`,
 			if err := s.checkFormat(formatMarkdown); err != nil {
 				return err
 			}
-			var plan catalog.Plan
-			var err error
+			dir, other := args[0], ""
 			if between.set {
-				dir, other := between.split(args)
-				plan, err = s.planBetween(cmd.Context(), dir, to, between.environment, other)
+				dir, other = between.split(args)
+			}
+			local, err := s.openCheckout(dir)
+			if err != nil {
+				return err
+			}
+			defer local.Close()
+			var plan catalog.Plan
+			if between.set {
+				plan, err = s.planBetween(cmd.Context(), local, to, between.environment, other)
 			} else {
-				plan, err = s.planSince(cmd.Context(), args[0], from, to, environment)
+				plan, err = s.planSince(cmd.Context(), local, from, to, environment)
 			}
 			if err != nil {
 				return err
@@ -114,12 +122,12 @@ func checkPlanFlags(cmd *cobra.Command) error {
 }
 
 // planSince compares two revisions of an environment.
-func (s *session) planSince(ctx context.Context, dir, from, to, environment string) (catalog.Plan, error) {
-	before, err := s.revision(ctx, dir, from, environment)
+func (s *session) planSince(ctx context.Context, local *checkout.Checkout, from, to, environment string) (catalog.Plan, error) {
+	before, err := s.revision(ctx, local, from, environment)
 	if err != nil {
 		return catalog.Plan{}, err
 	}
-	after, err := s.revision(ctx, dir, to, environment)
+	after, err := s.revision(ctx, local, to, environment)
 	if err != nil {
 		return catalog.Plan{}, err
 	}
@@ -129,16 +137,16 @@ func (s *session) planSince(ctx context.Context, dir, from, to, environment stri
 		plan.PolicyChanged(environment, policy.File)
 	}
 	plan.Warnings = after.warnings
-	plan.AddData(features(ctx, before, after))
+	plan.AddData(features(ctx, local, before, after))
 	return plan, nil
 }
 
 // planBetween compares two environments at one revision.
-func (s *session) planBetween(ctx context.Context, dir, at, source, target string) (catalog.Plan, error) {
+func (s *session) planBetween(ctx context.Context, local *checkout.Checkout, at, source, target string) (catalog.Plan, error) {
 	var found [2]revision
 	for i, environment := range []string{source, target} {
 		var err error
-		if found[i], err = s.revision(ctx, dir, at, environment); err != nil {
+		if found[i], err = s.revision(ctx, local, at, environment); err != nil {
 			return catalog.Plan{}, err
 		}
 		if found[i].model == nil {
@@ -147,19 +155,14 @@ func (s *session) planBetween(ctx context.Context, dir, at, source, target strin
 	}
 	plan := catalog.Promotion(found[0].model, found[1].model)
 	plan.FromCommit, plan.ToCommit, plan.Warnings = found[1].commit, found[0].commit, found[0].warnings
-	plan.AddData(features(ctx, found[1], found[0]))
+	plan.AddData(features(ctx, local, found[1], found[0]))
 	return plan, nil
 }
 
 // features compares the data files of two revisions. The policy before says what a loss of features means.
-func features(ctx context.Context, before, after revision) []catalog.LayerData {
+func features(ctx context.Context, local *checkout.Checkout, before, after revision) []catalog.LayerData {
 	changes := new(compare.Comparer).Models(ctx, before.model, after.model, func(sha256 string) io.WriterTo {
-		for _, r := range []revision{before, after} {
-			if content, found := r.data[sha256]; found {
-				return bytes.NewReader(content)
-			}
-		}
-		return nil
+		return dataOnDisk(local.Locate(catalog.DataFile{SHA256: sha256}))
 	})
 	policy.LossIn(before.policy).JudgeAll(changes)
 	return changes
@@ -172,26 +175,21 @@ type revision struct {
 	// policy is the normalised policy of the environment. It is nil if the repository has none for it.
 	policy   []byte
 	warnings []string
-	// data has the files in the folders for data, by their SHA-256.
-	data map[string][]byte
 }
 
 // revision reads and parses an environment. If it has errors, it prints them and returns errSaid.
-func (s *session) revision(ctx context.Context, dir, name, environment string) (revision, error) {
-	reading, err := gitsync.ReadRevision(ctx, dir, name, environment, gitsync.Limits{})
+func (s *session) revision(ctx context.Context, local *checkout.Checkout, name, environment string) (revision, error) {
+	version, err := local.Read(ctx, name, environment)
 	if err != nil {
 		return revision{}, err
 	}
-	found := revision{commit: reading.Commit.SHA, data: map[string][]byte{}}
-	for _, file := range reading.Files {
-		if file.SHA256 != "" {
-			found.data[file.SHA256] = file.Content
-		}
-	}
+	reading := version.Reading
+	found := revision{commit: reading.Commit.SHA}
 	if reading.NoEnvironment {
 		return found, nil
 	}
-	model, problems := catalog.Parse(environment, bundle(reading.Files))
+	parsed := version.Parse()
+	model, problems := parsed.Model, parsed.Problems
 	rules, more := normalisedPolicy(environment, reading.Policy)
 	problems = append(problems, more...)
 	if catalog.HasErrors(problems) {
@@ -229,4 +227,18 @@ func normalisedPolicy(environment string, file []byte) ([]byte, []catalog.Proble
 		return nil, append(problems, catalog.Problem{Position: at, Message: err.Error(), Severity: catalog.Error})
 	}
 	return normalised, problems
+}
+
+// dataOnDisk is the path of a data file.
+type dataOnDisk string
+
+func (d dataOnDisk) Path() string { return string(d) }
+
+func (d dataOnDisk) WriteTo(w io.Writer) (int64, error) {
+	file, err := os.Open(d.Path())
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = file.Close() }()
+	return io.Copy(w, file)
 }

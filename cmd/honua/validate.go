@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -50,14 +50,19 @@ FOLDER, all layers are.`,
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			reading, err := readEnvironment(cmd, args[0], revision, environment)
+			local, err := s.openCheckout(args[0])
 			if err != nil {
 				return err
 			}
-			v := validate(environment, reading)
+			defer local.Close()
+			version, err := local.Read(cmd.Context(), revision, environment)
+			if err != nil {
+				return err
+			}
+			v := validate(version)
 			unchecked := 0
 			if v.Valid {
-				found, others, err := compareWithData(cmd.Context(), environment, data, bundle(reading.Files))
+				found, others, err := compareWithData(cmd.Context(), version.Parse().Model, data, local.DataDirectory())
 				if err != nil {
 					return err
 				}
@@ -74,27 +79,10 @@ FOLDER, all layers are.`,
 	return command
 }
 
-// readEnvironment reads an environment from a revision, or from the files on disk if revision is empty.
-func readEnvironment(cmd *cobra.Command, dir, revision, environment string) (reading *gitsync.Reading, err error) {
-	if revision != "" {
-		return gitsync.ReadRevision(cmd.Context(), dir, revision, environment, gitsync.Limits{})
-	}
-	return readWorkingTree(dir, environment)
-}
-
-// readWorkingTree reads the files on disk.
-func readWorkingTree(dir, environment string) (reading *gitsync.Reading, err error) {
-	reading = &gitsync.Reading{}
-	if reading.Files, reading.Policy, err = gitsync.ReadWorkingTree(dir, environment, gitsync.Limits{}); err != nil {
-		return nil, err
-	}
-	reading.Environments, err = gitsync.ListEnvironments(dir)
-	return reading, err
-}
-
 // validate checks an environment's files, and the policy file of the repository.
-func validate(environment string, reading *gitsync.Reading) validation {
-	model, problems := catalog.Parse(environment, bundle(reading.Files))
+func validate(version *checkout.Version) validation {
+	reading, parsed := version.Reading, version.Parse()
+	model, problems := parsed.Model, parsed.Problems
 	if reading.Policy != nil {
 		rules, more := policy.Parse(policy.File, reading.Policy)
 		problems = append(problems, more...)
@@ -105,7 +93,7 @@ func validate(environment string, reading *gitsync.Reading) validation {
 	if model != nil {
 		problems = append(problems, registry.CheckFilters(model)...)
 	}
-	v := validation{Environment: environment, Valid: !catalog.HasErrors(problems)}
+	v := validation{Environment: version.Environment, Valid: !catalog.HasErrors(problems)}
 	if model != nil {
 		v.Services, v.Layers = len(model.Services), model.LayerCount()
 	}
@@ -122,14 +110,6 @@ func problemViews(problems []catalog.Problem) []problemView {
 		})
 	}
 	return views
-}
-
-func bundle(files []gitsync.File) []catalog.File {
-	list := make([]catalog.File, len(files))
-	for i, file := range files {
-		list[i] = catalog.File{Path: file.Path, Content: file.Content}
-	}
-	return list
 }
 
 // printValidation prints problems in a form that editors understand. Paths are relative to the working directory,

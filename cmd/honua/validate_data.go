@@ -2,12 +2,10 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -19,21 +17,12 @@ import (
 
 // compareWithData checks every layer against its data, as a node does at staging. It reads files in a folder, and
 // databases that this machine can reach. Without a folder, it only checks the layers whose data are in the repository, and
-// returns how many others there are.
-func compareWithData(ctx context.Context, environment, folder string, files []catalog.File) (problems []catalog.Problem, others int, err error) {
-	model, problems := catalog.Parse(environment, files)
-	if model == nil || catalog.HasErrors(problems) {
-		return nil, 0, nil // errors in the files have to be corrected first
-	}
+// returns how many others there are. committed has the data files of the repository, under their hashes.
+func compareWithData(ctx context.Context, model *catalog.Model, folder, committed string) (problems []catalog.Problem, others int, err error) {
 	if folder == "" {
 		others = keepCommitted(model)
 	}
 	quiet := slog.New(slog.DiscardHandler) // the problems contain everything that would be logged
-	committed, err := committedData(model, files)
-	if err != nil {
-		return nil, 0, err
-	}
-	defer func() { _ = os.RemoveAll(committed) }() // a folder for temporary files
 	if folder == "" {
 		folder = committed // the drivers want one, and no layer that is left reads it
 	}
@@ -63,7 +52,7 @@ func compareWithData(ctx context.Context, environment, folder string, files []ca
 	if err != nil {
 		return nil, 0, err
 	}
-	built, found := sources.Build(ctx, registry.BuildInput{Environment: environment, Model: model, Checks: registry.Strict})
+	built, found := sources.Build(ctx, registry.BuildInput{Environment: model.Environment, Model: model, Checks: registry.Strict})
 	if built != nil {
 		built.Release()
 	}
@@ -87,19 +76,4 @@ func keepCommitted(model *catalog.Model) (removed int) {
 		model.Services[s].Layers = kept
 	}
 	return removed
-}
-
-// committedData writes the data files of the repository into a temporary folder, as a node has them. The caller deletes
-// the folder.
-func committedData(model *catalog.Model, files []catalog.File) (folder string, err error) {
-	if folder, err = os.MkdirTemp("", "honua-data-"); err != nil {
-		return "", err
-	}
-	for _, file := range model.DataFiles() {
-		at := slices.IndexFunc(files, func(f catalog.File) bool { return f.Path == file.Path })
-		if err := os.WriteFile(filepath.Join(folder, file.SHA256), files[at].Content, 0o600); err != nil {
-			return "", errors.Join(err, os.RemoveAll(folder))
-		}
-	}
-	return folder, nil
 }

@@ -23,7 +23,8 @@ func TestValidateWithData(t *testing.T) {
 "geometryType":"Point","srid":4326,"properties":[{"name":"` + property + `","type":"string"}]}]}]}`)},
 			{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"d","type":"GeoJSON","connectionString":"points.geojson"}]}`)},
 		}
-		found, _, err := compareWithData(t.Context(), "production", dir, files)
+		model, _ := catalog.Parse("production", files)
+		found, _, err := compareWithData(t.Context(), model, dir, t.TempDir())
 		if err != nil || len(found) == 0 || catalog.HasErrors(found) != (property == "nam") {
 			t.Fatalf("%s: %v, %v", property, found, err)
 		}
@@ -49,10 +50,15 @@ func TestValidateWithCommittedData(t *testing.T) {
 {"id":"committed","type":"GeoJSON","path":"data/points.geojson"}]}`)},
 		{Path: "environments/production/data/points.geojson", Content: []byte(`{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"properties":{"name":"a"},"geometry":{"type":"Point","coordinates":[1,2]}}]}`)},
 	}
-	if _, problems := catalog.Parse("production", files); len(problems) > 0 {
+	model, problems := catalog.Parse("production", files)
+	if len(problems) > 0 {
 		t.Fatal(problems)
 	}
-	found, others, err := compareWithData(t.Context(), "production", "", files)
+	committed := t.TempDir()
+	if err := os.WriteFile(filepath.Join(committed, model.DataFiles()[0].SHA256), files[2].Content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	found, others, err := compareWithData(t.Context(), model, "", committed)
 	if err != nil || others != 1 || len(found) != 1 {
 		t.Fatalf("%v, %d layers were not compared, %v", found, others, err)
 	}

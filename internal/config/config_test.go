@@ -59,7 +59,7 @@ func TestLoadFullFile(t *testing.T) {
 	if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(Config{})); diff != "" {
 		t.Errorf("Load (-want +got):\n%s", diff)
 	}
-	environments := []Environment{{"eu-west", "main"}, {"production", "release"}}
+	environments := []Environment{{Name: "eu-west", Branch: "main"}, {Name: "production", Branch: "release"}}
 	if diff := cmp.Diff(environments, got.GitOps.EnvironmentList()); diff != "" {
 		t.Errorf("EnvironmentList (-want +got):\n%s", diff)
 	}

@@ -2,6 +2,7 @@ package config
 
 import (
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 )
@@ -24,6 +25,9 @@ func (c *Config) derive() Problems {
 	}
 	if c.API.MetricsAddress == "" {
 		c.API.MetricsAddress = c.API.HTTPAddress
+	}
+	if c.GitOps.Directory = path.Clean(strings.Trim(c.GitOps.Directory, "/")); c.GitOps.Directory == "." {
+		c.GitOps.Directory = ""
 	}
 	if c.GitOps.ApprovalDirectory == "" && c.GitOps.StateDirectory != "" {
 		c.GitOps.ApprovalDirectory = filepath.Join(c.GitOps.StateDirectory, "..", "approvals")

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/tagrange"
 )
 
 // GitOps says which repository is followed and how. Each node has its own paths
@@ -15,6 +17,8 @@ type GitOps struct {
 	RepositoryURL string
 	// RepositoryPath is the folder of the mirror, or of an operator's clone. It is absolute or "".
 	RepositoryPath string
+	// Directory is the folder of the repository that has the configuration: a clean path, or "" for the root.
+	Directory string
 	// StateDirectory is the absolute path of the folder for {environment}.json.
 	StateDirectory string
 	// ApprovalDirectory is the absolute path of the folder for {deploymentId}.json.
@@ -71,8 +75,10 @@ func (w Watcher) PollInterval() time.Duration {
 type Environment struct {
 	// Name is set by EnvironmentList.
 	Name string
-	// Branch is Watcher.Branch if it is not configured.
+	// Branch is Watcher.Branch if it is not configured. EnvironmentList puts a Tag here too: see tagrange.AsBranch.
 	Branch string
+	// Tag is followed instead of a branch: a name, or a range of versions.
+	Tag string
 }
 
 // Webhook lets Git hosts report pushes. It is off if Secret is empty.
@@ -89,6 +95,8 @@ type Limits struct {
 	MaxFiles         int
 	FetchTimeout     time.Duration
 	FetchMemoryBytes int64
+	// These are 0 unless they are configured, so that the settings of earlier releases keep their digest.
+	MaxDataFileBytes, MaxMirrorBytes, MaxHistoryBytes int64
 }
 
 // EnvironmentList returns every environment with its branch, sorted by name.
@@ -99,7 +107,9 @@ func (g *GitOps) EnvironmentList() []Environment {
 	}
 	for _, name := range slices.Sorted(maps.Keys(g.Environments)) {
 		branch := g.Environments[name].Branch
-		if branch == "" {
+		if tag := g.Environments[name].Tag; tag != "" {
+			branch = tagrange.AsBranch(tag)
+		} else if branch == "" {
 			branch = g.Watcher.Branch
 		}
 		if strings.EqualFold(name, g.Watcher.Environment) {
@@ -122,6 +132,7 @@ func (g *GitOps) describe(t *table) {
 		"The repository: https://, ssh://, git@host:path or file:///. One of RepositoryUrl and RepositoryPath is required.")
 	one(t, "RepositoryPath", plain(), &g.RepositoryPath, preset{},
 		"Folder for the clone of the repository. If somebody else has made a clone there, the node reads only its origin, and changes nothing.")
+	one(t, "Directory", plain(), &g.Directory, derived("the root"), "The folder of the repository that has environments/ and .gitops/.")
 	one(t, "StateDirectory", plain(), &g.StateDirectory, derived("required"), "Folder of the state files, {environment}.json.")
 	one(t, "ApprovalDirectory", plain(), &g.ApprovalDirectory, derived("<StateDirectory>/../approvals"),
 		"Folder of the approval files, {deploymentId}.json.")
@@ -159,6 +170,7 @@ func (w *Watcher) describe(t *table) {
 
 func (e *Environment) describe(t *table) {
 	one(t, "Branch", plain(), &e.Branch, derived("GitOps.Watcher.Branch"), "The branch that this environment follows.")
+	one(t, "Tag", plain(), &e.Tag, preset{}, "Instead of Branch: the name of a tag, or a range of versions such as 1.x.")
 }
 
 func (w *Webhook) describe(t *table) {
@@ -168,11 +180,14 @@ func (w *Webhook) describe(t *table) {
 }
 
 func (l *Limits) describe(t *table) {
-	one(t, "MaxFileBytes", whole(1, maxBytes), &l.MaxFileBytes, preset{"16777216", "16777216 (16 MiB)"}, "Largest file of an environment, in bytes.")
-	one(t, "MaxBundleBytes", whole(1, maxBytes), &l.MaxBundleBytes, preset{"67108864", "67108864 (64 MiB)"}, "All files of an environment together, in bytes.")
+	one(t, "MaxFileBytes", whole(1, maxBytes), &l.MaxFileBytes, preset{"16777216", "16777216 (16 MiB)"}, "Largest file of an environment that is no data file, in bytes.")
+	one(t, "MaxBundleBytes", whole(1, maxBytes), &l.MaxBundleBytes, preset{"67108864", "67108864 (64 MiB)"}, "All these files of an environment together, in bytes.")
 	one(t, "MaxDataBytes", whole(1, maxBytes), &l.MaxDataBytes, preset{"536870912", "536870912 (512 MiB)"}, "All data files of the repository that the cluster keeps, each once, in bytes.")
 	one(t, "MaxFiles", count(1_000_000), &l.MaxFiles, is("10000"), "Number of files of an environment.")
-	one(t, "FetchTimeout", span(), &l.FetchTimeout, is("00:01:00"), "Longest time for one fetch.")
+	one(t, "FetchTimeout", span(), &l.FetchTimeout, is("00:01:00"), "Longest time without progress in a fetch. With progress it may take 30 times as long.")
 	one(t, "FetchMemoryBytes", whole(16*mib, maxBytes), &l.FetchMemoryBytes, preset{"536870912", "536870912 (512 MiB)"},
 		"Memory of the process that fetches, in bytes.")
+	one(t, "MaxDataFileBytes", whole(1, maxBytes), &l.MaxDataFileBytes, derived("536870912 (512 MiB), or a changed MaxFileBytes"), "Largest data file, in bytes.")
+	one(t, "MaxMirrorBytes", whole(1, maxBytes), &l.MaxMirrorBytes, derived("4294967296 (4 GiB)"), "The clone of one branch on disk, in bytes.")
+	one(t, "MaxHistoryBytes", whole(1, maxBytes), &l.MaxHistoryBytes, derived("34359738368 (32 GiB)"), "What one fetch unpacks to, in bytes.")
 }

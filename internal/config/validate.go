@@ -1,12 +1,15 @@
 package config
 
 import (
+	"io/fs"
 	"maps"
 	"net"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/tagrange"
 )
 
 // check finds settings that are valid by themselves but contradict each other.
@@ -14,6 +17,7 @@ func (c *Config) check() Problems {
 	var problems Problems
 	problems = append(problems, c.checkRepository()...)
 	problems = append(problems, c.checkEnvironments()...)
+	problems = append(problems, c.checkTags()...)
 	problems = append(problems, c.checkPolicies()...)
 	problems = append(problems, c.checkVerification()...)
 	problems = append(problems, c.checkCluster()...)
@@ -32,6 +36,9 @@ func (c *Config) checkRepository() (problems Problems) {
 		if _, withPassword := u.User.Password(); withPassword {
 			problems = append(problems, c.problem("GitOps.RepositoryUrl", "contains a password; move it to GitOps.Credentials.Password"))
 		}
+	}
+	if dir := c.GitOps.Directory; dir != "" && (!fs.ValidPath(dir) || strings.Contains(dir, `\`)) {
+		problems = append(problems, c.problem("GitOps.Directory", `must be a folder within the repository, with forward slashes; for example "gis/config"`))
 	}
 	if c.GitOps.StateDirectory == "" {
 		problems = append(problems, c.problem("GitOps.StateDirectory", `is required; for example "/var/honua/deployments"`))
@@ -60,6 +67,20 @@ func (c *Config) checkEnvironments() (problems Problems) {
 		}
 		if e.Branch == "" {
 			problems = append(problems, c.problem("GitOps.Watcher.Branch", `is empty; for example "main"`))
+		}
+	}
+	return problems
+}
+
+func (c *Config) checkTags() (problems Problems) {
+	for _, name := range slices.Sorted(maps.Keys(c.GitOps.Environments)) {
+		e, key := c.GitOps.Environments[name], "GitOps.Environments."+name+".Tag"
+		switch _, err := tagrange.Parse(e.Tag); {
+		case c.Source(key) == "" && e.Tag == "", e.Tag == "" && e.Branch != "":
+		case e.Branch != "":
+			problems = append(problems, c.problem(key, "is set together with Branch; keep one of them"))
+		case err != nil: // also an empty one, which would deploy every commit of the branch
+			problems = append(problems, c.problem(key, "%v", err))
 		}
 	}
 	return problems

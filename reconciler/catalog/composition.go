@@ -54,6 +54,7 @@ func ComposeIn(dialect Dialect, environment string, files []File) Composition {
 	p.index(files)
 	if dialect >= Lenient {
 		p.openMetadata()
+		p.openIncludes()
 	}
 	p.readDataSources()
 	p.readSettings()

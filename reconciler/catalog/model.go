@@ -71,7 +71,7 @@ type Property struct {
 type DataSource struct {
 	ID, Type         string
 	ConnectionString string     // unexpanded: ${NAME} and ${file:PATH} stand as written; empty if Data names a file
-	Data             DataFile   // the file of the repository that the property path names, or zero
+	Data             DataFile   // the file that Path names, or zero; for a pattern or several files, one digest and the size of all
 	Path             string     // the property path as it is written
 	Files            []DataFile // all files that Path names, in the order of their names; each .shp is followed by its companions
 	Dialect          Dialect    // in which the files are read; zero without a Path
@@ -81,7 +81,7 @@ type DataSource struct {
 	Overrides        Position // where shared-config.json defines the same id; zero if it does not
 	Extra            map[string]json.RawMessage
 	Pos              Position
-	// Field is the path of the source in its file, such as dataSources[0], if it is in metadata.json.
+	// Field is the path of the source in its file, such as dataSources[0], if it is in metadata.json or included.
 	Field string
 }
 

@@ -40,6 +40,7 @@ func namesOf(dialect Dialect) names {
 		n.dataSource = append(n.dataSource, "path")
 	}
 	if dialect >= WithAccess {
+		n.metadata = append(n.metadata, "include")
 		n.ogc = append(n.ogc, "Access")
 		n.service = append(n.service, "license", "attribution", "access")
 		n.layer = append(n.layer, "license", "attribution", "access", "filter")

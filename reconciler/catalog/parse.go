@@ -43,13 +43,15 @@ func ParseIn(dialect Dialect, environment string, files []File) Parsed {
 	return ParseWith(dialect, environment, files, nil)
 }
 
-// ParseWith is ParseIn with data files of which only the hash is known.
+// ParseWith is ParseIn with data files of which only the hash is known. Those without a hash were not read: they are
+// only suggested for misspelt paths.
 func ParseWith(dialect Dialect, environment string, files []File, data []DataFile) Parsed {
 	p := newParser(dialect, environment)
 	p.index(files)
 	p.indexData(data)
 	p.checkNames()
 	p.openMetadata()
+	p.openIncludes()
 	p.readDataSources()
 	p.leaveOutData()
 	p.readSettings()
@@ -78,7 +80,7 @@ type parser struct {
 
 	model    *Model
 	files    map[string]File
-	data     map[string]DataFile // the files in the folders for data, by path
+	data     map[string]DataFile // the files that can be data, by path
 	problems problems
 
 	sources  map[string]int // index in model.DataSources, by folded id
@@ -99,6 +101,13 @@ type parser struct {
 
 	privateServices map[string]bool // by folded id
 	enforced        value           // the setting with which Honua.Server demands credentials, if it is true
+
+	named             []string // the paths and patterns of data files, from the root of the configuration
+	unread            []string // files that exist, and were not read
+	patterns, matches int      // the numbers of paths with wildcards, and of their files
+
+	ownIncludes, commonIncludes []value             // the roots of the included files
+	ownLayers                   map[string]Position // by folded id, while the common files are read
 }
 
 func newParser(dialect Dialect, environment string) *parser {

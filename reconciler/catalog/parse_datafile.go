@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"maps"
 	"path"
 	"path/filepath"
@@ -28,7 +27,11 @@ func InDataFolder(environment, name string) bool {
 func (m *Model) DataFiles() []DataFile {
 	named := map[string]DataFile{}
 	for i := range m.DataSources {
-		if file := m.DataSources[i].Data; file.Path != "" {
+		source := &m.DataSources[i]
+		if len(source.Files) == 0 && source.Data.Path != "" { // a model that was not parsed
+			named[source.Data.Path] = source.Data
+		}
+		for _, file := range source.Files {
 			named[file.Path] = file
 		}
 	}
@@ -37,9 +40,7 @@ func (m *Model) DataFiles() []DataFile {
 
 // other records a file that is not read here.
 func (p *parser) other(file DataFile) {
-	if InDataFolder(p.model.Environment, file.Path) {
-		p.data[file.Path] = file
-	}
+	p.data[file.Path] = file
 	p.model.Files = append(p.model.Files, FileDigest{Path: file.Path, SHA256: file.SHA256})
 }
 
@@ -50,7 +51,14 @@ func (p *parser) indexData(data []DataFile) {
 			p.problems.add(Problem{Position: Position{File: file.Path}, Message: "the file is given twice", Code: CodeInvalid})
 			continue
 		}
-		p.other(file)
+		switch {
+		case file.SHA256 == "":
+			p.unread = append(p.unread, file.Path)
+		case InDataFolder(p.model.Environment, file.Path):
+			p.other(file)
+		default:
+			p.data[file.Path] = file
+		}
 	}
 	slices.SortFunc(p.model.Files, func(a, b FileDigest) int { return strings.Compare(a.Path, b.Path) })
 }
@@ -61,7 +69,11 @@ func (p *parser) leaveOutData() {
 	if p.problems.least < WithData {
 		return
 	}
-	p.model.Files = slices.DeleteFunc(p.model.Files, func(f FileDigest) bool { return InDataFolder(p.model.Environment, f.Path) })
+	named := map[string]bool{}
+	for _, file := range p.model.DataFiles() {
+		named[file.Path] = true
+	}
+	p.model.Files = slices.DeleteFunc(p.model.Files, func(f FileDigest) bool { return named[f.Path] || InDataFolder(p.model.Environment, f.Path) })
 }
 
 // requirePlace reports a data source that does not say where its data are, or says it twice.
@@ -81,33 +93,6 @@ func (p *parser) requirePlace(v value) {
 	}
 }
 
-// dataFile returns the file that a data source names. It is in the environment's folder for data or in the common one.
-func (p *parser) dataFile(v value, sourceType string) DataFile {
-	v.doc.problems.needFrom(WithData, v.position(), v.path(), "a data file in the repository")
-	if !v.is(kindString) {
-		return DataFile{}
-	}
-	name := v.text()
-	if problem := p.dataPathProblem(name, sourceType); problem != "" {
-		v.fail(CodeInvalid, "%s", problem)
-		return DataFile{}
-	}
-	name = path.Clean(name)
-	own, inOwn := p.data["environments/"+p.model.Environment+"/"+name]
-	common, inCommon := p.data[commonFolder+name]
-	switch {
-	case inOwn && inCommon:
-		v.fail(CodeDuplicateID, "names two files: %s and %s; rename one of them", own.Path, common.Path)
-	case inOwn:
-		return own
-	case inCommon:
-		return common
-	default:
-		v.fail(CodeDangling, "there is neither environments/%s/%s nor %s%s%s", p.model.Environment, name, commonFolder, name, p.suggestFile(name))
-	}
-	return DataFile{}
-}
-
 // dataPathProblem says why a path cannot name a data file of the repository, or returns "".
 func (p *parser) dataPathProblem(name, sourceType string) string {
 	switch {
@@ -123,20 +108,12 @@ func (p *parser) dataPathProblem(name, sourceType string) string {
 			"directory of every node (Registry.DataDirectory) and name it in connectionString"
 	case strings.ContainsAny(name, "\x00\\"):
 		return "the path must be written with forward slashes"
+	case p.problems.dialect >= WithAccess:
+		return p.placeProblem(name)
 	case path.IsAbs(name) || !filepath.IsLocal(name) || !strings.HasPrefix(path.Clean(name), dataFolder):
 		return "must be a path like data/cities.geojson: a file in the folder data of the environment, or in " + commonFolder + dataFolder
 	}
 	return ""
-}
-
-// suggestFile names the data file whose name is nearest to a path, if one is near.
-func (p *parser) suggestFile(name string) string {
-	var known []string
-	for _, file := range slices.SortedFunc(maps.Values(p.data), func(a, b DataFile) int { return cmp.Compare(a.Path, b.Path) }) {
-		short := strings.TrimPrefix(strings.TrimPrefix(file.Path, commonFolder), "environments/"+p.model.Environment+"/")
-		known = append(known, short)
-	}
-	return Suggest(name, known)
 }
 
 // withoutDataFolders returns the model without the files in folders for data that it only has by their hashes.

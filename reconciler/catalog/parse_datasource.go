@@ -26,12 +26,18 @@ func (p *parser) readDataSources() {
 		own.need("data sources in metadata.json")
 		p.dataSources(own, taken, false)
 	}
+	p.includedDataSources(p.ownIncludes, taken, false)
+	taken = map[string]Position{}
+	p.readSharedConfig(taken)
+	p.includedDataSources(p.commonIncludes, taken, true)
+}
+
+func (p *parser) readSharedConfig(taken map[string]Position) {
 	root, present, ok := p.open(SharedConfigPath)
 	if !ok {
 		p.complete = p.complete && !present
 		return
 	}
-	taken = map[string]Position{}
 	for name, v := range root.fields(p.known.shared) {
 		switch name {
 		case "datasources":
@@ -71,7 +77,7 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 		v.require("type")
 	}
 	p.requirePlace(v)
-	if v.doc == p.metadata.doc {
+	if v.doc.file != p.written(DataSourcesPath(p.model.Environment)) && v.doc.file != p.written(SharedConfigPath) {
 		s.Field = v.path()
 	}
 	var connection, file value
@@ -98,7 +104,7 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 	}
 	p.fileOptions(v, &s)
 	if file.doc != nil {
-		s.Data = p.dataFile(file, s.Type)
+		p.readPath(file, &s)
 	}
 	if connection.doc != nil && connection.is(kindString) {
 		s.ConnectionString = connection.text()

@@ -37,7 +37,9 @@ func (p *parser) readMetadata() {
 	if root.doc == nil {
 		return
 	}
-	root.require("services")
+	if p.problems.dialect < WithAccess || !root.has("include") {
+		root.require("services")
+	}
 	var services, layers value
 	for name, v := range root.fields(p.known.metadata) {
 		switch name {
@@ -45,7 +47,7 @@ func (p *parser) readMetadata() {
 			services = v
 		case "layers":
 			layers = v
-		case "dataSources", "server": // they were read before
+		case "dataSources", "server", "include": // they were read before
 		default:
 			p.extra(v, p.known.metadata)
 		}
@@ -60,18 +62,23 @@ func (p *parser) readMetadata() {
 			p.topLayer(element)
 		}
 	}
+	p.readIncludes()
 	p.hide()
 }
 
 // service reads a service with the layers that stand in it, and adds it to the model as long as there is no error.
 func (p *parser) service(v value) {
 	s := Service{Pos: v.position(), Terms: p.terms(v)}
-	if p.flat {
+	if p.flat || p.isIncluded(v) {
 		v.require("id")
 	} else {
 		v.require("id", "title", "layers")
 	}
 	parts := &serviceParts{index: len(p.model.Services)}
+	earlier := p.parts[idOf(v)]
+	if earlier != nil {
+		parts.index, parts.hidden = earlier.index, earlier.hidden
+	}
 	var layers value
 	for name, member := range v.fields(p.known.service) {
 		switch name {
@@ -110,7 +117,11 @@ func (p *parser) service(v value) {
 	for i := range s.Layers {
 		s.Layers[i].Service = s.ID
 	}
-	if p.clean() {
+	switch {
+	case !p.clean():
+	case earlier != nil:
+		p.model.Services[parts.index].merge(s)
+	default:
 		p.model.Services = append(p.model.Services, s)
 	}
 }
@@ -131,6 +142,9 @@ func (p *parser) layersOf(v value, of *serviceParts) []Layer {
 		layers = make([]Layer, 0, min(v.count(), 1<<16))
 	}
 	for element := range v.elements() {
+		if p.isReplaced(element) {
+			continue
+		}
 		if layer, hidden := p.layer(element, of); p.clean() && !hidden {
 			layers = append(layers, layer)
 		}

@@ -44,7 +44,7 @@ func MetadataSchema() Schema {
 	}, "id")
 	service := object(n.service, Schema{"layers": listOf(layer), "enabled": typed("boolean"), "ogc": typed("object"), "license": license, "access": suggested(accessValues())}, "id")
 	return object(append(n.metadata, "catalog"), Schema{
-		"catalog":  about,
+		"catalog": about, "include": listOf(typed("string")),
 		"services": listOf(service), "layers": listOf(layer), "dataSources": listOf(dataSourceSchema(n)), "server": typed("object"),
 	})
 }

@@ -1,0 +1,27 @@
+package main
+
+import (
+	"os"
+
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/internal/config"
+)
+
+// openCheckout opens the configuration in a folder, with the limits that a node would take from the environment
+// variables. The caller closes it.
+func (*session) openCheckout(dir string) (*checkout.Checkout, error) {
+	limits, err := config.LimitsFrom(os.Environ())
+	if err != nil {
+		return nil, err
+	}
+	return checkout.Open(dir, readLimits(limits))
+}
+
+// readLimits returns the limits that matter without a fetch.
+func readLimits(l config.Limits) gitsync.Limits {
+	return gitsync.Limits{
+		MaxFileBytes: l.MaxFileBytes, MaxBundleBytes: l.MaxBundleBytes, MaxFiles: l.MaxFiles,
+		MaxDataFileBytes: l.MaxDataFileBytes, MaxHistoryBytes: l.MaxHistoryBytes,
+	}
+}

@@ -1,0 +1,138 @@
+package checkout
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Checkout is a configuration on this machine. It copies the data files that it reads into a temporary folder, under
+// their hashes as on a node.
+type Checkout struct {
+	dir    string
+	limits gitsync.Limits
+	data   temporaryStore
+}
+
+// Open prepares for reading the configuration in a folder. The caller calls Close.
+func Open(dir string, limits gitsync.Limits) (*Checkout, error) {
+	data, err := os.MkdirTemp("", "honua-data-")
+	if err != nil {
+		return nil, err
+	}
+	return &Checkout{dir: dir, limits: limits, data: temporaryStore(data)}, nil
+}
+
+// Close deletes the temporary folder.
+func (c *Checkout) Close() { _ = os.RemoveAll(c.DataDirectory()) }
+
+// DataDirectory returns the temporary folder.
+func (c *Checkout) DataDirectory() string { return string(c.data) }
+
+// Locate returns the copy of a data file that was read.
+func (c *Checkout) Locate(file catalog.DataFile) string { return c.data.path(file.SHA256) }
+
+// Version is one environment at one revision.
+type Version struct {
+	Environment string
+	Reading     *gitsync.Reading
+	// Files are all files except the Data.
+	Files []catalog.File
+	Data  []catalog.DataFile
+}
+
+// Parse reads the files in the newest dialect.
+func (v *Version) Parse() catalog.Parsed {
+	return catalog.ParseWith(catalog.NewestDialect, v.Environment, v.Files, append(Unread(v.Reading), v.Data...))
+}
+
+// Read reads an environment at a revision, or from the files on disk if revision is empty.
+func (c *Checkout) Read(ctx context.Context, revision, environment string) (*Version, error) {
+	return c.read(ctx, revision, environment, Selector{})
+}
+
+func (c *Checkout) read(ctx context.Context, revision, environment string, selector gitsync.Selector) (*Version, error) {
+	reading, err := gitsync.ReadLocal(ctx, c.dir, gitsync.Request{Commit: revision, Environment: environment, Selector: selector, Store: c.data}, c.limits)
+	if err != nil {
+		return nil, err
+	}
+	files, data := Split(reading.Files)
+	return &Version{Environment: environment, Reading: reading, Files: files, Data: data}, nil
+}
+
+// Match reads the files on disk that a new data source with this path would have, as in catalog.DataSource.Files. It
+// fails if there are none.
+func (c *Checkout) Match(ctx context.Context, environment, name string) ([]catalog.DataFile, error) {
+	source := map[string]string{"id": "new", "type": catalog.TypeGeoJSON, "path": name}
+	if strings.EqualFold(path.Ext(name), ".shp") {
+		source["type"] = catalog.TypeShapefile
+	}
+	metadata, err := json.Marshal(map[string][]any{"services": {}, "datasources": {source}})
+	if err != nil {
+		return nil, err
+	}
+	files := []catalog.File{{Path: catalog.MetadataPath(environment), Content: metadata}}
+	_, patterns := catalog.NamedFiles(environment, files)
+	v, err := c.read(ctx, "", environment, trialSelector(patterns))
+	if err != nil {
+		return nil, err
+	}
+	v.Files = files
+	parsed := v.Parse()
+	for _, problem := range parsed.Problems {
+		if problem.Severity == catalog.Error {
+			return nil, errors.New(name + ": " + problem.Message)
+		}
+	}
+	return parsed.Model.DataSources[0].Files, nil
+}
+
+// trialSelector selects the data files of its patterns. Of those that the configuration names, it keeps only the ones
+// that would otherwise be read as a part of the environment's folders.
+type trialSelector []string
+
+func (t trialSelector) Select(environment string, files []gitsync.File) gitsync.Selection {
+	named := Selector{}.Select(environment, files)
+	selected := gitsync.Selection{Configuration: named.Configuration}
+	for _, pattern := range named.Data {
+		if strings.HasPrefix(pattern, "environments/") && !catalog.InDataFolder(environment, pattern) {
+			selected.Data = append(selected.Data, pattern)
+		}
+	}
+	selected.Data = append(selected.Data, t...)
+	return selected
+}
+
+// temporaryStore is a folder of files that are named by their hashes. Unlike a node's store it syncs nothing.
+type temporaryStore string
+
+func (s temporaryStore) path(hash string) string { return filepath.Join(string(s), hash) }
+
+func (s temporaryStore) Has(hash string) bool {
+	_, err := os.Stat(s.path(hash))
+	return err == nil
+}
+
+func (s temporaryStore) Put(_ int64, content io.Reader) (string, error) {
+	file, err := os.CreateTemp(string(s), "partial-")
+	if err != nil {
+		return "", err
+	}
+	digest := sha256.New()
+	_, err = io.Copy(io.MultiWriter(file, digest), content)
+	if err := errors.Join(err, file.Close()); err != nil {
+		return "", errors.Join(err, os.Remove(file.Name()))
+	}
+	hash := hex.EncodeToString(digest.Sum(nil))
+	return hash, os.Rename(file.Name(), s.path(hash))
+}

@@ -1,0 +1,43 @@
+// Package checkout joins the reading of a repository with the meaning of its files, so that only the data files are
+// read that an environment names. The leader and the commands that need no cluster share it.
+package checkout
+
+import (
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Selector selects the files that a configuration names.
+type Selector struct {
+	// Unnamed also selects the folders for data if no data file is named. Before the fourth format they belong to the
+	// bundle then.
+	Unnamed bool
+}
+
+// Select implements gitsync.Selector.
+func (s Selector) Select(environment string, read []gitsync.File) gitsync.Selection {
+	files, _ := Split(read)
+	configuration, data := catalog.NamedFiles(environment, files)
+	return gitsync.Selection{Configuration: configuration, Data: data, DataFolders: s.Unnamed && len(data) == 0}
+}
+
+// Split separates the data files from the others.
+func Split(read []gitsync.File) (files []catalog.File, data []catalog.DataFile) {
+	for _, f := range read {
+		if f.SHA256 == "" {
+			files = append(files, catalog.File{Path: f.Path, Content: f.Content})
+		} else {
+			data = append(data, catalog.DataFile{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
+		}
+	}
+	return files, data
+}
+
+// Unread returns the files that a reading passed by, as catalog.ParseWith takes them.
+func Unread(reading *gitsync.Reading) []catalog.DataFile {
+	files := make([]catalog.DataFile, len(reading.Unread))
+	for i, name := range reading.Unread {
+		files[i].Path = name
+	}
+	return files
+}

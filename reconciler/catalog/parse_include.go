@@ -1,0 +1,155 @@
+package catalog
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/glob"
+)
+
+// includePatterns reads the property include, and returns its patterns from the root of the configuration.
+func (p *parser) includePatterns() (patterns []string) {
+	list := p.metadata.get("include")
+	if list.doc == nil || p.problems.dialect < WithAccess {
+		return nil
+	}
+	list.mustAccessDialect("include")
+	for v := range list.elements() {
+		name := path.Clean(v.text())
+		switch {
+		case v.kind() != kindString:
+		case !isRelative(name) || strings.HasPrefix(name, dataFolder):
+			v.fail(CodeInvalid, "must be a path like layers/*.yaml, in the folder of the environment or in %s, and outside their folders data", commonFolder)
+		case p.admitPattern(v, name):
+			places := p.places(name)
+			if !glob.IsPattern(name) && p.files[places[0]].Path == "" && p.files[places[1]].Path == "" {
+				v.fail(CodeDangling, "there is neither %s nor %s", places[0], places[1])
+			}
+			patterns = append(patterns, places...)
+		}
+	}
+	return patterns
+}
+
+// openIncludes reads the included files as documents, and returns the patterns that name them.
+func (p *parser) openIncludes() (patterns []string) {
+	if patterns = p.includePatterns(); len(patterns) == 0 {
+		return nil
+	}
+	wanted := glob.NewSet(patterns...)
+	for _, name := range slices.Sorted(maps.Keys(p.data)) {
+		file, readable := p.files[name]
+		if !readable || InDataFolder(p.model.Environment, name) {
+			continue
+		}
+		if !wanted.Match(name) {
+			p.warnOfEnding(name, wanted)
+			continue
+		}
+		delete(p.data, name)
+		switch doc, ok := load(file, &p.problems); {
+		case !ok:
+			p.complete = false
+		case strings.HasPrefix(name, commonFolder):
+			p.commonIncludes = append(p.commonIncludes, doc.root())
+		default:
+			p.ownIncludes = append(p.ownIncludes, doc.root())
+		}
+	}
+	p.model.Files = slices.DeleteFunc(p.model.Files, func(f FileDigest) bool { return p.data[f.Path].Path == "" })
+	return patterns
+}
+
+// warnOfEnding names a file that would be included with the other ending of YAML.
+func (p *parser) warnOfEnding(name string, wanted *glob.Set) {
+	stem := strings.TrimSuffix(name, path.Ext(name))
+	if isYAML(fold(name)) && (wanted.Match(stem+".yaml") || wanted.Match(stem+".yml")) {
+		p.problems.add(Problem{
+			Position: Position{File: name}, Severity: Warning, Code: CodeNoEffect, Message: "is not read, because include names files with another ending",
+		})
+	}
+}
+
+func (p *parser) includedDataSources(roots []value, taken map[string]Position, shared bool) {
+	for _, root := range roots {
+		if list := root.get("datasources"); list.doc != nil {
+			p.dataSources(list, taken, shared)
+		}
+	}
+}
+
+// readIncludes reads the services of the included files. The common ones come last, when it is known which of their
+// layers the environment replaces.
+func (p *parser) readIncludes() {
+	flat := p.flat
+	p.flat = false
+	for _, root := range p.ownIncludes {
+		p.readInclude(root)
+	}
+	p.ownLayers, p.layers = p.layers, map[string]Position{}
+	for _, root := range p.commonIncludes {
+		p.readInclude(root)
+	}
+	p.flat = flat
+	for i := range p.model.Services {
+		service := &p.model.Services[i]
+		service.Title = cmp.Or(service.Title, service.ID)
+	}
+}
+
+func (p *parser) readInclude(root value) {
+	clear(p.services) // an id may come again in another file
+	known := []string{"services", "datasources"}
+	for name, v := range root.fields(known) {
+		switch {
+		case name == "services":
+			for element := range v.elements() {
+				p.service(element)
+			}
+		case name != "": // data sources were read before
+		case spelled(v.name(), p.known.metadata) != "":
+			v.fail(CodeUnsupported, "is read in metadata.json only; an included file has services and datasources")
+		default:
+			p.extra(v, known)
+		}
+	}
+}
+
+// isIncluded reports whether a service or a layer stands in an included file.
+func (p *parser) isIncluded(v value) bool { return v.doc != p.metadata.doc }
+
+// isReplaced reports whether a layer is a common one whose id the environment has too.
+func (p *parser) isReplaced(layer value) bool {
+	if len(p.ownLayers) == 0 {
+		return false
+	}
+	_, own := p.ownLayers[idOf(layer)]
+	if own {
+		p.uniqueID(layer.get("id"), p.layers, "layer")
+	}
+	return own
+}
+
+// idOf returns the folded id of an object, or "". It reports nothing.
+func idOf(v value) string {
+	if id := v.get("id"); id.doc != nil && id.kind() == kindString {
+		return fold(id.text())
+	}
+	return ""
+}
+
+// merge adds a later definition of the service. What was said first holds.
+func (s *Service) merge(later Service) {
+	s.Title, s.Description, s.Terms = cmp.Or(s.Title, later.Title), cmp.Or(s.Description, later.Description), s.Terms.or(later.Terms)
+	if later.Extra != nil {
+		maps.Copy(later.Extra, s.Extra)
+		s.Extra = later.Extra
+	}
+	for _, layer := range later.Layers {
+		layer.Service, layer.Terms = s.ID, layer.Terms.or(later.Terms) // a licence stays with the layers for which it was written
+		s.Layers = append(s.Layers, layer)
+	}
+}

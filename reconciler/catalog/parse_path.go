@@ -1,0 +1,228 @@
+package catalog
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/glob"
+)
+
+const (
+	maxPathBytes = 1024
+	// maxPatterns and maxMatches bound the paths with wildcards of one environment, and all their matches together.
+	maxPatterns = 1_000
+	maxMatches  = 1_000_000
+)
+
+// NamedFiles returns the paths and patterns, from the root of the configuration, of the files that an environment's
+// configuration is written in and of its data files, as far as the given files tell. It reports no mistakes.
+func NamedFiles(environment string, files []File) (configuration, data []string) {
+	p := newParser(NewestDialect, environment)
+	for _, name := range p.paths() {
+		configuration = append(configuration, p.spellings(name)...)
+	}
+	p.index(files)
+	p.openMetadata()
+	configuration = append(configuration, p.openIncludes()...)
+	p.readDataSources()
+	slices.Sort(p.named)
+	return configuration, slices.Compact(p.named)
+}
+
+// readPath finds the files that a data source names.
+func (p *parser) readPath(v value, s *DataSource) {
+	v.doc.problems.needFrom(WithData, v.position(), v.path(), "a data file in the repository")
+	if !v.is(kindString) {
+		return
+	}
+	s.Path, s.Dialect = v.text(), p.problems.dialect
+	if problem := p.dataPathProblem(s.Path, s.Type); problem != "" {
+		v.fail(CodeInvalid, "%s", problem)
+		return
+	}
+	name := path.Clean(s.Path)
+	if _, overridden := p.sources[fold(s.ID)]; overridden && p.problems.dialect >= WithAccess {
+		v.needAccessDialect("a shared data source whose file is not read")
+		return
+	}
+	if !p.admitPattern(v, name) {
+		return
+	}
+	for _, place := range p.places(name) {
+		p.named = append(append(p.named, place), companions(place)...)
+	}
+	matches, exact := p.find(v, name, s.Type)
+	if p.problems.dialect >= WithAccess && (!strings.HasPrefix(name, dataFolder) || !exact && glob.IsPattern(name)) {
+		v.needAccessDialect("a pattern, or a data file outside the folders for data")
+	}
+	for _, file := range matches {
+		s.Files = append(s.Files, file)
+		if s.Type == TypeShapefile {
+			s.Files = append(s.Files, p.existing(companions(file.Path))...)
+		}
+	}
+	switch {
+	case len(matches) == 0:
+	case !exact:
+		s.Data = p.summary(name, s)
+	case len(s.Files) > 1:
+		s.Data = p.summary(matches[0].Path, s)
+	default:
+		s.Data = matches[0]
+	}
+}
+
+// placeProblem says why a path leads to where the environment must not read, or returns "".
+func (p *parser) placeProblem(name string) string {
+	rest, rooted := strings.CutPrefix(name, "/")
+	switch rest = path.Clean(rest); {
+	case !isRelative(rest):
+		return "must be a path like data/cities.geojson, in the folder of the environment or in " + commonFolder +
+			", or like /maps/cities.geojson, from the root of the configuration; it cannot leave these"
+	case rooted && p.isForeign(rest) && !glob.IsPattern(strings.Split(rest, "/")[1]):
+		return "is in the folder of another environment; move the file to " + commonFolder + dataFolder + ", or out of environments/"
+	}
+	return ""
+}
+
+// isRelative reports whether a clean path names something below the folder in which it begins.
+func isRelative(name string) bool {
+	return fs.ValidPath(name) && name != "." && len(name) <= maxPathBytes && !strings.ContainsAny(name, "\x00\n\\")
+}
+
+func (p *parser) ownFolder() string { return "environments/" + p.model.Environment + "/" }
+
+// isForeign reports whether a file is in the folder of another environment.
+func (p *parser) isForeign(name string) bool {
+	return strings.HasPrefix(name, "environments/") && strings.Count(name, "/") > 1 && p.shortName(name) == name
+}
+
+// shortName returns a path without the environment's folder or the common one.
+func (p *parser) shortName(name string) string {
+	if short, common := strings.CutPrefix(name, commonFolder); common {
+		return short
+	}
+	return strings.TrimPrefix(name, p.ownFolder())
+}
+
+// places returns what a clean path can mean from the root of the configuration.
+func (p *parser) places(name string) []string {
+	if rest, rooted := strings.CutPrefix(name, "/"); rooted {
+		return []string{rest}
+	}
+	return []string{p.ownFolder() + name, commonFolder + name}
+}
+
+// admitPattern counts the paths with wildcards, because each is compared with all files.
+func (p *parser) admitPattern(v value, name string) bool {
+	if p.problems.dialect < WithAccess || !glob.IsPattern(name) {
+		return true
+	}
+	if p.patterns++; p.patterns > maxPatterns || p.matches > maxMatches {
+		v.fail(CodeTooLarge, "an environment can have %d patterns, with %d matches in all", maxPatterns, maxMatches)
+		return false
+	}
+	return true
+}
+
+// find returns the files that a path names, in the order of their names, and reports if there are none.
+func (p *parser) find(v value, name, sourceType string) (matches []DataFile, exact bool) {
+	places := p.places(name)
+	matches = p.existing(places)
+	exact = len(matches) > 0
+	pattern := !exact && p.problems.dialect >= WithAccess && glob.IsPattern(name)
+	if pattern {
+		matches = p.match(places, sourceType)
+	}
+	key := p.shortName
+	if path.IsAbs(name) {
+		key = func(name string) string { return name }
+	}
+	slices.SortStableFunc(matches, func(a, b DataFile) int { return strings.Compare(key(a.Path), key(b.Path)) })
+	for i := 1; i < len(matches); i++ {
+		if a, b := matches[i-1].Path, matches[i].Path; key(a) == key(b) {
+			v.fail(CodeDuplicateID, "names two files: %s and %s; rename one of them", a, b)
+			return nil, false
+		}
+	}
+	switch {
+	case len(matches) > 0 || p.problems.full(Error):
+	case pattern:
+		v.fail(CodeDangling, "no file matches %s", strings.Join(places, " or "))
+	case path.IsAbs(name):
+		v.fail(CodeDangling, "there is no file %s in the configuration%s", places[0], p.suggestFile(name))
+	default:
+		v.fail(CodeDangling, "there is neither %s nor %s%s", places[0], places[1], p.suggestFile(name))
+	}
+	return matches, exact
+}
+
+func (p *parser) existing(names []string) (files []DataFile) {
+	for _, name := range names {
+		if file, found := p.data[name]; found && !p.isForeign(name) {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
+func (p *parser) match(patterns []string, sourceType string) (files []DataFile) {
+	for _, text := range patterns {
+		pattern := glob.Compile(text)
+		for name, file := range p.data {
+			if !pattern.Match(name) || p.isForeign(name) {
+				continue
+			}
+			if ending := fold(path.Ext(name)); sourceType != TypeShapefile || ending == ".shp" || ending == ".zip" {
+				files = append(files, file)
+			}
+		}
+	}
+	p.matches += len(files)
+	return files
+}
+
+// companions returns the names that the other files of a Shapefile can have, or none if the name is not that of a .shp.
+func companions(name string) (names []string) {
+	if fold(path.Ext(name)) != ".shp" {
+		return nil
+	}
+	stem := name[:len(name)-len(path.Ext(name))] + "."
+	for _, ending := range []string{"Cpg", "Dbf", "Prj", "Shx"} {
+		names = append(names, stem+strings.ToLower(ending), stem+strings.ToUpper(ending), stem+ending)
+	}
+	return names
+}
+
+// summary returns one digest and one size for all files of a data source. Equal copies in the folders of two
+// environments have the same digest, unless readers see the paths.
+func (p *parser) summary(name string, s *DataSource) DataFile {
+	all, digest := DataFile{Path: name}, sha256.New()
+	for _, file := range s.Files {
+		if s.Options.FileColumn == "" {
+			file.Path = p.shortName(file.Path)
+		}
+		fmt.Fprintf(digest, "%s %s\x00", file.SHA256, file.Path)
+		all.Size += file.Size
+	}
+	all.SHA256 = hex.EncodeToString(digest.Sum(nil))
+	return all
+}
+
+// suggestFile names the file whose name is nearest to a path, if one is near.
+func (p *parser) suggestFile(name string) string {
+	known := slices.AppendSeq(slices.Clone(p.unread), maps.Keys(p.data))
+	for i, file := range known {
+		if known[i] = p.shortName(file); known[i] == file || path.IsAbs(name) {
+			known[i] = "/" + file
+		}
+	}
+	slices.Sort(known)
+	return Suggest(name, known)
+}
