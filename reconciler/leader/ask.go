@@ -64,7 +64,7 @@ func Awaited(decision *pb.Payload) bool { return fsm.Awaited(decision) }
 
 // Staged converts a node's answer about staging.
 func Staged(r *pb.StageResponse) Answer {
-	return Answer{Incarnation: r.GetIncarnation(), Accepted: r.GetAccepted(), Problems: r.GetProblems(), Services: r.GetServices()}
+	return Answer{Incarnation: r.GetIncarnation(), Accepted: r.GetAccepted(), Problems: r.GetProblems(), Services: r.GetServices(), Abstained: r.GetAbstained()}
 }
 
 // Verified converts a node's answer about verification. It returns false if the node does not serve the activation yet.

@@ -3,7 +3,6 @@ package leader
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -18,7 +17,7 @@ var errActiveUnreadable = errors.New("the active content cannot be read back")
 func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*baseline, error) {
 	dialect := dialectOf(state)
 	if env.Active == nil {
-		return &baseline{dialect: dialect, stored: storedData(state), refuses: state.RefusesData, compare: w.Compare, fallback: planning.FallbackPolicy(state, env.Name)}, nil
+		return &baseline{dialect: dialect, stored: w.storedData(state), refuses: state.RefusesData, compare: w.Compare, fallback: planning.FallbackPolicy(state, env.Name)}, nil
 	}
 	known := w.models[env.Name]
 	if known == nil || known.digest != env.Active.Digest {
@@ -31,7 +30,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	}
 	b := *known
 	b.model = b.model.Restricted(state.Restrictions(env.Name))
-	b.stored, b.refuses, b.compare = storedData(state), state.RefusesData, w.Compare
+	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
 	b.dialect = dialect
 	b.commit = env.SyncedCommit
@@ -58,27 +57,6 @@ func readActive(state *fsm.State, env *fsm.Environment) (*baseline, error) {
 	}
 	b.model = parsed.Model
 	return b, nil
-}
-
-// storedData returns a function that finds the complete data files of a state.
-func storedData(state *fsm.State) func(sha256 string) *fsm.DataFile {
-	return func(sha256 string) *fsm.DataFile {
-		if file := state.DataFile(sha256); file != nil && file.Complete() {
-			return file
-		}
-		return nil
-	}
-}
-
-// storedHashes returns the hashes of all data files in a state, with spaces between them.
-func storedHashes(state *fsm.State) string {
-	var hashes []string
-	for file := range state.DataFiles() {
-		if file.Complete() {
-			hashes = append(hashes, file.SHA256)
-		}
-	}
-	return strings.Join(hashes, " ")
 }
 
 // estimate returns the mean duration of this environment's deployments, or 0 before the first.

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -175,37 +174,6 @@ func TestCandidatesThatAreOutOfDate(t *testing.T) {
 	c.planJSON, c.plan.FromCommit = []byte("{}"), "c0" // which is not deployed any more
 	r.in.Candidates["prod"] = c
 	r.decides("reread main", "wake 2000")
-}
-
-// A data file is in memory or in the state, or else the commit is read again.
-func TestDataFilesOfACandidate(t *testing.T) {
-	r := newRig(t)
-	r.raiseToThird()
-	data := []byte(strings.Repeat("x", fsm.DataPart+1))
-	file := catalog.DataFile{Path: "environments/prod/data/a.geojson", SHA256: "2d711642b726b04401627ca9fbac32f5c8530fb1903cc4db02258717921a4881", Size: 1}
-	large := catalog.DataFile{Path: file.Path, SHA256: strings.Repeat("a", 64), Size: int64(len(data))}
-	c := r.candidate("c1", "one")
-	store := func(d catalog.DataFile, content []byte) {
-		c.contents = map[string][]byte{d.SHA256: content}
-		r.apply(DataPart(c, d, 0, bundle.Compress))
-		c.contents = nil
-	}
-	r.in.Candidates["prod"], c.Data = c, []catalog.DataFile{file}
-	r.decides("reread main", "wake 2000")
-	c.contents = map[string][]byte{file.SHA256: []byte("x")}
-	r.decides("upload prod", "wake 2000")
-	store(file, []byte("x"))
-	r.decides("upload prod", "wake 2000")
-	store(large, data) // its first part
-	c.Data = []catalog.DataFile{large}
-	r.decides("reread main", "wake 2000")
-	read := storedData(r.store.State())
-	if got := (commitFiles{stored: read}).whole(file.SHA256); string(got) != "x" {
-		t.Errorf("it has %q", got)
-	}
-	if read(large.SHA256) != nil || read("none") != nil {
-		t.Error("an incomplete file is read, or one that is not there")
-	}
 }
 
 func TestActiveContentThatCannotBeRead(t *testing.T) {

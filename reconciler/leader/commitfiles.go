@@ -3,6 +3,7 @@ package leader
 import (
 	"bytes"
 	"cmp"
+	"io"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -16,17 +17,17 @@ type commitFiles struct {
 	// files are all except those in the folders for data.
 	files []catalog.File
 	data  []catalog.DataFile
-	// contents has the data files by their hashes, except those that were stored already when they were read.
+	// contents has the data files by their hashes, except those that were read onto the disk.
 	contents map[string][]byte
-	// stored returns a data file from the replicated state, or nil.
-	stored func(sha256 string) *fsm.DataFile
+	// stored returns a data file that this node has, or nil.
+	stored func(sha256 string) io.WriterTo
 }
 
 // codeDataMissing marks a commit that has to be read again.
 const codeDataMissing = "data_missing"
 
 // newCommitFiles separates the data files of a reading from the others.
-func newCommitFiles(environment string, read []gitsync.File, stored func(sha256 string) *fsm.DataFile) commitFiles {
+func newCommitFiles(environment string, read []gitsync.File, stored func(sha256 string) io.WriterTo) commitFiles {
 	c := commitFiles{contents: map[string][]byte{}, stored: stored}
 	for _, f := range read {
 		if f.SHA256 == "" || !catalog.InDataFolder(environment, f.Path) {
@@ -74,7 +75,7 @@ func (f commitFiles) whole(sha256 string) []byte {
 	if stored == nil {
 		return nil
 	}
-	content := bytes.NewBuffer(make([]byte, 0, stored.Size))
+	content := bytes.NewBuffer([]byte{})
 	if _, err := stored.WriteTo(content); err != nil {
 		return nil
 	}

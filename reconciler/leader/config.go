@@ -44,7 +44,7 @@ type Repository interface {
 	Close()
 }
 
-// Config is what a Leader needs. All of it but SetTime, the Comparer and the Tracer is required.
+// Config is what a Leader needs. All of it but SetTime, Data, the Comparer and the Tracer is required.
 type Config struct {
 	NodeID   string
 	Store    *fsm.Store
@@ -59,6 +59,8 @@ type Config struct {
 	// Random returns a number in [0, 1), for jitter.
 	Random func() float64
 	Logger *slog.Logger
+	// Data takes the data files of commits. If it is nil, they are held in memory, and go through the log.
+	Data DataStore
 	// Comparer compares the data files of commits; nil compares them in this process.
 	Comparer *compare.Comparer
 	// Tracer makes the spans of what is done for a commit; nil makes none.

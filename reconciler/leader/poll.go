@@ -26,7 +26,10 @@ func (t *tenure) follow(ctx context.Context, state *fsm.State) {
 		pollCtx, cancel := context.WithCancel(ctx)
 		p := &poller{tenure: t, watcher: NewBranchWatcher(settings, branch), stop: cancel, kicked: make(chan struct{}, 1), comparisons: map[string]*comparison{}}
 		p.watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
-			return t.Comparer.Models(pollCtx, before, after, open)
+			return t.Comparer.Models(pollCtx, before, after, t.fetching(pollCtx, open))
+		}
+		if t.Data != nil {
+			p.watcher.Blobs = t.Data.Blobs()
 		}
 		p.reviewer = &reviewer{template: p.watcher.fork(), reads: make(chan func(Repository)), stopped: pollCtx.Done()}
 		t.pollers[branch] = p
@@ -57,6 +60,7 @@ func (p *poller) kick() {
 }
 
 func (p *poller) run(ctx context.Context) {
+	defer p.watcher.Close()
 	interval := time.Duration(p.watcher.settings.PollInterval) * time.Millisecond
 	p.Logger.InfoContext(ctx, sprintf(msgStarted, p.watcher.branch, int(interval.Seconds())))
 	var repository Repository
