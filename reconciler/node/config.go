@@ -59,6 +59,8 @@ type Config struct {
 	// Settings returns the digest and the encoded value of the settings in this
 	// node's own file.
 	Settings func() (digest string, value []byte)
+	// PeerFiles returns, for every other member, the hashes of the files in its data directory. It may be nil.
+	PeerFiles func(context.Context) map[string]map[string]string
 	// OwnSettings returns digests of settings that belong to each node but should be the same on all. It may be nil.
 	OwnSettings func() map[string]string
 	Addresses   Addresses

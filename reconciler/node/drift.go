@@ -135,6 +135,9 @@ func (n *Node) InspectDrift(ctx context.Context, request *pb.InspectDriftRequest
 		}
 		response.Digest, response.DataFiles = found.digest, n.layerFiles(ctx, s.Environment)
 		for _, d := range found.drift {
+			if d.Kind == DriftData {
+				continue // the caller compares DataFiles, which are newer than what the nodes told each other
+			}
 			response.Findings = append(response.Findings, &pb.DriftFinding{
 				Kind: d.Kind, Object: d.Object, Message: d.Message, Corrected: d.Corrected,
 			})

@@ -21,6 +21,8 @@ const (
 	DriftFile = "file"
 	// DriftSource means that a layer does not fit its live data source any more.
 	DriftSource = "source"
+	// DriftData means that a file in the data directory differs from its copies on most nodes.
+	DriftData = "data"
 )
 
 // fileAnswer is how long an inspection waits for the writer of the files, which
@@ -70,6 +72,7 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 		found.drift = append(found.drift, driftOf(r)...)
 	}
 	found.complete = ok && ctx.Err() == nil
+	found.drift = append(found.drift, n.inspectCopies(ctx, s.Environment)...)
 	return found
 }
 
