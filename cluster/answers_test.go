@@ -175,17 +175,22 @@ func TestWhatOthersKnowOfADisk(t *testing.T) {
 		}
 	}
 	for range 200 { // the answers have no order
-		if err := checkAnswers(peerStates{"b": {Format: 1}, "c": {Format: 1, CallerTerm: 6}, "d": {Format: 1}}, own); !errors.Is(err, ErrOldDisk) || !strings.Contains(err.Error(), "c knows") {
+		if err := checkAnswers(peerStates{"b": {Format: 1}, "c": {Format: 1, CallerTerm: 6}, "d": {Format: 1}}, own, nil); !errors.Is(err, ErrOldDisk) || !strings.Contains(err.Error(), "c knows") {
 			t.Fatalf("one of three knows a vote: %v", err)
 		}
 	}
 	if got := countWitnesses(peerStates{"b": {HasState: true}, "c": {}}); got != 1 {
 		t.Errorf("%d can know the disk", got)
 	}
-	if got := remedyForOldDisk("b", peerStates{"b": {}, "c": {LeaderId: "c"}}); !strings.HasPrefix(got, "empty") {
+	if got := remedyForOldDisk(nil, peerStates{"b": {}, "c": {LeaderId: "c"}}); !strings.HasPrefix(got, "empty") {
 		t.Errorf("with a leader it says %q", got)
 	}
-	if got := remedyForOldDisk("b", peerStates{"b": {}}); !strings.HasPrefix(got, "no node has a leader") {
+	copies := peerStates{"b": {NodeId: "b", LastLogTerm: 2, LastLogIndex: 90}, "c": {NodeId: "c", LastLogTerm: 3, LastLogIndex: 70}, "d": {NodeId: "d"}}
+	const order = "first: c at term 3 and index 70, a at term 3 and index 60, b at term 2 and index 90;"
+	if got := remedyForOldDisk(&pb.GetPeerStateResponse{NodeId: "a", LastLogTerm: 3, LastLogIndex: 60}, copies); !strings.Contains(got, order) {
+		t.Errorf("copies of different moments: %s", got)
+	}
+	if got := remedyForOldDisk(nil, peerStates{"b": {}}); !strings.HasPrefix(got, "no node has a leader") {
 		t.Errorf("without a leader it says %q", got)
 	}
 }
