@@ -80,6 +80,8 @@ type Config struct {
 	// InitialSettings returns the settings that this node's own file holds and
 	// the file's digest; the first leader of a new cluster replicates them.
 	InitialSettings func() (*pb.SettingsValue, string)
+	// StartPaused pauses all environments of a new cluster that this node leads first.
+	StartPaused bool
 	// SettingsIn returns the same as the format in force has them, which may know more settings than the first one. It may
 	// be nil.
 	SettingsIn func(*fsm.State) (*pb.SettingsValue, string)

@@ -34,6 +34,10 @@ func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 	return result(env, ""), nil
 }
 
+// StartPausedReason is the reason of the pause with which a new cluster begins if its settings say so. Unlike the pause of a
+// person, it ends with a restore.
+const StartPausedReason = "the cluster was created with GitOps.StartPaused, and waits for a restore"
+
 // pauseOver is the reason in the event of a pause that ended by itself.
 const pauseOver = "the time of the pause is over"
 
