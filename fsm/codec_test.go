@@ -47,6 +47,7 @@ func recordKinds() []recordKind {
 		kindOf(deliveryCodec, &pb.DeliveryRecord{}),
 		kindOf(manifestCodec, &pb.ManifestRecord{}),
 		kindOf(trialCodec, &pb.TrialRecord{}),
+		kindOf(outageCodec, &pb.OutageRecord{}),
 	}
 }
 

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -8,7 +9,7 @@ import (
 // EventKind is what an event is about. Its numbers are part of the snapshot.
 type EventKind uint8
 
-// The kinds of events. Those up to EventResumed can be chosen in the settings.
+// The kinds of events. EventNames lists those that can be chosen in the settings.
 const (
 	EventNone EventKind = iota
 	EventApproval
@@ -27,18 +28,25 @@ const (
 	EventSuperseded
 	// EventDropped stands for events that a target never received, because too many waited.
 	EventDropped
+	EventNodeLost
+	EventNodeBack
+	EventGitUnreachable
+	EventGitBack
 )
 
 var eventNames = [...]string{
 	"", "approval", "reminder", "expired", "approved", "rejected", "completed", "failed", "rolled-back",
 	"degraded", "recovered", "paused", "resumed", "superseded", "dropped",
+	"node-lost", "node-back", "git-unreachable", "git-back",
 }
 
 // String returns the spelling of the settings.
 func (k EventKind) String() string { return eventNames[k] }
 
 // EventNames returns the events that settings can choose.
-func EventNames() []string { return eventNames[EventApproval : EventResumed+1] }
+func EventNames() []string {
+	return slices.Concat(eventNames[EventApproval:EventResumed+1], eventNames[EventNodeLost:EventGitBack+1])
+}
 
 // Event is something that happened and that people or programs may want to know. It never changes, so that a repeated
 // message is the same.
@@ -76,6 +84,8 @@ type Event struct {
 	EarlierBegins             int64
 	// AskedAgain says why people are asked for an approval once more.
 	AskedAgain string
+	// NodeID is the node that is lost or back.
+	NodeID string
 }
 
 const (

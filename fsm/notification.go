@@ -19,7 +19,7 @@ type Notification struct {
 	Server, Username   string
 	From               string
 	To                 []string
-	// Environments and Events limit the events that the target gets. An empty list limits nothing.
+	// Environments and Events limit the events that the target gets. An empty list limits nothing, but see IsOutageEvent.
 	Environments []string
 	Events       []string
 	// OnUnknown is resend or skip; see OnUnknownSkip.
@@ -77,7 +77,7 @@ func notificationOf(m *pb.NotificationValue) Notification {
 }
 
 // check refuses values that this build does not know. It also refuses secrets, because they would stay in the log.
-func (n *Notification) check() error {
+func (n *Notification) check(inForce uint32) error {
 	bad := func(format string, args ...any) error {
 		return refuse(ClassInvalid, "bad_notification", "notification %q: "+format, append([]any{n.Name}, args...)...)
 	}
@@ -95,21 +95,21 @@ func (n *Notification) check() error {
 		}
 	}
 	for _, event := range n.Events {
-		if !slices.Contains(EventNames(), event) {
+		if !slices.Contains(EventNames(), event) || inForce < FourthFormat && IsOutageEvent(event) {
 			return bad("there is no event %q", event)
 		}
 	}
 	return nil
 }
 
-func checkNotifications(m *pb.SettingsValue) error {
+func checkNotifications(m *pb.SettingsValue, inForce uint32) error {
 	if count := len(m.GetNotifications()); count > maxNotifications {
 		return refuse(ClassInvalid, "bad_notification", "%d notifications: at most %d are possible", count, maxNotifications)
 	}
 	named := map[string]bool{}
 	for _, value := range m.GetNotifications() {
 		n := notificationOf(value)
-		if err := n.check(); err != nil {
+		if err := n.check(inForce); err != nil {
 			return err
 		}
 		if named[n.Name] {
@@ -129,6 +129,8 @@ func (n *Notification) Wants(e *Event) bool {
 		return n.wantsStatus(e)
 	case e.Kind == EventSuperseded:
 		return n.Edits()
+	case IsOutageEvent(e.Kind.String()):
+		return slices.Contains(n.Events, e.Kind.String())
 	default:
 		return len(n.Events) == 0 || slices.Contains(n.Events, e.Kind.String())
 	}

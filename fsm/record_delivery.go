@@ -38,6 +38,7 @@ var eventCodec = codec[Event]{
 	textField(18, func(e *Event) *string { return &e.EarlierSummary }),
 	numberField(19, func(e *Event) *int64 { return &e.EarlierBegins }),
 	textField(20, func(e *Event) *string { return &e.AskedAgain }),
+	textField(21, func(e *Event) *string { return &e.NodeID }),
 }
 
 var deliveryCodec = codec[Delivery]{

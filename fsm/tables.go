@@ -23,6 +23,7 @@ type tables struct {
 	manifests    table[Manifest]
 	trials       table[Trial]
 	reservations table[Reservation]
+	outages      table[outage]
 }
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
@@ -107,6 +108,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[Reservation] { return &t.reservations }, schema[Reservation]{
 		id: 40, kind: pb.SnapshotKind_SNAPSHOT_KIND_RESERVATION, codec: reservationCodec,
 		key: func(r *Reservation) string { return r.Environment },
+	}),
+	declare(func(t *tables) *table[outage] { return &t.outages }, schema[outage]{
+		id: 50, kind: pb.SnapshotKind_SNAPSHOT_KIND_OUTAGE, codec: outageCodec,
+		key: func(o *outage) string { return o.Subject },
 	}),
 }
 

@@ -55,7 +55,8 @@ func (n *Notification) describe(t *table) {
 	list(t, "To", plain(), &n.To, "The recipients of mails.")
 	list(t, "Environments", plain(), &n.Environments, "The environments whose events it gets. Default: all.")
 	list(t, "Events", oneOf("approval", "reminder", "expired", "approved", "rejected", "completed", "failed", "rolled-back",
-		"degraded", "recovered", "paused", "resumed"), &n.Events, "The events that it gets. Default: all.")
+		"degraded", "recovered", "paused", "resumed", "node-lost", "node-back", "git-unreachable", "git-back"), &n.Events,
+		"The events that it gets. Default: all except those of nodes and Git.")
 	one(t, "OnUnknown", oneOf("resend", "skip"), &n.OnUnknown, is("resend"),
 		"Whether a message that may have arrived is sent again. A commit status is always corrected.")
 }

@@ -13,6 +13,14 @@ func planHealth(in Inputs, env *fsm.Environment, d *Decisions) {
 	}}, d)
 }
 
+// planOutages follows nodes and the Git server for the targets that want to be told of their loss. A new leader first
+// watches for a minute, because after a stop of the whole cluster the other nodes are still starting.
+func planOutages(in Inputs, d *Decisions) {
+	if due := in.State.OutagesDue(); due > 0 {
+		proposeAt(in, max(due, in.steadyAt), "outages", &pb.Payload{Command: &pb.Payload_ObserveOutages{ObserveOutages: &pb.ObserveOutages{}}}, d)
+	}
+}
+
 // remind proposes a reminder before the wait for an approval ends, if a target wants it.
 func remind(in Inputs, waiting *fsm.Deployment, d *Decisions) {
 	if !in.State.Notifies(fsm.Event{Kind: fsm.EventReminder, Environment: waiting.Environment}) {

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -44,6 +45,30 @@ func TestPlanReminds(t *testing.T) {
 	others.create("c1", "one")
 	others.in.Now += wait / 4 * 3
 	others.decides("wake 2000")
+}
+
+// A leader that has just begun does not report a node that may still be starting.
+func TestPlanReportsOutages(t *testing.T) {
+	r := newRig(t)
+	for _, id := range r.in.Voters {
+		r.says(id, fsm.FourthFormat)
+	}
+	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
+	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{
+		Environments:  []*pb.EnvironmentValue{{Name: "prod", Branch: "main"}},
+		Notifications: []*pb.NotificationValue{{Name: "chat", Type: fsm.NotificationTeams, Url: "${HOOK}", Events: []string{"node-lost"}}},
+	}}}})
+	r.apply(observe(&pb.ObserveNode{NodeId: "c", Incarnation: "c1"}))
+	proposes := func() bool {
+		return slices.ContainsFunc(r.plan().Proposals, func(p Proposal) bool { return p.Payload.GetObserveOutages() != nil })
+	}
+	r.in.Now += 3_600_000
+	if r.in.steadyAt = r.in.Now + 1; proposes() {
+		t.Error("a new leader reports the node at once")
+	}
+	if r.in.Now++; !proposes() {
+		t.Error("the node is not reported")
+	}
 }
 
 // The leader records the health of an environment once it has lasted for a minute, and wakes up for it.

@@ -1,0 +1,28 @@
+package notify
+
+import "github.com/honua-io/honua-gitops/fsm"
+
+// outageText has the texts of an event about a node or the Git server.
+type outageText struct{ title, why, command string }
+
+func outageTextOf(e *fsm.Event) (outageText, bool) {
+	switch e.Kind {
+	case fsm.EventNodeLost:
+		return outageText{
+			"Node " + e.NodeID + " is lost",
+			"The leader has not heard it for two minutes. The other nodes go on. Start it, or look at its log messages, and stop no other node before.",
+			"honua status",
+		}, true
+	case fsm.EventNodeBack:
+		return outageText{"Node " + e.NodeID + " is back", "It takes part in the cluster again.", "honua status"}, true
+	case fsm.EventGitUnreachable:
+		return outageText{
+			"Git cannot be reached",
+			"Polls have failed for two minutes, so new commits are not deployed. Nodes serve what they have. Check the server and the credentials, on a node.",
+			"honua config check --git FILE",
+		}, true
+	case fsm.EventGitBack:
+		return outageText{"Git is back", "New commits are deployed again.", "honua status"}, true
+	}
+	return outageText{}, false
+}
