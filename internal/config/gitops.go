@@ -36,6 +36,8 @@ type GitOps struct {
 	Identities map[string]string
 	// HistoryLimit is the number of deployment records kept for each environment, at least 1.
 	HistoryLimit int
+	// StartPaused means that a cluster which this node creates deploys nothing until it is restored or resumed.
+	StartPaused bool
 	// DryRun means that deployments are planned and staged, but never activated.
 	DryRun        bool
 	EnableMetrics bool
@@ -144,6 +146,7 @@ func (g *GitOps) describe(t *table) {
 	eachOne(t, "Identities", "<name or email in Git>", plain(), &g.Identities,
 		"The identity of this person's credential, so that ForbidAuthorApproval knows who committed. Compared regardless of case.")
 	one(t, "HistoryLimit", count(1_000_000), &g.HistoryLimit, is("200"), "Deployment records kept for each environment.")
+	one(t, "StartPaused", flag(), &g.StartPaused, is("false"), "A new cluster deploys nothing until it is restored or resumed. Set it on all nodes.")
 	one(t, "DryRun", flag(), &g.DryRun, is("false"), "Deployments are planned and staged, and never activated.")
 	one(t, "EnableMetrics", flag(), &g.EnableMetrics, is("true"), "Serve Prometheus metrics.")
 	one(t, "EnableTracing", flag(), &g.EnableTracing, is("false"), "Send traces over OTLP. OTEL_EXPORTER_OTLP_ENDPOINT names the receiver.")
