@@ -25,6 +25,9 @@ type BuildInput struct {
 	ActivationLabel string         // free text for logs, such as the deployment's id
 	Model           *catalog.Model // as catalog.Parse returns it
 	Checks          Checks
+	// OnlyChanged leaves out of the strict checks the layers that the environment serves in the same way already. If they are
+	// broken, the new catalog makes nothing worse, and a rollback must not wait for them.
+	OnlyChanged bool
 }
 
 // Build makes a catalog. It returns all problems at once; the catalog is nil if and only if one of them is an Error.
@@ -43,7 +46,7 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 	slices.SortStableFunc(c.bindings, func(a, b *binding) int { return a.index - b.index })
 	r.adopt(c)
 	if in.Checks == Strict && !catalog.HasErrors(problems) {
-		problems = append(problems, r.checkSources(ctx, c)...)
+		problems = append(problems, r.checkSources(ctx, c, r.layersToCheck(c, in.OnlyChanged))...)
 	}
 	if catalog.HasErrors(problems) {
 		c.Release()

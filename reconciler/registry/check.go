@@ -20,13 +20,13 @@ type layerCheck struct {
 	cut      bool  // the context ended before the source answered
 }
 
-// checkLayers compares every layer with its live source, several sources at a time, and returns the results in the
+// checkLayers compares layers with their live sources, several sources at a time, and returns the results in the
 // order of the layers. If patience is not 0, it limits each check, and a source that fails one is not asked again:
 // its remaining layers get the same error. If patience is 0, only the context limits the checks.
-func (r *Registry) checkLayers(ctx context.Context, c *Catalog, patience time.Duration) []layerCheck {
-	checks := make([]layerCheck, len(c.layers))
+func (r *Registry) checkLayers(ctx context.Context, c *Catalog, layers []*Layer, patience time.Duration) []layerCheck {
+	checks := make([]layerCheck, len(layers))
 	bySource := make(map[*binding][]int)
-	for i, layer := range c.layers {
+	for i, layer := range layers {
 		checks[i].layer = layer
 		bySource[layer.binding] = append(bySource[layer.binding], i)
 	}
@@ -50,12 +50,12 @@ func (r *Registry) checkLayers(ctx context.Context, c *Catalog, patience time.Du
 	return checks
 }
 
-// checkSources returns the problems of all layers: one for each finding, and one for each source that cannot be
+// checkSources returns the problems of the layers: one for each finding, and one for each source that cannot be
 // read, however many layers use it. A source that no layer uses is not opened.
-func (r *Registry) checkSources(ctx context.Context, c *Catalog) []catalog.Problem {
+func (r *Registry) checkSources(ctx context.Context, c *Catalog, layers []*Layer) []catalog.Problem {
 	var problems []catalog.Problem
 	failed := make(map[*binding][]layerCheck)
-	for _, check := range r.checkLayers(ctx, c, 0) {
+	for _, check := range r.checkLayers(ctx, c, layers, 0) {
 		if check.err != nil {
 			failed[check.layer.binding] = append(failed[check.layer.binding], check)
 		}

@@ -19,6 +19,8 @@ type Layer struct {
 	binding    *binding
 	index      layerIndex
 	extent     extent
+	// unchecked means that the strict checks left it out.
+	unchecked bool
 }
 
 // layerIndex is the position of the layer in metadata.json, which problems name.

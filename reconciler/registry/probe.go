@@ -27,13 +27,13 @@ func (r *Registry) Probe(ctx context.Context, environment string) ([]ProbeResult
 		return nil, false
 	}
 	defer release()
-	checks := r.checkLayers(ctx, current, r.config.OpenTimeout)
+	checks := r.checkLayers(ctx, current, current.layers, r.config.OpenTimeout)
 	results := make([]ProbeResult, len(checks))
 	for i, check := range checks {
 		reason := check.reason()
 		results[i] = ProbeResult{
 			Layer: check.layer.definition.ID, Source: check.layer.definition.DataSource,
-			OK: reason == "", PassedAtStaging: current.checks == Strict, Reason: reason, Damaged: check.damaged(), Unknown: check.cut,
+			OK: reason == "", PassedAtStaging: current.checks == Strict && !check.layer.unchecked, Reason: reason, Damaged: check.damaged(), Unknown: check.cut,
 		}
 	}
 	return results, true
