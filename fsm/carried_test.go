@@ -18,7 +18,7 @@ func nothingIsLost(t *testing.T, differences []string) {
 // The record of a deployment has every field of the command that created it.
 func TestRecordHasAllOfACommit(t *testing.T) {
 	l := newLab(t)
-	l.raise(fsm.ThirdFormat)
+	l.raise(fsm.FourthFormat)
 	l.deploy("production", "c1")
 	m := &pb.CreateDeployment{}
 	filled.Message(m)
@@ -27,7 +27,7 @@ func TestRecordHasAllOfACommit(t *testing.T) {
 	m.Digest, m.PreviousCommit = l.upload("c2"), l.env("production").DeployedCommit()
 	m.Problems, m.ReasonCode = nil, "" // a commit without problems
 	id := l.ok(l.lead(m)).DeploymentID
-	nothingIsLost(t, filled.Differences(m, l.deployment(id), filled.Names{"expected_sequence": filled.Other, "id_stem": filled.Other, "earlier_begins_ms": filled.Other}))
+	nothingIsLost(t, filled.Differences(m, l.deployment(id), filled.Names{"expected_sequence": filled.Other, "id_stem": filled.Other, "earlier_begins_ms": filled.Other, "feeds": filled.Other, "voters": filled.Other}))
 }
 
 // The settings in force have every field of the message, including those of the
@@ -35,7 +35,7 @@ func TestRecordHasAllOfACommit(t *testing.T) {
 func TestSettingsAreWhole(t *testing.T) {
 	value := &pb.SettingsValue{}
 	filled.Message(value)
-	nothingIsLost(t, filled.Differences(value, fsm.SettingsOf(value), nil))
+	nothingIsLost(t, filled.Differences(value, fsm.SettingsOf(value), filled.Names{"feeds": filled.Other}))
 }
 
 // The record of a node has everything that the node says about itself when it
@@ -58,7 +58,7 @@ func TestNodesAreWhole(t *testing.T) {
 }
 
 func TestTokensAreWhole(t *testing.T) {
-	l := newLab(t)
+	l := knowingAll(t)
 	m := &pb.CreateTokenCommand{}
 	filled.Message(m)
 	m.Hash, m.ExpiresAtMs = tokenHash("secret"), l.now+hour

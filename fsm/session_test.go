@@ -13,8 +13,7 @@ import (
 func knowingAll(t testing.TB) *lab {
 	t.Helper()
 	l := inSecondFormat(t)
-	l.knows(fsm.ThirdFormat, "a", "b", "c")
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.ThirdFormat}))
+	l.raise(fsm.FourthFormat)
 	return l
 }
 

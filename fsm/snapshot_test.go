@@ -197,7 +197,7 @@ func TestSnapshotInfo(t *testing.T) {
 		Records: map[string]uint64{
 			"meta": 1, "environment": 2, "deployment": 2, "activation": 2, "bundle": 2,
 			"upload": 2, "node": 2, "hold": 2, "request": 2, "audit": 2, "token": 2, "session": 2,
-			"event": 2, "delivery": 2, "data_file": 2,
+			"event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
 		},
 		StateHash: s.Hash(), Size: int64(len(data)),
 	}
