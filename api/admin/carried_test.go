@@ -40,10 +40,12 @@ func TestCommandsAreWhole(t *testing.T) {
 		fit   func(proto.Message)
 		names filled.Names
 	}{
-		pb.DeploymentService_ApproveDeployment_FullMethodName: {&pb.ApproveDeploymentRequest{}, func(m proto.Message) { m.(*pb.ApproveDeploymentRequest).Id = id }, ofDeployment},
-		pb.DeploymentService_RejectDeployment_FullMethodName:  {&pb.RejectDeploymentRequest{}, func(m proto.Message) { m.(*pb.RejectDeploymentRequest).Id = id }, ofDeployment},
-		pb.DeploymentService_CancelDeployment_FullMethodName:  {&pb.CancelDeploymentRequest{}, func(m proto.Message) { m.(*pb.CancelDeploymentRequest).Id = id }, ofDeployment},
-		pb.DeploymentService_RetryDeployment_FullMethodName:   {&pb.RetryDeploymentRequest{}, func(m proto.Message) { m.(*pb.RetryDeploymentRequest).Id = id }, ofDeployment},
+		pb.DeploymentService_ApproveDeployment_FullMethodName: {&pb.ApproveDeploymentRequest{}, func(m proto.Message) {
+			m.(*pb.ApproveDeploymentRequest).Id, m.(*pb.ApproveDeploymentRequest).ExpectedPlanId = id, a.node.Store().State().Deployment(id).PlanID()
+		}, ofDeployment},
+		pb.DeploymentService_RejectDeployment_FullMethodName: {&pb.RejectDeploymentRequest{}, func(m proto.Message) { m.(*pb.RejectDeploymentRequest).Id = id }, ofDeployment},
+		pb.DeploymentService_CancelDeployment_FullMethodName: {&pb.CancelDeploymentRequest{}, func(m proto.Message) { m.(*pb.CancelDeploymentRequest).Id = id }, ofDeployment},
+		pb.DeploymentService_RetryDeployment_FullMethodName:  {&pb.RetryDeploymentRequest{}, func(m proto.Message) { m.(*pb.RetryDeploymentRequest).Id = id }, ofDeployment},
 		pb.DeploymentService_RollbackDeployment_FullMethodName: {&pb.RollbackDeploymentRequest{}, func(m proto.Message) {
 			m.(*pb.RollbackDeploymentRequest).ToId = id
 		}, filled.Names{"to_deployment_id": "ToId"}},

@@ -33,6 +33,7 @@ func deploymentMessage(state *fsm.State, d *fsm.Deployment) *pb.Deployment {
 	addApprovals(m, state, d)
 	addNodes(m, state, d)
 	addWaiting(m, state, d)
+	addDecision(m, state, d)
 	return m
 }
 

@@ -24,6 +24,9 @@ func environmentMessage(state *fsm.State, e *fsm.Environment) *pb.Environment {
 		m.ActivationIndex, m.ActiveDeploymentId = a.Index, a.DeploymentID
 	}
 	for h := range state.Holds(e.Name) {
+		if h.Reviewable() && e.Active != nil && h.Commit == e.Active.Commit {
+			continue // an earlier build refused the commit, and left this behind
+		}
 		m.Holds = append(m.Holds, &pb.Hold{
 			Digest: h.Digest, Commit: h.Commit, Reason: h.Reason, DeploymentId: h.DeploymentID, Since: timestamp(h.Since),
 		})

@@ -99,6 +99,9 @@ func (s *deployments) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRe
 	if err != nil {
 		return nil, err
 	}
+	if r.GetRollback() {
+		return s.planRollback(ctx, state, r)
+	}
 	d, err := planned(state, r.GetId(), r.GetEnvironment())
 	if err != nil {
 		return nil, err
@@ -117,6 +120,7 @@ func (s *deployments) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRe
 	if err != nil {
 		return nil, s.readFailed(err)
 	}
+	plan.Warnings = append(planWarnings(state, d), plan.Warnings...)
 	answer := &pb.PlanDeploymentResponse{
 		Plan: planMessage(d, plan), Deployment: deploymentMessage(state, d), AppliedIndex: state.Index(), Commits: commitMessages(state, d, plan),
 	}

@@ -35,6 +35,7 @@ func (s *environments) ListEnvironments(ctx context.Context, r *pb.ListEnvironme
 func (s *environments) GetEnvironment(ctx context.Context, r *pb.GetEnvironmentRequest) (*pb.GetEnvironmentResponse, error) {
 	var c check
 	c.name("name", r.GetName())
+	c.optionalName("commit", r.GetCommit())
 	if err := c.err(); err != nil {
 		return nil, err
 	}
@@ -52,6 +53,7 @@ func (s *environments) GetEnvironment(ctx context.Context, r *pb.GetEnvironmentR
 	answer := &pb.GetEnvironmentResponse{
 		Environment: environmentStatus(state, e), AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze),
 	}
+	answer.BroughtBy = deploymentMessage(state, broughtBy(state, e, r.GetCommit()))
 	if r.GetIncludeConfiguration() {
 		answer.Configuration = s.configuration(state, e)
 	}

@@ -29,6 +29,9 @@ const (
 // baseOf returns the activation whose content a deployment replaces: the one that was active when its plan was made, or
 // when it was begun again. It is nil if nothing was active then, or if the history does not go back that far.
 func baseOf(state *fsm.State, d *fsm.Deployment) *fsm.Activation {
+	if d.Base != nil {
+		return state.Activation(d.Environment, d.Base.Activation)
+	}
 	planned := d.Created
 	for _, line := range d.History {
 		if line.To == fsm.Pending {

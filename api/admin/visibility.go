@@ -31,6 +31,10 @@ func (c *core) withoutOtherEnvironments(caller Identity, answer any) any {
 			switch m := inner.Interface().(type) {
 			case *pb.Deployment:
 				hideGateReason(m, state, hidden)
+			case *pb.GateStatus:
+				if hidden(m.GetEnvironment()) {
+					m.WaitingFor, m.ReplacedBy = withoutCircumstances(m.GetWaitingFor()), nil
+				}
 			case *pb.Server:
 				hideServed(m, state, hidden)
 			}
@@ -48,10 +52,15 @@ func hideGateReason(m *pb.Deployment, state *fsm.State, hidden func(string) bool
 	if d := state.Deployment(m.GetId()); d != nil && d.Gate() != nil && !hidden(d.Gate().Environment) {
 		return
 	}
-	if strings.Contains(m.GetWaitingFor(), ", ") { // gateOf puts the circumstances after a comma
-		what, _, _ := strings.Cut(m.GetWaitingFor(), ", ")
-		m.WaitingFor = what + "; people with a role there see why"
+	m.WaitingFor = withoutCircumstances(m.GetWaitingFor())
+}
+
+// withoutCircumstances cuts what gateOf puts after a comma.
+func withoutCircumstances(words string) string {
+	if what, _, found := strings.Cut(words, ", "); found {
+		return what + "; people with a role there see why"
 	}
+	return words
 }
 
 // hideServed removes what a node reports about some environments. Such lines begin with the environment's name and a colon.

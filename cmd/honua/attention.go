@@ -207,6 +207,9 @@ func environmentAttention(e view.Environment) []string {
 		say(`kept private, although the version that came back calls them public: %s; the next deployment decides: commit "access": "private" or "public"`,
 			strings.Join(e.KeptPrivate, ", "))
 	}
+	if e.FeedsNotice != "" {
+		say("%s", e.FeedsNotice)
+	}
 	if e.Pause != nil {
 		say("paused%s; to continue: honua environment resume %s", pauseText(*e.Pause), e.Name)
 	}

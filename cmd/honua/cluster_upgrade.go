@@ -33,6 +33,7 @@ version again, afterwards not. Without this command, it happens by itself when e
 			if err != nil {
 				return err
 			}
+			s.warn(answer.GetWarnings())
 			shown := struct {
 				Format       uint32 `json:"format"`
 				AppliedIndex uint64 `json:"appliedIndex"`

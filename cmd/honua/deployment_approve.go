@@ -7,27 +7,39 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func newDeploymentApproveCommand(s *session) *cobra.Command {
 	var write writeFlags
 	var override bool
-	var comment, commit string
+	var comment string
+	var choice deploymentChoice
 	command := &cobra.Command{
-		Use:   "approve ID",
+		Use:   "approve ID | -e ENVIRONMENT",
 		Short: "Approve a deployment, and wait until it is done",
-		Example: `  honua deployment approve production-20261121-143022
+		Long: `Approve a deployment, and wait until it is done. With -e, it prints the plan of the deployment that waits there, and asks.
+Without a terminal, -e needs --commit or --plan, so that nobody approves what arrived a second ago.`,
+		Example: `  honua deployment approve -e production
+  honua deployment approve production-20261121-143022
   honua deployment approve production-20261121-143022 --override --reason "fixes the outage"`,
-		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if override && write.reason == "" {
 				return errors.New("--override needs a --reason; it is written to the audit trail")
 			}
 			request := &pb.ApproveDeploymentRequest{
-				RequestId: write.id(), Id: args[0], Comment: comment, ExpectedCommit: commit,
+				Comment: comment, ExpectedCommit: choice.commit, ExpectedPlanId: choice.plan,
 				Override: override, Reason: write.reason, Approver: write.approver,
 			}
+			choice.undecided = !override
+			if len(args) > 0 {
+				request.Id = args[0]
+			} else if err := s.chooseApproval(cmd.Context(), choice, request); err != nil {
+				return err
+			}
+			request.RequestId = write.id() // it has the time, and the question may have been open for long
 			return s.decide(cmd.Context(), &write, func(ctx context.Context, c *client.Client) (decided, error) {
 				answer, err := c.Deployments().ApproveDeployment(ctx, request)
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
@@ -35,12 +47,50 @@ func newDeploymentApproveCommand(s *session) *cobra.Command {
 		},
 	}
 	command.Flags().StringVar(&comment, "comment", "", "a comment for the audit")
-	command.Flags().StringVar(&commit, "commit", "", "approve only if the deployment is of this commit (40 digits)")
+	command.Flags().StringVar(&choice.commit, "commit", "", "approve only if the deployment is of this commit (40 digits; with -e, 7 are enough)")
+	command.Flags().StringVar(&choice.plan, "plan", "", "approve only if this is still its plan (planId in JSON)")
+	choice.register(command)
 	command.Flags().BoolVar(&override, "override", false, "start in spite of missing approvals, window and pause (for admins; audited)")
 	command.Flags().StringVar(&write.reason, "reason", "", "why; required with --override")
 	write.register(command.Flags())
 	write.waits(command.Flags())
 	return command
+}
+
+// chooseApproval makes a request name the deployment that waits in an environment, and what the person has seen of it.
+func (s *session) chooseApproval(ctx context.Context, choice deploymentChoice, request *pb.ApproveDeploymentRequest) error {
+	if choice.commit != "" && len(choice.commit) < 7 {
+		return errors.New("--commit needs at least 7 digits")
+	}
+	d, e, err := s.waitingDeployment(ctx, choice, readFlags{})
+	if err != nil {
+		return err
+	}
+	request.Id, request.ExpectedCommit = d.GetId(), d.GetCommit()
+	switch {
+	case choice.commit != "" || choice.plan != "":
+		return nil
+	case !s.interactive:
+		return s.listWaiting("without a terminal, -e needs --commit or --plan", []*pb.Deployment{d})
+	}
+	asked, question := &pb.PlanDeploymentRequest{Id: d.GetId()}, "Approve "+d.GetId()+"?"
+	if op := e.GetOperation(); op.GetAwaitingApproval() && op.GetDeploymentId() == d.GetId() {
+		asked, question = &pb.PlanDeploymentRequest{Id: op.GetTargetId(), Against: d.GetId()}, "Approve the rollback to "+op.GetTargetId()+"?"
+	}
+	answer, err := s.planOf(ctx, asked)
+	if err != nil {
+		return err
+	}
+	if err := catalog.WriteText(s.err, view.NewPlan(answer.GetPlan())); err != nil {
+		return err
+	}
+	newline(s.err)
+	beforeApproval(s.err, view.NewDeployment(answer.GetDeployment()))
+	if s.confirm(question) != nil {
+		return errNotConfirmed
+	}
+	request.ExpectedPlanId = answer.GetDeployment().GetPlanId()
+	return nil
 }
 
 func newDeploymentRetryCommand(s *session) *cobra.Command {

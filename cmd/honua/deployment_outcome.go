@@ -24,6 +24,8 @@ func because(d view.Deployment) string {
 		return " to " + d.RolledBackTo
 	case d.SupersededBy != "":
 		return " by " + d.SupersededBy
+	case d.AskedAgain != "":
+		return ": " + safe(d.AskedAgain)
 	case d.WaitingFor != "":
 		return ": " + safe(d.WaitingFor)
 	}

@@ -23,24 +23,20 @@ func newDeploymentPlanCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use:     "plan -e ENVIRONMENT",
 		Short:   "Show what the waiting deployment would change",
-		Long:    "Show what the waiting deployment would change. If none waits, show what the newest one changed.",
+		Long:    "Show what the waiting deployment would change. With --id, show the plan of any deployment.",
 		Example: "  honua deployment plan -e production\n  honua deployment plan -e production -o markdown",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.checkFormat(formatMarkdown); err != nil {
 				return err
 			}
-			var answer *pb.PlanDeploymentResponse
-			err := s.call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
-				answer, err = c.Deployments().PlanDeployment(ctx, &pb.PlanDeploymentRequest{
-					Environment: environment, Id: id, Consistency: read.consistency(),
-				})
-				return err
-			})
+			answer, err := s.planOf(cmd.Context(), &pb.PlanDeploymentRequest{Environment: environment, Id: id, Consistency: read.consistency()})
 			if err != nil {
 				return err
 			}
-			if err := s.printPlan(view.NewPlan(answer.GetPlan()), exitCode); err != nil {
+			plan := view.NewPlan(answer.GetPlan())
+			plan.ID = answer.GetDeployment().GetPlanId()
+			if err := s.printPlan(plan, exitCode); err != nil {
 				return err
 			}
 			if d := view.NewDeployment(answer.GetDeployment()); d.State == "Failed" {
@@ -55,6 +51,14 @@ func newDeploymentPlanCommand(s *session) *cobra.Command {
 	required(command, "environment")
 	read.register(command.Flags())
 	return command
+}
+
+func (s *session) planOf(ctx context.Context, request *pb.PlanDeploymentRequest) (answer *pb.PlanDeploymentResponse, err error) {
+	err = s.call(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		answer, err = c.Deployments().PlanDeployment(ctx, request)
+		return err
+	})
+	return answer, err
 }
 
 // printPlan prints a plan in the requested format. With exitCode, it returns errPending if the plan has changes.

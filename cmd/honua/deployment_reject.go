@@ -11,21 +11,27 @@ import (
 
 func newDeploymentRejectCommand(s *session) *cobra.Command {
 	var write writeFlags
+	choice := deploymentChoice{undecided: true}
 	command := &cobra.Command{
-		Use:     "reject ID --reason WHY",
+		Use:     "reject ID | -e ENVIRONMENT --reason WHY",
 		Short:   "Reject a deployment that awaits approval; its files are then on hold",
 		Example: `  honua deployment reject production-20261121-143022 --reason "wrong table"`,
-		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			request := &pb.RejectDeploymentRequest{RequestId: write.id(), Id: args[0], Reason: write.reason, Approver: write.approver}
+			id, err := s.chosenID(cmd.Context(), choice, args, readFlags{})
+			if err != nil {
+				return err
+			}
+			request := &pb.RejectDeploymentRequest{RequestId: write.id(), Id: id, Reason: write.reason, Approver: write.approver}
 			return s.end(cmd.Context(), func(ctx context.Context, c *client.Client) (decided, error) {
 				answer, err := c.Deployments().RejectDeployment(ctx, request)
+				s.warn(answer.GetWarnings())
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
 			})
 		},
 	}
 	command.Flags().StringVar(&write.reason, "reason", "", "why (required)")
 	required(command, "reason")
+	choice.register(command)
 	write.register(command.Flags())
 	return command
 }
@@ -41,6 +47,7 @@ func newDeploymentCancelCommand(s *session) *cobra.Command {
 			request := &pb.CancelDeploymentRequest{RequestId: write.id(), Id: args[0], Reason: write.reason, Actor: write.approver}
 			return s.end(cmd.Context(), func(ctx context.Context, c *client.Client) (decided, error) {
 				answer, err := c.Deployments().CancelDeployment(ctx, request)
+				s.warn(answer.GetWarnings())
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
 			})
 		},

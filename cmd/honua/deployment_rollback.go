@@ -4,27 +4,39 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func newDeploymentRollbackCommand(s *session) *cobra.Command {
 	var write writeFlags
 	var environment, to string
+	var dryRun bool
 	command := &cobra.Command{
 		Use:   "rollback -e ENVIRONMENT --reason WHY",
 		Short: "Activate an earlier completed deployment again, and wait until it is served",
 		Long: `Activate an earlier completed deployment again, and wait until it is served. Without --to, this is
-the deployment that was active before. The files of the present deployment are then on hold: they are not
+the newest earlier deployment that was not rolled back itself. The files of the present deployment are then on hold: they are not
 deployed again until somebody retries the deployment, or uses --lift-hold.`,
-		Example: `  honua deployment rollback -e production --reason "tiles are empty"
+		Example: `  honua deployment rollback -e production --dry-run
+  honua deployment rollback -e production --reason "tiles are empty"
   honua deployment rollback -e production --to production-20261120-091500 --reason "tiles are empty"`,
 		Args: cobra.NoArgs,
+		PreRun: func(cmd *cobra.Command, _ []string) {
+			if !dryRun {
+				required(cmd, "reason")
+			}
+		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if dryRun {
+				return s.rollbackDryRun(cmd.Context(), environment, to)
+			}
 			request := &pb.RollbackDeploymentRequest{
 				RequestId: write.id(), Environment: environment, ToId: to, Reason: write.reason, Actor: write.approver,
 			}
@@ -35,15 +47,57 @@ deployed again until somebody retries the deployment, or uses --lift-hold.`,
 	command.Flags().StringVar(&to, "to", "", "the deployment to go back to")
 	command.Flags().StringVar(&write.reason, "reason", "", "why (required)")
 	required(command, "environment")
-	required(command, "reason")
+	command.Flags().BoolVar(&dryRun, "dry-run", false, "print the plan, and change nothing; needs no reason")
 	write.register(command.Flags())
 	write.waits(command.Flags())
 	return command
 }
 
+// rollbackPlanWait is how long a rollback waits for its plan. Comparing large files must not delay an emergency.
+const rollbackPlanWait = 3 * time.Second
+
+func (s *session) rollbackDryRun(ctx context.Context, environment, to string) error {
+	if err := s.checkFormat(formatMarkdown); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.flags.forOutcome())
+	defer cancel()
+	plan, err := s.rollbackPlan(ctx, environment, to)
+	if err != nil {
+		return err
+	}
+	return s.printPlan(plan, false)
+}
+
+// rollbackPlan returns what a rollback would change, and names its target.
+func (s *session) rollbackPlan(ctx context.Context, environment, to string) (catalog.Plan, error) {
+	c, err := s.client()
+	if err != nil {
+		return catalog.Plan{}, err
+	}
+	answer, err := c.Deployments().PlanDeployment(ctx, &pb.PlanDeploymentRequest{Environment: environment, Id: to, Rollback: true})
+	if err != nil {
+		return catalog.Plan{}, err
+	}
+	if !answer.GetRollback() {
+		return catalog.Plan{}, errors.New("this node does not plan rollbacks: upgrade it")
+	}
+	if target := answer.GetDeployment(); !s.structured() {
+		fmt.Fprintf(s.err, "Back to %s: %s\n", target.GetId(), safe(view.FirstLine(target.GetMessage())))
+	}
+	return view.NewPlan(answer.GetPlan()), nil
+}
+
 func (s *session) rollback(ctx context.Context, write *writeFlags, request *pb.RollbackDeploymentRequest) error {
 	if err := s.checkFormat(); err != nil {
 		return err
+	}
+	if !s.structured() {
+		brief, cancel := context.WithTimeout(ctx, rollbackPlanWait)
+		if plan, err := s.rollbackPlan(brief, request.GetEnvironment(), request.GetToId()); err == nil { // else the rollback says what is wrong
+			_ = catalog.WriteText(s.err, plan)
+		}
+		cancel()
 	}
 	var answer *pb.RollbackDeploymentResponse
 	err := s.call(ctx, func(ctx context.Context, c *client.Client) (err error) {

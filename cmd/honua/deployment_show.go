@@ -17,16 +17,20 @@ import (
 
 func newDeploymentShowCommand(s *session) *cobra.Command {
 	var read readFlags
+	var choice deploymentChoice
 	command := &cobra.Command{
-		Use:     "show ID",
+		Use:     "show ID | -e ENVIRONMENT",
 		Short:   "Show one deployment: its state, nodes, approvals, errors and history",
 		Example: "  honua deployment show production-20261121-143022",
-		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			found, err := s.deployment(cmd.Context(), args[0], read.consistency())
+			id, err := s.chosenID(cmd.Context(), choice, args, read)
+			if err != nil {
+				return err
+			}
+			found, err := s.deployment(cmd.Context(), id, read.consistency())
 			if err != nil {
 				return err
 			}
@@ -40,6 +44,7 @@ func newDeploymentShowCommand(s *session) *cobra.Command {
 			})
 		},
 	}
+	choice.register(command)
 	read.register(command.Flags())
 	return command
 }
@@ -92,7 +97,7 @@ func (s *session) deploymentDetails(w io.Writer, d view.Deployment) {
 		pair(w, "Activation", number(d.ActivationIndex))
 	}
 	pair(w, "Waits for", safe(strings.TrimPrefix(d.WaitingFor, "waits for ")))
-	if d.BeginsByItself() {
+	if d.BeginsByItself() && !d.AtClosedGate() {
 		pair(w, "Begins", orElse(utc(d.MayBeginAt), "as soon as it can")+" by itself; to stop it: honua deployment cancel "+d.ID+" --reason WHY")
 	}
 	pair(w, "Superseded by", d.SupersededBy)
@@ -100,6 +105,7 @@ func (s *session) deploymentDetails(w io.Writer, d view.Deployment) {
 	signature(w, d)
 	contributors(w, d)
 	rewritten(w, d)
+	beforeApproval(w, d)
 	approvals(w, d)
 	failure(w, d)
 	for _, warning := range d.Warnings {
@@ -144,6 +150,19 @@ func rewritten(w io.Writer, d view.Deployment) {
 	pair(w, "Rewritten", "the branch went from "+d.PreviousCommit+" to "+d.Commit)
 	for _, lost := range d.RewrittenAway {
 		pair(w, "Lost", lost)
+	}
+}
+
+// beforeApproval prints what an approver has to know beside the plan and its warnings.
+func beforeApproval(w io.Writer, d view.Deployment) {
+	pair(w, "Plan", d.PlanID)
+	pair(w, "Asked again", safe(d.AskedAgain))
+	if g := d.Gate; g != nil {
+		if g.WaitingFor != d.WaitingFor {
+			pair(w, "Gate", safe(g.WaitingFor))
+		}
+		pair(w, "Tried there", strings.Join(g.Tried, ", "))
+		pair(w, "Replaced by", strings.Join(g.ReplacedBy, ", "))
 	}
 }
 

@@ -20,8 +20,9 @@ func newEnvironmentWaitCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "wait ENVIRONMENT --commit SHA",
 		Short: "Wait until an environment serves the files of a commit",
-		Long: `Wait until an environment serves the files of a commit: the commit is deployed, or its files are the same as
-those that are deployed. The exit code is 1 if the deployment fails, and 3 if --timeout is over before.`,
+		Long: `Wait until an environment serves the files of a commit: the commit is deployed, its files are the same as
+those that are deployed, or a later commit has brought its change.
+The exit code is 1 if the deployment fails, and 3 if --timeout is over before.`,
 		Example: "  honua environment wait production --commit $(git rev-parse HEAD) --timeout 2m",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -56,6 +57,9 @@ func (s *session) waitFor(ctx context.Context, name, commit string) error {
 	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))
 	if err := s.watched(ctx, err, state); err != nil {
 		return err
+	}
+	if commit = strings.ToLower(commit); !strings.HasPrefix(last.GetDeployedCommit(), commit) && !strings.HasPrefix(last.GetSyncedCommit(), commit) {
+		state += ", a later commit that includes " + view.Short(commit)
 	}
 	return s.print(view.NewEnvironment(last), func(w io.Writer) error {
 		_, err := fmt.Fprintln(w, state)

@@ -48,6 +48,11 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 	case latest != "" && (latest == e.GetDeployedCommit() || latest == e.GetSyncedCommit()):
 		return syncDone, e.GetName() + " serves " + view.Short(latest)
 	}
+	for _, d := range e.GetWaiting() { // a rollback may have moved since
+		if d.GetDigest() == e.GetLatestDigest() {
+			current = d
+		}
+	}
 	if latest != "" && (current.GetCommit() == latest || e.GetLatestDigest() != "" && current.GetDigest() == e.GetLatestDigest()) {
 		if result, text := currentOutcome(e, current); result != syncRunning {
 			return result, text
@@ -80,7 +85,10 @@ func currentOutcome(e *pb.Environment, current *pb.Deployment) (syncResult, stri
 }
 
 // waits reports whether a deployment is Pending for a reason that can last, such as a window or a pause.
-func waits(d *pb.Deployment) bool { return d.GetWaitingCode() != "" && d.GetWaitingCode() != "turn" }
+func waits(d *pb.Deployment) bool {
+	code := d.GetWaitingCode()
+	return code != "" && code != "turn" && code != "stale_plan"
+}
 
 func lastMessage(d *pb.Deployment) string {
 	history := d.GetStateHistory()

@@ -22,6 +22,8 @@ type session struct {
 	env      func(string) string
 	// live is set if err is a terminal, on which progress may be redrawn.
 	live bool
+	// interactive is set if in is a terminal, at which somebody can answer.
+	interactive bool
 	// colour is set if out is a terminal, and colours are not turned off.
 	colour bool
 	flags  globalFlags
@@ -35,7 +37,7 @@ type session struct {
 func newSession(in io.Reader, out, err io.Writer, env func(string) string) *session {
 	dumb := env("TERM") == "dumb"
 	return &session{
-		in: in, out: out, err: err, env: env,
+		in: in, out: out, err: err, env: env, interactive: isTerminal(in),
 		live:   isTerminal(err) && !dumb,
 		colour: isTerminal(out) && !dumb && env("NO_COLOR") == "",
 	}

@@ -112,6 +112,7 @@ func (s *session) printOverview(w io.Writer, o overview) error {
 		fmt.Fprintf(w, "  %s  %s  %s  risk %s, %d of %d approvals, expires %s\n    honua deployment plan -e %s · honua deployment approve %s\n",
 			d.ID, view.Short(d.Commit), clip(view.FirstLine(d.Message), 50), d.Risk, len(d.Approvals), d.RequiredApprovers,
 			utc(d.ApprovalExpiresAt), d.Environment, d.ID)
+		decisionNotes(w, d)
 		for _, person := range unidentified(d) {
 			fmt.Fprintf(w, "    %s\n", person)
 		}
@@ -121,6 +122,7 @@ func (s *session) printOverview(w io.Writer, o overview) error {
 	}
 	for _, d := range o.BeginsByItself {
 		scheduled(w, d)
+		decisionNotes(w, d)
 	}
 	if len(o.Attention) > 0 {
 		fmt.Fprintln(w, "\nNeeds attention:")
@@ -129,6 +131,18 @@ func (s *session) printOverview(w io.Writer, o overview) error {
 		fmt.Fprintf(w, "  ! %s\n", safe(line))
 	}
 	return nil
+}
+
+// decisionNotes prints why people are asked again about a deployment, and what its gate does not vouch for.
+func decisionNotes(w io.Writer, d view.Deployment) {
+	if d.AskedAgain != "" {
+		fmt.Fprintf(w, "    asked again: %s\n", safe(d.AskedAgain))
+	}
+	if d.Gate != nil {
+		for _, warning := range d.Gate.Warnings {
+			fmt.Fprintf(w, "    %s\n", safe(warning))
+		}
+	}
 }
 
 // scheduled prints a deployment that begins by itself, with the time and the way to stop it.

@@ -62,6 +62,7 @@ func compose(console string, events []*fsm.Event) message {
 	}
 	switch e.Kind {
 	case fsm.EventApproval, fsm.EventReminder: // the text of why has the reason
+		m.add("Asked again", e.AskedAgain)
 	case fsm.EventCompleted:
 		m.add("Approved by", e.Reason)
 	case fsm.EventSuperseded:
@@ -169,6 +170,7 @@ var approvalReasons = map[string]string{
 	fsm.ReasonRisk:          "The change can break clients.",
 	fsm.ReasonRewritten:     "The branch was rewritten.",
 	fsm.ReasonAfterRollback: "It is the first change after a rollback.",
+	fsm.ReasonAfterReplaced: "The environment that it waited for has replaced this change: better wait for the newer commit.",
 }
 
 func why(e *fsm.Event) string {

@@ -41,6 +41,8 @@ type webhookData struct {
 	RequiredApprovers uint32     `json:"requiredApprovers"`
 	Until             *time.Time `json:"until"`
 	RollbackTo        string     `json:"rollbackTo"`
+	// AskedAgain says why earlier approvals do not count any more.
+	AskedAgain string `json:"askedAgain,omitempty"`
 	// Earlier is an approved deployment that begins by itself before this one.
 	Earlier *webhookEarlier `json:"earlier,omitempty"`
 	Dropped uint64          `json:"dropped,omitempty"`
@@ -67,7 +69,7 @@ func (s *sender) postWebhook(ctx context.Context, to *fsm.Notification, m *messa
 		if e.Kind == fsm.EventCompleted {
 			data.Reason, data.ApprovedBy = "", e.Reason
 		}
-		data.Until = known(e.Until)
+		data.Until, data.AskedAgain = known(e.Until), e.AskedAgain
 		if e.EarlierID != "" {
 			data.Earlier = &webhookEarlier{DeploymentID: e.EarlierID, Message: e.EarlierSummary, BeginsAt: known(e.EarlierBegins)}
 		}

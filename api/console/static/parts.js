@@ -129,14 +129,14 @@ function explain(error) {
 // action returns a button for a change. Without the role there is no button; without a leader it is disabled and says
 // why. With reason, the person must first enter a text. fields returns what else is asked for. request returns the body
 // of the request.
-export function action({ label, name, role, environment, service, method, request, done, reason, kind = '', confirm, fields = () => [], title: heading = label, submit }) {
+export function action({ label, name, role, environment, service, method, request, done, reason, kind = '', confirm, fields = () => [], title: heading = label, submit, opened }) {
   if (role && !may(role, environment)) return null;
   const able = stands();
   const begin = async (event) => {
     if (event.detail > 1) return; // ignore the second click of a double click: another button may be there by now
     const button = event.currentTarget;
     const asked = [...fields(), ...(reason || confirm ? nameField() : [])];
-    const answers = reason || confirm || asked.length ? await ask({ label: heading, submit, reason, confirm, fields: asked }) : {};
+    const answers = reason || confirm || asked.length ? await ask({ label: heading, submit, reason, confirm, fields: asked, opened }) : {};
     if (!answers) return;
     if (answers.actor) localStorage.setItem('actor', answers.actor.trim());
     await perform({ button, label: heading, service, method, request: request(answers), done });
@@ -157,6 +157,7 @@ async function perform({ button, label, service, method, request, done }) {
       notice ??= say('The node did not answer; asking again what came of it …', 'wait');
     });
     say(typeof done === 'function' ? done(answer) : done || `${label}: done.`);
+    for (const warning of answer.warnings || []) say(warning, 'bad');
   } catch (error) {
     say(`${label}: ${explain(error)}`, 'bad');
   } finally {
@@ -183,7 +184,7 @@ function actor(method) {
 }
 
 // ask opens a dialog and returns what was entered, or null.
-function ask({ label, submit = label, reason, confirm, fields = [] }) {
+function ask({ label, submit = label, reason, confirm, fields = [], opened }) {
   const place = document.getElementById('dialog');
   return new Promise((settle) => {
     const form = h('form', { method: 'dialog' },
@@ -205,6 +206,7 @@ function ask({ label, submit = label, reason, confirm, fields = [] }) {
     show(place);
     place.append(dialog);
     dialog.showModal();
+    opened?.(form);
     // The text comes first: letters that are typed into a list choose another entry.
     (form.querySelector('textarea') || form.querySelector('input') || form.querySelector('select'))?.focus();
   });

@@ -52,8 +52,35 @@ type Deployment struct {
 	Imported       bool         `json:"imported"`
 	Nodes          []Progress   `json:"nodes"`
 	StateHistory   []Transition `json:"stateHistory"`
+	// PlanID and the fields below it are there while the deployment waits.
+	PlanID     string `json:"planId,omitempty"`
+	PlanStale  bool   `json:"planStale,omitempty"`
+	AskedAgain string `json:"askedAgain,omitempty"`
+	Gate       *Gate  `json:"gate,omitempty"`
 	// Warnings are from the checks of the configuration. Only `deployment show` has them.
 	Warnings []string `json:"warnings,omitempty"`
+}
+
+// Gate says what the environment at a gate has made of the changes of a deployment.
+type Gate struct {
+	Environment string   `json:"environment"`
+	Tried       []string `json:"tried"`
+	Untried     []string `json:"untried"`
+	Replaced    []string `json:"replaced"`
+	Rejected    []string `json:"rejected"`
+	ReplacedBy  []string `json:"replacedBy"`
+	WaitingFor  string   `json:"waitingFor"`
+	Warnings    []string `json:"warnings"`
+}
+
+func newGate(g *pb.GateStatus) *Gate {
+	if g == nil {
+		return nil
+	}
+	return &Gate{
+		Environment: g.GetEnvironment(), Tried: texts(g.GetTried()), Untried: texts(g.GetUntried()), Replaced: texts(g.GetReplaced()),
+		Rejected: texts(g.GetRejected()), ReplacedBy: texts(g.GetReplacedBy()), WaitingFor: g.GetWaitingFor(), Warnings: texts(g.GetWarnings()),
+	}
 }
 
 // Signature is the result of checking the commits' signatures.
@@ -136,6 +163,7 @@ func NewDeployment(d *pb.Deployment) Deployment {
 		ContributorsUnknown: d.GetContributorsUnknown(), Signature: newSignature(d.GetSignature()),
 		SupersededBy: d.GetSupersededBy(), RolledBackTo: d.GetRolledBackTo(), Imported: d.GetImported(),
 		Nodes: each(d.GetNodes(), newProgress), StateHistory: each(d.GetStateHistory(), newTransition),
+		PlanID: d.GetPlanId(), PlanStale: d.GetPlanStale(), AskedAgain: d.GetAskedAgain(), Gate: newGate(d.GetGate()),
 	}
 }
 

@@ -5,6 +5,7 @@ import { call } from '../api.js';
 import { live, may, stands } from '../live.js';
 import { commit, change, failed, learn, loaded, riskBadge, section, stateBadge, title } from '../parts.js';
 import { approved, remarked, remarks, seen } from './deployment.js';
+import { planKey } from './gate.js';
 import { risks } from './overview.js';
 import { sameChanges, summary, whatChanges } from './plan.js';
 import { count, riskOf, short, stateOf } from '../text.js';
@@ -20,10 +21,11 @@ export function page([id], redraw) {
       if (!all.length) return failed({ message: `No deployment of ${short(id)} is known here.`, status: 404 });
       // A deployment whose checks failed has no plan. The riskiest come first.
       const planned = all.filter((d) => d.risk).sort((a, b) => risks.indexOf(b.risk) - risks.indexOf(a.risk));
-      const key = planned.map((d) => `${d.id} ${d.digest}`).join();
+      const key = planned.map((d) => `${d.id} ${d.digest} ${planKey(d)}`).join();
       const plans = read(key, () => Promise.all(planned.map((d) => call('DeploymentService', 'PlanDeployment', { id: d.id, includeFiles: true }).then(learn))), redraw);
       const waiting = all.filter((d) => stateOf(d) === 'AwaitingApproval');
-      const mine = waiting.filter((d) => may('approver', d.environment));
+      const mine = waiting.filter((d) => may('approver', d.environment))
+        .flatMap((d) => (plans.value || []).filter((shown) => shown.deployment.id === d.id).map((shown) => ({ ...d, planId: shown.deployment.planId })));
       return [
         h('div.top', { 'data-key': 'top' }, h('div.heading', h('h1', title(planned[0] || all[0]))), h('p.soft', commit(id), all[0].author && ` by ${all[0].author}`, `, in ${count(all.length, 'environment')}.`)),
         h('section.gates', { 'data-key': 'gates', class: waiting.length ? 'tone-wait' : 'tone-good', 'aria-label': 'Progress' },

@@ -6,6 +6,7 @@ import { action, badge, cause, commit, facts, failed, learn, loaded, newest, pau
 import { begins, cancel, earlier, entry, scheduled } from '../scheduled.js';
 import { needsCommit } from '../standing.js';
 import { told } from './audit.js';
+import { beforeApproval, planKey } from './gate.js';
 import { Maps } from './maps.js';
 import { nextDecision } from './overview.js';
 import { whatChanges } from './plan.js';
@@ -17,13 +18,15 @@ const reasons = {
   risk: 'The policy asks for an approval of such a risk.',
   force_push: 'The history of the branch was rewritten, and the deployed commit is not part of it any more: this needs an approval.',
   after_rollback: 'The environment was rolled back before: this needs an approval.',
+  after_replaced: 'The environment that it waited for replaced this change before the time was over. Better wait for the newer commit.',
   rollback: 'The policy of this environment asks for an approval of rollbacks.',
 };
 
 export function page([id], redraw) {
   const read = loaded();
   const readAudit = loaded();
-  const maps = new Maps(id, redraw);
+  let maps = new Maps(id, redraw);
+  let base; // the version with which the maps compare
   let news = 0; // how many events this deployment had since the page was opened
   const heard = ({ detail }) => { if (detail.deployment?.id === id) news++; };
   addEventListener('deployment', heard);
@@ -38,7 +41,7 @@ export function page([id], redraw) {
     },
     draw() {
       const d = live.deployments.get(id) || this.known;
-      const first = read(`${id} ${d?.attempts || 0} ${d?.commit || ''}`, planned, redraw);
+      const first = read(`${id} ${d?.attempts || 0} ${d?.commit || ''} ${planKey(d)}`, planned, redraw);
       const now = d || first.value?.deployment;
       this.known = now;
       if (first.error && !now) return failed(first.error);
@@ -47,9 +50,14 @@ export function page([id], redraw) {
       const records = (audit.value?.records || []).filter((r) => r.object === id);
       const active = live.environments.get(now.environment);
       const before = earlier(now);
+      if (base && base !== first.value?.replaces?.digest) {
+        maps.close();
+        maps = new Maps(id, redraw);
+      }
+      base = first.value?.replaces?.digest;
       return [
         head(now, first.value),
-        progress(now),
+        progress({ ...now, planId: first.value?.deployment?.planId, warnings: first.value?.plan?.warnings }), // an approval names the plan that is shown
         before.length > 0 && section('Begins by itself before this one', before.map(entry)),
         first.value?.plan && now.risk ? whatChanges(first.value, { active: active && first.value.replaces?.digest === active.activeDigest, map: maps.draw(now, first.value), others: promotions(now) }) : maps.draw(now, first.value),
         details(now),
@@ -119,6 +127,7 @@ function progress(d) {
     approvals.length > 0 && h('p.soft', { 'data-key': 'approvals' }, 'Approved by ', approvals.map((a, i) => [i ? ', ' : '', h('strong', a.approver), a.comment && ` (${a.comment})`]), '. ',
       asked && 'Somebody else has to approve, too.'),
     scheduled(d) && h('p.soft', { 'data-key': 'begins' }, begins(d)),
+    beforeApproval(d),
     buttons(d, asked),
     problems(d),
     nodes(d));
@@ -133,7 +142,7 @@ function promotions(d) {
 }
 
 // seen names what the person saw, so that nothing else is approved.
-export const seen = (d) => ({ id: d.id, expectedCommit: d.commit, expectedDigest: d.digest, expectedPolicyDigest: d.policyDigest });
+export const seen = (d) => ({ id: d.id, expectedCommit: d.commit, expectedDigest: d.digest, expectedPolicyDigest: d.policyDigest, expectedPlanId: d.planId });
 
 // approved says what came of an approval: others may have to approve too, and the same person does not count twice.
 export function approved(before, after) {

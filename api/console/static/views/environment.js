@@ -8,6 +8,7 @@ import { final, ofNewest, onItsWay, outageNotice, standing, whyHeld } from '../s
 import { count, moment, number, short, span, word } from '../text.js';
 import { deploymentTable, pager } from './deployments.js';
 import { catalog, layerLink } from './layers.js';
+import { showRollbackPlan, undone } from './rollback.js';
 
 export function page([name], redraw) {
   const history = pager('EnvironmentService', 'ListActivations', { environment: name }, 'activations', redraw);
@@ -62,6 +63,7 @@ function notices(e) {
     e.pollError && h('p.notice.tone-bad', { 'data-key': 'poll' }, e.pollError),
     e.transfer && h('p.notice.tone-wait', { 'data-key': 'transfer' }, transferText(e.transfer)),
     e.dataWarnings?.length > 0 && h('div.notice.tone-wait', { 'data-key': 'data' }, e.dataWarnings.map((text) => h('p', text))),
+    e.feedsNotice && h('p.notice.tone-wait', { 'data-key': 'feeds' }, e.feedsNotice),
     list('corrected', 'Needs a new commit:', corrected),
     list('holds', 'Not deployed again until somebody retries it:', retried),
   ].filter(Boolean);
@@ -72,10 +74,14 @@ function notices(e) {
 function rollBack(e, activations, known, { label, name, kind, to }) {
   const current = activations[0];
   const targets = [...new Map(activations.filter((a) => a.deploymentId && a.digest !== current?.digest).map((a) => [a.deploymentId, a])).values()];
-  const what = (a) => [short(a.commit), known.has(a.deploymentId) && title(known.get(a.deploymentId)).slice(0, 60), `served since ${moment(a.at)}`].filter(Boolean).join(', ');
+  const rolledBack = undone(activations);
+  const proposed = to || targets.find((a) => !rolledBack.has(a.digest) && !e.holds?.some((hold) => hold.digest === a.digest))?.deploymentId;
+  const none = proposed ? [] : [{ value: '', label: 'Choose a version' }];
+  const what = (a) => [rolledBack.has(a.digest) && 'was rolled back', short(a.commit), known.has(a.deploymentId) && title(known.get(a.deploymentId)).slice(0, 60), `served since ${moment(a.at)}`].filter(Boolean).join(', ');
   return targets.length > 0 && action({
     label, name, kind, title: `Roll back ${e.name}`, submit: 'Roll back', environment: e.name, service: 'DeploymentService', role: 'approver', reason: 'required', method: 'RollbackDeployment',
-    fields: () => [{ name: 'to', label: 'To what was served', value: to, options: targets.slice(0, 50).map((a) => ({ value: a.deploymentId, label: what(a) })) }],
+    fields: () => [{ name: 'to', label: 'To what was served', value: proposed, options: [...none, ...targets.map((a) => ({ value: a.deploymentId, label: what(a) }))] }],
+    opened: (form) => showRollbackPlan(e.name, form),
     request: ({ reason, to: toId }) => ({ environment: e.name, toId, reason }), done: 'The rollback begins.',
   });
 }

@@ -87,7 +87,7 @@ export const nextDecision = (but) => decisions().flatMap(({ list }) => list).fin
 // planOf loads the plan of a deployment once, to say what it does and which commits it brings.
 const plans = new Map();
 function planOf(d) {
-  const key = `${d.id} ${d.digest}`;
+  const key = `${d.id} ${d.digest} ${d.planId}`;
   if (!plans.has(key)) {
     plans.set(key, null);
     call('DeploymentService', 'PlanDeployment', { id: d.id }).then((answer) => { plans.set(key, learn(answer)); changed(); }, () => setTimeout(() => plans.delete(key), 5000));

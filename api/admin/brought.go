@@ -1,0 +1,55 @@
+package admin
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// broughtBy returns the deployment with which a commit came into the version that an environment serves, or nil if it did
+// not, or if the history does not tell. prefix is the beginning of the commit's id.
+func broughtBy(state *fsm.State, env *fsm.Environment, prefix string) *fsm.Deployment {
+	if env.Active == nil || prefix == "" {
+		return nil
+	}
+	is := func(commit string) bool { return strings.HasPrefix(commit, strings.ToLower(prefix)) }
+	for d := state.Deployment(env.Active.DeploymentID); d != nil; {
+		plan, _ := storedPlan(d) // without it, only the deployment's own commit is known
+		if is(d.Commit) || slices.ContainsFunc(plan.Commits, func(c catalog.PlannedCommit) bool { return is(c.Commit) }) {
+			return d
+		}
+		if (d.PreviousCommit == "" || len(plan.Commits) == maxCommits) && overtook(state, d, is) {
+			return d
+		}
+		base := baseOf(state, d)
+		if base == nil || d.Rewritten && (len(d.RewrittenAway)%maxCommits == 0 || slices.ContainsFunc(d.RewrittenAway, is)) {
+			return nil // the commit was lost, or the list of what was lost is missing or cut
+		}
+		earlier := state.Deployment(base.DeploymentID)
+		switch {
+		case earlier == nil || earlier.Ordinal >= d.Ordinal: // an older commit was retried
+			return nil
+		case is(d.PreviousCommit):
+			return earlier
+		}
+		d = earlier
+	}
+	return nil
+}
+
+// overtook reports whether a deployment superseded that of a commit, directly or not. It stands in for a list of commits
+// that is missing or cut.
+func overtook(state *fsm.State, d *fsm.Deployment, is func(commit string) bool) bool {
+	successors := []string{d.ID}
+	for older := range state.DeploymentsBefore(d.Environment, d.Ordinal) {
+		if slices.Contains(successors, older.SupersededBy) {
+			if is(older.Commit) {
+				return true
+			}
+			successors = append(successors, older.ID)
+		}
+	}
+	return false
+}

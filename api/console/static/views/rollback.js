@@ -1,0 +1,52 @@
+// @ts-check
+// The plan in the dialog of a rollback.
+
+import { h, show } from '../dom.js';
+import { call } from '../api.js';
+import { riskBadge } from '../parts.js';
+import { riskOf } from '../text.js';
+import { changesOf, line } from './plan.js';
+
+/** @typedef {{kind: string, digest: string}} Activation */
+
+/**
+ * Returns the digests of the versions that a rollback undid, and that were not served since.
+ * @param {Activation[]} activations the newest first
+ */
+export function undone(activations) {
+  /** @type {Map<string, boolean>} */
+  const versions = new Map();
+  let backTo = '';
+  for (const { kind, digest } of activations) {
+    if (backTo === digest) backTo = '';
+    if (!versions.has(digest)) versions.set(digest, backTo !== '');
+    if (!backTo && kind === 'rollback') backTo = digest;
+  }
+  return new Set([...versions.keys()].filter((digest) => versions.get(digest)));
+}
+
+/**
+ * Shows below the list of targets what the chosen one changes. Nobody has to wait for that: it may be an emergency.
+ * @param {string} environment
+ * @param {HTMLFormElement} form
+ */
+export function showRollbackPlan(environment, form) {
+  const targets = form.querySelector('select');
+  if (!targets) return;
+  const place = h('div', { 'aria-live': 'polite' });
+  const read = async () => {
+    const id = targets.value;
+    show(place, id && h('p.soft', 'Reading the plan …'));
+    if (!id) return;
+    const shown = await call('DeploymentService', 'PlanDeployment', { environment, id, rollback: true }).then((answer) => [
+      h('p', 'What changes: ', riskBadge(riskOf(answer.plan.risk))),
+      (answer.plan.warnings || []).map((/** @type {string} */ text) => h('p.notice.tone-wait', text)),
+      h('ul.changes', changesOf(answer).map(line)),
+    ], (error) => h('p.notice.tone-bad', error.message));
+    if (targets.value === id) show(place, shown);
+  };
+  targets.required = true;
+  targets.onchange = read;
+  targets.parentElement?.after(place);
+  read();
+}
