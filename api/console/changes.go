@@ -20,7 +20,7 @@ const changesWithin = 20 * time.Second
 // changes answers which features of a layer a deployment changes in a part of the map, as GeoJSON. The rules of the preview
 // say who may see it, and which data sources are open.
 func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
-	found := h.previewOf(w, r)
+	found := h.previewOf(w, r, r.PathValue("deployment"))
 	if found == nil {
 		return
 	}
@@ -34,39 +34,38 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 	}
 	next, release, ok := found.Current("")
 	if !ok {
-		fail(w, http.StatusConflict, "This preview has just ended: try again.")
+		fail(w, http.StatusConflict, previewEnded)
 		return
 	}
 	defer release()
+	base, ok := h.baseOf(w, r, next.Environment())
+	if !ok {
+		return
+	}
+	defer base.release()
 	id := r.PathValue("layer")
-	for _, closed := range found.withheld {
+	for _, closed := range slices.Concat(found.withheld, base.withheld) {
 		if slices.Contains(closed.Layers, id) {
 			fail(w, http.StatusConflict, "The data source "+closed.DataSource+" is not open for this preview.")
 			return
 		}
 	}
+	before := base.layer(id)
 	after, _ := next.Layer(id)
-	var before *registry.Layer
-	if current, release, ok := h.config.Catalogs.Current(next.Environment()); ok {
-		defer release()
-		before, _ = current.Layer(id)
-	}
 	if before == nil && after == nil {
 		fail(w, http.StatusNotFound, "There is no layer "+quoted(id)+".")
 		return
 	}
-	maxFeatures := compare.InFile
+	options := compare.Options{Box: box, Limit: compare.InIndex, Edited: r.URL.Query().Get("edited") == "true", Column: r.URL.Query().Get("column")}
 	if needed := readingOf(before, after); needed != nil {
-		maxFeatures = needed.Most
+		options.Limit = needed.Most
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changesWithin)
 	defer cancel()
-	differences, err := compare.Layers(ctx, before, after, box, maxFeatures)
+	differences, err := h.compare(ctx, before, after, options)
 	switch {
 	case errors.Is(err, compare.ErrMany):
 		answer(w, http.StatusOK, collection{Type: "FeatureCollection", Features: []json.RawMessage{}, Note: "There are too many features here to compare: zoom in."})
-	case errors.Is(err, compare.ErrIDs):
-		fail(w, http.StatusUnprocessableEntity, "The differences cannot be shown: "+err.Error()+".")
 	case r.Context().Err() != nil: // nobody waits any more
 	case ctx.Err() != nil:
 		fail(w, http.StatusServiceUnavailable, "The comparison takes too long: zoom in.")
@@ -76,6 +75,54 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 	default:
 		answer(w, http.StatusOK, collectionOf(differences))
 	}
+}
+
+// compare runs one comparison at a time, because each may need much memory.
+func (h *Handler) compare(ctx context.Context, before, after *registry.Layer, options compare.Options) (compare.Differences, error) {
+	select {
+	case h.comparing <- struct{}{}:
+		defer func() { <-h.comparing }()
+		return compare.Find(ctx, before, after, options)
+	case <-ctx.Done():
+		return compare.Differences{}, ctx.Err()
+	}
+}
+
+const previewEnded = "This preview has just ended: try again."
+
+// base is the version with which a preview is compared. Its catalog is nil if there is none.
+type base struct {
+	catalog  *registry.Catalog
+	withheld []registry.Withheld
+	release  func()
+}
+
+func (b base) layer(id string) (layer *registry.Layer) {
+	if b.catalog != nil {
+		layer, _ = b.catalog.Layer(id)
+	}
+	return layer
+}
+
+// baseOf returns the deployment that the parameter against names, by the rules of its own preview, or else what the
+// environment serves. If it fails, it has answered with the reason.
+func (h *Handler) baseOf(w http.ResponseWriter, r *http.Request, environment string) (b base, ok bool) {
+	id := r.URL.Query().Get("against")
+	if id == "" {
+		if b.catalog, b.release, ok = h.config.Catalogs.Current(environment); !ok {
+			b = base{release: func() {}}
+		}
+		return b, true
+	}
+	other := h.previewOf(w, r, id)
+	if other == nil {
+		return b, false
+	}
+	b.withheld = other.withheld
+	if b.catalog, b.release, ok = other.Current(""); !ok {
+		fail(w, http.StatusConflict, previewEnded)
+	}
+	return b, ok
 }
 
 // reading is what a comparison reads from databases and other tables.
@@ -107,18 +154,30 @@ type collection struct {
 	// Numbers says of each kind of change how many features there are. If there are too many for one answer, Features has some of
 	// each kind and in each place.
 	Numbers map[string]int `json:"numbers,omitempty"`
+	// Columns, Rewritten and NameColumn are those of compare.Differences.
+	Columns    map[string]int `json:"columns,omitempty"`
+	Rewritten  []string       `json:"rewritten,omitempty"`
+	NameColumn string         `json:"nameColumn,omitempty"`
 	// Note says why there are none, although some may change.
 	Note string `json:"note,omitempty"`
 }
 
 func collectionOf(differences compare.Differences) collection {
-	c := collection{Type: "FeatureCollection", Features: make([]json.RawMessage, 0, len(differences.Features)), Numbers: differences.Numbers}
+	c := collection{
+		Type: "FeatureCollection", Features: make([]json.RawMessage, 0, len(differences.Features)), Numbers: differences.Numbers,
+		Columns: differences.Columns, Rewritten: differences.Rewritten, NameColumn: differences.NameColumn,
+	}
 	for _, d := range differences.Features {
-		feature := append(bytes.TrimSuffix(bytes.TrimSpace(d.Feature), []byte("}")), `,"change":"`+d.Change+`"`...)
-		if d.Before != nil {
-			feature = append(append(feature, `,"before":`...), d.Before...)
+		members, err := json.Marshal(struct {
+			Change   string            `json:"change"`
+			Before   json.RawMessage   `json:"before,omitempty"`
+			Columns  []string          `json:"columns,omitempty"`
+			Movement *compare.Movement `json:"movement,omitempty"`
+		}{d.Change, d.Before, d.Columns, d.Movement})
+		if err != nil { // coordinates that are too large to measure
+			members = []byte(`{"change":"` + d.Change + `"}`)
 		}
-		c.Features = append(c.Features, append(feature, '}'))
+		c.Features = append(c.Features, slices.Concat(bytes.TrimSuffix(d.Feature, []byte("}")), []byte(","), members[1:]))
 	}
 	return c
 }

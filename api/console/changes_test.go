@@ -52,13 +52,15 @@ func TestChangesOfALayer(t *testing.T) {
 		status    int
 		want      string
 	}{
-		{ada, "wells", http.StatusOK, `"change":"changed","before":{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[2,47]},"properties":{"depth":20}}}],"numbers":{"added":0,"changed":1,"moved":0,"removed":0}}`},
-		{ada, "wells?bbox=0,40,1.5,50", http.StatusOK, `{"type":"FeatureCollection","features":[],"numbers":{"added":0,"changed":0,"moved":0,"removed":0}}`},
+		{ada, "wells", http.StatusOK, `"change":"changed","before":{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[2,47]},"properties":{"depth":20}},"columns":["depth"]}],"numbers":{"added":0,"changed":1,"moved":0,"removed":0},"columns":{"depth":1}}`},
+		{ada, "wells?bbox=0,40,1.5,50", http.StatusOK, `{"type":"FeatureCollection","features":[],"numbers":{"added":0,"changed":0,"moved":0,"removed":0}`},
 		{ada, "wells?bbox=0,40", http.StatusBadRequest, "bbox"},
 		{lou, "wells", http.StatusForbidden, "approver"},
 		{ada, "roads", http.StatusConflict, "foreign is not open"},
 		{ada, "lakes", http.StatusNotFound, "no layer"},
-		{ada, "nameless", http.StatusUnprocessableEntity, "no id of their own"},
+		{ada, "nameless", http.StatusOK, `"features":[]`},
+		{ada, "wells?column=owner", http.StatusOK, `"features":[]`},
+		{ada, "wells?against=" + s.cluster.Create("production", "the same wells"), http.StatusOK, `"features":[]`},
 	} {
 		status, answer, _ := s.ask("GET", changes+test.path, "", "Authorization", test.who)
 		if status != test.status || !strings.Contains(answer, test.want) {
@@ -70,6 +72,22 @@ func TestChangesOfALayer(t *testing.T) {
 		}
 		if strings.Contains(answer, "owner") {
 			t.Errorf("a hidden column is in %s", answer)
+		}
+	}
+}
+
+// The version with which a preview is compared needs the role in its own environment.
+func TestChangesAgainstAnotherEnvironment(t *testing.T) {
+	b := newBuilder(t)
+	s := newSite(t, func(c *Config) { c.Preview, c.PreviewRole = b, admin.Viewer })
+	own, foreign := s.cluster.Create("production", "wells"), s.cluster.Create("development", "wells")
+	for _, path := range []string{"", "/changes/lakes"} {
+		for who, refused := range map[string]bool{ada: false, lou: true} {
+			_, alone, _ := s.ask("GET", "/ui/preview/"+own+path+"?against="+own, "", "Authorization", who)
+			status, answer, _ := s.ask("GET", "/ui/preview/"+own+path+"?against="+foreign, "", "Authorization", who)
+			if (answer != alone) != refused || refused && status < http.StatusBadRequest {
+				t.Errorf("%s at %q: %d %s", who, path, status, answer)
+			}
 		}
 	}
 }

@@ -13,12 +13,13 @@ import (
 
 // Handler answers everything under /ui/.
 type Handler struct {
-	config   Config
-	routes   http.Handler
-	policy   string // the Content-Security-Policy of every response
-	hosts    map[string]bool
-	previews previewCache
-	statuses statusCache
+	config    Config
+	routes    http.Handler
+	policy    string // the Content-Security-Policy of every response
+	hosts     map[string]bool
+	previews  previewCache
+	comparing chan struct{} // see compare
+	statuses  statusCache
 }
 
 // New returns a handler, or an error that wraps ErrConfig. Mount it at /ui/.
@@ -26,7 +27,7 @@ func New(config Config) (*Handler, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
-	h := &Handler{config: config, policy: contentPolicy(config.BaseMap.URL), hosts: map[string]bool{}}
+	h := &Handler{comparing: make(chan struct{}, 1), config: config, policy: contentPolicy(config.BaseMap.URL), hosts: map[string]bool{}}
 	for _, name := range config.Hosts {
 		h.hosts[strings.ToLower(name)] = true
 	}

@@ -1,8 +1,8 @@
-// Package compare finds out how the features of a layer change: which ones are added, removed, moved or changed.
+// Package compare finds out what readers of a layer gain and lose: features and columns.
 //
-// A Comparer compares files of the repository for the plan of a deployment. The files are not trusted, so a child process
-// with limits on memory and time reads them, as streams: only the ids of the features and their fingerprints are in memory.
-// Layers compares what two catalogs serve in a part of the map, for the console.
+// A Comparer checks and compares the files of the repository for the plan of a deployment. Find returns the features that
+// differ, for the console's map. Both read the indexes from which the layers are served, and pair features in the same way.
 //
-// Rows and columns that a layer hides never count. A property is compared only if the layer shows it both before and after.
+// Rows and columns that a layer hides never count. A value is compared only if the layer shows its column both before and
+// after.
 package compare

@@ -48,7 +48,7 @@ func served(t *testing.T, layer catalog.Layer, content string) *registry.Layer {
 func TestLayers(t *testing.T) {
 	lime := `"kind":"lime"`
 	before := collection(tree(1, 7, lime), tree(2, 8, lime), tree(3, 9, lime+`,"secret":"old"`), tree(4, 10, lime), tree(5, 50, lime), tree(6, 11, lime))
-	after := collection(tree(7, 7, lime), tree(2, 8, lime), tree(3, 9, `"kind":"oak","secret":"new"`), tree(4, 12, lime), tree(5, 8, lime), tree(6, 60, lime))
+	after := collection(tree(7, 6, `"kind":"elm"`), tree(2, 8, lime), tree(3, 9, `"kind":"oak","secret":"new"`), tree(4, 12, lime), tree(5, 8.5, lime), tree(6, 60, lime))
 	kind := []catalog.Property{{Name: "kind", Type: "string"}}
 	here := &registry.BBox{MinX: 0, MinY: 40, MaxX: 20, MaxY: 50}
 	for _, test := range []struct {
@@ -72,9 +72,13 @@ func TestLayers(t *testing.T) {
 			[]string{"added 2", "added 3", "added 4", "added 5", "added 7"}, true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			found, err := Layers(t.Context(), served(t, test.old, before), served(t, test.next, after), test.box, InFile)
+			old, next := served(t, test.old, before), served(t, test.next, after)
+			found, err := Layers(t.Context(), old, next, test.box, InFile)
 			if err != nil {
 				t.Fatal(err)
+			}
+			if asked, err := findQueried(t.Context(), old, next, Options{Box: test.box, Limit: InFile}); err != nil || !cmp.Equal(asked.Numbers, found.Numbers) {
+				t.Errorf("as from a database: %v, not %v: %v", asked.Numbers, found.Numbers, err)
 			}
 			var got []string
 			for _, d := range found.Features {
@@ -106,11 +110,19 @@ func TestLayersOnOneSide(t *testing.T) {
 	}
 }
 
-func TestLayersWithoutIDs(t *testing.T) {
-	good, bad := collection(tree(1, 7, "")), collection(tree(1, 7, ""), tree(1, 8, ""))
-	for _, sides := range [][2]string{{good, bad}, {bad, good}} {
-		if _, err := Layers(t.Context(), served(t, catalog.Layer{}, sides[0]), served(t, catalog.Layer{}, sides[1]), nil, InFile); !errors.Is(err, ErrIDs) {
-			t.Error(err)
+// A column that each export rewrites does not hide the edits, and can be looked at by itself.
+func TestFindSelectsDifferences(t *testing.T) {
+	before := edit(wells(1, 20, 1), `"id":\d+,`, "")
+	after := edit(before, `"zip":"0`, `"zip":"x`, `"depth":13`, `"depth":99`, `11\.55`, "11.551", `"ref"`, `"REF"`)
+	old, next := served(t, catalog.Layer{}, before), served(t, catalog.Layer{}, after)
+	for options, want := range map[Options]int{{}: 20, {Edited: true}: 2, {Edited: true, Column: "zip"}: 20, {Column: "depth"}: 1} {
+		options.Limit = InFile
+		found, err := Find(t.Context(), old, next, options)
+		if err != nil || found.Total() != want || len(found.Features) != want {
+			t.Fatalf("%+v: %v, %v", options, found.Numbers, err)
+		}
+		if found.NameColumn != "REF" || !slices.Equal(found.Rewritten, []string{"zip"}) || !strings.Contains(string(found.Features[0].Before), `"REF":"W`) {
+			t.Errorf("%+v: %q, %q, %s", options, found.NameColumn, found.Rewritten, found.Features[0].Before)
 		}
 	}
 }
@@ -165,7 +177,7 @@ func TestLayersWithManyDifferences(t *testing.T) {
 	}
 }
 
-// Features without a place are left out by their ids, and not all but one.
+// Features without a place are left out by their rows, and not all but one.
 func TestManyDifferencesWithoutPlaces(t *testing.T) {
 	var rows []string
 	for id := range MaxDifferences + 1 {

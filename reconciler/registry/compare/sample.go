@@ -3,13 +3,12 @@ package compare
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
-	"fmt"
 	"hash/fnv"
 	"slices"
 	"strconv"
 	"unicode"
 
+	"github.com/honua-io/honua-gitops/internal/pairing"
 	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
 )
 
@@ -21,23 +20,17 @@ type sample struct {
 }
 
 type sampled struct {
-	Difference
-	id   [2]uint64
+	pairing.Difference
 	spot mvt.Small
 }
 
 // add takes a feature into account.
-func (s *sample) add(id [2]uint64, d Difference) error {
-	spot, err := spotOf(d.Feature)
-	if err != nil {
-		return err
-	}
+func (s *sample) add(d pairing.Difference, spot mvt.Small) {
 	s.count++
-	s.kept = append(s.kept, &sampled{d, id, spot})
+	s.kept = append(s.kept, &sampled{d, spot})
 	if len(s.kept) >= 2*MaxDifferences {
 		s.thin(MaxDifferences)
 	}
-	return nil
 }
 
 // thin leaves out features if there are more than limit.
@@ -70,20 +63,16 @@ func share(limit int, samples ...*sample) (all []*sampled) {
 	return all
 }
 
-// spotOf returns the place of a feature's first position, to about 4 cm. Features without a place are spread by their ids.
-func spotOf(feature []byte) (mvt.Small, error) {
-	var parts struct{ ID, Geometry json.RawMessage }
-	if err := json.Unmarshal(feature, &parts); err != nil {
-		return mvt.Small{}, fmt.Errorf("a feature is not JSON: %w", err)
-	}
+// spotOf returns the place of a feature's first position, to about 4 cm. Features without a place are spread by their rows.
+func spotOf(table pairing.Table, row int) mvt.Small {
 	hash := fnv.New32a()
-	_, _ = hash.Write(parts.ID) // never fails
+	_, _ = hash.Write(strconv.AppendInt(nil, int64(row), 10)) // never fails
 	x, y := int64(hash.Sum32()), int64(0)
-	if lon, lat, has := firstPosition(parts.Geometry); has {
+	if lon, lat, has := firstPosition(table.Geometry(row)); has {
 		const around = 1 << 30
 		x, y = int64((lon/360+0.5)*around), int64((lat/180+0.5)*around)
 	}
-	return mvt.Small{Hash: hash.Sum32(), Place: mvt.PlaceOf(x, y)}, nil
+	return mvt.Small{Hash: hash.Sum32(), Place: mvt.PlaceOf(x, y)}
 }
 
 // firstPosition returns the first two numbers of a geometry.

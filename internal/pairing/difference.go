@@ -1,0 +1,114 @@
+package pairing
+
+import (
+	"iter"
+	"regexp"
+	"slices"
+
+	"github.com/paulmach/orb"
+)
+
+// Difference is a feature of which readers get something else.
+type Difference struct {
+	// Before and After are its rows in the two tables. One is negative if the feature is added or removed.
+	Before, After              int
+	Moved, Rounded, Renumbered bool
+	// Columns are those that get another value, by their new names.
+	Columns []string
+	// Edited says that it counts for catalog.DataChange.Edited.
+	Edited bool
+}
+
+// Differences yields the old features that differ, in their order, and then the added ones.
+func (r *Result) Differences() iter.Seq[Difference] {
+	return func(yield func(Difference) bool) {
+		m := r.matcher
+		for i, j := range m.old.partner {
+			if d := r.difference(int32(i), j); (d.Edited || d.Rounded || d.Renumbered || len(d.Columns) > 0) && !yield(d) {
+				return
+			}
+		}
+		for _, j := range m.next.unpaired {
+			if !yield(Difference{Before: none, After: int(m.next.Rows[j]), Edited: true}) {
+				return
+			}
+		}
+	}
+}
+
+func (r *Result) difference(i, j int32) Difference {
+	m := r.matcher
+	if j == none {
+		return Difference{Before: int(m.old.Rows[i]), After: none, Edited: true}
+	}
+	d := Difference{Before: int(m.old.Rows[i]), After: int(m.next.Rows[j]), Renumbered: !m.sameID(i, j)}
+	d.Moved, d.Rounded = m.diffGeometry(i, j)
+	differing := m.diffValues(i, j)
+	slices.Sort(differing)
+	for _, column := range differing {
+		d.Columns = append(d.Columns, m.columns[column].Name)
+	}
+	d.Edited = d.Moved || r.edits(differing)
+	return d
+}
+
+// Movement says how one geometry became another, in metres and square metres.
+type Movement struct {
+	// Distance is the way between the middles of their boxes.
+	Distance float64 `json:"distance"`
+	// Reshaped is false if the geometry was only shifted. Otherwise Areas or Lengths has its size before and after.
+	Reshaped bool      `json:"reshaped,omitempty"`
+	Areas    []float64 `json:"areas,omitempty"`
+	Lengths  []float64 `json:"lengths,omitempty"`
+}
+
+// Measure compares two geometries in compact GeoJSON. It returns nil if one of them is missing.
+func Measure(before, after []byte) *Movement {
+	var a, b shape
+	a.read(before)
+	if b.read(after); a.empty() || b.empty() {
+		return nil
+	}
+	from, to := a.bound().Center(), b.bound().Center()
+	m := &Movement{Distance: distance(from, to)}
+	m.Reshaped = within(from, to, tolerance) || !a.congruent(&b, orb.Point{to[0] - from[0], to[1] - from[1]}, 2*tolerance)
+	oldArea, oldLength := a.size()
+	switch area, length := b.size(); {
+	case !m.Reshaped:
+	case oldArea+area > 0:
+		m.Areas = []float64{oldArea, area}
+	case oldLength+length > 0:
+		m.Lengths = []float64{oldLength, length}
+	}
+	return m
+}
+
+var (
+	likeName = regexp.MustCompile(`(?i)name|title|label|^nom`)
+	// generated matches values by which no person knows a feature: UUIDs and addresses.
+	generated = regexp.MustCompile(`(?i)[0-9a-f]{8}-[0-9a-f]{4}-|^"https?:`)
+)
+
+// NameColumn returns the column of texts by which people can best tell the features apart, or "".
+func (r *Result) NameColumn() string {
+	const least, bonus = 0.8, 0.2
+	s := r.matcher.next.Side
+	if len(s.Rows) == 0 {
+		s = r.matcher.old.Side
+	}
+	m := newMatcher(Side{Columns: s.Columns}, s, nil, r.matcher.seed)
+	name, best := "", 0.0
+	for column, share := range m.distinctShares(m.next) {
+		c := m.columns[column]
+		if share < least || c.Type != "string" || generated.Match(m.next.values(0).values[column]) {
+			continue
+		}
+		if likeName.MatchString(c.Name) {
+			share += bonus
+		}
+		if share > best {
+			name, best = c.Name, share
+		}
+	}
+	return name
+}

@@ -1,0 +1,202 @@
+package pairing
+
+import (
+	"context"
+	"math"
+	"math/bits"
+	"slices"
+)
+
+// rule says which of the unpaired features may become pairs.
+type rule struct {
+	// key must be equal; features for which it is not ok take no part. Nil: all have the same key.
+	key func(s *side, i int32) (key uint64, ok bool)
+	// radius is how far their centres may be apart, in degrees. 0: anywhere, also without a geometry.
+	radius float64
+	// accept is a further condition, or nil.
+	accept func(i, j int32) bool
+	// cost chooses among several candidates. Nil: they are equally good, and are paired in their order.
+	cost func(i, j int32) float64
+	// skipCrowds leaves out features that have more candidates than can be tried.
+	skipCrowds bool
+}
+
+const (
+	// joinBudget is the number of candidates that one join tries, unless that leaves fewer than minCandidates for each feature.
+	joinBudget    = 250_000
+	minCandidates = 4
+	// maxPassed is how many more features of a cell of the grid are passed over because they are too far away.
+	maxPassed = 64
+	// cellSize is the width of such a cell, in radii. Most searches stay inside one cell.
+	cellSize = 16
+	// maxRounds limits how often features compete for partners before the rest take what they find.
+	maxRounds = 4
+)
+
+// join is a hash join of the unpaired features. Its entries are places in the list of the new ones.
+type join struct {
+	*matcher
+	rule
+	keys  []uint64 // by entry
+	chain []int32  // the next entry with the same key, or none
+	slots []int32  // the first entry of each key, with open addressing
+	limit int      // of the candidates for one feature
+	found []int32
+	// crowded is set if a feature had more candidates than the limit.
+	crowded bool
+}
+
+// pairBy pairs what a rule allows. It reports whether some features had too many candidates to try them all.
+func (m *matcher) pairBy(ctx context.Context, r rule) (crowded bool) {
+	if m.done() || ctx.Err() != nil {
+		return false
+	}
+	x := newJoin(m, r)
+	waiting := m.old.unpaired
+	for round := 0; r.cost != nil && round < maxRounds && len(waiting) > 0; round++ {
+		before := len(waiting)
+		if waiting = x.compete(waiting); len(waiting) > before-before/8 {
+			break // they all want the same few
+		}
+	}
+	for _, i := range waiting {
+		if entry, _ := x.best(i); entry != none {
+			m.pair(i, m.next.unpaired[entry])
+		}
+	}
+	for _, s := range []*side{m.old, m.next} {
+		s.unpaired = slices.DeleteFunc(s.unpaired, func(i int32) bool { return s.partner[i] != none })
+	}
+	return x.crowded
+}
+
+func newJoin(m *matcher, r rule) *join {
+	n := len(m.next.unpaired)
+	x := &join{
+		matcher: m, rule: r, keys: make([]uint64, n), chain: make([]int32, n), slots: slices.Repeat([]int32{none}, 1<<bits.Len(uint(n+n/2))),
+		limit: max(minCandidates, joinBudget/len(m.old.unpaired)),
+	}
+	for entry, j := range slices.Backward(m.next.unpaired) {
+		key, ok := x.keyOf(m.next, j)
+		if !ok {
+			continue
+		}
+		if r.radius > 0 {
+			key = cellKey(key, x.cell(m.next.centres[j][0]), x.cell(m.next.centres[j][1]))
+		}
+		slot := x.slot(key)
+		x.keys[entry], x.chain[entry], *slot = key, *slot, int32(entry)
+	}
+	return x
+}
+
+func (x *join) keyOf(s *side, i int32) (uint64, bool) {
+	switch {
+	case x.radius > 0 && !s.located(i):
+		return 0, false
+	case x.key == nil:
+		return 0, true
+	}
+	return x.key(s, i)
+}
+
+func (x *join) cell(degrees float64) int64 {
+	const limit = 1000 // a file that was served before may have numbers that are no degrees
+	return int64(math.Round(min(max(degrees, -limit), limit) / (cellSize * x.radius)))
+}
+
+func cellKey(key uint64, column, row int64) uint64 { return mix(mix(key, uint64(column)), uint64(row)) }
+
+func (x *join) slot(key uint64) *int32 {
+	for at := key; ; at++ {
+		if slot := &x.slots[at&uint64(len(x.slots)-1)]; *slot == none || x.keys[*slot] == key {
+			return slot
+		}
+	}
+}
+
+// compete lets each feature choose a partner, and gives each partner to the one that fits best. Otherwise a removed feature
+// could take the partner of its neighbour. It returns those that lost.
+func (x *join) compete(features []int32) (losers []int32) {
+	winners, costs := slices.Repeat([]int32{none}, len(x.keys)), make([]float64, len(x.keys))
+	for _, i := range features {
+		entry, cost := x.best(i)
+		if entry == none {
+			continue
+		}
+		if winners[entry] == none || cost < costs[entry] {
+			winners[entry], costs[entry], i = i, cost, winners[entry]
+		}
+		if i != none {
+			losers = append(losers, i)
+		}
+	}
+	for entry, i := range winners {
+		if i != none {
+			x.pair(i, x.next.unpaired[entry])
+		}
+	}
+	slices.Sort(losers)
+	return losers
+}
+
+// best returns the entry that fits an old feature best, or none.
+func (x *join) best(i int32) (best int32, least float64) {
+	best = none
+	if !x.search(i) {
+		if x.crowded = true; x.skipCrowds {
+			return none, 0
+		}
+	}
+	for _, entry := range x.found {
+		j := x.next.unpaired[entry]
+		if x.accept != nil && !x.accept(i, j) {
+			continue
+		}
+		if x.cost == nil {
+			return entry, 0
+		}
+		if cost := x.cost(i, j); best == none || cost < least {
+			best, least = entry, cost
+		}
+	}
+	return best, least
+}
+
+// search collects the candidates for an old feature, and reports whether these are all.
+func (x *join) search(i int32) (complete bool) {
+	x.found = x.found[:0]
+	key, ok := x.keyOf(x.old, i)
+	if !ok {
+		return true
+	}
+	if x.radius == 0 {
+		return x.collect(i, key)
+	}
+	complete, centre := true, x.old.centres[i]
+	for column := x.cell(centre[0] - x.radius); column <= x.cell(centre[0]+x.radius); column++ {
+		for row := x.cell(centre[1] - x.radius); row <= x.cell(centre[1]+x.radius); row++ {
+			complete = x.collect(i, cellKey(key, column, row)) && complete
+		}
+	}
+	return complete
+}
+
+// collect adds the candidates with one key. It unlinks entries that have a partner, so that nobody passes them again.
+func (x *join) collect(i int32, key uint64) (complete bool) {
+	previous, seen := int32(none), 0
+	for entry := *x.slot(key); entry != none; entry = x.chain[entry] {
+		switch j := x.next.unpaired[entry]; {
+		case x.next.partner[j] != none && previous != none:
+			x.chain[previous] = x.chain[entry]
+			continue
+		case x.next.partner[j] != none: // the first entry stays, because the slot is known by its key
+		case len(x.found) == x.limit || seen > x.limit+maxPassed:
+			return false
+		case x.radius == 0 || within(x.old.centres[i], x.next.centres[j], x.radius):
+			x.found = append(x.found, entry)
+		}
+		previous, seen = entry, seen+1
+	}
+	return true
+}

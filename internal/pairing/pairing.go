@@ -1,0 +1,63 @@
+// Package pairing finds out which feature of one version of a layer is which in another, and how they differ.
+//
+// Most real files have no ids, or row numbers, and exports rewrite whole columns and round differently each time. So
+// features are paired by what they hold. A poor choice of pairs makes the differences larger, but never hides one: each pair
+// is compared in full afterwards.
+//
+// Memory grows with the number of features, not with their size, and time does not grow with its square, even if all
+// features lie on one point. Equal inputs give equal results.
+package pairing
+
+import (
+	"context"
+	"hash/maphash"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Table gives access to features by their rows. Results are valid, compact JSON; they are empty or null if the feature
+// lacks that part.
+type Table interface {
+	// ID returns the id under which readers get the feature. It may use scratch for the result.
+	ID(row int, scratch []byte) []byte
+	// Geometry returns GeoJSON in longitude and latitude.
+	Geometry(row int) []byte
+	Properties(row int) []byte
+}
+
+// Side is what a layer publishes of a table. Other rows and columns take no part. The zero value has no features.
+type Side struct {
+	Table   Table
+	Rows    []int32
+	Columns []catalog.Property
+	// HasIDs is false if the ids are only positions in the file.
+	HasIDs bool
+}
+
+// Result is a finished comparison. It reads the tables, and belongs to one goroutine.
+type Result struct {
+	Change catalog.DataChange
+
+	matcher   *matcher
+	rewritten []bool // by column
+}
+
+// Compare pairs the features of two sides, and counts their differences. It fails only if the context ends.
+func Compare(ctx context.Context, before, after Side) (*Result, error) {
+	columns := catalog.DiffColumns(before.Columns, after.Columns)
+	seed := maphash.MakeSeed() // nobody can prepare two values with one hash
+	renames := renames{before, after, &columns, seed}
+	renames.fromValues()
+	m := match(ctx, before, after, columns.Renamed, seed)
+	if renames.fromPairs(m) {
+		m = match(ctx, before, after, columns.Renamed, seed)
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	r := &Result{matcher: m, Change: catalog.DataChange{
+		Before: new(len(before.Rows)), After: new(len(after.Rows)), Compared: true, Columns: &columns, MatchedBy: m.by,
+	}}
+	r.count()
+	return r, nil
+}

@@ -1,0 +1,226 @@
+package pairing
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/paulmach/orb"
+	"github.com/paulmach/orb/geo"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+)
+
+const (
+	// tolerance is how far equal positions may be apart: a millionth of a degree, and the error of subtracting two.
+	tolerance = 1e-6 + 1e-12
+	// heightTolerance is that for heights, in their own unit.
+	heightTolerance = 1e-3
+	// nearby is about a metre, in degrees.
+	nearby = 1e-5
+	// maxStarts limits how often a ring may pass its first vertex, and still be recognised from another one.
+	maxStarts = 16
+)
+
+type position [3]float64
+
+type partKind uint8
+
+const (
+	pointPart partKind = iota
+	linePart
+	shellPart
+	holePart
+)
+
+// part is a point, a line or a ring. Its positions are those from start to end.
+type part struct {
+	kind       partKind
+	start, end int
+}
+
+// shape holds one geometry at a time, without what only wraps its parts. It reuses its memory.
+type shape struct {
+	typeName  []byte
+	parts     []part
+	positions []position
+}
+
+func (s *shape) read(geometry []byte) {
+	s.parts, s.positions = s.parts[:0], s.positions[:0]
+	s.add(geometry)
+}
+
+func (s *shape) add(geometry []byte) {
+	var typeName, coordinates, members []byte
+	for name, value := range rawjson.Members(geometry) {
+		switch string(name) {
+		case "type":
+			typeName = value
+		case "coordinates":
+			coordinates = value
+		case "geometries":
+			members = value
+		}
+	}
+	switch string(typeName) {
+	case `"Point"`:
+		s.addParts(coordinates, pointPart, 1)
+	case `"MultiPoint"`:
+		s.addParts(coordinates, pointPart, 2)
+	case `"LineString"`:
+		s.addParts(coordinates, linePart, 1)
+	case `"MultiLineString"`:
+		s.addParts(coordinates, linePart, 2)
+	case `"Polygon"`:
+		s.addParts(coordinates, shellPart, 2)
+	case `"MultiPolygon"`:
+		s.addParts(coordinates, shellPart, 3)
+	default:
+		for member := range rawjson.Elements(members) {
+			s.add(member)
+		}
+	}
+	s.typeName = typeName
+}
+
+// addParts reads nested arrays, of which those at the given depth are parts.
+func (s *shape) addParts(text []byte, first partKind, partDepth int) {
+	var at position
+	depth, axis, start, kind := 0, 0, len(s.positions), first
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case ',':
+		case '[':
+			if depth++; depth < partDepth {
+				kind = first
+			}
+		case ']':
+			if axis > 0 {
+				s.positions = append(s.positions, at)
+				at, axis = position{}, 0
+			}
+			if depth == partDepth && len(s.positions) > start {
+				s.parts = append(s.parts, part{kind, start, len(s.positions)})
+				if start = len(s.positions); kind == shellPart {
+					kind = holePart
+				}
+			}
+			depth--
+		default:
+			end := i
+			for end < len(text) && text[end] != ',' && text[end] != ']' {
+				end++
+			}
+			if axis < len(at) {
+				at[axis], _ = strconv.ParseFloat(string(text[i:end]), 64) // 0 for a height of null
+			}
+			axis, i = axis+1, end-1
+		}
+	}
+}
+
+func (s *shape) empty() bool { return len(s.parts) == 0 }
+
+// bound must not be called for an empty shape.
+func (s *shape) bound() orb.Bound {
+	b := s.positions[0].point().Bound()
+	for _, p := range s.positions[1:] {
+		b = b.Extend(p.point())
+	}
+	return b
+}
+
+func (p position) point() orb.Point { return orb.Point{p[0], p[1]} }
+
+func within(a, b orb.Point, degrees float64) bool {
+	return math.Abs(a[0]-b[0]) <= degrees && math.Abs(a[1]-b[1]) <= degrees
+}
+
+// identical reports whether two shapes differ at most in how their numbers are spelled.
+func (s *shape) identical(other *shape) bool {
+	return bytes.Equal(s.typeName, other.typeName) && slices.Equal(s.parts, other.parts) && slices.Equal(s.positions, other.positions)
+}
+
+// equal reports whether two shapes are the same within the tolerance.
+func (s *shape) equal(other *shape) bool { return s.congruent(other, orb.Point{}, tolerance) }
+
+// congruent is equal after a shift of s. Rings may begin anywhere and run either way. The direction of a line matters: it
+// may be that of a one-way street.
+func (s *shape) congruent(other *shape, shift orb.Point, degrees float64) bool {
+	if !slices.Equal(s.parts, other.parts) {
+		return false
+	}
+	same := func(a, b position) bool {
+		return within(orb.Point{a[0] + shift[0], a[1] + shift[1]}, b.point(), degrees) && math.Abs(a[2]-b[2]) <= heightTolerance
+	}
+	for _, p := range s.parts {
+		a, b := s.positions[p.start:p.end], other.positions[p.start:p.end]
+		if !slices.EqualFunc(a, b, same) && (p.kind < shellPart || !sameRing(a, b, same)) {
+			return false
+		}
+	}
+	return true
+}
+
+func sameRing(a, b []position, same func(a, b position) bool) bool {
+	n := len(a) - 1 // the last position repeats the first
+	for start, tried := 0, 0; start < n && tried < maxStarts; start++ {
+		if !same(a[0], b[start]) {
+			continue
+		}
+		tried++
+		for _, step := range [2]int{1, n - 1} {
+			i, j := 0, start
+			for i <= n && same(a[i], b[j]) {
+				i, j = i+1, (j+step)%n
+			}
+			if i > n {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// near reports whether two shapes that are not empty are of one kind and fill the same box, give or take a metre.
+func (s *shape) near(other *shape) bool {
+	a, b := s.bound(), other.bound()
+	return s.parts[0].kind == other.parts[0].kind && within(a.Min, b.Min, nearby) && within(a.Max, b.Max, nearby)
+}
+
+// size returns the area of the polygons in square metres, and the length of the lines in metres.
+func (s *shape) size() (area, length float64) {
+	var path []orb.Point
+	for _, p := range s.parts {
+		path = path[:0]
+		for _, at := range s.positions[p.start:p.end] {
+			path = append(path, at.point())
+		}
+		switch p.kind {
+		case linePart:
+			length += geo.LengthHaversine(orb.LineString(path))
+		case shellPart:
+			area += geo.Area(orb.Ring(path))
+		case holePart:
+			area -= geo.Area(orb.Ring(path))
+		}
+	}
+	return area, length
+}
+
+// distance returns the way between two points in metres.
+func distance(a, b orb.Point) float64 {
+	if way := geo.DistanceHaversine(a, b); !math.IsNaN(way) {
+		return way
+	}
+	return math.Pi * orb.EarthRadius // opposite points, or numbers that are no degrees
+}
+
+// diagonal returns that of a box in metres. It is not the way between the corners, which may lead around the other side of
+// the earth.
+func diagonal(b orb.Bound) float64 {
+	const radians = math.Pi / 180
+	return math.Hypot((b.Max[0]-b.Min[0])*math.Cos(b.Center()[1]*radians), b.Max[1]-b.Min[1]) * radians * orb.EarthRadius
+}

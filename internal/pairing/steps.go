@@ -1,0 +1,192 @@
+package pairing
+
+import (
+	"bytes"
+	"context"
+	"hash/maphash"
+	"math"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+const (
+	// sampleSize is the number of features from which the nature of a column is judged.
+	sampleSize = 2000
+	// maxKeys limits the columns that are tried as keys.
+	maxKeys = 3
+)
+
+// match pairs by content, and by id if that gives no more differences.
+func match(ctx context.Context, before, after Side, renamed []catalog.RenamedColumn, seed maphash.Seed) *matcher {
+	m := newMatcher(before, after, renamed, seed)
+	m.pairByContent(ctx)
+	m.old.centres, m.next.centres = nil, nil
+	if !m.hasIDs() {
+		return m
+	}
+	byID := newMatcher(before, after, renamed, seed)
+	byID.by = catalog.MatchedByID
+	byID.pairBy(ctx, rule{key: byID.idKey})
+	if byID.differences(m) <= m.differences(byID) {
+		return byID
+	}
+	return m
+}
+
+// pairByContent goes from the strongest evidence to the weakest.
+func (m *matcher) pairByContent(ctx context.Context) {
+	m.pairBy(ctx, rule{key: func(s *side, i int32) (uint64, bool) { // most features end here, and their geometries are never parsed
+		return mix(m.hashValues(s, i, nil), maphash.Bytes(m.seed, s.geometryText(i))), true
+	}})
+	if m.done() {
+		return
+	}
+	m.old.locate()
+	m.next.locate()
+	m.pairBy(ctx, rule{radius: tolerance, accept: m.sameGeometry, key: m.valuesKey(nil)})
+	m.pairByPlace(ctx, rule{radius: tolerance, accept: m.sameGeometry, cost: m.unlikeness})
+	m.pairByPlace(ctx, rule{radius: nearby, cost: m.unlikeness, accept: func(i, j int32) bool { return m.old.geometry(i).near(m.next.geometry(j)) }})
+	if !m.done() {
+		m.pairByValues(ctx)
+	}
+}
+
+// pairByValues pairs features that moved, or that have no geometry. Equal values come before keys: they include every key
+// that is a column, and an id may be a row number that happened to agree so far.
+func (m *matcher) pairByValues(ctx context.Context) {
+	pairs, renumbered, changed := 0, 0, make([]int, len(m.columns))
+	for i, j := range m.pairs(sampleSize) {
+		if pairs++; !m.sameID(i, j) {
+			renumbered++
+		}
+		for _, column := range m.diffValues(i, j) {
+			changed[column]++
+		}
+	}
+	agrees := func(exceptions int) bool { return 10*exceptions <= pairs }
+	var rewritten, keys, numbers []int
+	for column, share := range m.distinctShares(m.old) {
+		switch {
+		case catalog.Rewritten(changed[column], pairs):
+			rewritten = append(rewritten, column)
+		case share < uniqueShare || !agrees(changed[column]):
+		case m.columns[column].Type == "integer":
+			numbers = append(numbers, column) // last, because they may be row numbers
+		default:
+			keys = append(keys, column)
+		}
+	}
+	m.pairBy(ctx, rule{cost: m.unlikeness, key: func(s *side, i int32) (uint64, bool) {
+		key := m.hashValues(s, i, rewritten)
+		return key, key != 0
+	}})
+	keys = append(keys, numbers...)
+	for _, column := range keys[:min(len(keys), maxKeys)] {
+		if key := m.columnKey(column); !m.done() && unique(m.old, key) {
+			m.pairBy(ctx, rule{key: key, cost: m.unlikeness})
+		}
+	}
+	if m.hasIDs() && pairs > 0 && agrees(renumbered) {
+		m.pairBy(ctx, rule{key: m.idKey})
+	}
+}
+
+func (m *matcher) idKey(s *side, i int32) (uint64, bool) {
+	id := s.id(i)
+	return maphash.Bytes(m.seed, id), len(id) > 0
+}
+
+func (m *matcher) valuesKey(except []int) func(*side, int32) (uint64, bool) {
+	return func(s *side, i int32) (uint64, bool) { return m.hashValues(s, i, except), true }
+}
+
+func (m *matcher) columnKey(column int) func(*side, int32) (uint64, bool) {
+	return func(s *side, i int32) (uint64, bool) {
+		if value := s.values(i).values[column]; !blank(value) {
+			return m.hashCell(column, value), true
+		}
+		return 0, false
+	}
+}
+
+// uniqueShare is the part of the features that a key must tell apart. Real keys have a few gaps and repetitions.
+const uniqueShare = 0.95
+
+func unique(s *side, keyOf func(*side, int32) (uint64, bool)) bool {
+	keys := make([]uint64, 0, len(s.Rows))
+	for i := range s.Rows {
+		if key, ok := keyOf(s, int32(i)); ok {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return float64(len(slices.Compact(keys))) >= uniqueShare*float64(len(s.Rows))
+}
+
+// distinctShares returns for each column the number of different values in a sample, divided by the size of the sample.
+func (m *matcher) distinctShares(s *side) []float64 {
+	shares, seen, size := make([]float64, len(m.columns)), map[uint64]bool{}, 0
+	const maxValues = 100 * sampleSize
+	for i := 0; i < len(s.Rows) && len(seen) < maxValues; i += 1 + len(s.Rows)/sampleSize {
+		size++
+		r := s.values(int32(i))
+		for _, column := range r.filled {
+			if key := m.hashCell(column, r.values[column]); !seen[key] {
+				seen[key] = true
+				shares[column]++
+			}
+		}
+	}
+	for column := range shares {
+		shares[column] /= float64(max(1, size))
+	}
+	return shares
+}
+
+// unlikeness is a cost that prefers the candidate with the fewest other values, and among those the nearest.
+func (m *matcher) unlikeness(i, j int32) float64 {
+	const far = 1000 // degrees
+	a, b := m.old.centres[i], m.next.centres[j]
+	way := math.Abs(a[0]-b[0]) + math.Abs(a[1]-b[1])
+	if math.IsNaN(way) {
+		way = far
+	}
+	return float64(len(m.diffValues(i, j))) + way/(2*far)
+}
+
+// differences counts the geometries and values that differ, come or go, where another matcher has chosen other partners.
+// Counting whole features would not do: with a column that each export rewrites, all of them differ either way.
+func (m *matcher) differences(other *matcher) (count int) {
+	for i, j := range m.old.partner {
+		switch {
+		case j == other.old.partner[i]:
+		case j == none:
+			count += 1 + len(m.old.values(int32(i)).filled)
+		default:
+			count += m.pairDifferences(int32(i), j)
+		}
+	}
+	for _, j := range m.next.unpaired {
+		if other.next.partner[j] != none {
+			count += 1 + len(m.next.values(j).filled)
+		}
+	}
+	return count
+}
+
+// pairDifferences leaves out a column that only repeats the id, because it would always speak for the ids.
+func (m *matcher) pairDifferences(i, j int32) (count int) {
+	if !m.sameGeometry(i, j) {
+		count++
+	}
+	isID := func(s *side, feature int32, column int) bool {
+		return bytes.Equal(bytes.Trim(s.values(feature).values[column], `"`), s.id(feature))
+	}
+	for _, column := range m.diffValues(i, j) {
+		if !isID(m.old, i, column) || !isID(m.next, j, column) {
+			count++
+		}
+	}
+	return count
+}

@@ -1,0 +1,78 @@
+package compare
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// File is the content of a data file on disk, by its path. A Comparer reads it in place, and so any other content that has a
+// method Path.
+type File string
+
+// Path returns the path.
+func (f File) Path() string { return string(f) }
+
+// WriteTo copies the content.
+func (f File) WriteTo(to io.Writer) (int64, error) {
+	file, err := os.Open(string(f))
+	if err != nil {
+		return 0, err
+	}
+	n, err := io.Copy(to, file)
+	return n, errors.Join(err, file.Close())
+}
+
+// files gives one call of Comparer.Models the data files.
+type files struct {
+	indexes   *dataset.Cache
+	open      func(sha256 string) io.WriterTo
+	temporary []string
+}
+
+// view returns what a layer shows, or nil if it does not exist or reads no file of the repository. The caller closes it.
+func (f *files) view(ctx context.Context, source *catalog.DataSource, layer *catalog.Layer) (*view, error) {
+	if source == nil || source.Data.SHA256 == "" {
+		return nil, nil
+	}
+	spec := dataset.SpecOf(*source, layer)
+	x, err := f.indexes.OpenFrom(ctx, spec, f.locate)
+	if err != nil {
+		return nil, err
+	}
+	v, err := newView(ctx, x, layer)
+	if err != nil {
+		return nil, err
+	}
+	v.indexKey = spec.Key()
+	return v, nil
+}
+
+// locate returns the path of a file. Content that is not on disk is written to a temporary file.
+func (f *files) locate(file catalog.DataFile) (string, error) {
+	switch content := f.open(file.SHA256).(type) {
+	case nil:
+		return "", fmt.Errorf("%s is not kept any more", file.Path)
+	case interface{ Path() string }:
+		return content.Path(), nil
+	default:
+		copied, err := os.CreateTemp("", "honua-data-")
+		if err != nil {
+			return "", err
+		}
+		f.temporary = append(f.temporary, copied.Name())
+		_, err = content.WriteTo(copied)
+		return copied.Name(), errors.Join(err, copied.Close())
+	}
+}
+
+func (f *files) close() {
+	for _, path := range f.temporary {
+		_ = os.Remove(path) // what is left there is the system's to clean
+	}
+}

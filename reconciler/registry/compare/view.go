@@ -1,0 +1,119 @@
+package compare
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/pairing"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// view is what a layer shows of an index. A nil view shows nothing.
+type view struct {
+	index    *index.Index
+	indexKey string
+	layer    *catalog.Layer
+	side     pairing.Side
+}
+
+// indexTable is an index with the ids of one layer.
+type indexTable struct {
+	*index.Index
+	ids *index.IDs
+}
+
+func (t indexTable) ID(row int, scratch []byte) []byte { return t.ids.At(row, scratch) }
+
+// newView takes over an index, and closes it if it fails.
+func newView(ctx context.Context, x *index.Index, layer *catalog.Layer) (*view, error) {
+	v := &view{index: x, layer: layer}
+	err := x.Guard(func() error {
+		visible, err := x.Visible(ctx, layer)
+		if err != nil {
+			return err
+		}
+		ids := x.IDs(layer.IDColumn)
+		v.side = pairing.Side{Table: indexTable{x, ids}, Rows: make([]int32, 0, x.Len()), Columns: x.Published(ctx, layer), HasIDs: ids.Given()}
+		for row := range x.Len() {
+			if visible(row) {
+				v.side.Rows = append(v.side.Rows, int32(row))
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		x.Close()
+		return nil, err
+	}
+	return v, nil
+}
+
+func (v *view) close() {
+	if v != nil {
+		v.index.Close()
+	}
+}
+
+func (v *view) shown() pairing.Side {
+	if v == nil {
+		return pairing.Side{}
+	}
+	return v.side
+}
+
+func (v *view) count() int { return len(v.shown().Rows) }
+
+// touches reports whether the box of a row meets another box. A feature without a place is in every box, as in queries, and a
+// negative row in none.
+func (v *view) touches(row int, box registry.BBox) bool {
+	if row < 0 {
+		return false
+	}
+	b := v.index.Bound(row)
+	return b.IsEmpty() || slices.ContainsFunc(box.Parts(), func(part registry.BBox) bool {
+		return b.Min[0] <= part.MaxX && b.Max[0] >= part.MinX && b.Min[1] <= part.MaxY && b.Max[1] >= part.MinY
+	})
+}
+
+// guard calls a function that reads the index, see index.Index.Guard.
+func (v *view) guard(read func() error) error {
+	if v == nil {
+		return read()
+	}
+	return v.index.Guard(read)
+}
+
+// key names a view by everything on which a comparison depends.
+func (v *view) key() string {
+	text, _ := json.Marshal([]any{v.indexKey, v.layer.IDColumn, v.layer.Filter, v.side.Columns}) // they were read from JSON
+	return string(text)
+}
+
+// extent returns the box around the features, or nil if it is not known.
+func (v *view) extent() (box []float64) {
+	_ = v.guard(func() error {
+		if b, ok := pairing.Extent(v.side); ok {
+			box = []float64{b.Min[0], b.Min[1], b.Max[0], b.Max[1]}
+		}
+		return nil
+	})
+	return box
+}
+
+func guardBoth(old, next *view, read func() error) error {
+	return old.guard(func() error { return next.guard(read) })
+}
+
+func compareViews(ctx context.Context, old, next *view) (change catalog.DataChange, err error) {
+	err = guardBoth(old, next, func() error {
+		result, err := pairing.Compare(ctx, old.side, next.side)
+		if err == nil {
+			change = result.Change
+		}
+		return err
+	})
+	return change, err
+}
