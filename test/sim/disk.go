@@ -24,6 +24,8 @@ type disk struct {
 	stored        uint64
 	snapshot      []byte
 	snapshotIndex uint64
+	// damaged are the data files that the simulation has ever damaged here.
+	damaged []string
 }
 
 // inode is a file; safe is its content when it was last synced.
@@ -112,6 +114,8 @@ func kind(path string) string {
 		return "the journal"
 	case strings.HasPrefix(path, bundleFolder):
 		return "a bundle"
+	case strings.HasPrefix(path, blobFolder):
+		return "a data file"
 	case path == dataFolder:
 		return "the directory"
 	default:

@@ -115,7 +115,7 @@ func (w *world) expendable(gone *node) bool {
 			whole++
 		}
 	}
-	return whole >= 2 && whole > voters/2
+	return whole >= 2 && whole > voters/2 && !w.lastHolder(gone)
 }
 
 // tryMembership lets a new node join, or lets an operator remove one.

@@ -94,6 +94,9 @@ func (d *disk) Rename(from, to string) error {
 	if err := d.touch("renaming", to); err != nil {
 		return err
 	}
+	if d.names[from] == nil {
+		return &os.PathError{Op: "rename", Path: from, Err: syscall.ENOENT}
+	}
 	d.names[to] = d.names[from]
 	delete(d.names, from)
 	d.done("renaming", to)

@@ -33,6 +33,9 @@ type Library struct {
 	gated []*pb.PolicyValue
 	// contents are the packed contents by their digest.
 	contents map[string][]byte
+	// withData are the variants with data files, and blobs these files by their hashes.
+	withData map[string][]*variant
+	blobs    map[string][]byte
 }
 
 // environmentNames are the environments of a run; its settings may leave out
@@ -42,18 +45,22 @@ var environmentNames = [...]string{"production", "staging"}
 // NewLibrary makes the contents and policies.
 func NewLibrary() (*Library, error) {
 	l := &Library{variants: map[string][]*variant{}, broken: map[string][]*variant{}, contents: map[string][]byte{}}
+	l.withData, l.blobs = map[string][]*variant{}, map[string][]byte{}
 	for _, environment := range environmentNames {
 		for i := range 12 {
 			v := plain(environment, i)
 			if i >= 8 {
 				v.policy = policyFile(environment, i)
 			}
-			if err := l.pack(environment, v); err != nil {
+			if err := l.pack(fsm.New(), environment, v); err != nil {
 				return nil, err
 			}
 			l.variants[environment] = append(l.variants[environment], v)
 		}
 		l.broken[environment] = brokenVariants(environment)
+		if err := l.addDataVariants(environment); err != nil {
+			return nil, err
+		}
 	}
 	for i := range 16 {
 		value, err := settingsPolicy(i).Value()
@@ -124,9 +131,9 @@ func settingsPolicy(i int) policy.Policy {
 }
 
 // pack lets the leader's code make a content of a variant, and keeps it packed.
-func (l *Library) pack(environment string, v *variant) error {
+func (l *Library) pack(state *fsm.State, environment string, v *variant) error {
 	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: "0"}, Files: v.files, Policy: v.policy}
-	c := leader.NewBranchWatcher(&fsm.Settings{}, "main").Find(fsm.New(), &fsm.Environment{Name: environment}, "0",
+	c := leader.NewBranchWatcher(&fsm.Settings{}, "main").Find(state, &fsm.Environment{Name: environment}, "0",
 		func(gitsync.Request) (*gitsync.Reading, error) { return reading, nil }).Candidate
 	if len(c.Problems) > 0 || c.Digest == "" {
 		return fmt.Errorf("variant %s of %s is no valid content: %v", v.name, environment, c.Problems)

@@ -61,6 +61,10 @@ type node struct {
 	news uint64
 	// unreachable holds, by id, since when each other node cannot be reached.
 	unreachable map[string]int64
+	// replicating and replicateAgain are like acting and again, for data files.
+	replicating, replicateAgain bool
+	// fullUntil is the time until which its disk has no room for data files.
+	fullUntil int64
 }
 
 // waiter is something that waits until the node is ready for it.

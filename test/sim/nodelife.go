@@ -20,7 +20,7 @@ func (n *node) crash(power bool, why string) {
 	}
 	n.state, n.applied, n.shown, n.half = nil, 0, 0, nil
 	n.pulling, n.acting, n.again = false, false, false
-	n.waiters = nil
+	n.waiters, n.replicating = nil, false
 	if w.raft.leader == n {
 		w.depose("its process died")
 	}
@@ -116,7 +116,7 @@ func (n *node) promote() {
 	if !n.member || n.voter {
 		return
 	}
-	if leader == nil || !w.connected(n, leader) || !w.quorum(leader) || n.applied < w.raft.commitIndex() {
+	if leader == nil || !w.connected(n, leader) || !w.quorum(leader) || n.applied < w.raft.commitIndex() || len(leader.state.DataMissingAt(n.id)) > 0 {
 		n.pull()
 		n.after(w.between(500, 3000), n.promote)
 		return

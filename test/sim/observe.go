@@ -56,6 +56,7 @@ func (b *book) observe(index uint64, entry *logEntry, prev, next *fsm.State, res
 	}
 	t.counted()
 	t.record()
+	t.filesOnMajority()
 	t.rewritten()
 	t.audited()
 }
@@ -68,7 +69,7 @@ func (t *transition) broken(promise, format string, args ...any) {
 // fences checks that a leader's decision is executed only in its own term and
 // at the sequence that it expects (I10).
 func (t *transition) fences() {
-	if t.header.RequestID != "" || t.result.Refusal != nil {
+	if t.header.RequestID != "" || t.result.Refusal != nil || t.payload.GetRecordData() != nil { // a node's report is no decision
 		return
 	}
 	if t.header.Term != t.entry.term {

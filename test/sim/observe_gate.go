@@ -197,6 +197,7 @@ func (t *transition) everyoneStaged(op *fsm.Operation) {
 		switch {
 		case p.Staged == fsm.AnswerYes && slices.Contains(voters, p.NodeID):
 			staged++
+		case p.Abstained && (t.b.w.node(p.NodeID).fullUntil > 0 || t.b.w.disturbed):
 		case n != nil && n.Available && n.Incarnation == p.Incarnation && slices.Contains(voters, p.NodeID):
 			t.broken("staging", "%s is available and has not staged it", p.NodeID)
 		}

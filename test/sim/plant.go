@@ -23,6 +23,8 @@ const (
 	SkipBundleSync Fault = "skip the sync of a bundle"
 	// SkipDirectorySync serves a content whose name is not safely on disk (I6).
 	SkipDirectorySync Fault = "skip the sync of a directory"
+	// SkipDataSync calls a node the holder of a data file that is not safely on disk (I20).
+	SkipDataSync Fault = "skip the sync of a data file"
 	// SwapStaged serves what is only staged (I1, I6).
 	SwapStaged Fault = "serve what is staged"
 	// ServeForeign serves a content that was never activated (I6).
@@ -81,7 +83,7 @@ func Faults() []Fault {
 	return []Fault{
 		ActivateTwice, SkipIntent, SkipSync, SkipBundleSync, SkipDirectorySync, SwapStaged, ServeForeign, ActOnOld, DropAcknowledged, ExecuteTwice, DenyExecuted,
 		CountTwice, ForgeTerm, ReuseIndex, RollBackAnywhere, LoseEntry, CopyRecord, HideRewrite, ForgeAudit, MisreadCommit,
-		ForgetFinish, ForgetFollow, ReadAnywhere, ReadAtOnce, ShowOlder, OpenGate,
+		ForgetFinish, ForgetFollow, ReadAnywhere, ReadAtOnce, ShowOlder, OpenGate, SkipDataSync,
 	}
 }
 
@@ -184,6 +186,9 @@ func (d *disk) plantWrite(path string, line []byte) bool {
 
 // plantSync reports whether a sync does nothing.
 func (d *disk) plantSync(path string) bool {
+	if d.n.w.planted(SkipDataSync) {
+		return path == blobFolder
+	}
 	switch d.n.w.config.Fault {
 	case SkipSync:
 		return path == journalPath

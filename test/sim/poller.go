@@ -31,6 +31,7 @@ func (t *tenure) follow() {
 	t.planner.SettingsChanged()
 	for _, branch := range t.branches {
 		t.pollers[branch].stopped = true
+		t.pollers[branch].watcher.Close()
 	}
 	clear(t.pollers)
 	t.branches = leader.Branches(settings)
@@ -39,6 +40,7 @@ func (t *tenure) follow() {
 			t: t, branch: branch, watcher: leader.NewBranchWatcher(settings, branch),
 			backoff: gitsync.Backoff{Interval: time.Duration(settings.PollInterval) * time.Millisecond},
 		}
+		p.watcher.Blobs = t.n.half.Data().Blobs()
 		t.pollers[branch] = p
 		p.after(1, p.begin)
 	}
@@ -81,7 +83,7 @@ func (p *poller) readNext(poll leader.Poll, left []*fsm.Environment, found []*le
 	if w.harm(0.05, "slow reading") {
 		delay = w.between(500, 5000)
 	}
-	p.after(delay, func() {
+	read := func() {
 		finding := p.watcher.Find(p.state(), left[0], poll.Head, func(request gitsync.Request) (*gitsync.Reading, error) {
 			return w.read(p.branch, request)
 		})
@@ -89,7 +91,8 @@ func (p *poller) readNext(poll leader.Poll, left []*fsm.Environment, found []*le
 			found = append(found, finding.Candidate)
 		}
 		p.readNext(poll, left[1:], found)
-	})
+	}
+	p.after(delay, func() { p.t.n.run(read) }) // it writes data files
 }
 
 // read reads a commit from the repository, which may fail or return something

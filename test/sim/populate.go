@@ -54,6 +54,9 @@ func (w *world) populate() {
 	}
 	w.after(w.between(800, 3000), w.disturb)
 	w.after(w.between(1000, 3000), w.push)
+	if w.withData() {
+		w.after(w.between(1000, 3000), w.disturbFiles)
+	}
 	w.upgrades()
 	w.elect()
 	w.after(w.between(1000, 3000), w.looks)
@@ -97,6 +100,9 @@ func (w *world) newContent(old map[string]*variant) map[string]*variant {
 		next[name] = old[name]
 		if old == nil || w.chance(0.6) {
 			next[name] = pick(w, w.library.variants[name])
+			if old != nil && w.commitsData() && w.chance(0.8) {
+				next[name] = pick(w, w.library.withData[name])
+			}
 		}
 	}
 	return next
@@ -108,6 +114,9 @@ func (w *world) newSettings() *settingsFile {
 	s.DryRun = w.chance(0.04)
 	if w.chance(0.3) {
 		s.HistoryLimit = uint32(w.between(4, 10))
+	}
+	if w.withData() {
+		s.MaxDataBytes = dataLimit
 	}
 	s.Identities = map[string]string{"cyd@example.org": "dan"}
 	for i, name := range environmentNames {
@@ -133,6 +142,7 @@ func (w *world) newPolicy(environment string) *pb.PolicyValue {
 
 func (w *world) settingsOf(s *pb.SettingsValue) *settingsFile {
 	earlier := proto.CloneOf(s)
+	earlier.MaxDataBytes = 0
 	for _, e := range earlier.GetEnvironments() {
 		e.Policy.After = nil
 	}

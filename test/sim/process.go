@@ -33,7 +33,7 @@ func (n *node) open(then func()) {
 
 func (n *node) halfConfig() half.Config {
 	inner, err := real.New(real.Config{
-		Drivers:   map[string]real.Driver{"none": nil},
+		Drivers:   map[string]real.Driver{"none": nil, catalog.TypeGeoJSON: nil},
 		LookupEnv: func(string) (string, bool) { return "", false },
 		ReadFile:  func(string) ([]byte, error) { return nil, nil },
 		Logger:    silent,
@@ -45,6 +45,7 @@ func (n *node) halfConfig() half.Config {
 	return half.Config{
 		NodeID: n.id, Version: "sim", Incarnation: n.incarnation, DataDirectory: dataFolder, StateDirectory: stateFolder,
 		ApprovalDirectory: approvalFolder, Files: n.disk, Store: n.store, Registry: &server{n: n, Registry: inner},
+		Cluster: dataLink{n}, Room: n.room,
 		CaughtUp: func() bool { return n.applied >= n.catchUpTo },
 		Settings: func() (string, []byte) {
 			file := n.settingsFile.at(n.state)

@@ -104,6 +104,9 @@ func (n *node) moved() {
 		return // something that had waited ended the process
 	}
 	n.follow()
+	if n.w.commitsData() {
+		n.after(1, n.replicate)
+	}
 	if n.tenure != nil {
 		n.tenure.stateChanged()
 	}

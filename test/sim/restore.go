@@ -81,6 +81,7 @@ func (w *world) backUp() {
 // time of the backup, because the promises hold within each epoch.
 func (t *transition) restored() {
 	b, digest := t.b, t.payload.GetRestoreBackup().GetDigest()
+	b.w.disturbed = b.w.disturbed || b.w.withData() // nodes reject a version whose files the backup does not bring
 	var saved *backup
 	for _, kept := range b.w.backups {
 		if kept.digest == digest {

@@ -27,6 +27,9 @@ func (w *world) chaos() {
 	case 1, 2, 3, 4:
 		end = int(w.between(400, 900))
 	}
+	if w.withData() {
+		end *= 3 // transfers take many steps
+	}
 	if w.config.steps > 0 {
 		end = min(end, w.config.steps)
 	}
@@ -96,6 +99,9 @@ func (w *world) restless() string {
 		case n.member && (n.applied < w.raft.commitIndex() || n.acting):
 			return fmt.Sprintf("%s is behind: it has %d of %d, is activating: %t", n.id, n.applied, w.raft.commitIndex(), n.acting)
 		}
+	}
+	if restless := w.restlessFiles(l.state); restless != "" {
+		return restless
 	}
 	for _, r := range w.book.requests {
 		if !r.done {

@@ -80,6 +80,9 @@ func (n *node) time() int64 {
 
 func (t *tenure) end() {
 	t.over = true
+	for _, branch := range t.branches {
+		t.pollers[branch].watcher.Close()
+	}
 	if t.n.tenure == t {
 		t.n.tenure = nil
 	}
