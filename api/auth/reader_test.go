@@ -1,0 +1,57 @@
+package auth
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/api/admin"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func TestWhatRolesRead(t *testing.T) {
+	for text, want := range map[string][3]bool{
+		"reader": {true, true, true}, "reader@production": {true, true, false}, "reader@production/WATER": {true, false, false},
+		"viewer@staging": {false, false, true},
+	} {
+		grants, err := ParseGrants(text)
+		i := admin.Identity{Roles: grants}
+		got := [3]bool{i.Reads("production", "Water"), i.Reads("production", "power"), i.Reads("staging", "Water")}
+		if err != nil || got != want || i.RoleIn("production") != admin.NoRole {
+			t.Errorf("%s reads %v, %v", text, got, err)
+		}
+	}
+	for _, text := range []string{"reader@", "reader@/water", "reader@*/water", "reader@production/", "reader@production/a/b", "viewer@production/water"} {
+		if _, err := ParseGrants(text); !errors.Is(err, ErrGrant) {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
+
+// Only the credentials that the cluster can end depend on a leader.
+func TestReadersOnAnOutdatedNode(t *testing.T) {
+	r := newRig(t)
+	r.config.Groups["others"], _ = ParseGrants("reader@test")
+	for token, want := range map[string]error{r.token: ErrOutdated, sessionPrefix + "x": ErrOutdated, r.admin: nil, "a.b.c": nil, "wrong": ErrUnknownToken} {
+		if identity, err := r.IdentifyReader(t.Context(), token, false); !errors.Is(err, want) || identity.Reads("test", "water") != (want == nil) {
+			t.Errorf("%s: %+v, %v", token, identity, err)
+		}
+	}
+	for _, want := range []error{nil, ErrExpiredToken} {
+		if _, err := r.IdentifyReader(t.Context(), r.token, true); !errors.Is(err, want) {
+			t.Errorf("%v, not %v", err, want)
+		}
+		r.now = r.now.Add(time.Hour)
+	}
+}
+
+// An identity whose roles the settings take away does not get those of its certificate back through another node.
+func TestForwardedIdentityWithoutRoles(t *testing.T) {
+	r := newRig(t)
+	for name, want := range map[string]admin.Role{"nobody": admin.NoRole, "somebody": admin.Admin} {
+		identity, err := r.Again(&pb.Caller{Identity: name, Authentication: ByCertificate, Groups: []string{"admin@*"}})
+		if err != nil || identity.RoleIn("") != want {
+			t.Errorf("%s: %+v, %v", name, identity, err)
+		}
+	}
+}

@@ -1,0 +1,135 @@
+package ogc
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// serviceReader reads one service of production.
+type serviceReader string
+
+func (s serviceReader) Reads(environment, service string) bool {
+	return environment == "production" && service == string(s)
+}
+
+// identifyByService takes the header Authorization for the service that its sender reads.
+func identifyByService(w http.ResponseWriter, r *http.Request) (Reader, error) {
+	switch r.Header.Get("Authorization") {
+	case "":
+		return nil, nil
+	case "wrong":
+		return nil, errors.New("unknown token")
+	case "unverifiable":
+		return nil, ErrUnverifiable
+	case "renewed":
+		w.Header().Add("Set-Cookie", "session=new")
+	}
+	return serviceReader(r.Header.Get("Authorization")), nil
+}
+
+// privateBench serves the public towns, and the private layers pipes and cables of the services water and power.
+func privateBench(t *testing.T) *bench {
+	b := townBench(t, func(c *Config) { c.Identify, c.Pages = identifyByService, &Pages{} })
+	model := townModel()
+	model.Settings.ResponseCaching.Enabled, model.Settings.ResponseCaching.Public = true, true
+	model.Settings.Cors.Enabled, model.Settings.Cors.AllowedOrigins = true, []string{"*"}
+	for service, id := range map[string]string{"water": "pipes", "power": "cables"} {
+		model.Services = append(model.Services, catalog.Service{ID: service, Layers: []catalog.Layer{{ID: id, DataSource: "towns", Service: service, Private: true}}})
+	}
+	b.activate("digest-2", model)
+	return b
+}
+
+func TestWhoReadsWhat(t *testing.T) {
+	b := privateBench(t)
+	const shared, personal, never = "public, max-age=60", "private, no-store", "no-store"
+	for _, test := range []struct {
+		who, path string
+		status    int
+		control   string
+	}{
+		{"water", "/collections/pipes/items", 200, personal}, {"water", "/collections/pipes/items?f=csv", 200, personal},
+		{"power", "/collections/pipes/items", 404, never}, {"power", "/collections/nothing", 404, never},
+		{"", "/collections/pipes/items", 401, never}, {"", "/collections/nothing", 401, never}, {"", "/collections/pipes?f=html", 401, never},
+		{"", "/collections/towns", 200, shared}, {"water", "/collections/towns", 200, shared}, {"water", "/collections/towns?f=html", 200, personal},
+		{"renewed", "/collections/towns", 200, personal}, {"wrong", "/collections/towns", 401, never}, {"wrong", "", 401, never},
+		{"unverifiable", "/collections/towns", 200, shared}, {"unverifiable", "/collections/pipes", 503, never}, {"unverifiable", "/collections", 503, never},
+		{"", "/collections", 200, shared}, {"water", "/collections", 200, personal}, {"", "?login", 401, never}, {"water", "?login", 200, personal},
+	} {
+		r := b.get("/ogc"+test.path, "Authorization", test.who)
+		if r.StatusCode != test.status || r.Header.Get("Cache-Control") != test.control || strings.HasPrefix(r.Header.Get("WWW-Authenticate"), "Basic ") != (test.status == 401) {
+			t.Errorf("%+v: %s, %v", test, r.Status, r.Header)
+		}
+	}
+	if r := b.get("/ogc/collections/pipes", "If-None-Match", "*"); r.StatusCode != http.StatusUnauthorized {
+		t.Errorf("with an ETag: %s", r.Status)
+	}
+}
+
+func TestListsFollowTheReader(t *testing.T) {
+	b := privateBench(t)
+	for _, path := range []string{"/ogc/collections", "/ogc/collections?limit=9", "/ogc/api", "/ogc/collections?f=html"} {
+		for _, who := range []string{"water", "power", "", "water"} {
+			r := b.get(path, "Authorization", who)
+			has := func(text string) bool { return strings.Contains(string(r.body), text) }
+			if !has("towns") || has("pipes") != (who == "water") || has("cables") != (who == "power") || !strings.Contains(r.Header.Get("Vary"), "Authorization, Cookie") {
+				t.Errorf("%s for %q: %v %.300s", path, who, r.Header, r.body)
+			}
+			if has(`href="/ogc?login"`) != (who == "" && strings.HasSuffix(path, "html")) {
+				t.Errorf("%s for %q: the offer to sign in is wrong", path, who)
+			}
+		}
+	}
+}
+
+// Credentials that are meant for a proxy do no harm where nothing is private. Restrictions need no new catalog.
+func TestRestrictionsHoldAtOnce(t *testing.T) {
+	var restrictions []string
+	known := true
+	b := townBench(t, func(c *Config) {
+		c.Identify, c.Restrictions = identifyByService, func(string, string) ([]string, bool) { return restrictions, known }
+	})
+	expect := func(who string, status int) {
+		t.Helper()
+		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/ogc/collections/towns", nil)
+		r.Header.Set("Authorization", who)
+		if b.handler.ServeHTTP(w, r); w.Code != status {
+			t.Errorf("%q with %q: %d, not %d", who, restrictions, w.Code, status)
+		}
+	}
+	expect("wrong", 200)
+	restrictions = []string{"layer gone water"}
+	expect("", 200)
+	restrictions = []string{"layer towns water"}
+	expect("", 401)
+	expect("gis-service", 404)
+	expect("water", 200)
+	restrictions, known = nil, false
+	expect("", 503)
+}
+
+func TestCORSWithCachesAndCredentials(t *testing.T) {
+	b := privateBench(t)
+	if r := b.get("/ogc/collections/towns/items"); r.Header.Get("Access-Control-Allow-Origin") != "*" {
+		t.Errorf("without Origin: %v", r.Header)
+	}
+	r := b.do(http.MethodOptions, "/ogc/collections/pipes/items", "Origin", "https://maps.example.org", "Access-Control-Request-Method", "GET")
+	if r.StatusCode != http.StatusNoContent || r.Header.Get("Access-Control-Allow-Headers") != "Authorization" {
+		t.Errorf("a preflight: %s, %v", r.Status, r.Header)
+	}
+}
+
+func TestFilterOfATileOnlyNarrows(t *testing.T) {
+	b, model := townBench(t, nil), townModel()
+	model.Services[0].Layers[0].Filter = "size < 500"
+	b.activate("digest-2", model)
+	tile := string(b.get("/ogc/collections/towns/tiles/WebMercatorQuad/0/0/0?filter=size+IN+(400,600)").body)
+	if !strings.Contains(tile, "town 40") || strings.Contains(tile, "town 60") || strings.Contains(tile, "town 30") {
+		t.Errorf("%q", tile)
+	}
+}

@@ -1,0 +1,130 @@
+package catalog
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// accessFiles is an environment with the service s, whose one layer is wells unless id names another, and the service t with
+// the layer roads. The other fields are further members of their objects.
+type accessFiles struct{ id, source, layer, service, roads, settings string }
+
+func (a accessFiles) parse(dialect Dialect) Parsed {
+	const rest = `"title":"T","geometryColumn":"g","geometryType":"Point","srid":4326`
+	return ParseIn(dialect, "e", []File{
+		{Path: MetadataPath("e"), Content: fmt.Appendf(nil, `{"services":[{"id":"s","title":"S","layers":[{"id":%q,%s,%s,%s}],%s},
+			{"id":"t","title":"T","layers":[{"id":"roads",%[3]s,%[6]s}]}]}`,
+			cmp.Or(a.id, "wells"), cmp.Or(a.source, `"datasource":"a"`), rest, a.layer, a.service, cmp.Or(a.roads, `"datasource":"db","table":"roads"`))},
+		{Path: DataSourcesPath("e"), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.json"},{"id":"b","type":"GeoJSON","path":"data/b.json"},
+			{"id":"copy","type":"GeoJSON","path":"data/copy.json"},{"id":"db","type":"PostgreSQL","connectionString":"${A}"},{"id":"db2","type":"PostgreSQL","connectionString":"${B}"}]}`)},
+		{Path: AppSettingsPath("e"), Content: []byte("{" + a.settings + "}")},
+		{Path: "environments/e/data/a.json", Content: []byte("a")}, {Path: "environments/e/data/copy.json", Content: []byte("a")},
+		{Path: "environments/e/data/b.json", Content: []byte("b")},
+	})
+}
+
+func (a accessFiles) model(t *testing.T) *Model {
+	t.Helper()
+	parsed := a.parse(WithAccess)
+	if parsed.Model == nil {
+		t.Fatalf("%+v: %v", a, parsed.Problems)
+	}
+	return parsed.Model
+}
+
+const isPrivate, isPublic, allPrivate, otherFile = `"access":"private"`, `"access":"public"`, `"Ogc":{"Access":"private"}`, `"datasource":"b"`
+
+func TestAnyPrivateWins(t *testing.T) {
+	for files, want := range map[accessFiles][2]bool{
+		{layer: isPublic}: {}, {layer: `"filter":"a = 1"`}: {}, {layer: `"Access":"Private"`, service: isPublic}: {true, false},
+		{layer: isPublic, service: isPrivate}: {true, false}, {layer: isPublic, settings: allPrivate}: {true, true},
+		{settings: `"Ogc":{"Access":"public"},"honua":{"authentication":{"enforce":true}}`}: {},
+	} {
+		s, parsed := files.model(t).Services, files.parse(WithAccess)
+		if got := [2]bool{s[0].Layers[0].Private, s[1].Layers[0].Private}; got != want || !parsed.Must || parsed.Dialect != WithAccess || parsed.Ignored.Line == 0 {
+			t.Errorf("%+v: %v, %+v", files, got, parsed)
+		}
+	}
+}
+
+// Such keys are errors in new commits. A version that was activated with them stays readable.
+func TestKeysThatWouldHideNothing(t *testing.T) {
+	for _, files := range []accessFiles{
+		{layer: `"access":"staff"`}, {layer: `"access":false`}, {layer: `"acess":"private"`}, {layer: `"public":false`}, {layer: `"roles":["staff"]`},
+		{layer: `"propertys":[]`}, {layer: `"fitler":"a = 1"`}, {layer: `"exclude_fields":["a"]`}, {layer: `"visible":false`}, {layer: `"query":{"where":"a = 1"}`},
+		{layer: `"filter":"a = 1","query":{"autoFilter":{"cql":"b = 1"}}`}, {layer: `"properties":[{"name":"a","type":"string","hidden":true}]`},
+		{service: `"filter":"a = 1"`}, {service: `"ogc":{"access":"private"}`}, {service: `"security":{}`},
+		{settings: `"Access":"private"`}, {settings: `"Ogc:Access":"private"`}, {settings: `"Ocg":{"Access":"private"}`}, {settings: `"Ogc":{"Acces":"private"}`},
+		{settings: `"honua":{"authentication":{"enforce":true}}`}, {settings: `"honua:authentication:enforce":"True"`},
+	} {
+		if now, earlier := files.parse(WithAccess), files.parse(WithData); now.Model != nil || earlier.Model == nil {
+			t.Errorf("%+v: %v; earlier %v", files, now.Problems, earlier.Problems)
+		}
+	}
+	accessFiles{
+		layer: `"address":1,"folder":1,"accessRights":1,"publisher":1,"visible":true,"hidden":false`, settings: `"Security":{},"honua":{"authentication":{"enforce":false}}`,
+	}.model(t)
+}
+
+// What a plan calls Critical is what a rollback keeps private, and what a deployment lifts (I19).
+func TestPublishingWhatWasPrivate(t *testing.T) {
+	private := accessFiles{layer: isPrivate}
+	for name, test := range map[string]struct {
+		before, after accessFiles
+		risk          Risk
+		kept          string
+	}{
+		"the same id":        {private, accessFiles{source: otherFile}, RiskCritical, "wells"},
+		"another id":         {private, accessFiles{id: "x"}, RiskCritical, "x"},
+		"a renamed file":     {private, accessFiles{id: "x", source: `"datasource":"copy"`}, RiskCritical, "x"},
+		"an existing layer":  {private, accessFiles{layer: isPrivate, roads: `"datasource":"a"`}, RiskCritical, "roads"},
+		"another connection": {accessFiles{layer: isPrivate, source: `"datasource":"db","table":"w"`}, accessFiles{id: "x", source: `"datasource":"db2","table":"public.w"`}, RiskCritical, "x"},
+		"other data":         {private, accessFiles{id: "x", source: otherFile}, RiskHigh, ""},
+		"public already":     {accessFiles{layer: isPrivate, roads: `"datasource":"a"`}, accessFiles{id: "x"}, RiskHigh, ""},
+		"a private service":  {accessFiles{service: isPrivate}, accessFiles{id: "x", source: otherFile}, RiskHigh, "x"},
+		"an environment":     {accessFiles{settings: allPrivate}, accessFiles{id: "x", source: otherFile}, RiskCritical, "roads x"},
+		"made private":       {accessFiles{}, private, RiskHigh, ""},
+	} {
+		before, after := test.before.model(t), test.after.model(t)
+		restrictions := before.Restrictions()
+		if plan := Diff(before, after); plan.Risk != test.risk {
+			t.Errorf("%s: %s, %q", name, plan.Risk, plan.RiskReasons)
+		}
+		if kept := strings.Join(slices.Sorted(maps.Keys(after.KeptPrivate(restrictions))), " "); kept != test.kept {
+			t.Errorf("%s: a rollback keeps %q private", name, kept)
+		}
+		if plan := Diff(after.Restricted(restrictions), after); (plan.Risk == RiskCritical) != (test.kept != "") {
+			t.Errorf("%s: the deployment after the rollback is %s", name, plan.Risk)
+		}
+		if kept := after.KeptPrivate(append(slices.DeleteFunc(restrictions, after.Lifts()), after.Restrictions()...)); len(kept) > 0 {
+			t.Errorf("%s: a deployment keeps %v private", name, kept)
+		}
+	}
+}
+
+func TestRemovingALayerLiftsNothing(t *testing.T) {
+	public, without := accessFiles{}.model(t), accessFiles{id: "x", source: otherFile}.model(t)
+	left := slices.DeleteFunc(accessFiles{layer: isPrivate}.model(t).Restrictions(), without.Lifts())
+	if public.KeptPrivate(left)["wells"] != "s" || Diff(without.Restricted(left), public).Risk != RiskCritical {
+		t.Errorf("left are %q", left)
+	}
+}
+
+func TestExposures(t *testing.T) {
+	private := accessFiles{layer: isPrivate}.model(t)
+	for files, want := range map[accessFiles]int{
+		{}: 1, {source: `"datasource":"copy"`}: 1, {source: otherFile}: 0, {layer: isPrivate}: 0, {layer: `"filter":"a = 1"`}: 0,
+		{layer: `"properties":[{"name":"a","type":"string"}]`}: 0,
+	} {
+		if here, there := private.Exposures(files.model(t)), files.model(t).Exposures(private); len(here) != want || len(there) != want {
+			t.Errorf("%+v: %v, %v", files, here, there)
+		}
+	}
+	if found := (accessFiles{layer: isPrivate, roads: `"datasource":"a"`}).model(t).Exposures(); len(found) != 1 || !strings.Contains(found[0].Message, "roads") {
+		t.Errorf("within one environment: %v", found)
+	}
+}

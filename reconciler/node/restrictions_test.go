@@ -1,0 +1,88 @@
+package node
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+func newAccessLab(t *testing.T) *lab {
+	l := newLab(t)
+	l.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.FourthFormat}}})
+	l.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
+	return l
+}
+
+// beginWith takes a version to staging whose layer cities has one more member.
+func (l *lab) beginWith(dialect catalog.Dialect, member string) {
+	l.t.Helper()
+	l.dialect = dialect
+	l.beginRecorded(l.recordFiles(`{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"points.geojson"}]}`,
+		`{"services":[{"id":"s","title":"s","layers":[{"id":"cities","title":"c","datasource":"files","geometryType":"Point","srid":4326,`+member+`}]}]}`))
+}
+
+func TestStagingRefusesAccessThatWouldNotHold(t *testing.T) {
+	for _, test := range []struct {
+		dialect         catalog.Dialect
+		auth            bool
+		member, problem string
+	}{
+		{catalog.WithAccess, true, `"access":"private"`, ""}, {catalog.WithAccess, false, `"access":"private"`, "configure Auth"},
+		{catalog.WithAccess, false, `"access":"public"`, ""}, {catalog.WithData, true, `"license":"CC0-1.0"`, ""},
+		{catalog.WithData, true, `"access":"private"`, "would be ignored"}, {catalog.Strict, true, `"filter":"name = 'a'"`, "would be ignored"},
+	} {
+		l := newAccessLab(t)
+		n := l.open()
+		n.config.IdentifiesReaders = test.auth
+		stop := l.run(n)
+		l.beginWith(test.dialect, test.member)
+		answer, err := n.Stage(t.Context(), l.question())
+		if err != nil || answer.GetAccepted() != (test.problem == "") || !strings.Contains(strings.Join(answer.GetProblems(), " "), test.problem) {
+			t.Errorf("%+v: %v, %v", test, answer, err)
+		}
+		digest := l.environment().Operation.Digest
+		model, _, _ := n.modelFromDisk(l.focus, digest)
+		if err := n.checkAccess(l.focus, &fsm.Operation{Kind: fsm.Rollback, Digest: digest}, model); err != nil {
+			t.Errorf("%+v as a rollback: %v", test, err)
+		}
+		stop()
+	}
+}
+
+// A node that still serves the public version hides the layer as soon as it applies the entry. It goes on doing so when later
+// versions publish a part of the layer, also after a start without a leader.
+func TestLateNodeKeepsRestrictions(t *testing.T) {
+	l := newAccessLab(t)
+	n := l.open()
+	stop := l.run(n)
+	l.deploy(n)
+	stop()
+	n, old := l.open(), l.environment().Active.Digest
+	restricted := func(digest string) bool {
+		entries, known := n.Restrictions(l.focus, digest)
+		return known && slices.Contains(entries, "layer cities s")
+	}
+	for i, member := range []string{`"access":"private"`, `"filter":"name = 'a'"`, `"filter":"name = 'b'"`} {
+		l.beginWith(catalog.WithAccess, member)
+		l.activate()
+		l.finish()
+		if active := restricted(l.environment().Active.Digest); !restricted(old) || active != (i == 0) {
+			t.Errorf("after %s: the old version is restricted: %t, the active one: %t", member, restricted(old), active)
+		}
+	}
+	if err := errors.Join(n.saveRestrictions(), n.Close()); err != nil {
+		t.Fatal(err)
+	}
+	l.store = fsm.NewStore(fsm.New())
+	l.caughtUp.Store(false)
+	n = l.open()
+	defer n.Close()
+	if !restricted(old) {
+		t.Error("a start forgets the restriction")
+	}
+}
