@@ -95,11 +95,19 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 			return &problem{failure: Precondition, reason: "no_content", message: "the content of deployment " + id + " is not kept any more"}
 		}
 	}
+	target := next.Parse(d.Environment).Model
+	var restrictions []string
+	if answer.GetRollback() { // it lifts none
+		restrictions = state.Restrictions(d.Environment)
+	}
 	plan, _ := planning.Make(planning.Request{ // what cannot be served has its reason in the plan
 		Environment: d.Environment, Fallback: planning.FallbackPolicy(state, d.Environment), Compare: features,
-		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model, Policy: before.Policy},
-		After:  planning.Version{Commit: d.Commit, Model: next.Parse(d.Environment).Model, Policy: next.Policy},
+		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model.Restricted(restrictions), Policy: before.Policy},
+		After:  planning.Version{Commit: d.Commit, Model: target.Restricted(restrictions), Policy: next.Policy},
 	})
+	if kept := target.KeptPrivate(restrictions); len(kept) > 0 {
+		plan.Warnings = append(plan.Warnings, "kept private, although this version calls them public: "+listNames(slices.Sorted(maps.Keys(kept))))
+	}
 	answer.Plan = catalogMessage(plan)
 	base := &fsm.Activation{Environment: d.Environment, DeploymentID: other.ID, Commit: other.Commit, Digest: other.Digest, At: other.CompletedAt}
 	return compare(answer, state, d, base, plan)

@@ -3,6 +3,7 @@ package admin
 import (
 	"bytes"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -30,11 +31,7 @@ func (c *core) withoutOtherEnvironments(caller Identity, answer any) any {
 		if inner, ok := at.Index(-1).Value.Interface().(protoreflect.Message); ok {
 			switch m := inner.Interface().(type) {
 			case *pb.Deployment:
-				hideGateReason(m, state, hidden)
-			case *pb.GateStatus:
-				if hidden(m.GetEnvironment()) {
-					m.WaitingFor, m.ReplacedBy = withoutCircumstances(m.GetWaitingFor()), nil
-				}
+				hideGateReason(m, hidden)
 			case *pb.Server:
 				hideServed(m, state, hidden)
 			}
@@ -44,23 +41,20 @@ func (c *core) withoutOtherEnvironments(caller Identity, answer any) any {
 	return message
 }
 
-// hideGateReason removes the other environment's own words from the reason why a deployment waits for it.
-func hideGateReason(m *pb.Deployment, state *fsm.State, hidden func(string) bool) {
-	if m.GetWaitingCode() != fsm.ReasonGate && m.GetWaitingCode() != closed {
-		return
-	}
-	if d := state.Deployment(m.GetId()); d != nil && d.Gate() != nil && !hidden(d.Gate().Environment) {
-		return
-	}
-	m.WaitingFor = withoutCircumstances(m.GetWaitingFor())
-}
+// ownChanges matches the circumstances of a wait that only say what became of the deployment's own changes.
+var ownChanges = regexp.MustCompile(`^which (refused|replaced|skipped|is not) `)
 
-// withoutCircumstances cuts what gateOf puts after a comma.
-func withoutCircumstances(words string) string {
-	if what, _, found := strings.Cut(words, ", "); found {
-		return what + "; people with a role there see why"
+// hideGateReason removes the other environment's own words from the reason why a deployment waits for it.
+func hideGateReason(m *pb.Deployment, hidden func(string) bool) {
+	gate := m.GetGate()
+	what, circumstances, found := strings.Cut(gate.GetWaitingFor(), ", ") // as gateOf writes it
+	if !found || !hidden(gate.GetEnvironment()) || ownChanges.MatchString(circumstances) {
+		return
 	}
-	return words
+	gate.WaitingFor = what + "; people with a role there see why"
+	if m.GetWaitingCode() == fsm.ReasonGate || m.GetWaitingCode() == closed {
+		m.WaitingFor = gate.GetWaitingFor()
+	}
 }
 
 // hideServed removes what a node reports about some environments. Such lines begin with the environment's name and a colon.

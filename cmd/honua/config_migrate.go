@@ -198,6 +198,9 @@ func (m *migration) repository(ctx context.Context, dir string, c *config.Config
 	clone, ok := within(dir, c.GitOps.RepositoryPath)
 	if !ok {
 		m.add(isWarning, clone, "honua validate DIR -e ENVIRONMENT, in a clone", "there is no clone whose files could be checked")
+		for _, e := range c.GitOps.EnvironmentList() {
+			m.access(c, e.Name, nil)
+		}
 		return
 	}
 	clone = filepath.Join(clone, c.GitOps.Directory)
@@ -219,9 +222,22 @@ func (m *migration) repository(ctx context.Context, dir string, c *config.Config
 			m.add(p.Severity, position.File, "", "%v", catalog.Problem{Position: position, Field: p.Field, Message: p.Message})
 		}
 		if found.Valid {
+			m.access(c, e.Name, version.Parse().Model)
 			m.add(isInformation, clone, firstStep(e.Name, version.Reading.Policy, c.GitOps.PolicyFor(e.Name)),
 				"environment %s is valid: %s, %s", e.Name, count(found.Services, "service"), count(found.Layers, "layer"))
 		}
+	}
+}
+
+// access refuses a move that would drop the authentication of the Honua.Server without a decision. model is nil if the files
+// of the environment are not at hand.
+func (m *migration) access(c *config.Config, environment string, model *catalog.Model) {
+	switch {
+	case c.EnforcedAt != "" && (model == nil || !model.Settings.HasAccess()):
+		m.add(isError, c.EnforcedAt, `set Ogc.Access to "private" or "public" in `+catalog.AppSettingsPath(environment)+" of the clone",
+			"honua.authentication.enforce has no effect here: everybody could read the layers of %s", environment)
+	case model != nil && model.FirstPrivateLayer() != nil && !c.IdentifiesReaders():
+		m.add(isWarning, "Auth", "configure it, then: honua token create --role reader@"+environment, "the private layers of %s need it, or their deployment fails", environment)
 	}
 }
 

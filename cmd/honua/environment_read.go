@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -141,6 +142,7 @@ func (s *session) environmentDetails(w io.Writer, e view.Environment) error {
 	pair(w, "Deployment", e.ActiveDeploymentID)
 	pair(w, "Polled", utc(e.LastUpdated))
 	pair(w, "Poll error", e.PollError)
+	pair(w, "Kept private", strings.Join(e.KeptPrivate, ", "))
 	if e.Pause != nil {
 		fmt.Fprintf(w, "Paused%s. Next: honua environment resume %s\n", pauseText(*e.Pause), e.Name)
 	}

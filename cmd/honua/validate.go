@@ -67,7 +67,7 @@ FOLDER, all layers are.`,
 					return err
 				}
 				v.Valid, unchecked = !catalog.HasErrors(found), others
-				v.Problems = append(v.Problems, problemViews(found)...)
+				v.Problems = append(v.Problems, problemViews(append(found, local.Exposures(cmd.Context(), revision, version)...))...)
 			}
 			return s.printValidation(v, args[0], revision, unchecked)
 		},

@@ -27,6 +27,7 @@ func startApart(t *testing.T) *harness.Cluster {
 				t.Fatal(err)
 			}
 			settings["Registry"] = harness.Section{"DataDirectory": data, "ProbeInterval": "1s"}
+			settings["Auth"] = harness.Section{"ReadersOnly": true}
 		},
 	})
 	first := await(t, c, production, c.Repo.Commits()[0], awaiting)
