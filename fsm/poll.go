@@ -39,6 +39,7 @@ func (c *change) pollEnvironment(env *Environment, command *pb.ObservePoll, find
 	if env.PollErrorCode != "" {
 		return nil
 	}
+	c.observeTag(env, command.GetTag(), command.GetHead())
 	env.LastPoll = c.now()
 	env.Counters.Total++
 	env.Counters.Success++

@@ -56,7 +56,7 @@ type Environment struct {
 	// HealthySince is the time since which the environment has been healthy, apart from short troubles; 0 if it never was
 	// since something broke. AilingSince is the time since which it is not healthy, or 0. Earlier formats have neither.
 	HealthySince, AilingSince int64
-	// LatestTag is the highest tag that was found, if the environment follows tags. No lower one is deployed.
+	// LatestTag names LatestCommit, if the environment follows tags.
 	LatestTag string
 	// TaggedCommit is the commit that LatestTag has always named; empty once the tag has moved.
 	TaggedCommit string

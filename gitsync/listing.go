@@ -15,8 +15,8 @@ import (
 const (
 	// maxSearched bounds the files and folders that are compared with the patterns of one environment.
 	maxSearched = 1_000_000
-	// maxUnread bounds Reading.Unread.
-	maxUnread = 1_000
+	// MaxUnread bounds Reading.Unread.
+	MaxUnread = 1_000
 )
 
 // listing finds the files of an environment, and reads none of them.
@@ -130,7 +130,7 @@ func (l *listing) searchIn(ctx context.Context, folder entry, wanted *glob.Set) 
 
 // pass notes a file that is not read.
 func (l *listing) pass(name string) {
-	if len(l.unread) < maxUnread && dataNameProblem(name, path.Base(name)) == "" {
+	if len(l.unread) < MaxUnread && dataNameProblem(name, path.Base(name)) == "" {
 		l.unread = append(l.unread, name)
 	}
 }

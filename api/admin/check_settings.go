@@ -2,6 +2,7 @@ package admin
 
 import (
 	"fmt"
+	"io/fs"
 	"net/url"
 	"strings"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/tagrange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
@@ -45,6 +47,13 @@ func (c *check) settings(m *pb.Settings) *pb.SettingsValue {
 	if m.GetMaxDataBytes() != 0 {
 		v.MaxDataBytes = c.number("settings.max_data_bytes", m.GetMaxDataBytes(), 1, maxSettingsBytes)
 	}
+	v.MaxDataFileBytes = c.number("settings.max_data_file_bytes", m.GetMaxDataFileBytes(), 0, maxSettingsBytes)
+	v.MaxMirrorBytes = c.number("settings.max_mirror_bytes", m.GetMaxMirrorBytes(), 0, maxSettingsBytes)
+	v.MaxHistoryBytes = c.number("settings.max_history_bytes", m.GetMaxHistoryBytes(), 0, maxSettingsBytes)
+	c.optionalName("settings.directory", m.GetDirectory())
+	if v.Directory = m.GetDirectory(); v.Directory == "." || v.Directory != "" && !fs.ValidPath(v.Directory) {
+		c.add("settings.directory", "must be a folder within the repository, such as gis/config")
+	}
 	for name, identity := range m.GetIdentities() {
 		c.name("settings.identities", name)
 		c.name("settings.identities["+name+"]", identity)
@@ -52,6 +61,7 @@ func (c *check) settings(m *pb.Settings) *pb.SettingsValue {
 	for i, e := range m.GetEnvironments() {
 		v.Environments = append(v.Environments, c.environmentSettings(fmt.Sprintf("settings.environments[%d]", i), e))
 	}
+	c.gatesWithTags(v)
 	for i, n := range m.GetNotifications() {
 		v.Notifications = append(v.Notifications, c.notification(fmt.Sprintf("settings.notifications[%d]", i), n))
 	}
@@ -91,9 +101,8 @@ func (c *check) repository(address string) {
 
 func (c *check) environmentSettings(field string, e *pb.EnvironmentSettings) *pb.EnvironmentValue {
 	c.name(field+".name", e.GetName())
-	c.name(field+".branch", e.GetBranch())
 	return &pb.EnvironmentValue{
-		Name: e.GetName(), Branch: e.GetBranch(), Policy: c.policy(field+".policy_json", e),
+		Name: e.GetName(), Branch: c.followed(field, e), Policy: c.policy(field+".policy_json", e),
 		Verification: &pb.VerificationValue{Mode: e.GetVerificationMode(), EveryCommit: e.GetVerifyEveryCommit()},
 	}
 }
@@ -148,4 +157,37 @@ func (c *check) span(field string, d *durationpb.Duration, limit time.Duration) 
 // spanMessage returns a number of milliseconds as a duration.
 func spanMessage(ms int64) *durationpb.Duration {
 	return durationpb.New(time.Duration(ms) * time.Millisecond)
+}
+
+// followed checks the branch or the tag of an environment, and returns it in its replicated form.
+func (c *check) followed(field string, e *pb.EnvironmentSettings) string {
+	if e.GetTag() == "" {
+		c.name(field+".branch", e.GetBranch())
+		return e.GetBranch()
+	}
+	c.name(field+".tag", e.GetTag())
+	if _, err := tagrange.Parse(e.GetTag()); err != nil {
+		c.add(field+".tag", "must be the name of a tag, or a range of versions")
+	} else if e.GetBranch() != "" {
+		c.add(field+".tag", "is set together with branch")
+	}
+	return tagrange.AsBranch(e.GetTag())
+}
+
+// gatesWithTags refuses a gate from or to an environment that follows tags.
+func (c *check) gatesWithTags(v *pb.SettingsValue) {
+	tagged := map[string]bool{}
+	for _, e := range v.GetEnvironments() {
+		tagged[e.GetName()] = followsTags(e)
+	}
+	for i, e := range v.GetEnvironments() {
+		if after := e.GetPolicy().GetAfter(); after != nil && (tagged[e.GetName()] || tagged[after.GetEnvironment()]) {
+			c.add(fmt.Sprintf("settings.environments[%d].policy_json", i), "after does not work with tags: a gate needs both environments on one branch")
+		}
+	}
+}
+
+func followsTags(e *pb.EnvironmentValue) bool {
+	_, tags := tagrange.Split(e.GetBranch())
+	return tags != ""
 }

@@ -13,7 +13,7 @@ func deploymentMessage(state *fsm.State, d *fsm.Deployment) *pb.Deployment {
 		return nil
 	}
 	m := &pb.Deployment{
-		Id: d.ID, Environment: d.Environment, Commit: d.Commit, Digest: d.Digest, Branch: d.Branch,
+		Id: d.ID, Environment: d.Environment, Commit: d.Commit, Digest: d.Digest, Branch: d.Branch, Tag: d.Tag,
 		PreviousCommit: d.PreviousCommit, Author: d.Author, Message: d.Message, InitiatedBy: d.InitiatedBy,
 		State: stateMessage(d.State), Phase: phaseMessage(d.Phase), Health: healthMessage(d.Health),
 		SyncStatus: syncMessage(fsm.SyncOfDeployment(d)), Risk: riskMessage(d.Risk),

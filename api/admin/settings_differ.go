@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/tagrange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -95,6 +96,9 @@ func commonKeys(s *fsm.Settings) keyed {
 		"GitOps.Limits.MaxFileBytes": s.MaxFileBytes, "GitOps.Limits.MaxBundleBytes": s.MaxBundleBytes,
 		"GitOps.Limits.MaxFiles": s.MaxFiles, "GitOps.Limits.FetchTimeout": s.FetchTimeout,
 		"GitOps.Limits.FetchMemoryBytes": s.FetchMemoryBytes, "GitOps.Limits.MaxDataBytes": s.MaxDataBytes,
+		"GitOps.Directory": s.Directory, "GitOps.Limits.MaxDataFileBytes": s.MaxDataFileBytes,
+		"GitOps.Limits.MaxMirrorBytes":  s.MaxMirrorBytes,
+		"GitOps.Limits.MaxHistoryBytes": s.MaxHistoryBytes,
 	}}
 	for name, identity := range s.Identities {
 		k.all["GitOps.Identities."+name] = identity
@@ -106,7 +110,8 @@ func commonKeys(s *fsm.Settings) keyed {
 }
 
 func environmentKeys(e fsm.EnvironmentSettings) map[string]any {
-	keys := map[string]any{"GitOps.Environments." + e.Name + ".Branch": e.Branch}
+	branch, tag := tagrange.Split(e.Branch)
+	keys := map[string]any{"GitOps.Environments." + e.Name + ".Branch": branch, "GitOps.Environments." + e.Name + ".Tag": tag}
 	if e.Verification.Mode != "" {
 		keys["GitOps.Verifications."+e.Name+".Mode"] = e.Verification.Mode
 		keys["GitOps.Verifications."+e.Name+".Commits"] = e.Verification.EveryCommit

@@ -153,8 +153,8 @@ func (h *Handler) believed(r *http.Request, sender *provider, body []byte) outco
 	}
 	branches := []string{""}
 	if !p.any {
-		if branches = h.watched(p.branches); len(branches) == 0 {
-			return ignored(sender, fmt.Sprintf("no environment watches branch %q", truncate(p.branches[0])))
+		if branches = h.watched(p); len(branches) == 0 {
+			return ignored(sender, "no environment watches "+p.subject())
 		}
 	}
 	return h.store(r, sender, body, branches)
@@ -165,10 +165,10 @@ func ignored(sender *provider, reason string) outcome {
 }
 
 // watched returns the pushed branches that environments follow, each once.
-func (h *Handler) watched(moved []string) []string {
+func (h *Handler) watched(p push) []string {
 	var found []string
 	for _, branch := range h.Branches() {
-		if slices.Contains(moved, branch) && !slices.Contains(found, branch) {
+		if p.concerns(branch) && !slices.Contains(found, branch) {
 			found = append(found, branch)
 		}
 	}

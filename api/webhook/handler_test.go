@@ -417,7 +417,7 @@ func TestConfigIsChecked(t *testing.T) {
 }
 
 func TestBranchNames(t *testing.T) {
-	for ref, branch := range map[string]string{"refs/heads/main": "main", "refs/heads/release/2": "release/2", "refs/heads/": "", "refs/tags/v1": "", "main": "", "": ""} {
+	for ref, branch := range map[string]string{"refs/heads/main": "main", "refs/heads/release/2": "release/2", "refs/heads/": "", "refs/notes/v1": "", "main": "", "": ""} {
 		if got := ofRef(ref, false); strings.Join(got.branches, " ") != branch || (got.ignored == "") != (branch != "") {
 			t.Errorf("%q: %+v", ref, got)
 		}

@@ -44,7 +44,7 @@ func providers() []provider {
 			verify: hmacHeaders("X-Gitea-Signature", "X-Hub-Signature-256"), read: readRef, forms: true, signsPayload: true,
 		},
 		{
-			name: "gitlab", event: "X-Gitlab-Event", pushes: []string{"push hook", "system hook"},
+			name: "gitlab", event: "X-Gitlab-Event", pushes: []string{"push hook", "tag push hook", "system hook"},
 			delivery: []string{"Idempotency-Key", "Webhook-Id", "X-Gitlab-Event-Uuid"}, verify: checkGitlab, read: readGitlab,
 		},
 		{

@@ -7,17 +7,38 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/tagrange"
 )
 
-// push has the branches in a payload. Addresses, commits and files in it are
+// push has the branches and tags in a payload. Addresses, commits and files in it are
 // ignored.
 type push struct {
-	branches []string
+	branches, tags []string
 	// any means that the sender names no branch, so that all are polled.
 	any bool
 	// ignored is the reason why there is nothing to do, or "".
 	ignored string
+}
+
+// concerns reports whether the push has a branch, or a tag in the range that stands for it.
+func (p push) concerns(followed string) bool {
+	branch, text := tagrange.Split(followed)
+	if text == "" {
+		return slices.Contains(p.branches, branch)
+	}
+	tags, err := tagrange.Parse(text)
+	return err == nil && slices.ContainsFunc(p.tags, tags.Contains)
+}
+
+// subject names the first branch or tag.
+func (p push) subject() string {
+	if len(p.branches) == 0 {
+		return fmt.Sprintf("tag %q", truncate(p.tags[0]))
+	}
+	return fmt.Sprintf("branch %q", truncate(p.branches[0]))
 }
 
 var errPayload = errors.New("the payload cannot be read")
@@ -53,10 +74,13 @@ func decode[T any](body []byte) (value T, err error) {
 
 // ofRef returns the push for one full reference name.
 func ofRef(ref string, deleted bool) push {
+	if tag, is := strings.CutPrefix(ref, "refs/tags/"); is && tag != "" { // also a deleted one, whose deployment may wait
+		return push{tags: []string{tag}}
+	}
 	branch, is := strings.CutPrefix(ref, "refs/heads/")
 	switch {
 	case !is || branch == "":
-		return push{ignored: "it is not about a branch"}
+		return push{ignored: "it is not about a branch or a tag"}
 	case deleted:
 		return push{ignored: "the branch was deleted"}
 	}
@@ -84,7 +108,7 @@ func readGitlab(body []byte) (push, error) {
 		Ref   string `json:"ref"`
 		After string `json:"after"`
 	}](body)
-	if err == nil && m.Kind != "push" && m.Event != "push" {
+	if err == nil && m.Kind != "push" && m.Event != "push" && m.Kind != "tag_push" && m.Event != "tag_push" {
 		return push{ignored: "it is not about a push"}, nil
 	}
 	return ofRef(m.Ref, zero(m.After)), err
@@ -114,14 +138,19 @@ func readBitbucket(body []byte) (push, error) {
 	}
 	var p push
 	for _, change := range m.Push.Changes {
-		if change.New != nil && change.New.Type == "branch" && change.New.Name != "" {
+		switch {
+		case change.New == nil || change.New.Name == "":
+		case change.New.Type == "branch":
 			p.branches = append(p.branches, change.New.Name)
+		case change.New.Type == "tag" || change.New.Type == "annotated_tag":
+			p.tags = append(p.tags, change.New.Name)
 		}
 	}
 	for _, change := range m.Changes {
-		p.branches = append(p.branches, ofRef(change.Ref.ID, change.Type == "DELETE").branches...)
+		one := ofRef(change.Ref.ID, change.Type == "DELETE")
+		p.branches, p.tags = append(p.branches, one.branches...), append(p.tags, one.tags...)
 	}
-	if len(p.branches) == 0 {
+	if len(p.branches)+len(p.tags) == 0 {
 		p.ignored = "no branch was moved"
 	}
 	return p, nil

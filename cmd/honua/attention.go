@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 )
 
@@ -197,6 +198,12 @@ func environmentAttention(e view.Environment) []string {
 	case e.PollError == "":
 	case strings.Contains(e.PollError, leader.WaitsForUpgrade):
 		say("%s", e.PollError)
+	case strings.Contains(e.PollError, gitsync.ErrStorage.Error()):
+		say("the leader cannot store the commit: %s; free space on its disk, or run honua cluster transfer-leader", e.PollError)
+	case strings.Contains(e.PollError, "GitOps.Limits."):
+		say("the repository cannot be read: %s; nodes serve what they have and try again: raise this limit if the Git server is well", e.PollError)
+	case strings.Contains(e.PollError, "GitOps.Directory"), strings.Contains(e.PollError, gitsync.ErrTagNotFound.Error()):
+		say("nothing new is deployed: %s", e.PollError)
 	default:
 		say("the repository cannot be read: %s; nodes serve what they have and try again: check it and its credentials, on a node: honua config check --git FILE", e.PollError)
 	}

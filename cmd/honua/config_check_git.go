@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/tagrange"
 )
 
 // checkGit asks for the head of each watched branch with the node's own
@@ -34,14 +35,18 @@ func checkGit(ctx context.Context, c *config.Config) (findings []string, err err
 			continue
 		}
 		asked[e.Branch] = true
+		followed := "branch " + e.Branch
+		if _, tag := tagrange.Split(e.Branch); tag != "" {
+			followed = "tag " + tag
+		}
 		head, err := headOf(ctx, c, url, e.Branch)
 		switch {
 		case err == nil:
-			findings = append(findings, fmt.Sprintf("branch %s is at %s", e.Branch, head))
+			findings = append(findings, fmt.Sprintf("%s is at %s", followed, head))
 		case known:
-			findings = append(findings, fmt.Sprintf("branch %s cannot be read; this node has state and serves without it: %v", e.Branch, err))
+			findings = append(findings, fmt.Sprintf("%s cannot be read; this node has state and serves without it: %v", followed, err))
 		default:
-			return findings, fmt.Errorf("branch %s cannot be read: %w", e.Branch, err)
+			return findings, fmt.Errorf("%s cannot be read: %w", followed, err)
 		}
 	}
 	return findings, nil
@@ -49,8 +54,9 @@ func checkGit(ctx context.Context, c *config.Config) (findings []string, err err
 
 func headOf(ctx context.Context, c *config.Config, url, branch string) (string, error) {
 	credentials := c.GitOps.Credentials
+	branch, tag := tagrange.Split(branch)
 	mirror, err := gitsync.Open(gitsync.Config{
-		URL: url, Branch: branch, MirrorDir: filepath.Join(c.Cluster.DataDirectory, "mirror"),
+		URL: url, Branch: branch, Tag: tag, MirrorDir: filepath.Join(c.Cluster.DataDirectory, "mirror"),
 		Credentials: gitsync.Credentials{
 			Username: credentials.Username.Reveal(), Password: credentials.Password.Reveal(),
 			SSHKeyFile: credentials.SSHKeyFile, SSHKnownHostsFile: credentials.SSHKnownHostsFile, CAFile: credentials.CAFile,

@@ -85,7 +85,11 @@ func (s *session) deploymentSummary(w io.Writer, d view.Deployment) {
 func (s *session) deploymentDetails(w io.Writer, d view.Deployment) {
 	s.deploymentSummary(w, d)
 	pair(w, "Environment", d.Environment)
-	pair(w, "Branch", d.Branch)
+	if d.Tag != "" {
+		pair(w, "Tag", d.Tag)
+	} else {
+		pair(w, "Branch", d.Branch)
+	}
 	pair(w, "Digest", d.Digest)
 	pair(w, "Health", d.Health)
 	pair(w, "Sync", d.SyncStatus)

@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/server"
+	"github.com/honua-io/honua-gitops/internal/tagrange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -89,11 +90,13 @@ func settingsMessage(v *pb.SettingsValue) *pb.Settings {
 	m := &pb.Settings{
 		RepositoryUrl: v.GetRepositoryUrl(), PollInterval: fromMilliseconds(v.GetPollIntervalMs()), HistoryLimit: v.GetHistoryLimit(),
 		DryRun: v.GetDryRun(), MaxFileBytes: v.GetMaxFileBytes(), MaxBundleBytes: v.GetMaxBundleBytes(), MaxFiles: v.GetMaxFiles(), MaxDataBytes: v.GetMaxDataBytes(),
+		Directory: v.GetDirectory(), MaxDataFileBytes: v.GetMaxDataFileBytes(), MaxMirrorBytes: v.GetMaxMirrorBytes(), MaxHistoryBytes: v.GetMaxHistoryBytes(),
 		FetchTimeout: fromMilliseconds(v.GetFetchTimeoutMs()), FetchMemoryBytes: v.GetFetchMemoryBytes(), Identities: v.GetIdentities(),
 	}
 	for _, e := range v.GetEnvironments() {
+		branch, tag := tagrange.Split(e.GetBranch())
 		own := &pb.EnvironmentSettings{
-			Name: e.GetName(), Branch: e.GetBranch(), PolicyJson: string(e.GetPolicy().GetCanonical()),
+			Name: e.GetName(), Branch: branch, Tag: tag, PolicyJson: string(e.GetPolicy().GetCanonical()),
 			VerificationMode: e.GetVerification().GetMode(), VerifyEveryCommit: e.GetVerification().GetEveryCommit(),
 		}
 		if own.VerificationMode == "" {

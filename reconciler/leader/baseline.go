@@ -3,10 +3,12 @@ package leader
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
@@ -56,6 +58,15 @@ func readActive(state *fsm.State, env *fsm.Environment) (*baseline, error) {
 		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, parsed.Problems[0])
 	}
 	b.model = parsed.Model
+	if len(active.Data) > 0 {
+		_, patterns := catalog.NamedFiles(env.Name, active.Files)
+		b.patterns = strings.Join(patterns, "\n")
+	}
+	for _, file := range active.Files {
+		if catalog.InDataFolder(env.Name, file.Path) {
+			b.unnamed = append(b.unnamed, file)
+		}
+	}
 	return b, nil
 }
 

@@ -189,10 +189,10 @@ func TestActiveContentThatCannotBeRead(t *testing.T) {
 
 // Only files in the folders for data are data files.
 func TestWhatIsADataFile(t *testing.T) {
-	c := newCommitFiles("prod", []gitsync.File{
-		{Path: "environments/prod/metadata.json", SHA256: "a", Content: []byte("{}")}, {Path: "environments/prod/data/a.geojson", SHA256: "b"},
+	c := newCommitFiles(&gitsync.Reading{Files: []gitsync.File{
+		{Path: "environments/prod/metadata.json", Content: []byte("{}")}, {Path: "environments/prod/data/a.geojson", SHA256: "b"},
 		{Path: "environments/prod/data/b.json", Content: []byte("{}")},
-	}, nil)
+	}}, nil)
 	if len(c.files) != 2 || len(c.data) != 1 || c.data[0].SHA256 != "b" {
 		t.Errorf("%d files, data %+v", len(c.files), c.data)
 	}

@@ -8,15 +8,18 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // commitFiles are the files of an environment at a commit.
 type commitFiles struct {
-	// files are all except those in the folders for data.
+	// files are all except the data files.
 	files []catalog.File
 	data  []catalog.DataFile
+	// unread are files whose names are only suggested.
+	unread []catalog.DataFile
 	// contents has the data files by their hashes, except those that were read onto the disk.
 	contents map[string][]byte
 	// stored returns a data file that this node has, or nil.
@@ -27,15 +30,11 @@ type commitFiles struct {
 const codeDataMissing = "data_missing"
 
 // newCommitFiles separates the data files of a reading from the others.
-func newCommitFiles(environment string, read []gitsync.File, stored func(sha256 string) io.WriterTo) commitFiles {
-	c := commitFiles{contents: map[string][]byte{}, stored: stored}
-	for _, f := range read {
-		if f.SHA256 == "" || !catalog.InDataFolder(environment, f.Path) {
-			c.files = append(c.files, catalog.File{Path: f.Path, Content: f.Content})
-			continue
-		}
-		c.data = append(c.data, catalog.DataFile{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
-		if f.Content != nil {
+func newCommitFiles(reading *gitsync.Reading, stored func(sha256 string) io.WriterTo) commitFiles {
+	c := commitFiles{contents: map[string][]byte{}, stored: stored, unread: checkout.Unread(reading)}
+	c.files, c.data = checkout.Split(reading.Files)
+	for _, f := range reading.Files {
+		if f.SHA256 != "" && f.Content != nil {
 			c.contents[f.SHA256] = f.Content
 		}
 	}
@@ -43,7 +42,7 @@ func newCommitFiles(environment string, read []gitsync.File, stored func(sha256 
 }
 
 func (f commitFiles) parse(dialect catalog.Dialect, environment string) catalog.Parsed {
-	return catalog.ParseWith(dialect, environment, f.files, f.data)
+	return catalog.ParseWith(dialect, environment, f.files, slices.Concat(f.data, f.unread))
 }
 
 // bundle returns what is stored of the files. If no data source names a data file, the content has every file as it is,

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -65,6 +66,8 @@ type Config struct {
 	Comparer *compare.Comparer
 	// Tracer makes the spans of what is done for a commit; nil makes none.
 	Tracer trace.Tracer
+	// Transfer makes another voter the leader. If it is nil, a leader stays although it cannot store a commit.
+	Transfer func(ctx context.Context, nodeID string) error
 }
 
 // ErrConfig means that a Config is incomplete.
@@ -86,6 +89,8 @@ func (c Config) Validate() error {
 // Leader is the leader half of one node. It does nothing outside of Lead.
 type Leader struct {
 	config Config
+	// transferred has, by branch, the commit for which this node last gave up the leadership.
+	transferred sync.Map
 }
 
 // New checks the configuration.

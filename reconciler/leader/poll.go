@@ -136,14 +136,15 @@ func (p *poller) await(ctx context.Context, repository Repository, next time.Tim
 func (p *poller) poll(ctx context.Context, repository Repository, poll *Poll) []*Candidate {
 	p.Logger.DebugContext(ctx, sprintf(msgPolling, poll.Branch))
 	p.begun = time.Now()
-	head, err := repository.Head(ctx)
+	head, tag, err := resolve(ctx, repository)
 	p.answered = time.Now()
 	if err != nil {
 		poll.Code, poll.Err = gitsync.Code(err), errorText(err)
 		p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
 		return nil
 	}
-	poll.Head = head
+	poll.Head, poll.Tag = head, tag
+	p.watcher.foundTag(tag)
 	p.announceHead(ctx, head)
 	candidates, watching := p.read(ctx, repository, head)
 	if len(candidates) == watching {

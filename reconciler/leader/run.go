@@ -39,13 +39,14 @@ const (
 // ended and all its goroutines have ended.
 func (l *Leader) Lead(ctx context.Context, term uint64) error {
 	t := &tenure{
-		Config:  l.config,
-		term:    term,
-		begun:   l.config.Now(),
-		planner: NewPlanner(),
-		events:  make(chan func()),
-		pollers: map[string]*poller{},
-		watched: map[string]context.CancelFunc{},
+		Config:      l.config,
+		term:        term,
+		begun:       l.config.Now(),
+		planner:     NewPlanner(),
+		transferred: &l.transferred,
+		events:      make(chan func()),
+		pollers:     map[string]*poller{},
+		watched:     map[string]context.CancelFunc{},
 
 		compressor: sync.OnceValue(bundle.NewCompressor),
 
@@ -81,6 +82,8 @@ type tenure struct {
 	asked map[string]*semaphore.Weighted
 	// dataTurn is held while data files are uploaded.
 	dataTurn chan struct{}
+	// transferred is that of the Leader, which outlasts terms.
+	transferred *sync.Map
 }
 
 func (t *tenure) run(ctx context.Context) {
@@ -150,6 +153,7 @@ func (t *tenure) look(ctx context.Context) time.Duration {
 			p.kick()
 		}
 	}
+	t.transferIfUnable(ctx)
 	return actions.Wake
 }
 

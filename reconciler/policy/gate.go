@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/duration"
+	"github.com/honua-io/honua-gitops/internal/tagrange"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -177,6 +178,11 @@ type Follower struct {
 	After string
 }
 
+func (f Follower) followsTags() bool {
+	_, tags := tagrange.Split(f.Branch)
+	return tags != ""
+}
+
 // Misfit returns the reason why the gate of an environment can never open, or "". known has all environments of the
 // cluster.
 func Misfit(environment string, known map[string]Follower) string {
@@ -189,6 +195,8 @@ func Misfit(environment string, known map[string]Follower) string {
 		return "an environment cannot wait for itself"
 	case !found:
 		return fmt.Sprintf("this cluster has no environment %q%s", own.After, nearest(own.After, slices.Sorted(maps.Keys(known))))
+	case own.followsTags() || other.followsTags():
+		return "after does not work with tags: a gate needs both environments to see the same commits of one branch. Tag a commit once it is tested"
 	case other.Branch != own.Branch:
 		return fmt.Sprintf("%s follows the branch %s, and %s the branch %s: both must follow the same", environment, own.Branch, own.After, other.Branch)
 	}

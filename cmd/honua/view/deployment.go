@@ -12,6 +12,7 @@ type Deployment struct {
 	Environment       string     `json:"environment"`
 	Commit            string     `json:"commit"`
 	Branch            string     `json:"branch"`
+	Tag               string     `json:"tag,omitempty"`
 	Digest            string     `json:"digest"`
 	Author            string     `json:"author"`
 	Message           string     `json:"message"`
@@ -147,7 +148,7 @@ type DeploymentList struct {
 // NewDeployment converts a deployment.
 func NewDeployment(d *pb.Deployment) Deployment {
 	return Deployment{
-		ID: d.GetId(), Environment: d.GetEnvironment(), Commit: d.GetCommit(), Branch: d.GetBranch(),
+		ID: d.GetId(), Environment: d.GetEnvironment(), Commit: d.GetCommit(), Branch: d.GetBranch(), Tag: d.GetTag(),
 		Digest: d.GetDigest(), Author: d.GetAuthor(), Message: d.GetMessage(),
 		State: Name(d.GetState()), Phase: Name(d.GetPhase()),
 		Health: orUnknown(d.GetHealth()), SyncStatus: orUnknown(d.GetSyncStatus()),

@@ -39,6 +39,7 @@ type NotificationSettings struct {
 // GitOps has the shared part of the section GitOps.
 type GitOps struct {
 	RepositoryURL      string                         `json:"repositoryUrl"`
+	Directory          string                         `json:"directory,omitempty"`
 	Watcher            Watcher                        `json:"watcher"`
 	Environments       map[string]EnvironmentSettings `json:"environments"`
 	DeploymentPolicies map[string]json.RawMessage     `json:"deploymentPolicies"`
@@ -57,6 +58,7 @@ type Watcher struct {
 // EnvironmentSettings name the branch of an environment.
 type EnvironmentSettings struct {
 	Branch string `json:"branch"`
+	Tag    string `json:"tag,omitempty"`
 }
 
 // Verification says which commits of an environment have to be signed.
@@ -73,6 +75,9 @@ type Limits struct {
 	MaxFiles         uint32 `json:"maxFiles"`
 	FetchTimeout     string `json:"fetchTimeout"`
 	FetchMemoryBytes int64  `json:"fetchMemoryBytes"`
+	MaxDataFileBytes int64  `json:"maxDataFileBytes,omitempty"`
+	MaxMirrorBytes   int64  `json:"maxMirrorBytes,omitempty"`
+	MaxHistoryBytes  int64  `json:"maxHistoryBytes,omitempty"`
 }
 
 // NewSettings converts settings.
@@ -84,15 +89,16 @@ func NewSettings(m *pb.Settings) Settings {
 		DeploymentPolicies: map[string]json.RawMessage{},
 		Verifications:      map[string]Verification{},
 		Identities:         map[string]string{},
-		HistoryLimit:       m.GetHistoryLimit(), DryRun: m.GetDryRun(),
+		HistoryLimit:       m.GetHistoryLimit(), DryRun: m.GetDryRun(), Directory: m.GetDirectory(),
 		Limits: Limits{
 			MaxFileBytes: m.GetMaxFileBytes(), MaxBundleBytes: m.GetMaxBundleBytes(), MaxFiles: m.GetMaxFiles(), MaxDataBytes: m.GetMaxDataBytes(),
+			MaxDataFileBytes: m.GetMaxDataFileBytes(), MaxMirrorBytes: m.GetMaxMirrorBytes(), MaxHistoryBytes: m.GetMaxHistoryBytes(),
 			FetchTimeout: duration.Format(m.GetFetchTimeout().AsDuration()), FetchMemoryBytes: m.GetFetchMemoryBytes(),
 		},
 	}
 	maps.Copy(g.Identities, m.GetIdentities())
 	for _, e := range m.GetEnvironments() {
-		g.Environments[e.GetName()] = EnvironmentSettings{Branch: e.GetBranch()}
+		g.Environments[e.GetName()] = EnvironmentSettings{Branch: e.GetBranch(), Tag: e.GetTag()}
 		g.DeploymentPolicies[e.GetName()] = json.RawMessage(e.GetPolicyJson())
 		commits := "head"
 		if e.GetVerifyEveryCommit() {

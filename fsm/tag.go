@@ -1,0 +1,33 @@
+package fsm
+
+// observeTag notes which tag a poll found, and whether that has moved.
+func (c *change) observeTag(env *Environment, tag, commit string) {
+	switch {
+	case c.meta.Format < FourthFormat || tag == "":
+		env.LatestTag, env.TaggedCommit = "", ""
+	case tag != env.LatestTag:
+		env.LatestTag, env.TaggedCommit = tag, commit
+	case commit != env.TaggedCommit:
+		env.TaggedCommit = ""
+	}
+}
+
+// recordTag gives a deployment its tag. People expect a tag to stay, so one that has moved counts as a rewritten branch,
+// even if it has moved forwards (I13).
+func (c *change) recordTag(env *Environment, d *Deployment, tag string) {
+	if c.meta.Format < FourthFormat {
+		return
+	}
+	if d.Tag = tag; tag == "" || env.Active == nil {
+		return
+	}
+	active := c.deployments.get(env.Active.DeploymentID)
+	d.Rewritten = d.Rewritten || tag == env.LatestTag && d.Commit != env.TaggedCommit || active != nil && tag == active.Tag && d.Commit != active.Commit
+}
+
+func taggedOrigin(d *Deployment) string {
+	if d.Rewritten {
+		return "tag " + d.Tag + " was moved, or its commit " + d.Commit + " does not follow the deployed " + d.PreviousCommit
+	}
+	return "commit " + short(d.Commit) + " with tag " + d.Tag
+}
