@@ -52,6 +52,7 @@ func compose(console string, events []*fsm.Event) message {
 	default:
 		m.link = console
 	}
+	m.add("Node", e.NodeID)
 	m.add("Environment", e.Environment)
 	m.add("Deployment", e.DeploymentID)
 	m.add("Commit", strings.TrimSpace(short(e.Commit)+" "+e.Summary))
@@ -120,6 +121,9 @@ func headline(e *fsm.Event) string {
 }
 
 func title(e *fsm.Event) string {
+	if text, ok := outageTextOf(e); ok {
+		return text.title
+	}
 	if e.RollbackTo != "" {
 		switch e.Kind {
 		case fsm.EventApproval:
@@ -174,6 +178,9 @@ var approvalReasons = map[string]string{
 }
 
 func why(e *fsm.Event) string {
+	if text, ok := outageTextOf(e); ok {
+		return text.why
+	}
 	if e.RollbackTo != "" {
 		switch e.Kind {
 		case fsm.EventApproval:
@@ -222,6 +229,9 @@ func why(e *fsm.Event) string {
 }
 
 func command(e *fsm.Event) string {
+	if text, ok := outageTextOf(e); ok {
+		return text.command
+	}
 	if e.RollbackTo != "" && e.Kind != fsm.EventApproval {
 		return "honua deployment show " + e.DeploymentID
 	}
@@ -277,7 +287,7 @@ func summary(console string, events []*fsm.Event) message {
 	urgent := slices.Clone(events)
 	slices.SortStableFunc(urgent, func(a, b *fsm.Event) int { return urgency(a.Kind) - urgency(b.Kind) })
 	for _, e := range urgent[:min(len(urgent), listed)] {
-		m.add(strings.Replace(title(e), ": ", " in ", 1), strings.TrimSpace(e.DeploymentID+" "+cmp.Or(e.Summary, e.Reason)))
+		m.add(strings.Replace(title(e), ": ", " in ", 1), strings.TrimSpace(e.DeploymentID+" "+cmp.Or(e.Summary, e.Reason, minute(e.At))))
 		if e.EarlierID != "" {
 			m.add("Before it begins by itself", e.EarlierID+" "+e.EarlierSummary)
 		}
@@ -288,6 +298,8 @@ func summary(console string, events []*fsm.Event) message {
 // urgency returns the place of a kind in a summary. Events on which somebody has to act come first.
 func urgency(kind fsm.EventKind) int {
 	switch kind {
+	case fsm.EventNodeLost, fsm.EventGitUnreachable:
+		return -1
 	case fsm.EventApproval, fsm.EventReminder:
 		return 0
 	case fsm.EventFailed, fsm.EventDegraded, fsm.EventRolledBack, fsm.EventExpired:

@@ -30,6 +30,7 @@ type webhookData struct {
 	Title             string     `json:"title"`
 	Why               string     `json:"why"`
 	Environment       string     `json:"environment"`
+	NodeID            string     `json:"nodeId,omitempty"`
 	DeploymentID      string     `json:"deploymentId"`
 	Commit            string     `json:"commit"`
 	Author            string     `json:"author"`
@@ -70,6 +71,7 @@ func (s *sender) postWebhook(ctx context.Context, to *fsm.Notification, m *messa
 			data.Reason, data.ApprovedBy = "", e.Reason
 		}
 		data.Until, data.AskedAgain = known(e.Until), e.AskedAgain
+		data.NodeID = e.NodeID
 		if e.EarlierID != "" {
 			data.Earlier = &webhookEarlier{DeploymentID: e.EarlierID, Message: e.EarlierSummary, BeginsAt: known(e.EarlierBegins)}
 		}
