@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -29,7 +30,7 @@ func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.G
 	meta := state.Meta()
 	answer := &pb.GetStatusResponse{
 		LeaderId: status.LeaderID, Term: status.Term, Quorum: quorum(status.Servers),
-		ClusterId: meta.ClusterID, Epoch: meta.Epoch, AppliedIndex: state.Index(),
+		ClusterId: cmp.Or(meta.ClusterID, status.ClusterID), Epoch: meta.Epoch, AppliedIndex: state.Index(),
 		NodeId: status.NodeID, HasQuorum: status.HasQuorum, Format: meta.Format, WaitsFor: status.WaitsFor,
 		Servers: s.servers(ctx, state, status), ConsoleUrl: s.ConsoleURL,
 	}

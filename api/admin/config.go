@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -50,6 +51,8 @@ type Config struct {
 	Register func(grpc.ServiceRegistrar)
 	// Options are further options of the server, such as a stats handler.
 	Options []grpc.ServerOption
+	// Login says where people sign in from a terminal. Everybody may read it. It may be nil.
+	Login *pb.GetLoginConfigResponse
 	// ConsoleURL is the address of this node's console, or "" if it is off.
 	ConsoleURL string
 	// Notifier sends test messages. If it is nil, they cannot be sent.

@@ -79,6 +79,9 @@ var methods = map[string]access{
 	pb.NotificationService_RetryNotification_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_ChangeDelivery{}}),
 	pb.NotificationService_SkipNotification_FullMethodName:  giving(&pb.Payload{Command: &pb.Payload_ChangeDelivery{}}),
 
+	pb.IdentityService_GetLoginConfig_FullMethodName: {public: true},
+	pb.IdentityService_GetIdentity_FullMethodName:    {least: NoRole},
+
 	pb.SessionService_RenewSession_FullMethodName: {node: true},
 	pb.SessionService_EndSession_FullMethodName:   {node: true},
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ const (
 	ByCertificate = "certificate"
 	ByToken       = "token"
 	ByOIDC        = "oidc"
+	ByWorkload    = "workload"
 	byNode        = "node"
 )
 
@@ -66,6 +68,8 @@ type Config struct {
 	AdminToken func() (string, error)
 	// OIDC verifies JWTs. If it is nil, no JWT is accepted.
 	OIDC Verifier
+	// Workloads are the jobs whose own tokens are accepted.
+	Workloads []Workload
 	// Sessions verifies the sessions of people who signed in with a browser. If it is nil, no session is accepted.
 	Sessions *Sessions
 	// Now is the clock; default time.Now.
@@ -87,6 +91,8 @@ func New(c Config) (*Authenticator, error) {
 	switch {
 	case c.Tokens == nil:
 		return nil, fmt.Errorf("%w: Tokens is required", ErrConfig)
+	case slices.ContainsFunc(c.Workloads, func(w Workload) bool { return w.Issuer == nil || len(w.Claims) == 0 }):
+		return nil, fmt.Errorf("%w: a workload needs Issuer and Claims", ErrConfig)
 	case c.Cluster == "":
 		return nil, fmt.Errorf("%w: Cluster is required", ErrConfig)
 	}

@@ -3,15 +3,12 @@ package auth
 import (
 	"context"
 	"crypto/x509"
-	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
 
-	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/honua-io/honua-gitops/internal/login"
 )
 
 // Authorities reads the certificates in a PEM file. The result is nil for no file, which means those of the system.
@@ -35,7 +32,7 @@ type Finding struct{ Key, Message string }
 
 // Examine reads the issuer's documents, and returns what does not fit. groups means that groups have roles here.
 func (o *OIDC) Examine(ctx context.Context, groups bool) []Finding {
-	document, err := o.fetchDocument(ctx)
+	document, err := login.Discover(ctx, o.client, o.config.Issuer)
 	if err != nil {
 		return []Finding{{"Issuer", fmt.Sprintf("cannot be asked, so that nobody can sign in there: %v", err)}}
 	}
@@ -69,28 +66,8 @@ func (o *OIDC) Examine(ctx context.Context, groups bool) []Finding {
 	if lacks(document.Challenges, "S256") {
 		add("ClientId", "needs an issuer with PKCE and S256 (code_challenge_methods_supported), which this one does not list")
 	}
-	if o.config.Issuer != googleIssuer && !isKeycloak(document.Token) && !slices.Contains(document.Scopes, oidc.ScopeOfflineAccess) {
+	if !document.Renews() {
 		add("ClientId", "lets people sign in only for as long as an ID token is valid: allow the scope offline_access for this client at the issuer")
 	}
 	return found
-}
-
-func (o *OIDC) fetchDocument(ctx context.Context) (document issuerDocument, err error) {
-	address := strings.TrimSuffix(o.config.Issuer, "/") + "/.well-known/openid-configuration"
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
-	if err != nil {
-		return document, err
-	}
-	answer, err := o.client.Do(request)
-	if err != nil {
-		return document, err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return document, fmt.Errorf("%s answers %s", address, answer.Status)
-	}
-	if err := json.NewDecoder(io.LimitReader(answer.Body, maxKeySet)).Decode(&document); err != nil {
-		return document, fmt.Errorf("%s is not the JSON document of an issuer", address)
-	}
-	return document, nil
 }

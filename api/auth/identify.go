@@ -20,7 +20,7 @@ import (
 
 // The errors that a caller sees. None of them quotes the credentials.
 var (
-	ErrNoCredentials = errors.New("no credentials: show a client certificate (--cert, --key) or a token (--token, HONUA_TOKEN)")
+	ErrNoCredentials = errors.New("no credentials: show a client certificate (--cert, --key) or a token (--token, HONUA_TOKEN), or sign in with honua login")
 	ErrHeader        = errors.New(`the authorization header is not "Bearer" and a token`)
 	ErrUnknownToken  = errors.New("the token is not known here: it was never made, or it was revoked")
 	ErrExpiredToken  = errors.New("the token has expired")
@@ -99,6 +99,9 @@ func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Ide
 	}
 	if hash, err := HashToken(token); err == nil {
 		return a.byHash(ctx, hash, to)
+	}
+	if isJob, err := a.byWorkload(ctx, token, to); isJob {
+		return err
 	}
 	var claims Claims
 	var err error

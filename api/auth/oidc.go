@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -17,6 +18,9 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	jose "github.com/go-jose/go-jose/v4"
 	"golang.org/x/oauth2"
+
+	"github.com/honua-io/honua-gitops/internal/login"
+	"github.com/honua-io/honua-gitops/internal/lru"
 )
 
 // ErrJWT is wrapped by errors of Verify. The text says which check failed, and never quotes the token.
@@ -29,6 +33,10 @@ type OIDCConfig struct {
 	// Audience is the audience that tokens must have. ClientID, the id of the console at the issuer, is accepted in its
 	// place, because ID tokens name it (OpenID Connect Core, section 2). One of the two is required.
 	Audience, ClientID string
+	// CLIClientID is the id of the command line at the issuer, and counts like ClientID.
+	CLIClientID string
+	// Scopes are what a sign-in asks for. The default is the usual ones that the issuer lists.
+	Scopes []string
 	// Algorithms are the accepted signature algorithms. The default is RS256 and ES256.
 	Algorithms []string
 	// IdentityClaim is the claim with the name of the bearer; default email. An email that the issuer marks as
@@ -63,14 +71,16 @@ type OIDC struct {
 	keys *keySet
 	// endpoint is where people sign in, and about is what else the issuer says of itself. Both are known together with keys.
 	endpoint oauth2.Endpoint
-	about    issuerDocument
+	about    login.Document
 	// tried is when the issuer was last asked where its keys are.
 	tried time.Time
+	// userInfo has answers by the hash of the access token.
+	userInfo *lru.Cache[[sha256.Size]byte, cachedUserInfo]
 }
 
 // NewOIDC returns a verifier, or an error that wraps ErrConfig.
 func NewOIDC(c OIDCConfig) (*OIDC, error) {
-	if c.Issuer == "" || c.Audience == "" && c.ClientID == "" {
+	if c.Issuer == "" || c.Audience == "" && c.ClientID == "" && c.CLIClientID == "" {
 		return nil, fmt.Errorf("%w: OIDC needs an issuer and an audience", ErrConfig)
 	}
 	if len(c.Algorithms) == 0 {
@@ -97,16 +107,29 @@ func NewOIDC(c OIDCConfig) (*OIDC, error) {
 		Proxy: http.ProxyFromEnvironment, TLSHandshakeTimeout: issuerTimeout, IdleConnTimeout: time.Minute,
 		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: c.Authorities},
 	}
-	return &OIDC{config: c, client: &http.Client{Transport: transport, Timeout: issuerTimeout}}, nil
+	return &OIDC{
+		config: c, client: &http.Client{Transport: transport, Timeout: issuerTimeout},
+		userInfo: lru.New[[sha256.Size]byte, cachedUserInfo](userInfoEntries, userInfoBytes),
+	}, nil
 }
 
-// Verify checks a token's signature, issuer, audience and times.
+// Verify checks a token's signature, issuer, audience and times. If an access token is appended, as honua login does it, claims
+// that the token lacks come from UserInfo.
 func (o *OIDC) Verify(ctx context.Context, token string) (Claims, error) {
+	token, access := login.SplitTokens(token)
 	verified, err := o.verify(ctx, token)
 	if err != nil {
 		return Claims{}, err
 	}
-	return o.claims(verified)
+	var all claimSet
+	if err := verified.Claims(&all); err != nil {
+		return Claims{}, fmt.Errorf("%w: its claims are not readable", ErrJWT)
+	}
+	// Without groups, the roles of the identity still count.
+	if err := o.askUserInfo(ctx, all, access, checkedFor); err != nil && all[o.config.IdentityClaim] == nil {
+		return Claims{}, fmt.Errorf("%w: %w", ErrJWT, err)
+	}
+	return o.claims(all)
 }
 
 func (o *OIDC) verify(ctx context.Context, token string) (*oidc.IDToken, error) {
@@ -139,7 +162,9 @@ var errAudience = errors.New("it is for another audience (claim aud) than Auth.O
 
 // forUs reports whether a token is for this cluster.
 func (o *OIDC) forUs(audience []string) bool {
-	return slices.ContainsFunc(audience, func(a string) bool { return a != "" && (a == o.config.Audience || a == o.config.ClientID) })
+	return slices.ContainsFunc(audience, func(a string) bool {
+		return a != "" && (a == o.config.Audience || a == o.config.ClientID || a == o.config.CLIClientID)
+	})
 }
 
 // proven is the payload of a token whose signature was checked. It implements oidc.KeySet.
@@ -155,20 +180,6 @@ func (o *OIDC) algorithms() []jose.SignatureAlgorithm {
 	return algorithms
 }
 
-// issuerDocument has members of the document in which an issuer describes itself (OpenID Connect Discovery, section 3).
-type issuerDocument struct {
-	Issuer        string   `json:"issuer"`
-	Authorization string   `json:"authorization_endpoint"`
-	Token         string   `json:"token_endpoint"`
-	Keys          string   `json:"jwks_uri"`
-	Revocation    string   `json:"revocation_endpoint"`
-	Scopes        []string `json:"scopes_supported"`
-	Claims        []string `json:"claims_supported"`
-	Algorithms    []string `json:"id_token_signing_alg_values_supported"`
-	AuthMethods   []string `json:"token_endpoint_auth_methods_supported"`
-	Challenges    []string `json:"code_challenge_methods_supported"`
-}
-
 // ready returns the issuer's keys. The first successful call finds out where they are.
 func (o *OIDC) ready(ctx context.Context) (*keySet, error) {
 	o.mu.Lock()
@@ -182,7 +193,7 @@ func (o *OIDC) ready(ctx context.Context) (*keySet, error) {
 	}
 	o.tried = o.config.Now()
 	provider, err := oidc.NewProvider(oidc.ClientContext(ctx, o.client), o.config.Issuer)
-	var document issuerDocument
+	var document login.Document
 	if err == nil {
 		err = provider.Claims(&document)
 	}
@@ -216,13 +227,9 @@ func (o *OIDC) reason(payload []byte, err error) error {
 	return errors.New("it is not valid yet, or one of its claims is not readable")
 }
 
-func (o *OIDC) claims(token *oidc.IDToken) (Claims, error) {
-	all := map[string]json.RawMessage{}
-	if err := token.Claims(&all); err != nil {
-		return Claims{}, fmt.Errorf("%w: its claims are not readable", ErrJWT)
-	}
+func (o *OIDC) claims(all claimSet) (Claims, error) {
 	found := Claims{Identity: textClaim(all[o.config.IdentityClaim]), Groups: textsClaim(all[o.config.GroupsClaim])}
-	if found.Identity == "" || len(found.Identity) > maxIdentity {
+	if found.Identity == "" || len(found.Identity) > maxIdentity || strings.HasPrefix(strings.ToLower(found.Identity), workloadPrefix) {
 		return Claims{}, fmt.Errorf("%w: its claim %s names nobody", ErrJWT, o.config.IdentityClaim)
 	}
 	if o.config.IdentityClaim == "email" && !emailVerified(all) {

@@ -73,11 +73,18 @@ func TestSignIn(t *testing.T) {
 
 // Google gives a refresh token only if it is asked in its own way, and refuses scopes that it does not know.
 func TestGoogleIsAskedForARefreshToken(t *testing.T) {
+	const googleIssuer = "https://accounts.google.com"
 	issuer, err := NewOIDC(OIDCConfig{Issuer: googleIssuer, ClientID: "console"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	issuer.keys = &keySet{} // as if Google had been asked already
+	issuer.keys, issuer.about.Issuer = &keySet{}, googleIssuer // as if Google had been asked already
+	revocation := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the grant of all devices is revoked") }))
+	defer revocation.Close()
+	issuer.about.Revocation = revocation.URL
+	if err := issuer.SignIn("console", func() (string, error) { return "", nil }).revoke(t.Context(), "token"); err != nil {
+		t.Error(err)
+	}
 	issuer.endpoint.AuthURL, issuer.about.Scopes = googleIssuer+"/o/oauth2/v2/auth", []string{"openid", "email", "profile"}
 	address, err := issuer.SignIn("console", func() (string, error) { return "", nil }).Address(t.Context(), redirect, NewProof())
 	if err != nil {

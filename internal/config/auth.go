@@ -18,6 +18,8 @@ type Auth struct {
 	// Identities has the roles of each identity.
 	Identities map[string]Access
 	OIDC       OIDC
+	// Workloads has the jobs whose own tokens are accepted, by name.
+	Workloads map[string]Workload
 	// ReadersWithoutLeader is how long a node that knows no leader lets its tokens read private layers.
 	ReadersWithoutLeader time.Duration
 	// ReadersOnly means that credentials count for private layers although the admin API needs none.
@@ -37,6 +39,9 @@ type OIDC struct {
 	// ClientID and ClientSecret belong to the console, where people sign in with the provider.
 	ClientID     string
 	ClientSecret Secret
+	// CLIClientID belongs to honua login. Its secret, if the issuer insists on one, is public.
+	CLIClientID, CLIClientSecret string
+	Scopes                       []string
 	// Groups has the roles of each group that a token can name.
 	Groups map[string]Access
 }
@@ -54,7 +59,7 @@ func (c *Config) AuthEnabled() bool {
 func (c *Config) IdentifiesReaders() bool { return c.AuthEnabled() || c.Auth.ReadersOnly }
 
 func (a *Auth) configured() bool {
-	return a.AdminToken != "" || len(a.Identities) > 0 || a.OIDC.Issuer != ""
+	return a.AdminToken != "" || len(a.Identities) > 0 || a.OIDC.Issuer != "" || len(a.Workloads) > 0
 }
 
 func (a *Auth) describe(t *table) {
@@ -67,6 +72,7 @@ func (a *Auth) describe(t *table) {
 		"For honua dev: tokens read private layers although Auth.Enabled is false. Everybody can then make one.")
 	each(t, "Identities", "<identity>", &a.Identities, (*Access).ofIdentity)
 	t.section("Oidc", a.OIDC.describe)
+	each(t, "Workloads", "<name>", &a.Workloads, (*Workload).describe)
 }
 
 const rolesHelp = "reader, viewer, deployer, approver or admin, for every environment, or for one, such as approver@production. "
@@ -89,6 +95,9 @@ func (o *OIDC) describe(t *table) {
 	one(t, "CaFile", plain(), &o.CAFile, derived("the system's authorities"), "Authorities to trust when the issuer is asked for its keys, PEM.")
 	one(t, "ClientId", plain(), &o.ClientID, derived("people need a token"), "The id of the console at the issuer. Register <Ui.PublicUrl>/ui/login/callback there.")
 	one(t, "ClientSecret", secret(), &o.ClientSecret, derived("none"), "The secret for ClientId, if the issuer gave one. ${NAME} and ${file:PATH} are expanded at each use.")
+	one(t, "CliClientId", plain(), &o.CLIClientID, derived("no honua login"), "The id of a public client. Register http://127.0.0.1/callback there.")
+	one(t, "CliClientSecret", plain(), &o.CLIClientSecret, derived("none"), "Only for issuers such as Google. Nodes give it to everybody.")
+	list(t, "Scopes", plain(), &o.Scopes, "What a sign-in asks for. Default: email, profile, groups and offline_access, if the issuer lists them.")
 	each(t, "Groups", "<group>", &o.Groups, (*Access).ofGroup)
 }
 
@@ -117,7 +126,10 @@ func (c *Config) checkAuth() (problems Problems) {
 		problems = append(problems, c.problem("Auth.AdminToken", "has %d characters, %d are the least; make one with: head -c 32 /dev/urandom | base64", len(token), minAdminToken))
 	}
 	if o := c.Auth.OIDC; o.Issuer != "" {
-		if o.Audience == "" && o.ClientID == "" {
+		if o.CLIClientSecret != "" && o.CLIClientID == o.ClientID {
+			problems = append(problems, c.problem("Auth.Oidc.CliClientSecret", "is given to everybody: register another client for CliClientId than that of the console"))
+		}
+		if o.Audience == "" && o.ClientID == "" && o.CLIClientID == "" {
 			problems = append(problems, c.problem("Auth.Oidc.Audience", "or Auth.Oidc.ClientId is required with Auth.Oidc.Issuer, so that tokens for other programs are refused"))
 		}
 		u, err := url.Parse(o.Issuer)
@@ -125,6 +137,7 @@ func (c *Config) checkAuth() (problems Problems) {
 			problems = append(problems, c.problem("Auth.Oidc.Issuer", `%q is not an https URL; for example "https://login.example.org/realms/gis"`, o.Issuer))
 		}
 	}
+	problems = append(problems, c.checkWorkloads()...)
 	problems = append(problems, c.sameName(slices.Collect(maps.Keys(c.Auth.Identities)))...)
 	if c.Auth.Enabled != nil && !*c.Auth.Enabled && !c.Cluster.Insecure && !loopback(c.API.GRPCAddress) {
 		problems = append(problems, c.problem("Auth.Enabled",

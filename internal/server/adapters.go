@@ -162,7 +162,7 @@ type membership struct{ *cluster.Node }
 func (m *membership) Status() admin.Status {
 	s := m.Node.Status()
 	status := admin.Status{
-		NodeID: s.NodeID, LeaderID: s.LeaderID, LeaderAddress: s.LeaderGRPC, Term: s.Term,
+		NodeID: s.NodeID, ClusterID: s.ClusterID, LeaderID: s.LeaderID, LeaderAddress: s.LeaderGRPC, Term: s.Term,
 		AppliedIndex: s.AppliedIndex, CommitIndex: s.CommitIndex, HasQuorum: s.HasQuorum, Halted: s.Fatal, WaitsFor: s.WaitsFor,
 	}
 	for _, server := range s.Servers {

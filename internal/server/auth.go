@@ -1,10 +1,13 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
 	"log/slog"
+	"maps"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/credentials"
@@ -46,6 +49,9 @@ func (srv *Server) authenticator() (admin.Authenticator, error) {
 		c.OIDC, c.Sessions = srv.issuer, srv.openSessions(c.Groups)
 		srv.sessions = c.Sessions
 	}
+	if c.Workloads, err = workloads(srv.config.Auth.Workloads, c.Logger); err != nil {
+		return nil, err
+	}
 	found, err := auth.New(c)
 	if err != nil {
 		return nil, err
@@ -83,8 +89,35 @@ func issuer(c config.OIDC, log *slog.Logger) (*auth.OIDC, error) {
 	}
 	return auth.NewOIDC(auth.OIDCConfig{
 		Issuer: c.Issuer, Audience: c.Audience, ClientID: c.ClientID, Algorithms: c.Algorithms, IdentityClaim: c.IdentityClaim,
-		GroupsClaim: c.GroupsClaim, Authorities: authorities, Now: time.Now, Logger: log,
+		GroupsClaim: c.GroupsClaim, CLIClientID: c.CLIClientID, Scopes: c.Scopes, Authorities: authorities, Now: time.Now, Logger: log,
 	})
+}
+
+func workloads(configured map[string]config.Workload, log *slog.Logger) ([]auth.Workload, error) {
+	var found []auth.Workload
+	for _, name := range slices.Sorted(maps.Keys(configured)) {
+		w := configured[name]
+		roles, rolesErr := auth.ParseGrants(w.Roles...)
+		authorities, fileErr := auth.Authorities(w.CAFile)
+		verifier, err := auth.NewOIDC(auth.OIDCConfig{Issuer: w.Issuer, Audience: w.Audience, Algorithms: auth.OIDCAlgorithms(), Authorities: authorities, Logger: log})
+		if err := cmp.Or(rolesErr, fileErr, err); err != nil {
+			return nil, fmt.Errorf("Auth.Workloads.%s: %w", name, err)
+		}
+		found = append(found, auth.Workload{Name: name, Issuer: verifier, Claims: w.Claims, Roles: roles})
+	}
+	return found, nil
+}
+
+// loginConfig returns what honua login has to know, or nil if nobody can sign in with it.
+func loginConfig(c config.OIDC) *pb.GetLoginConfigResponse {
+	if c.CLIClientID == "" {
+		return nil
+	}
+	claims := []string{c.IdentityClaim}
+	if len(c.Groups) > 0 {
+		claims = append(claims, c.GroupsClaim)
+	}
+	return &pb.GetLoginConfigResponse{Issuer: c.Issuer, ClientId: c.CLIClientID, ClientSecret: c.CLIClientSecret, Scopes: c.Scopes, Claims: claims}
 }
 
 // allowAll allows all calls, because authentication is off. If there is TLS,

@@ -27,11 +27,16 @@ func (srv *Server) ownSettings() map[string]string {
 // there is an AdminToken, because it may be replaced on one node after the
 // other.
 func authDigests(c *config.Config) map[string]string {
-	digests := map[string]string{}
+	digests, jobs := map[string]string{}, map[string]any{}
+	for name, w := range c.Auth.Workloads {
+		jobs[name] = []any{w.Issuer, w.Audience, w.Claims, sorted(w.Roles)}
+	}
 	for key, value := range map[string]any{
-		"Auth.Enabled":    c.AuthEnabled(),
-		"Auth.AdminToken": c.Auth.AdminToken != "",
-		"Auth.Identities": canonical(c.Auth.Identities, true),
+		"Auth.Enabled":          c.AuthEnabled(),
+		"Auth.AdminToken":       c.Auth.AdminToken != "",
+		"Auth.Identities":       canonical(c.Auth.Identities, true),
+		"Auth.Workloads":        jobs,
+		"Auth.Oidc.CliClientId": c.Auth.OIDC.CLIClientID,
 		"Auth.Oidc": []any{
 			c.Auth.OIDC.Issuer, c.Auth.OIDC.Audience, c.Auth.OIDC.IdentityClaim, c.Auth.OIDC.GroupsClaim,
 			sorted(c.Auth.OIDC.Algorithms), canonical(c.Auth.OIDC.Groups, false),

@@ -9,6 +9,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -93,6 +94,10 @@ type Issuer struct {
 	renewed int
 	subject string
 	alter   func(answer map[string]any) (status int)
+	// access is the newest access token, info the answer of UserInfo, and withheld the claims that ID tokens lack.
+	access   string
+	info     map[string]any
+	withheld []string
 }
 
 // New starts an issuer with the clock now. It ends with the test.
@@ -114,6 +119,9 @@ func New(t testing.TB, product Product, now func() time.Time) *Issuer {
 	mux.HandleFunc("GET /authorize", i.authorize)
 	mux.HandleFunc("POST "+product.TokenPath, i.token)
 	mux.HandleFunc("POST /revoke", i.revoke)
+	mux.HandleFunc("GET /userinfo", i.userInfo)
+	mux.HandleFunc("POST /device", i.device)
+	mux.HandleFunc("GET /activate", i.activate)
 	i.server = httptest.NewServer(mux)
 	t.Cleanup(i.server.Close)
 	i.URL = i.server.URL + product.Path
@@ -176,6 +184,7 @@ func (i *Issuer) describe(w http.ResponseWriter, _ *http.Request) {
 	document := map[string]any{
 		"issuer": i.URL, "authorization_endpoint": i.server.URL + "/authorize", "token_endpoint": i.server.URL + i.TokenPath,
 		"jwks_uri": i.server.URL + "/keys", "scopes_supported": i.Scopes, "id_token_signing_alg_values_supported": []string{"ES256"},
+		"userinfo_endpoint": i.server.URL + "/userinfo", "device_authorization_endpoint": i.server.URL + "/device",
 		"response_types_supported": []string{"code"}, "code_challenge_methods_supported": []string{"S256"},
 		"token_endpoint_auth_methods_supported": []string{"client_secret_post", "client_secret_basic"},
 	}
@@ -207,7 +216,9 @@ func (i *Issuer) token(w http.ResponseWriter, r *http.Request) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	id, secret, _ := r.BasicAuth()
-	if id, _ = url.QueryUnescape(id); id != ClientID || secret != url.QueryEscape(ClientSecret) {
+	if r.PostFormValue("client_id") == CLIClientID {
+		id = CLIClientID
+	} else if id, _ = url.QueryUnescape(id); id != ClientID || secret != url.QueryEscape(ClientSecret) {
 		i.answer(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
 		return
 	}
@@ -222,6 +233,11 @@ func (i *Issuer) token(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		nonce, offline = asked.Get("nonce"), !i.Offline || slices.Contains(strings.Fields(asked.Get("scope")), "offline_access")
+	case "urn:ietf:params:oauth:grant-type:device_code":
+		if i.codes[r.PostFormValue("device_code")] == nil {
+			i.answer(w, http.StatusBadRequest, map[string]any{"error": "authorization_pending"})
+			return
+		}
 	case "refresh_token":
 		i.renewed++
 		used := r.PostFormValue("refresh_token")
@@ -232,7 +248,8 @@ func (i *Issuer) token(w http.ResponseWriter, r *http.Request) {
 		}
 		i.refresh[used] = !i.Once
 	}
-	answer := map[string]any{"access_token": "unused", "token_type": "Bearer", "expires_in": 300, "id_token": i.sign(nonce)}
+	i.access = rand.Text()
+	answer := map[string]any{"access_token": i.access, "token_type": "Bearer", "expires_in": 300, "id_token": i.idToken(id, nonce)}
 	if offline {
 		next := (rand.Text() + strings.Repeat("x", i.Long))[:i.Long]
 		i.refresh[next], answer["refresh_token"] = true, next
@@ -251,21 +268,28 @@ func (i *Issuer) revoke(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusOK)
 }
 
-// sign returns an ID token for the user.
-func (i *Issuer) sign(nonce string) string {
+// idToken returns an ID token for the user.
+func (i *Issuer) idToken(client, nonce string) string {
+	claims := map[string]any{"aud": client, "sub": i.subject, "email": Olga, "groups": []string{"gis", "everybody"}}
+	if nonce != "" {
+		claims["nonce"] = nonce
+	}
+	for _, name := range i.withheld {
+		delete(claims, name)
+	}
+	return i.Sign(claims)
+}
+
+// Sign returns a token with these claims, and with the issuer and the times unless they are among them.
+func (i *Issuer) Sign(given map[string]any) string {
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: i.key}, nil)
 	if err != nil {
 		i.t.Error(err)
 		return ""
 	}
 	now := i.now()
-	claims := map[string]any{
-		"iss": i.URL, "aud": ClientID, "sub": i.subject, "email": Olga, "groups": []string{"gis", "everybody"},
-		"iat": now.Unix(), "exp": now.Add(i.Life).Unix(),
-	}
-	if nonce != "" {
-		claims["nonce"] = nonce
-	}
+	claims := map[string]any{"iss": i.URL, "iat": now.Unix(), "exp": now.Add(i.Life).Unix()}
+	maps.Copy(claims, given)
 	payload, err := json.Marshal(claims)
 	if err != nil {
 		i.t.Error(err)
