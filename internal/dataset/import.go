@@ -84,6 +84,7 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	if read == nil {
 		return j.invalid("files of the type %s cannot be in the repository", j.Spec.Type)
 	}
+	to = &lockedDestination{to: to}
 	w := index.NewWriter(to, index.Options{
 		Dialect: j.Spec.Dialect, SRID: j.Spec.SRID, IDColumn: j.Spec.IDColumn, FileColumn: j.Spec.FileColumn, Several: len(groups) > 1,
 	})
@@ -130,14 +131,21 @@ func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *i
 		}
 	}
 	w.File(in.Path)
-	err := read(ctx, in, w)
+	sink := &pipeline{sink: w}
+	defer sink.adder.Wait() // also if the reader panics
+	err := read(ctx, in, sink)
+	err = cmp.Or(sink.flush(), err)
 	for _, one := range opened {
 		if one.err != nil {
 			return unreadable(in.Path, one.err)
 		}
 	}
 	if err != nil {
-		return &FileError{Path: in.Path, Reason: cmp.Or(reader.Advice(in.File, j.Spec.Type), err.Error()), Invalid: true}
+		reason := err.Error()
+		if j.Spec.Dialect >= catalog.WithAccess { // the advice names types that other files cannot have
+			reason = cmp.Or(reader.Advice(in.File, j.Spec.Type), reason)
+		}
+		return &FileError{Path: in.Path, Reason: reason, Invalid: true}
 	}
 	return nil
 }

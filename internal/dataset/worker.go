@@ -1,7 +1,7 @@
 package dataset
 
 import (
-	"cmp"
+	"bufio"
 	"context"
 	"encoding/gob"
 	"errors"
@@ -18,10 +18,10 @@ const WorkerCommand = "import-worker"
 
 // message is what a worker sends.
 type message struct {
-	Index []byte // the next part
-	Read  int    // bytes that were read since the last message
-	Done  bool
-	Err   *FileError
+	Length int // of the next part of the index, which follows the message as it is
+	Read   int // bytes that were read since the last message
+	Done   bool
+	Err    *FileError
 }
 
 // WorkerMain does one import for the process that started this one, and returns the exit code.
@@ -37,7 +37,7 @@ func WorkerMain(ctx context.Context, in io.Reader, out io.Writer) int {
 	// touched, and keeps the collector from running all the time while the heap is small.
 	debug.SetGCPercent(25)
 	defer runtime.KeepAlive(make([]byte, 32<<20))
-	to := &pipe{encoder: gob.NewEncoder(out)}
+	to := &pipe{out: out, encoder: gob.NewEncoder(out)}
 	last := message{Done: true}
 	if err := j.run(ctx, to); ctx.Err() != nil || err != nil && !errors.As(err, &last.Err) {
 		return 1
@@ -50,14 +50,17 @@ func WorkerMain(ctx context.Context, in io.Reader, out io.Writer) int {
 
 // pipe is the destination of a worker.
 type pipe struct {
+	out     io.Writer
 	encoder *gob.Encoder
 	read    int
 }
 
 func (p *pipe) Write(part []byte) (int, error) {
-	next := message{Index: part, Read: p.read}
+	if err := p.encoder.Encode(message{Length: len(part), Read: p.read}); err != nil {
+		return 0, err
+	}
 	p.read = 0
-	return len(part), p.encoder.Encode(next)
+	return p.out.Write(part)
 }
 
 func (p *pipe) advance(bytes int) (err error) {
@@ -75,14 +78,9 @@ func (j *job) runChild(ctx context.Context, executable string, to destination) e
 	if err != nil {
 		return fmt.Errorf("starting the import: %w", err)
 	}
-	err = gob.NewEncoder(in).Encode(j)
 	var m message
-	for decoder := gob.NewDecoder(out); err == nil && !m.Done; {
-		m = message{Index: m.Index[:0]}
-		if err = decoder.Decode(&m); err == nil {
-			_, err = to.Write(m.Index)
-			err = cmp.Or(err, to.advance(m.Read))
-		}
+	if err = gob.NewEncoder(in).Encode(j); err == nil {
+		m, err = receive(bufio.NewReader(out), to)
 	}
 	if err != nil {
 		process.Cancel()
@@ -97,4 +95,28 @@ func (j *job) runChild(ctx context.Context, executable string, to destination) e
 		return j.invalid("its import needs more than %d MiB of memory: it has too many features, or one that is too large; split it into several layers", j.Memory>>20)
 	}
 	return &FileError{Path: j.Spec.Files[0].Path, Reason: fmt.Sprintf("its import ended early (%v)", process.State())}
+}
+
+// receive passes on what a worker sends, and returns its last message. A gob.Decoder does not read ahead in a bufio.Reader.
+func receive(from *bufio.Reader, to destination) (message, error) {
+	decoder, buffer := gob.NewDecoder(from), make([]byte, 256<<10)
+	for {
+		var m message
+		if err := decoder.Decode(&m); err != nil || m.Done {
+			return m, err
+		}
+		for m.Length > 0 {
+			n, err := io.ReadFull(from, buffer[:min(m.Length, len(buffer))])
+			if err != nil {
+				return m, err
+			}
+			if _, err := to.Write(buffer[:n]); err != nil {
+				return m, err
+			}
+			m.Length -= n
+		}
+		if err := to.advance(m.Read); err != nil {
+			return m, err
+		}
+	}
 }

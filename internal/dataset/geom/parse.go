@@ -40,6 +40,13 @@ func parseNested(object []byte, depth int) (orb.Geometry, error) {
 
 // geometryMembers returns the members of a geometry object that this package reads. Those that are missing are nil.
 func geometryMembers(object []byte) (kind, coordinates, geometries []byte) {
+	// In the usual form the coordinates come last, so that their end needs no search through the brackets.
+	if rest, usual := bytes.CutPrefix(object, []byte(`{"type":`)); usual {
+		end := rawjson.Skip(rest, 0)
+		if last, usual := bytes.CutPrefix(rest[end:], []byte(`,"coordinates":`)); usual && bytes.IndexByte(last, '"') < 0 {
+			return rest[:end], last[:len(last)-1], nil
+		}
+	}
 	for key, value := range rawjson.Members(object) {
 		switch string(key) {
 		case "type":

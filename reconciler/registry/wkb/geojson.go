@@ -1,7 +1,9 @@
 package wkb
 
 import (
+	"encoding/binary"
 	"math"
+	"math/bits"
 	"strconv"
 )
 
@@ -275,14 +277,14 @@ func AppendNumber(out []byte, v float64) []byte {
 	if fraction == 0 {
 		return out
 	}
-	digits := [10]byte{'.'}
-	for i := 9; i > 0; i-- {
-		digits[i] = byte('0' + fraction%10)
-		fraction /= 10
-	}
-	end := len(digits)
-	for digits[end-1] == '0' {
-		end--
-	}
-	return append(out, digits[:end]...)
+	// The last eight digits are made side by side in the bytes of one word: it is split into two numbers of four digits,
+	// those into pairs, and those into digits. The multiplications and shifts divide by 100 and by 10.
+	rest := uint64(fraction) % 1e8
+	fours := rest/1e4 | rest%1e4<<32
+	hundreds := fours * 10486 >> 20 & 0x7f_0000007f
+	pairs := hundreds | (fours-100*hundreds)<<16
+	tens := pairs * 103 >> 10 & 0x000f_000f_000f_000f
+	digits := tens | (pairs-10*tens)<<8
+	out = binary.LittleEndian.AppendUint64(append(out, '.', byte('0'+fraction/1e8)), digits|0x30303030_30303030)
+	return out[:len(out)-bits.LeadingZeros64(digits)/8] // without the zeros at the end
 }

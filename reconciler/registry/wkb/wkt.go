@@ -14,7 +14,7 @@ import (
 // ErrMalformed.
 func FromWKT(text string) ([]byte, error) {
 	p := &wktReader{rest: text}
-	out := p.geometry(nil, 0, 0)
+	out := p.geometry(make([]byte, 0, len(text)), 0, 0)
 	if p.err == nil && p.next() != "" {
 		p.fail("%.20q stands after its end", p.next())
 	}
@@ -36,15 +36,18 @@ func (p *wktReader) fail(format string, args ...any) {
 
 // next returns the next token without taking it: a word, a number, a parenthesis or a comma. It is empty at the end.
 func (p *wktReader) next() string {
-	p.rest = strings.TrimLeft(p.rest, " \t\r\n")
-	end := strings.IndexAny(p.rest, " \t\r\n(),")
-	switch {
-	case end < 0:
-		return p.rest
-	case end == 0:
-		return p.rest[:1]
+	// Sets of bytes, as bits. The functions of package strings would build them anew for each token.
+	const spaces uint64 = 1<<' ' | 1<<'\t' | 1<<'\r' | 1<<'\n'
+	const delimiters = spaces | 1<<'(' | 1<<')' | 1<<','
+	rest, end := p.rest, 0
+	for rest != "" && spaces>>rest[0]&1 != 0 {
+		rest = rest[1:]
 	}
-	return p.rest[:end]
+	for end < len(rest) && (rest[end] > ',' || delimiters>>rest[end]&1 == 0) {
+		end++
+	}
+	p.rest = rest
+	return rest[:min(max(end, 1), len(rest))]
 }
 
 func (p *wktReader) take() string {
@@ -61,11 +64,39 @@ func (p *wktReader) expect(sign string) {
 
 // wktKind returns the type for a name in capital letters, or 0.
 func wktKind(name string) kind {
-	return map[string]kind{
-		"POINT": point, "LINESTRING": lineString, "LINEARRING": lineString, "POLYGON": polygon, "MULTIPOINT": multiPoint, "MULTILINESTRING": multiLineString,
-		"MULTIPOLYGON": multiPolygon, "GEOMETRYCOLLECTION": collection, "CIRCULARSTRING": circularString, "COMPOUNDCURVE": compoundCurve,
-		"CURVEPOLYGON": curvePolygon, "MULTICURVE": multiCurve, "MULTISURFACE": multiSurface, "POLYHEDRALSURFACE": polyhedralSurface, "TIN": tin, "TRIANGLE": triangle,
-	}[name]
+	switch name {
+	case "POINT":
+		return point
+	case "LINESTRING", "LINEARRING":
+		return lineString
+	case "POLYGON":
+		return polygon
+	case "MULTIPOINT":
+		return multiPoint
+	case "MULTILINESTRING":
+		return multiLineString
+	case "MULTIPOLYGON":
+		return multiPolygon
+	case "GEOMETRYCOLLECTION":
+		return collection
+	case "CIRCULARSTRING":
+		return circularString
+	case "COMPOUNDCURVE":
+		return compoundCurve
+	case "CURVEPOLYGON":
+		return curvePolygon
+	case "MULTICURVE":
+		return multiCurve
+	case "MULTISURFACE":
+		return multiSurface
+	case "POLYHEDRALSURFACE":
+		return polyhedralSurface
+	case "TIN":
+		return tin
+	case "TRIANGLE":
+		return triangle
+	}
+	return 0
 }
 
 // partKind returns the type of the parts of a type if the text does not name it.
@@ -203,6 +234,9 @@ func (p *wktReader) numbersAhead() int {
 }
 
 func isNumeral(token string) bool {
+	if token == "" || !strings.Contains("0123456789+-.NnIi", token[:1]) { // an error would cost two allocations
+		return false
+	}
 	_, err := strconv.ParseFloat(token, 64)
 	return err == nil
 }
