@@ -187,7 +187,7 @@ func TestActiveContentThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// Only files in the folders for data are data files.
+// The files that a reading has with a hash are data files.
 func TestWhatIsADataFile(t *testing.T) {
 	c := newCommitFiles(&gitsync.Reading{Files: []gitsync.File{
 		{Path: "environments/prod/metadata.json", Content: []byte("{}")}, {Path: "environments/prod/data/a.geojson", SHA256: "b"},

@@ -118,10 +118,12 @@ func TestMisfit(t *testing.T) {
 	known := map[string]Follower{
 		"production": {"main", "staging"}, "staging": {"main", ""}, "self": {"main", "self"}, "lost": {"main", "stagin"},
 		"apart": {"next", "staging"}, "a": {"main", "b"}, "b": {"main", "c"}, "c": {"main", "b"},
+		"tagged": {"tag:1.x", ""}, "release": {"tag:1.x", "tagged"},
 	}
 	for environment, want := range map[string]string{
 		"production": "", "staging": "", "self": "cannot wait for itself", "lost": `no environment "stagin"; did you mean "staging"`,
 		"apart": "both must follow the same", "a": "", "b": "b after c after b", "c": "c after b after c",
+		"tagged": "", "release": "does not work with tags",
 	} {
 		if got := Misfit(environment, known); want == "" && got != "" || !strings.Contains(got, want) {
 			t.Errorf("%s: %q", environment, got)
