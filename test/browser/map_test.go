@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -55,12 +57,12 @@ func TestMapsShowWhereThingsAre(t *testing.T) {
 }
 
 // differences is an answer with one feature for each kind of change.
-const differences = `{"type":"FeatureCollection","features":[
+const differences = `{"type":"FeatureCollection","nameColumn":"name","features":[
 	{"type":"Feature","id":1,"change":"added","properties":{"name":"New well"},"geometry":{"type":"Point","coordinates":[7,47]}},
 	{"type":"Feature","id":2,"change":"removed","properties":{"name":"Dry well"},"geometry":{"type":"Point","coordinates":[8,47]}},
-	{"type":"Feature","id":3,"change":"moved","properties":{"name":"Old well"},"geometry":{"type":"Point","coordinates":[9,47]},
+	{"type":"Feature","id":3,"change":"moved","movement":{"distance":111319},"properties":{"name":"Old well"},"geometry":{"type":"Point","coordinates":[9,47]},
 		"before":{"type":"Feature","id":3,"properties":{"name":"Old well"},"geometry":{"type":"Point","coordinates":[9,48]}}},
-	{"type":"Feature","id":4,"change":"changed","properties":{"name":"Deep well","depth":90},"geometry":{"type":"Point","coordinates":[10,47]},
+	{"type":"Feature","id":4,"change":"changed","columns":["depth"],"properties":{"name":"Deep well","depth":90},"geometry":{"type":"Point","coordinates":[10,47]},
 		"before":{"type":"Feature","id":4,"properties":{"name":"Deep well","depth":60},"geometry":{"type":"Point","coordinates":[10,47]}}}]}`
 
 // What a deployment changes is on one map, with numbers, and with the old and new values of each feature.
@@ -122,11 +124,22 @@ func TestThreeFeaturesChange(t *testing.T) {
 	p.shows("Only data change")
 	p.await("exactly what changes", `[...document.querySelectorAll('table.changed tbody tr')].map((row) => [...row.cells].map((cell) => cell.textContent).join(' ')).join('; ') ===
 		'removed Dry well ; changed Old well population 60 → 90; added New well '`)
+	p.do(chromedp.KeyEvent("n"), chromedp.KeyEvent("n"))
+	p.await("the second change, close up", `document.querySelector('tr[aria-current]')?.innerText.includes('Old well') && / m$/.test(document.querySelector('#map-changes .map-scale').textContent)`)
+	p.choose("Column", "population")
+	p.await("only the changes of this column", "document.querySelector('#map-changes').dataset.features === '1' && document.querySelectorAll('table.changed tbody tr').length === 1")
+	const threeOnTheMap = "document.querySelector('#map-changes')?.dataset.features === '3'"
+	id := waiting(t, c)
+	p.open(address(c.Nodes[0]) + "/ui/commits/" + second)
+	p.await("the map of the commit", threeOnTheMap)
 	c.CLI("deployment", "approve", waiting(t, c)).Expect(t, 0)
 	c.AwaitServed("production", second)
 	p.open(address(c.Nodes[0]) + "/ui/environments/production/compare")
 	p.shows("Differences")
 	p.shows("Features: 1 added, 1 removed, 1 changed")
+	p.await("the map of the two versions", threeOnTheMap)
+	p.open(address(c.Nodes[1]) + "/ui/deployments/" + id)
+	p.await("the map of the completed deployment", threeOnTheMap)
 	c.CLI("deployment", "rollback", "-e", "production", "--reason", "the dry well is in use").Expect(t, 0)
 	for _, node := range c.Nodes {
 		p.open(address(node) + "/ui/layers/production/wells")

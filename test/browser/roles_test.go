@@ -151,9 +151,11 @@ func TestThreePeopleDoTheirWork(t *testing.T) {
 	p.press("Approve")
 	p.shows("This is what production serves.")
 	publish("All trees are a year older, and two more were felled", trees, 3)
-	p.await("the numbers of all differences", `['2 removed', '19,994 changed'].every((text) => document.querySelector('.legend')?.innerText.includes(text))`)
-	p.await("the felled trees, and that the map leaves out others", `[...document.querySelectorAll('table.changed tbody tr')].filter((row) => row.innerText.startsWith('removed')).length === 2
-		&& document.querySelector('#map-changes .map-note').textContent.includes(' of 19,996 differences. Zoom in for more.')`)
+	p.shows("Left out, because nearly all values change: age.")
+	p.await("the felled trees", `document.querySelector('.legend').innerText.includes('2 removed') && document.querySelectorAll('table.changed tbody tr').length === 2`)
+	p.choose("Column", "age")
+	p.await("the number of the older trees, and that the map leaves out some", `document.querySelector('.legend').innerText.includes('19,994 changed')
+		&& document.querySelector('#map-changes .map-note').textContent.includes(' of 19,994 differences. Zoom in for more.')`)
 	p.press("Approve")
 	p.shows("This is what production serves.")
 

@@ -2,7 +2,7 @@
 // no other server. land.json has the differences between the points of each line, in units of 0.05 degrees. That is
 // about 5 km, so the outlines are left out of maps of a city.
 
-import { project } from './map.js';
+import { project } from './mercator.js';
 
 export const credit = 'Natural Earth';
 

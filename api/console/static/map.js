@@ -5,33 +5,24 @@ import { outside } from './address.js';
 import { classes } from './classes.js';
 import { addCredit } from './credits.js';
 import { credit, land } from './land.js';
+import { project, unproject } from './mercator.js';
 import { number } from './text.js';
 import { decode, evened, squares } from './tiles.js';
 
 const TILE = 256;
-const MAX_LAT = 85.05112878;
 const LIMIT = 2000; // greatest number of features that are read one by one
 const MANY = 100; // number of features from which on each is drawn as a small point
 const LAND = 8.5; // greatest zoom at which the outline of land is exact enough
 const KEYS = { ArrowLeft: [-80, 0], ArrowRight: [80, 0], ArrowUp: [0, -80], ArrowDown: [0, 80] };
 
-// World coordinates run from 0 to 1, west to east and north to south.
-export function project([lon, lat]) {
-  const s = Math.sin(Math.max(-MAX_LAT, Math.min(MAX_LAT, lat)) * Math.PI / 180);
-  return [lon / 360 + 0.5, 0.5 - Math.log((1 + s) / (1 - s)) / (4 * Math.PI)];
-}
-
-function unproject([x, y]) {
-  return [(x - 0.5) * 360, Math.atan(Math.sinh(Math.PI * (1 - 2 * y))) * 180 / Math.PI];
-}
-
 export class HonuaMap {
   // layer is { url, title }: the path of a collection, as the node knows it; changes is the path of a map of differences
   // instead.
   // baseMap is { url, attribution } or nothing.
-  constructor(root, { layers = [], baseMap, label = 'Map', filter } = {}) {
+  constructor(root, { layers = [], context = [], baseMap, label = 'Map', filter } = {}) {
     this.root = root;
     this.layers = layers.map((layer) => ({ features: [], ...layer }));
+    this.context = context.map((layer) => ({ features: [], ...layer })); // drawn in grey, below all others
     this.baseMap = baseMap;
     this.filter = filter || '';
     this.under = null; // another layer, drawn below the others so that people can see where these are
@@ -39,6 +30,7 @@ export class HonuaMap {
     this.classes = null; // { of, legend }: these colours
     this.center = [0.5, 0.4];
     this.zoom = 1;
+    this.width = this.height = 0;
     this.tiles = new Map();
     this.linked = [];
     this.pointers = new Map();
@@ -118,7 +110,7 @@ export class HonuaMap {
   }
 
   // all are the layers that are drawn, from below.
-  all() { return this.under ? [this.under, ...this.layers] : this.layers; }
+  all() { return [...this.context, ...(this.under ? [this.under] : []), ...this.layers]; }
 
   // showUnder draws another layer, { url, title }, below the others, or none.
   showUnder(layer) {
@@ -231,7 +223,7 @@ export class HonuaMap {
 
   zoomBy(step, around = [this.width / 2, this.height / 2]) {
     const fixed = this.world(around);
-    this.zoom = clamp(this.zoom + step, 0, 19);
+    this.zoom = clamp(this.zoom + step, 0, 20);
     this.center = [fixed[0] - (around[0] - this.width / 2) / this.scale, clamp(fixed[1] - (around[1] - this.height / 2) / this.scale, 0, 1)];
     this.moved();
   }
@@ -276,10 +268,12 @@ export class HonuaMap {
       const page = await this.fetch(layer, '').then((all) => (!layer.changes && all.features?.length >= LIMIT ? this.tilesOf(layer, [0, 0], [0.99, 0.99], TILE) : all)).catch(() => null);
       const found = boxesOf(page?.features || []);
       if (found.length) return found;
+      if (page && layer.changes && !this.aborted) layer.heard?.(page); // the table has them also without a map
       if (page?.features?.length) placeless++;
       else if (extent) return [extent]; // nothing changes
       return [];
     }));
+    if (this.aborted) return;
     const all = around(boxes.flat());
     if (!all && placeless === this.layers.length) {
       this.destroy();
@@ -298,13 +292,13 @@ export class HonuaMap {
     if (!this.aborted) this.moved();
   }
 
-  show([west, south, east, north]) {
+  show([west, south, east, north], closest = 15) {
     if (!this.width) return;
     const [a, b] = [project([west, north]), project([east < west ? east + 360 : east, south])];
     this.center = [(a[0] + b[0]) / 2, (a[1] + b[1]) / 2];
     const room = 0.86;
     const fitting = Math.min(this.width * room / Math.max(b[0] - a[0], 1e-7), (this.height - 70) / Math.max(b[1] - a[1], 1e-7)); // notes are above and below
-    this.zoom = clamp(Math.log2(fitting / TILE), 0, 15);
+    this.zoom = clamp(Math.log2(fitting / TILE), 0, closest);
     this.draw();
   }
 
@@ -358,7 +352,7 @@ export class HonuaMap {
     const one = layer.feature && `${layer.url}/items/${encodeURIComponent(layer.feature)}?f=json`;
     // Of other features, only the values that give them their colour are read, unless they have no ids to read the others later.
     const drawn = layer.nameless ? '' : `&properties=${encodeURIComponent(layer !== this.under && this.by || '')}`;
-    const several = layer.changes ? `${layer.changes}${box && '?' + box.slice(1)}` : `${layer.url}/items?f=json&limit=${LIMIT}${drawn}${this.selection(layer, box)}`;
+    const several = layer.changes ? layer.changes + box : `${layer.url}/items?f=json&limit=${LIMIT}${drawn}${this.selection(layer, box)}`;
     const response = await fetch(outside(one || several), { signal });
     const body = await response.json().catch(() => null);
     if (!body) throw Object.assign(new Error('The node did not answer with features.'), { status: response.ok ? 404 : response.status });
@@ -404,8 +398,9 @@ export class HonuaMap {
 
   tell() {
     const notes = this.all().map((layer) => {
+      if (this.context.includes(layer)) return '';
       if (layer.problem) return layer.problem;
-      if (layer === this.under) return '';
+      if (layer === this.under || !layer.page) return '';
       if (layer.note) return layer.note;
       const [shown, all] = this.shown(layer);
       if (shown < all) return `${number(shown)} of ${number(all)} ${layer.changes ? 'differences' : 'features'}. Zoom in for more.`;
@@ -454,7 +449,7 @@ export class HonuaMap {
     const first = Math.floor(this.world([0, 0])[0]);
     const last = Math.floor(this.world([this.width, 0])[0]);
     for (let copy = first; copy <= last; copy++) {
-      for (const feature of this.under?.features || []) this.drawFeature(g, feature, copy, colour('--map-under'), 'transparent');
+      for (const feature of [...this.context, this.under].flatMap((layer) => layer?.features || [])) this.drawFeature(g, feature, copy, colour('--map-under'), 'transparent');
       for (const layer of this.layers) {
         for (const feature of layer.features) {
           if (feature === this.chosen || this.hidden?.has(feature.change)) continue;
@@ -746,7 +741,7 @@ export const written = (value) => (value === null || value === undefined ? '—'
 const middle = (ring) => ring[Math.floor(ring.length / 2)];
 
 // How the differences of a layer look. The sign tells them apart without colours.
-const lines = { added: '--good', removed: '--bad', moved: '--busy', changed: '--wait' };
+export const lines = { added: '--good', removed: '--bad', moved: '--busy', changed: '--wait' };
 const fills = { added: '--good-ground', removed: '--bad-ground', moved: '--busy-ground', changed: '--wait-ground' };
 const signs = { added: '+', removed: '−', moved: '→', changed: '≠' };
 
@@ -777,7 +772,7 @@ export function around(boxes) {
 }
 
 // prepare puts a feature's geometry into world coordinates, once for all drawings.
-function prepare(feature) {
+export function prepare(feature) {
   if (feature.shapes) return feature;
   const moved = feature.change === 'moved' && feature.before?.geometry;
   return { ...feature, shapes: [...shapes(feature.geometry)], was: moved && [...shapes(moved)] };
@@ -798,7 +793,7 @@ function* shapes(geometry) {
   }
 }
 
-function boxOf(positions) {
+export function boxOf(positions) {
   const box = [Infinity, Infinity, -Infinity, -Infinity];
   for (const [x, y] of positions) {
     if (x < box[0]) box[0] = x;
@@ -812,10 +807,11 @@ function boxOf(positions) {
 const sum = (numbers) => Object.values(numbers || {}).reduce((total, n) => total + n, 0);
 
 // boxesOf returns the boxes of all parts of features, because a part does not cross 180 degrees.
-function boxesOf(features) {
+export function boxesOf(features) {
   const boxes = [];
   for (const feature of features) {
-    for (const { rings } of prepare(feature).shapes) {
+    const prepared = prepare(feature);
+    for (const { rings } of [...prepared.shapes, ...prepared.was || []]) {
       for (const ring of rings) {
         if (ring.length) boxes.push(boxOf(ring.map(unproject)));
       }

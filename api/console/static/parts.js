@@ -184,7 +184,7 @@ function actor(method) {
 }
 
 // ask opens a dialog and returns what was entered, or null.
-function ask({ label, submit = label, reason, confirm, fields = [], opened }) {
+export function ask({ label, submit = label, reason, confirm, fields = [], opened }) {
   const place = document.getElementById('dialog');
   return new Promise((settle) => {
     const form = h('form', { method: 'dialog' },

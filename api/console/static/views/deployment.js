@@ -25,8 +25,7 @@ const reasons = {
 export function page([id], redraw) {
   const read = loaded();
   const readAudit = loaded();
-  let maps = new Maps(id, redraw);
-  let base; // the version with which the maps compare
+  const maps = new Maps(redraw);
   let news = 0; // how many events this deployment had since the page was opened
   const heard = ({ detail }) => { if (detail.deployment?.id === id) news++; };
   addEventListener('deployment', heard);
@@ -50,11 +49,6 @@ export function page([id], redraw) {
       const records = (audit.value?.records || []).filter((r) => r.object === id);
       const active = live.environments.get(now.environment);
       const before = earlier(now);
-      if (base && base !== first.value?.replaces?.digest) {
-        maps.close();
-        maps = new Maps(id, redraw);
-      }
-      base = first.value?.replaces?.digest;
       return [
         head(now, first.value),
         progress({ ...now, planId: first.value?.deployment?.planId, warnings: first.value?.plan?.warnings }), // an approval names the plan that is shown

@@ -1,7 +1,7 @@
 // What a deployment changes: its commits, the plan with old and new values, and the files.
 
 import { h } from '../dom.js';
-import { badge, commit, section, stamp } from '../parts.js';
+import { badge, cause, commit, section, stamp } from '../parts.js';
 import { count } from '../text.js';
 
 const kindOf = (name) => name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase();
@@ -13,8 +13,16 @@ const weight = (c) => (c.breaking ? 0 : 10) + (c.what === 'Removed' ? 0 : c.what
 // changesOf returns all lines of a plan, riskiest first, each with the values that it changes.
 export function changesOf({ plan, values = [] }) {
   const lines = [['Removed', plan?.removed], ['Modified', plan?.modified], ['Added', plan?.added]]
-    .flatMap(([what, list]) => (list || []).map((c) => ({ ...c, what, values: values.filter((v) => v.kind === c.kind && v.id === c.id) })));
+    .flatMap(([what, list]) => (list || []).map((c) => ({ ...c, what, values: valuesOf(c, values) })));
   return lines.sort((a, b) => weight(a) - weight(b));
+}
+
+// valuesOf returns the values that the plan has for a line, and those that were read from the files for its other fields. The
+// lists of properties are left out where the plan says which columns are published, because no list means all of them.
+function valuesOf(c, fromFiles) {
+  const own = c.values || [];
+  const said = (v) => own.some((o) => o.field === v.field) || v.field === 'value' && c.detail || v.field === 'properties' && (c.detail || c.data);
+  return [...own, ...fromFiles.filter((v) => v.kind === c.kind && v.id === c.id && !said(v))];
 }
 
 // summary says in a few words what a plan does, riskiest first: "removes layer roads, changes 40 layers".
@@ -44,6 +52,7 @@ export function line(c) {
   return h('li', { class: c.breaking && 'breaks' },
     h('p', badge(c.what, { Added: 'good', Modified: 'wait', Removed: 'warn' }[c.what]), ` ${kindOf(c.kind)} `, h('strong', c.id), c.breaking && [' ', badge('Breaks clients', 'bad')]),
     (c.reasons || []).length > 0 && h('p', c.reasons.join('; ')),
+    c.detail && h('p', c.detail),
     c.data && h('p', `Features: ${c.data.summary}`),
     c.values.map((v) => h('p.value', v.field !== 'value' && [h('span.soft', v.field), ' '], h('del', shown(v.before)), ' → ', h('ins', shown(v.after)))),
     rest.length > 0 && !(c.kind === 'File' && rest[0] === 'content') && h('p.soft', rest.join(', ')),
@@ -58,7 +67,7 @@ export function whatChanges(answer, { heading = 'Plan', active, map, others } = 
   const lines = changesOf(answer);
   const { plan, replaces, files = [] } = answer;
   const from = replaces?.commit || plan?.fromCommit;
-  const noFiles = !files.length && lines.length > 0 && from && h('p.soft', lines.every((c) => c.data)
+  const noFiles = !files.length && lines.length > 0 && from && (!replaces || lines.every((c) => c.data)) && h('p.soft', lines.every((c) => c.data)
     ? 'Only data change, and no other files.' : 'The files cannot be compared: one of the two versions is not kept any more.');
   return h('div.decision', { 'data-key': 'decision' }, h('div.seen', { 'data-key': 'seen' },
     section(heading,
@@ -67,8 +76,17 @@ export function whatChanges(answer, { heading = 'Plan', active, map, others } = 
       lines.length > 0 ? h('ul.changes', lines.slice(0, few).map(line)) : h('p.empty', 'Nothing that clients see changes.'),
       lines.length > few && h('details.diff', { 'data-key': 'more changes' }, h('summary', `and ${count(lines.length - few, 'more change')}`), h('ul.changes', lines.slice(few, most).map(line))),
       lines.length > most && h('p.soft', `and ${count(lines.length - most, 'more change')}, which the files show.`),
-      (plan?.migrations || []).length > 0 && h('ul', plan.migrations.map((m) => h('li', m))), map && noFiles, others), files.length > 0 && map),
+      (plan?.migrations || []).length > 0 && h('div', { 'data-key': 'migrations' }, h('h3', 'Migrations'), h('ul', plan.migrations.slice(0, most).map((m) => h('li', m)))),
+      map && noFiles, others), files.length > 0 && map),
     files.length > 0 ? section('Files', filesOf(files)) : map || noFiles && section('Files', noFiles));
+}
+
+// warningsOf shows the warnings of plans, each once.
+export function warningsOf(answers) {
+  const all = [...new Set(answers.flatMap((a) => a?.plan?.warnings || []))];
+  const list = (texts) => h('ul', texts.map((text) => h('li', cause(text))));
+  return all.length > 0 && h('div.notice.tone-wait', { 'data-key': 'plan warnings' }, h('p', count(all.length, 'warning')), list(all.slice(0, 3)),
+    all.length > 3 && h('details', h('summary', 'and more'), list(all.slice(3, most))));
 }
 
 // filesOf shows the files. The first ones are open, as long as they have few lines.

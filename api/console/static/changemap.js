@@ -1,0 +1,115 @@
+// @ts-check
+// The map of the features that change. They have to be found in a whole city, and to be understood in one street.
+
+import { HonuaMap, around, boxOf, boxesOf, lines, prepare } from './map.js';
+
+/**
+ * @typedef {'added' | 'removed' | 'moved' | 'changed'} Kind
+ * @typedef {{ id?: string | number, geometry?: object | null, properties?: Record<string, unknown> }} Feature
+ * @typedef {{ distance: number, reshaped?: boolean, areas?: number[], lengths?: number[] }} Movement
+ * @typedef {Feature & { change: Kind, before?: Feature, columns?: string[], movement?: Movement }} Difference
+ * @typedef {{ kind: string, rings: number[][][] }} Shape
+ * @typedef {Partial<Difference> & { shapes: Shape[], was?: Shape[] }} Drawn
+ */
+
+const TINY = 24; // pixels below which a line or an area gets the sign of a point
+const STREET = 17; // the zoom at which a point has its neighbours around it
+
+export class ChangeMap extends HonuaMap {
+  /**
+   * show leaves room for the neighbours, and goes closer only where there is something to see, such as a short move.
+   * @param {number[]} box
+   */
+  show([west, south, east, north]) {
+    if (!this.width) return;
+    super.show([west, south, east, north], west === east && south === north ? STREET : 19.5);
+    this.zoom = Math.max(0, this.zoom - (this.chosen ? 0.8 : 0.2));
+  }
+
+  /**
+   * go shows a feature, both where it was and where it will be.
+   * @param {Difference} feature
+   */
+  go(feature) {
+    const box = around(boxesOf([feature]));
+    this.chosen = prepare(feature);
+    this.card.hidden = false;
+    this.describe({ feature, layer: this.layers[0] });
+    if (box) this.show(box);
+    this.moved();
+  }
+
+  /**
+   * describe marks only the values that count as changed: not those of a new column, for example.
+   * @param {{ feature: Difference, layer: object }} chosen
+   */
+  describe({ feature, layer }) {
+    const changed = Object.fromEntries((feature.columns || []).map((name) => [name, feature.before?.properties?.[name]]));
+    super.describe({ feature: { ...feature, before: { properties: { ...feature.properties, ...changed } } }, layer });
+  }
+
+  /**
+   * @param {CanvasRenderingContext2D} g
+   * @param {Drawn} feature
+   * @param {number} copy of the world
+   * @param {string} line
+   * @param {string} fill
+   */
+  drawFeature(g, feature, copy, line, fill) {
+    if (!feature.change) {
+      this.trace(g, feature.shapes, copy, line, this.zoom > 14 ? 0.6 : 0.3, this.zoom > 14 ? 1.5 : 1);
+      return;
+    }
+    const colour = this.colour(lines[feature.change]);
+    const shapes = feature.shapes.length ? feature.shapes : feature.was || []; // one that loses its geometry is where it was
+    const chosen = feature === this.chosen;
+    const few = !this.many?.has(feature.change);
+    if (chosen) this.trace(g, shapes, copy, this.colour('--map-chosen'), 0.25, 12);
+    super.drawFeature(g, { ...feature, shapes, was: null }, copy, colour, chosen ? 'transparent' : fill);
+    if (!shapes.length || !few && !chosen && this.zoom < 16) return;
+    if (feature.was) this.drawBefore(g, feature, copy);
+    const [left, top, right, bottom] = boxOf(shapes.flatMap((shape) => shape.rings.flat()));
+    if (shapes[0].kind !== 'point' && Math.max(right - left, bottom - top) * this.scale < TINY) {
+      super.drawFeature(g, { change: feature.change, shapes: [{ kind: 'point', rings: [[[(left + right) / 2, (top + bottom) / 2]]] }] }, copy, colour, fill);
+    }
+  }
+
+  /**
+   * drawBefore draws the earlier outline over the new one, which would cover it. Only a shift gets a line between the two.
+   * @param {CanvasRenderingContext2D} g
+   * @param {Drawn} feature
+   * @param {number} copy
+   */
+  drawBefore(g, feature, copy) {
+    /** @param {number[]} position */
+    const point = ([x, y]) => this.screen([x + copy, y]);
+    this.drawMove(g, feature.movement?.reshaped ? { ...feature, shapes: [] } : feature, point, this.colour('--text'));
+  }
+
+  /**
+   * trace draws pale outlines: thin for what does not change, and wide behind the chosen feature.
+   * @param {CanvasRenderingContext2D} g
+   * @param {Shape[]} shapes
+   * @param {number} copy
+   * @param {string} colour
+   * @param {number} opacity
+   * @param {number} width
+   */
+  trace(g, shapes, copy, colour, opacity, width) {
+    Object.assign(g, { strokeStyle: colour, fillStyle: colour, lineWidth: width, globalAlpha: opacity });
+    for (const { kind, rings } of shapes) {
+      for (const ring of rings) {
+        g.beginPath();
+        for (const [worldX, worldY] of ring) {
+          const [x, y] = this.screen([worldX + copy, worldY]);
+          if (kind === 'point') g.arc(x, y, Math.min(2 * width, width + 4), 0, 7);
+          else g.lineTo(x, y);
+        }
+        if (kind === 'polygon') g.closePath();
+        if (kind === 'point') g.fill();
+        else g.stroke();
+      }
+    }
+    g.globalAlpha = 1;
+  }
+}

@@ -1,0 +1,216 @@
+// @ts-check
+// The features of one layer that change: on a map, and in a table that leads to each of them.
+
+import { ChangeMap } from '../changemap.js';
+import { h } from '../dom.js';
+import { written } from '../map.js';
+import { number } from '../text.js';
+
+/**
+ * @typedef {import('../changemap.js').Difference} Difference
+ * @typedef {import('../changemap.js').Kind} Kind
+ * @typedef {{ url: string, title?: string }} Collection
+ * @typedef {object} Page an answer of the node
+ * @property {Difference[]} features
+ * @property {Record<string, number>} [all] the number of each kind, everywhere
+ * @property {Record<string, number>} [columns]
+ * @property {string[]} [rewritten]
+ * @property {string} [nameColumn]
+ * @property {string} [note]
+ * @typedef {object} Options
+ * @property {Collection} layer as it will be
+ * @property {Collection[]} others the layers that help to find one's way
+ * @property {string} changes the address of the differences, with a query
+ * @property {object} [baseMap]
+ * @property {() => void} redraw
+ * @property {(reason: string) => void} incomparable
+ */
+
+/** @type {Kind[]} */
+const kinds = ['removed', 'moved', 'changed', 'added'];
+const tones = { added: 'good', removed: 'bad', moved: 'busy', changed: 'wait' };
+const VALUES = 6; // in one row
+
+export class Differences {
+  /** @param {Options} options */
+  constructor(options) {
+    this.options = options;
+    /** @type {Page | null} */
+    this.page = null;
+    /** @type {ChangeMap | null} */
+    this.map = null;
+    /** @type {Difference | null} */
+    this.current = null;
+    /** @type {Set<Kind>} */
+    this.hidden = new Set();
+    this.column = '';
+    this.rows = innerWidth > 640 ? 100 : 10; // on a telephone, they are on the way to the files
+    this.listening = new AbortController();
+    addEventListener('keydown', (event) => this.pressed(event), { signal: this.listening.signal });
+  }
+
+  /** open makes the map, once its place is on the page. */
+  open() {
+    const root = document.getElementById('map-changes');
+    if (!root || this.map) return;
+    const { layer, others, changes, baseMap } = this.options;
+    const selection = new URLSearchParams({ edited: 'true', column: this.column });
+    const own = { ...layer, changes: `${changes}&${selection}`, heard: this.heard.bind(this), failed: this.failed.bind(this) };
+    const settings = { layers: [own], context: [...others, layer], baseMap, filter: '', label: 'What changes in this layer' };
+    this.map = Object.assign(new ChangeMap(root, settings), { hidden: this.hidden });
+  }
+
+  close() {
+    this.listening.abort();
+    this.map?.destroy();
+  }
+
+  /**
+   * heard takes the differences of the visible part. The list stays while somebody goes through it, which moves the map.
+   * @param {Page} page
+   */
+  heard(page) {
+    if (this.current && this.map?.chosen) return;
+    this.current = null;
+    this.page = { ...page, features: [...page.features].sort((a, b) => kinds.indexOf(a.change) - kinds.indexOf(b.change)) };
+    this.options.redraw();
+  }
+
+  /** @param {Error & { status: number }} error one from 500 on may pass */
+  failed(error) {
+    if (error.status < 500 || error.status === 501) this.options.incomparable(error.message);
+    else this.page = { features: [], ...this.page, note: error.message };
+    this.options.redraw();
+  }
+
+  shown() { return (this.page?.features || []).filter((f) => !this.hidden.has(f.change)); }
+
+  /** @param {KeyboardEvent} event */
+  pressed(event) {
+    const typing = event.target instanceof Element && event.target.closest('input:not([type=checkbox]), textarea, select, dialog');
+    if (typing || event.ctrlKey || event.metaKey || event.altKey) return;
+    if (event.key === 'n') this.step(1);
+    if (event.key === 'p') this.step(-1);
+  }
+
+  /** @param {number} by */
+  step(by) {
+    const shown = this.shown();
+    if (!shown.length) return;
+    const at = shown.findIndex((f) => f === this.current);
+    const next = ((at < 0 && by < 0 ? 0 : at) + by + shown.length) % shown.length;
+    this.rows = Math.max(this.rows, next + 1);
+    this.go(shown[next]);
+    requestAnimationFrame(() => {
+      const row = document.querySelector('table.changed [aria-current]');
+      if (row instanceof HTMLElement) row.closest('.tall')?.scrollTo({ top: row.offsetTop - 40 });
+    });
+  }
+
+  /** @param {Difference} feature */
+  go(feature) {
+    this.current = feature;
+    this.map?.go(feature);
+    document.getElementById('map-changes')?.scrollIntoView({ block: 'nearest' });
+    this.options.redraw();
+  }
+
+  /** @param {Kind} kind */
+  toggle(kind) {
+    if (!this.hidden.delete(kind)) this.hidden.add(kind);
+    this.map?.draw();
+    this.options.redraw();
+  }
+
+  /** @param {string} column whose changes to show; '' for all edits */
+  narrow(column) {
+    this.map?.destroy();
+    this.column = column;
+    this.map = this.current = null;
+    this.page = { ...this.page, features: [], note: 'Comparing the features …' };
+    this.options.redraw();
+  }
+
+  draw() {
+    const { page, options } = this;
+    const shown = this.shown();
+    const nothing = page && !page.features.length && !page.note && !Object.values(page.all || {}).some(Boolean);
+    const more = () => {
+      this.rows += 100;
+      options.redraw();
+    };
+    return h('div.differences', { 'data-key': `differences ${options.changes}` },
+      h('div.legend', { role: 'group', 'aria-label': 'What the map shows' }, page ? this.legend(page) : h('span.soft', 'Comparing the features …')),
+      h('div', { hidden: Boolean(nothing) }, h('div.map.large', { id: 'map-changes', 'data-own': '', 'data-key': `map ${this.column}` })),
+      h('div.steps', this.steps(shown), this.columns()),
+      shown.length > 0 && h('div.scroll.tall', h('table.changed',
+        h('thead', h('tr', ['Change', page?.nameColumn || 'Feature', 'Before and after'].map((name) => h('th', { scope: 'col' }, name)))),
+        h('tbody', shown.slice(0, this.rows).map((f) => this.row(f))))),
+      shown.length > this.rows && h('div.buttons', h('button', { type: 'button', onclick: more }, `Show more of ${number(shown.length)}`)));
+  }
+
+  /** @param {Page} page */
+  legend(page) {
+    /** @param {Kind} kind */
+    const total = (kind) => page.all?.[kind] ?? page.features.filter((f) => f.change === kind).length;
+    const present = kinds.filter((kind) => total(kind) > 0);
+    const rewritten = !this.column && page.rewritten?.length ? `Left out, because nearly all values change: ${page.rewritten.join(', ')}.` : '';
+    if (page.note || !present.length) return h('span.soft', page.note || rewritten || 'No feature of this layer changes.');
+    return [
+      present.map((kind) => h('label', { 'data-key': kind },
+        h('input', { type: 'checkbox', checked: !this.hidden.has(kind), onchange: () => this.toggle(kind) }), sign(kind, `${number(total(kind))} ${kind}`))),
+      h('small.soft', total('moved') > 0 && 'Dashed: before. ', 'Grey: around them. ', rewritten),
+    ];
+  }
+
+  /** @param {Difference[]} shown */
+  steps(shown) {
+    const at = shown.findIndex((f) => f === this.current);
+    /** @type {(text: string, key: string, by: number) => Element} */
+    const button = (text, key, by) => h('button', { type: 'button', title: `Key: ${key}`, 'aria-keyshortcuts': key, onclick: () => this.step(by) }, text);
+    return shown.length > 0 && [button('Previous', 'p', -1), button('Next', 'n', 1), h('span.soft', { role: 'status' }, at >= 0 && `${number(at + 1)} of ${number(shown.length)}`)];
+  }
+
+  columns() {
+    const counts = Object.entries(this.page?.columns || {}).sort((a, b) => b[1] - a[1]);
+    /** @param {Event & { target: HTMLSelectElement }} event */
+    const onchange = (event) => this.narrow(event.target.value);
+    return counts.length > 0 && h('label', { 'data-key': 'column' }, 'Column ', h('select', { onchange }, h('option', { value: '' }, 'all edits'),
+      counts.map(([name, count]) => h('option', { value: name, selected: name === this.column }, `${name} (${number(count)})`))));
+  }
+
+  /** @param {Difference} f */
+  row(f) {
+    const names = (f.columns || []).filter((name) => (this.column ? name === this.column : !this.page?.rewritten?.includes(name)));
+    const name = f.properties?.[this.page?.nameColumn || ''] || (f.id ?? 'without an id');
+    return h('tr', { 'aria-current': f === this.current && 'true', onclick: () => this.go(f) },
+      h('td', sign(f.change, f.change)),
+      h('td', h('button.quiet', { type: 'button', title: 'Show it on the map' }, written(name))),
+      h('td', f.change === 'moved' && h('span', movement(f), names.length > 0 && '; '),
+        names.slice(0, VALUES).map((column, i) => [
+          i ? '; ' : '', h('span.soft', column), ' ', h('del', written(f.before?.properties?.[column])), ' → ', h('ins', written(f.properties?.[column])),
+        ]),
+        names.length > VALUES && ` and ${names.length - VALUES} more`));
+  }
+}
+
+/**
+ * sign is a badge with the mark that the map has for a kind of change.
+ * @param {Kind} kind
+ * @param {string} text
+ */
+function sign(kind, text) { return h('span.badge.sign', { class: `tone-${tones[kind]}` }, text); }
+
+/** @param {Difference} f */
+function movement({ movement: m, geometry }) {
+  if (!m) return geometry ? 'gets a geometry' : 'loses its geometry';
+  if (m.areas) return `reshaped: ${m.areas.map((area) => (area >= 1e7 ? `${rounded(area / 1e6)} km²` : `${rounded(area)} m²`)).join(' → ')}`;
+  if (m.lengths) return `reshaped: ${m.lengths.map(metres).join(' → ')}`;
+  return m.reshaped ? 'reshaped' : `moved by ${metres(m.distance)}`;
+}
+
+/** @param {number} length */
+function metres(length) { return length >= 10000 ? `${rounded(length / 1000)} km` : `${rounded(length)} m`; }
+
+/** @param {number} value */
+function rounded(value) { return number(value.toFixed(value < 100 ? 1 : 0)); }
