@@ -5,11 +5,14 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
@@ -20,15 +23,17 @@ func newPlanCommand(s *session) *cobra.Command {
 	var exitCode bool
 	var between between
 	command := &cobra.Command{
-		Use:   "plan DIR (--from REV [--to REV] -e ENVIRONMENT | --between ENVIRONMENT ENVIRONMENT [--to REV])",
+		Use:   "plan DIR (-e ENVIRONMENT [--from REV [--to REV]] | --between ENVIRONMENT ENVIRONMENT [--to REV])",
 		Short: "Show what a commit would change; needs no cluster",
 		Long: `Show what changes between two revisions of a configuration repository: layers, services, data
 sources and settings, what breaks clients, and the risk. For pull requests: -o markdown.
 Revisions are what git understands: branches, tags, HEAD~2, commits.
+Without --from, compare the working tree with HEAD.
 
 With --between staging production, show what production would get if it had the configuration of
 staging, at one revision. Policies are not compared.`,
-		Example: `  honua plan . --from origin/main -e production
+		Example: `  honua plan . -e production
+  honua plan . --from origin/main -e production
   honua plan . --from v1.2 --to v1.3 -e production -o markdown --exit-code
   honua plan . --between staging production`,
 		Args: func(cmd *cobra.Command, args []string) error { return cobra.ExactArgs(1+between.second())(cmd, args) },
@@ -49,9 +54,15 @@ staging, at one revision. Policies are not compared.`,
 			}
 			defer local.Close()
 			var plan catalog.Plan
-			if between.set {
+			switch {
+			case between.set:
 				plan, err = s.planBetween(cmd.Context(), local, to, between.environment, other)
-			} else {
+			case !cmd.Flags().Changed("from"):
+				plan, err = s.planSince(cmd.Context(), local, "HEAD", workingTree, environment)
+			default:
+				if to == "HEAD" && uncommitted(cmd.Context(), local, environment) {
+					fmt.Fprintf(s.err, "%s has uncommitted changes, which this plan leaves out. To see them, leave out --from.\n", safe(environment))
+				}
 				plan, err = s.planSince(cmd.Context(), local, from, to, environment)
 			}
 			if err != nil {
@@ -62,7 +73,7 @@ staging, at one revision. Policies are not compared.`,
 	}
 	between.count = command.Flags().NArg
 	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (required without --between)")
-	command.Flags().StringVar(&from, "from", "", "the revision to compare with (required without --between)")
+	command.Flags().StringVar(&from, "from", "", "the revision to compare with; without it, the working tree is compared with HEAD")
 	command.Flags().StringVar(&to, "to", "HEAD", "the revision to look at")
 	command.Flags().Var(&between, "between", "compare two `ENVIRONMENTS` at one revision, such as: --between staging production")
 	command.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if something changes")
@@ -106,12 +117,17 @@ func (b *between) split(args []string) (dir, environment string) {
 // checkPlanFlags refuses flags that miss others or exclude each other.
 func checkPlanFlags(cmd *cobra.Command) error {
 	compares := cmd.Flags().Changed("between")
+	for _, name := range []string{"from", "to"} { // a job whose variable is not set must not get the plan of something else
+		if flag := cmd.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
+			return &usageError{cmd, fmt.Errorf("--%s names no revision", name)}
+		}
+	}
 	var missing []string
 	for _, name := range []string{"environment", "from"} {
 		switch given := cmd.Flags().Changed(name); {
 		case compares && given:
 			return &usageError{cmd, fmt.Errorf("--between names both environments, and compares them at one revision (--to): leave out --%s", name)}
-		case !compares && !given:
+		case !compares && !given && (name == "environment" || cmd.Flags().Changed("to")):
 			missing = append(missing, name)
 		}
 	}
@@ -119,6 +135,21 @@ func checkPlanFlags(cmd *cobra.Command) error {
 		return missingError(cmd, missing)
 	}
 	return nil
+}
+
+// workingTree is the revision that stands for the files on disk.
+const workingTree = ""
+
+// uncommitted reports whether the files of an environment on disk are known to differ from those of HEAD.
+func uncommitted(ctx context.Context, local *checkout.Checkout, environment string) bool {
+	disk, err := local.Read(ctx, workingTree, environment)
+	if err != nil || disk.Reading.NoEnvironment { // as in a bare repository
+		return false
+	}
+	head, err := local.Read(ctx, "HEAD", environment)
+	sameFile := func(a, b catalog.File) bool { return a.Path == b.Path && bytes.Equal(a.Content, b.Content) }
+	return err == nil &&
+		!(slices.EqualFunc(disk.Files, head.Files, sameFile) && slices.Equal(disk.Data, head.Data) && bytes.Equal(disk.Reading.Policy, head.Reading.Policy))
 }
 
 // planSince compares two revisions of an environment.
@@ -131,60 +162,63 @@ func (s *session) planSince(ctx context.Context, local *checkout.Checkout, from,
 	if err != nil {
 		return catalog.Plan{}, err
 	}
-	plan := catalog.Diff(before.model, after.model)
-	plan.Environment, plan.FromCommit, plan.ToCommit = environment, before.commit, after.commit
-	if !bytes.Equal(before.policy, after.policy) {
-		plan.PolicyChanged(environment, policy.File)
-	}
-	plan.Warnings = after.warnings
-	plan.AddData(features(ctx, local, before, after))
-	return plan, nil
+	plan, problems := planning.Make(planning.Request{Environment: environment, Before: before, After: after, Compare: features(ctx, local)})
+	return plan, s.refuseRevision(environment, to, problems)
 }
 
 // planBetween compares two environments at one revision.
 func (s *session) planBetween(ctx context.Context, local *checkout.Checkout, at, source, target string) (catalog.Plan, error) {
-	var found [2]revision
+	var found [2]planning.Version
 	for i, environment := range []string{source, target} {
 		var err error
 		if found[i], err = s.revision(ctx, local, at, environment); err != nil {
 			return catalog.Plan{}, err
 		}
-		if found[i].model == nil {
+		if found[i].Model == nil {
 			return catalog.Plan{}, fmt.Errorf("there is no environment %q at %s: it has no folder environments/%s", environment, at, environment)
 		}
 	}
-	plan := catalog.Promotion(found[0].model, found[1].model)
-	plan.FromCommit, plan.ToCommit, plan.Warnings = found[1].commit, found[0].commit, found[0].warnings
-	plan.AddData(features(ctx, local, found[1], found[0]))
-	return plan, nil
+	plan, problems := planning.Promotion(planning.Request{Environment: target, Before: found[1], After: found[0], Compare: features(ctx, local)})
+	return plan, s.refuseRevision(source, at, problems)
 }
 
-// features compares the data files of two revisions. The policy before says what a loss of features means.
-func features(ctx context.Context, local *checkout.Checkout, before, after revision) []catalog.LayerData {
-	changes := new(compare.Comparer).Models(ctx, before.model, after.model, func(sha256 string) io.WriterTo {
-		return dataOnDisk(local.Locate(catalog.DataFile{SHA256: sha256}))
-	})
-	policy.LossIn(before.policy).JudgeAll(changes)
-	return changes
+// features returns a function that checks and compares the data files that were read.
+func features(ctx context.Context, local *checkout.Checkout) func(before, after *catalog.Model) []catalog.LayerData {
+	return func(before, after *catalog.Model) []catalog.LayerData {
+		indexes := dataset.NewCache(dataset.Config{Directory: filepath.Join(local.DataDirectory(), "index")})
+		defer indexes.Close()
+		return (&compare.Comparer{Indexes: indexes}).Models(ctx, before, after, func(sha256 string) io.WriterTo {
+			return compare.File(local.Locate(catalog.DataFile{SHA256: sha256}))
+		})
+	}
 }
 
-// revision is the configuration of an environment at a commit. Its model is nil if the environment has no files there.
-type revision struct {
-	commit string
-	model  *catalog.Model
-	// policy is the normalised policy of the environment. It is nil if the repository has none for it.
-	policy   []byte
-	warnings []string
+// refuseRevision prints the errors among some problems, and returns errSaid if there are any.
+func (s *session) refuseRevision(environment, name string, problems []catalog.Problem) error {
+	if !catalog.HasErrors(problems) {
+		return nil
+	}
+	where := "at " + name
+	if name == workingTree {
+		where = "in the working tree"
+	}
+	fmt.Fprintf(s.err, "Error: %s is not valid %s:\n", environment, where)
+	for _, problem := range problems {
+		if problem.Severity == catalog.Error {
+			fmt.Fprintf(s.err, "  %s\n", safe(problem.Error()))
+		}
+	}
+	return errSaid
 }
 
 // revision reads and parses an environment. If it has errors, it prints them and returns errSaid.
-func (s *session) revision(ctx context.Context, local *checkout.Checkout, name, environment string) (revision, error) {
+func (s *session) revision(ctx context.Context, local *checkout.Checkout, name, environment string) (planning.Version, error) {
 	version, err := local.Read(ctx, name, environment)
 	if err != nil {
-		return revision{}, err
+		return planning.Version{}, err
 	}
 	reading := version.Reading
-	found := revision{commit: reading.Commit.SHA}
+	found := planning.Version{Commit: reading.Commit.SHA}
 	if reading.NoEnvironment {
 		return found, nil
 	}
@@ -192,18 +226,12 @@ func (s *session) revision(ctx context.Context, local *checkout.Checkout, name, 
 	model, problems := parsed.Model, parsed.Problems
 	rules, more := normalisedPolicy(environment, reading.Policy)
 	problems = append(problems, more...)
-	if catalog.HasErrors(problems) {
-		fmt.Fprintf(s.err, "Error: %s is not valid at %s:\n", environment, name)
-		for _, problem := range problems {
-			if problem.Severity == catalog.Error {
-				fmt.Fprintf(s.err, "  %s\n", safe(problem.Error()))
-			}
-		}
-		return revision{}, errSaid
+	if err := s.refuseRevision(environment, name, problems); err != nil {
+		return planning.Version{}, err
 	}
-	found.model, found.policy = model, rules
+	found.Model, found.Policy = model, rules
 	for _, problem := range problems { // only warnings are left here
-		found.warnings = append(found.warnings, problem.Error())
+		found.Warnings = append(found.Warnings, problem.Error())
 	}
 	return found, nil
 }
@@ -227,18 +255,4 @@ func normalisedPolicy(environment string, file []byte) ([]byte, []catalog.Proble
 		return nil, append(problems, catalog.Problem{Position: at, Message: err.Error(), Severity: catalog.Error})
 	}
 	return normalised, problems
-}
-
-// dataOnDisk is the path of a data file.
-type dataOnDisk string
-
-func (d dataOnDisk) Path() string { return string(d) }
-
-func (d dataOnDisk) WriteTo(w io.Writer) (int64, error) {
-	file, err := os.Open(d.Path())
-	if err != nil {
-		return 0, err
-	}
-	defer func() { _ = file.Close() }()
-	return io.Copy(w, file)
 }

@@ -18,10 +18,10 @@ func WriteMarkdown(w io.Writer, p Plan) error {
 	out := &bytes.Buffer{}
 	if p.ConfigurationOf != "" {
 		fmt.Fprintf(out, "## Deployment Plan for %s with the configuration of %s\n\n", code(p.Environment), code(p.ConfigurationOf))
-		fmt.Fprintf(out, "**Commit:** %s  \n", code(shortCommit(p.ToCommit)))
+		fmt.Fprintf(out, "**Commit:** %s  \n", code(p.target()))
 	} else {
 		fmt.Fprintf(out, "## Deployment Plan for %s\n\n", code(p.Environment))
-		fmt.Fprintf(out, "**Commit:** %s → %s  \n", code(shortCommit(p.FromCommit)), code(shortCommit(p.ToCommit)))
+		fmt.Fprintf(out, "**Commit:** %s → %s  \n", code(shortCommit(p.FromCommit)), code(p.target()))
 	}
 	fmt.Fprintf(out, "**Risk Level:** %s  \n", p.Risk)
 	fmt.Fprintf(out, "**Estimated Duration:** %s\n", durationText(p.EstimatedDurationSeconds))

@@ -29,10 +29,10 @@ func writeText(w io.Writer, p Plan, item func(Item) string, change func(Change) 
 	out := &bytes.Buffer{}
 	if p.ConfigurationOf != "" {
 		fmt.Fprintf(out, "Deployment Plan for %s with the configuration of %s\n", printable(p.Environment), printable(p.ConfigurationOf))
-		fmt.Fprintf(out, "Commit: %s\n", shortCommit(p.ToCommit))
+		fmt.Fprintf(out, "Commit: %s\n", p.target())
 	} else {
 		fmt.Fprintf(out, "Deployment Plan for %s\n", printable(p.Environment))
-		fmt.Fprintf(out, "Commit: %s -> %s\n", shortCommit(p.FromCommit), shortCommit(p.ToCommit))
+		fmt.Fprintf(out, "Commit: %s -> %s\n", shortCommit(p.FromCommit), p.target())
 	}
 	fmt.Fprintf(out, "Risk Level: %s\n", p.Risk)
 	section(out, "Added", len(p.Added), func(i int) string { return item(p.Added[i]) })
@@ -107,6 +107,14 @@ func fieldsText(c Change) string {
 
 func breakingText(b Breaking) string {
 	return fmt.Sprintf("%s: %s (%s)", b.Kind, printable(b.ID), printable(b.Reason))
+}
+
+// target names what the plan leads to.
+func (p Plan) target() string {
+	if p.ToCommit == "" && p.FromCommit != "" {
+		return "working tree"
+	}
+	return shortCommit(p.ToCommit)
 }
 
 // shortCommit returns the first seven characters of a commit.
