@@ -37,6 +37,7 @@ func measurements() []measurement {
 		{"writes", "replicated admin writes and reads through the public API", 5, writes},
 		{"etcd", "failover, writes, memory and idle CPU in turns with etcd, if that is on the PATH", 5, besideEtcd},
 		{"data", "decisions while a data file of 12.5 MB is stored, and the log of 100 commits beside 50 MB of data", 5, data},
+		{"compare", "the differences of 1,000,000 features without ids, also on one point", 3, comparison},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
 		{"restart", "stop of everything, and of one node, to ready", 10, restart},
 		{"features", "OGC API Features from a GeoJSON file with 8 connections", 5, features},

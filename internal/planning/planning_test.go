@@ -1,0 +1,97 @@
+package planning
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/reconciler/policy"
+)
+
+// version has one layer of a database, with some more members.
+func version(t *testing.T, layer, settings string) Version {
+	t.Helper()
+	v, err := VersionOf("production", "c1", content.Bundle{Dialect: catalog.NewestDialect, Files: []catalog.File{
+		{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[
+			{"id":"parcels","title":"P","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,` + layer + `}]}]}`)},
+		{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"pg","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
+		{Path: catalog.AppSettingsPath("production"), Content: []byte("{" + settings + "}")},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func normalised(t *testing.T, change func(*policy.Policy)) []byte {
+	t.Helper()
+	p := policy.Default("production")
+	change(&p)
+	text, err := p.Normalise()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+// I19: text and Markdown name columns, values and migrations, and no secret.
+func TestWhatAPlanNames(t *testing.T) {
+	const all = `"table":"parcels"`
+	const use = all + `,"properties":[{"name":"use","type":"string"}`
+	lax, two := normalised(t, func(p *policy.Policy) { p.RequiresApproval = false }), normalised(t, func(p *policy.Policy) { p.MinimumApprovers = 2 })
+	layers := func(before, after string) Request {
+		return Request{Before: version(t, before, ""), After: version(t, after, "")}
+	}
+	settings := func(before, after string) Request {
+		return Request{Before: version(t, all, before), After: version(t, all, after)}
+	}
+	for name, test := range map[string]struct {
+		request Request
+		risk    catalog.Risk
+		want    []string
+	}{
+		"a deleted list":  {layers(use+"]", all), catalog.RiskHigh, []string{"publishes every column of the table"}},
+		"a new list":      {layers(all, use+"]"), catalog.RiskHigh, []string{"publishes only the column use"}},
+		"a listed column": {layers(use+"]", use+`,{"name":"owner","type":"string"}]`), catalog.RiskMedium, []string{"publishes the column owner", "pg needs the column owner in the table parcels"}},
+		"another table":   {layers(all, `"table":"owners"`), catalog.RiskHigh, []string{"publishes every column of the table", "pg needs the table owners with the column geom"}},
+
+		"a first policy":       {Request{After: Version{Policy: lax}}, catalog.RiskHigh, []string{"requiresApproval: true -> false"}},
+		"back to the settings": {Request{Before: Version{Policy: two}, Fallback: lax}, catalog.RiskHigh, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},
+
+		"a known setting": {settings(``, `"Cors":{"AllowedOrigins":["*"]}`), catalog.RiskMedium, []string{`[] -> ["*"]`}},
+		"unknown settings": {settings(`"Mail":{"Port":25,"Url":"hunter2"}`, `"Mail":{"Port":587,"Url":["hunter2"],"Password":4711}`), catalog.RiskMedium,
+			[]string{"Port: 25 -> 587", "Url: *** -> ***", "Password: none -> ***"}},
+	} {
+		test.request.Environment = "production"
+		plan, _ := Make(test.request)
+		var text, markdown strings.Builder
+		if catalog.WriteText(&text, plan) != nil || catalog.WriteMarkdown(&markdown, plan) != nil || plan.Risk != test.risk {
+			t.Errorf("%s: the risk is %v", name, plan.Risk)
+		}
+		for _, want := range test.want {
+			if !strings.Contains(text.String(), want) || !strings.Contains(markdown.String(), want) {
+				t.Errorf("%s: %q is not in both\n%s\n%s", name, want, &text, &markdown)
+			}
+		}
+		stored, err := plan.MarshalJSON()
+		for _, wrong := range []string{"hunter2", "4711", "use is removed", "autoRollback"} {
+			if err != nil || strings.Contains(string(stored), wrong) {
+				t.Errorf("%s: %q is in %s: %v", name, wrong, stored, err)
+			}
+		}
+	}
+}
+
+// A policy that lets features go does not let unknown columns be published.
+func TestUnknownColumnsAreARisk(t *testing.T) {
+	lax := normalised(t, func(p *policy.Policy) { p.RemovedFeaturesRisk.Share = 1 })
+	for want, layer := range map[catalog.Risk]*catalog.Layer{catalog.RiskHigh: {}, catalog.RiskLow: {Properties: []catalog.Property{{Name: "use"}}}} {
+		plan, _ := Make(Request{Fallback: lax, Compare: func(_, _ *catalog.Model) []catalog.LayerData {
+			return []catalog.LayerData{{Layer: layer, Replaced: true, Change: catalog.DataChange{Reason: "the earlier data cannot be read"}}}
+		}})
+		if plan.Risk != want {
+			t.Errorf("%v, not %v", plan.Risk, want)
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+const (
+	comparedTrees = 1_000_000
+	grownTrees    = 100
+	// comparisonMB is the memory beyond which the child is ended, and the measurement fails. Mapped indexes do not count.
+	comparisonMB = 300
+)
+
+// treeExport says how a file of trees is written. A later export has another order, and some trees have grown.
+type treeExport struct {
+	name            string
+	onePoint, later bool
+	// noisy means that a later export is rounded, and has other values in one whole column.
+	noisy bool
+}
+
+// comparison measures the child process that pairs the features of two imported files.
+func comparison(ctx context.Context, b *bench) error {
+	for _, e := range []treeExport{{name: "spread"}, {name: "spread-rounded-rewritten", noisy: true}, {name: "one-point", onePoint: true}, {name: "one-point-rounded-rewritten", onePoint: true, noisy: true}} {
+		if err := compareExports(ctx, b, e); err != nil {
+			return fmt.Errorf("%s: %w", e.name, err)
+		}
+	}
+	return nil
+}
+
+func compareExports(ctx context.Context, b *bench, e treeExport) error {
+	folder := filepath.Join(b.scratch, e.name)
+	defer os.RemoveAll(folder)
+	indexes := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(file catalog.DataFile) string { return file.Path }})
+	defer indexes.Close()
+	var models [2]*catalog.Model
+	for i := range models {
+		e.later = i > 0
+		file, err := e.write(filepath.Join(b.scratch, "trees.geojson"))
+		if err != nil {
+			return err
+		}
+		source, layer := catalog.DataSource{ID: "trees", Type: catalog.TypeGeoJSON, Data: file}, catalog.Layer{ID: "trees", DataSource: "trees", GeometryType: "Point"}
+		if err := indexes.Import(ctx, dataset.SpecOf(source, &layer), nil); err != nil {
+			return err
+		}
+		models[i] = &catalog.Model{Services: []catalog.Service{{Layers: []catalog.Layer{layer}}}, DataSources: []catalog.DataSource{source}}
+	}
+	var seconds []float64
+	for range b.rounds {
+		c := compare.Comparer{Executable: b.program, Indexes: indexes, MaxMemory: comparisonMB * 1e6}
+		begun := time.Now()
+		change := c.Models(ctx, models[0], models[1], func(string) io.WriterTo { return nil })[0].Change
+		if seconds = append(seconds, time.Since(begun).Seconds()); change.Edited != grownTrees {
+			return fmt.Errorf("%d trees grew, and the plan says: %v", grownTrees, change)
+		}
+	}
+	b.add(fmt.Sprintf("compare/%s/within-%d-MB", e.name, comparisonMB), "s", atMost(10), seconds...)
+	return nil
+}
+
+func (e treeExport) write(path string) (catalog.DataFile, error) {
+	file, err := os.Create(path)
+	if err != nil {
+		return catalog.DataFile{}, err
+	}
+	sum := sha256.New()
+	out := bufio.NewWriter(io.MultiWriter(file, sum))
+	order, digits, run := uint64(1), 9, 1
+	if e.later {
+		order = 2
+	}
+	if e.later && e.noisy {
+		digits, run = 6, 2
+	}
+	separator := `{"type":"FeatureCollection","features":[`
+	for _, n := range rand.New(rand.NewPCG(order, 0)).Perm(comparedTrees) {
+		x, y, height := 7.000000123, 47.000000456, n%30
+		if !e.onePoint {
+			x, y = x+float64(n%1000)*0.00037, y+float64(n/1000)*0.00023
+		}
+		if e.later && n < grownTrees {
+			height++
+		}
+		fmt.Fprintf(out, `%s{"type":"Feature","geometry":{"type":"Point","coordinates":[%.*f,%.*f]},"properties":{"tag":"T%d","species":"Tilia %d","height":%d,"export":"%d-%x"}}`,
+			separator, digits, x, digits, y, n, n%40, height, run, n)
+		separator = ",\n"
+	}
+	fmt.Fprint(out, "]}")
+	flushErr := out.Flush()
+	size, err := file.Seek(0, io.SeekCurrent)
+	return catalog.DataFile{Path: path, SHA256: hex.EncodeToString(sum.Sum(nil)), Size: size}, errors.Join(flushErr, err, file.Close())
+}
