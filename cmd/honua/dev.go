@@ -1,8 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,6 +23,7 @@ const restartAfter = 3 * time.Second
 func newDevCommand(s *session) *cobra.Command {
 	var o devcluster.Options
 	var noRestart bool
+	var environments environmentList
 	command := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a whole cluster on this machine, from nothing",
@@ -29,9 +33,10 @@ that begins with "ready". Ctrl-C stops it. Run the command again in the same dir
 
 The directory has config/, an ordinary Git working tree that the cluster follows, data/ with the
 sample data, a folder for each node, and nodes.json, which lists the running processes.`,
-		Example: "  honua dev\n  honua dev --nodes 5 --dir /tmp/cluster --base-http 8000 --base-port 8700",
+		Example: "  honua dev\n  honua dev --repo . -e staging,production\n  honua dev --nodes 5 --dir /tmp/cluster --base-http 8000 --base-port 8700",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			o.Environments = strings.Split(environments.String(), ",")
 			layout, err := devcluster.Plan(o, cmd.Flags().Changed)
 			if err != nil {
 				return err
@@ -50,14 +55,29 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 	}
 	flags := command.Flags()
 	flags.IntVar(&o.Nodes, "nodes", devcluster.DefaultNodes, "how many nodes, 1 to 9")
-	flags.StringVar(&o.Dir, "dir", ".honua-dev", "where everything is kept")
-	flags.StringVar(&o.Repo, "repo", "", "follow this Git working tree instead of making one")
-	flags.StringVarP(&o.Environment, "environment", "e", "development", "the environment to serve")
+	flags.StringVar(&o.Dir, "dir", devcluster.DefaultDir, "where everything is kept")
+	flags.StringVar(&o.Repo, "repo", "", "follow the branch that is checked out in this Git working tree, instead of making one")
+	flags.VarP(&environments, "environment", "e", "the environment to serve, or several with commas; the first is at /ogc")
 	flags.IntVar(&o.BaseHTTP, "base-http", devcluster.DefaultBaseHTTP, "HTTP port of the first node; the others follow")
 	flags.IntVar(&o.BasePort, "base-port", devcluster.DefaultBasePort, "gRPC port of the first node; its Raft and gossip ports come next, and each further node is ten higher")
 	flags.BoolVar(&o.PostGIS, "postgis", false, "make an example whose cities are in PostGIS, in $DB_CONNECTION_STRING or the database of 'make dev-postgis'")
 	flags.BoolVar(&noRestart, "no-restart", false, "do not start a node again that has died")
 	return command
+}
+
+// environmentList is the value of a flag that can be repeated, or have commas.
+type environmentList []string
+
+func (l *environmentList) String() string { return cmp.Or(strings.Join(*l, ","), "development") }
+func (l *environmentList) Type() string   { return "string" }
+
+func (l *environmentList) Set(names string) error {
+	for name := range strings.FieldsSeq(strings.ReplaceAll(names, ",", " ")) {
+		if !slices.Contains(*l, name) {
+			*l = append(*l, name)
+		}
+	}
+	return nil
 }
 
 // useDatabase passes the address of the development database to the nodes, unless the environment names another

@@ -6,6 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/connection"
+	"github.com/honua-io/honua-gitops/internal/terminal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -15,25 +16,28 @@ const devIdentity = "dev"
 // errServing ends the watch for a deployment that has to be approved.
 var errServing = errors.New("the environment serves a commit")
 
-// approveScaffold approves the commit that this command made itself, if the environment requires an approval. Otherwise
-// a new cluster would never be ready. The operator decides about all other commits.
-func (c *Cluster) approveScaffold(ctx context.Context) error {
-	if c.layout.scaffolded == "" {
-		return nil
-	}
+// awaitFirstDeployment says why an environment serves nothing yet. It approves the commit that this command made itself,
+// because a new cluster would otherwise never be ready. The operator decides about all other commits.
+func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string) error {
 	cluster, err := client.New(client.Config{Addresses: c.layout.addresses()})
 	if err != nil {
 		return err
 	}
 	defer cluster.Close()
-	approved := ""
+	approved, said := "", ""
 	for {
-		err := connection.Each(cluster.WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: c.layout.environment}), func(m *pb.WatchEnvironmentsResponse) error {
+		err := connection.Each(cluster.WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: environment}), func(m *pb.WatchEnvironmentsResponse) error {
 			d := m.GetEnvironment().GetCurrentDeployment()
 			switch {
 			case m.GetEnvironment().GetDeployedCommit() != "":
 				return errServing
-			case !c.mayApprove(d) || d.GetId() == approved:
+			case d.GetId() == approved:
+				return nil
+			case !c.mayApprove(d):
+				if why := c.obstacle(d); why != "" && why != said {
+					said = why
+					c.say("%s", terminal.Safe(why))
+				}
 				return nil
 			}
 			approved = d.GetId()
@@ -43,6 +47,18 @@ func (c *Cluster) approveScaffold(ctx context.Context) error {
 		if errors.Is(err, errServing) || !rest(ctx, 2*askReadyEvery) {
 			return nil
 		}
+	}
+}
+
+// obstacle says what the user has to do for a deployment, or returns "".
+func (c *Cluster) obstacle(d *pb.Deployment) string {
+	switch d.GetState() {
+	case pb.DeploymentState_DEPLOYMENT_STATE_FAILED:
+		return d.GetId() + " failed; correct it, and commit all files: " + d.GetErrorMessage()
+	case pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL:
+		return d.GetId() + " waits for your approval at http://" + c.layout.nodes[0].http + "/ui/"
+	default:
+		return ""
 	}
 }
 

@@ -146,7 +146,7 @@ func alive(pid int) bool { return pid > 0 && syscall.Kill(pid, 0) == nil }
 
 func TestDevFromNothingToTheEnd(t *testing.T) {
 	t.Setenv(envFakeNode, "ready")
-	o := freePorts(t, Options{Nodes: 3, Dir: t.TempDir(), Environment: "development"})
+	o := freePorts(t, Options{Nodes: 3, Dir: t.TempDir(), Environments: []string{"development"}})
 	d := startDev(t, o, RestartPolicy{After: 20 * time.Millisecond})
 	d.says(t, "\nready: 3 nodes")
 	nodes := d.nodes(t)
@@ -198,7 +198,7 @@ func (d *devUnderTest) record(t *testing.T) record {
 
 func TestDevLeavesANodeDown(t *testing.T) {
 	t.Setenv(envFakeNode, "ready")
-	o := freePorts(t, Options{Nodes: 2, Dir: t.TempDir(), Environment: "development"})
+	o := freePorts(t, Options{Nodes: 2, Dir: t.TempDir(), Environments: []string{"development"}})
 	d := startDev(t, o, RestartPolicy{Never: true})
 	d.says(t, "\nready")
 	if err := syscall.Kill(d.nodes(t)[0].PID, syscall.SIGKILL); err != nil {
@@ -213,7 +213,7 @@ func TestDevLeavesANodeDown(t *testing.T) {
 
 func TestDevShowsWhyANodeDoesNotStart(t *testing.T) {
 	t.Setenv(envFakeNode, "broken")
-	o := freePorts(t, Options{Nodes: 1, Dir: t.TempDir(), Environment: "development"})
+	o := freePorts(t, Options{Nodes: 1, Dir: t.TempDir(), Environments: []string{"development"}})
 	d := startDev(t, o, RestartPolicy{After: time.Millisecond})
 	if err := <-d.ended; err == nil || !strings.Contains(err.Error(), "this node cannot start") {
 		t.Errorf("%v", err)
@@ -221,7 +221,7 @@ func TestDevShowsWhyANodeDoesNotStart(t *testing.T) {
 }
 
 func TestDevPortInUse(t *testing.T) {
-	o := freePorts(t, Options{Nodes: 3, Dir: t.TempDir(), Environment: "development"})
+	o := freePorts(t, Options{Nodes: 3, Dir: t.TempDir(), Environments: []string{"development"}})
 	layout, err := Plan(o, func(string) bool { return true })
 	if err != nil {
 		t.Fatal(err)
@@ -259,7 +259,7 @@ func TestDevPortInUse(t *testing.T) {
 
 func TestDevSettingsAreValid(t *testing.T) {
 	for _, count := range []int{1, 3, 9} {
-		layout, err := Plan(Options{Nodes: count, Dir: t.TempDir() + "/a b#c", Environment: "staging", BaseHTTP: 5000, BasePort: 7700}, func(string) bool { return true })
+		layout, err := Plan(Options{Nodes: count, Dir: t.TempDir() + "/a b#c", Environments: []string{"staging"}, BaseHTTP: 5000, BasePort: 7700}, func(string) bool { return true })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -338,11 +338,11 @@ func TestDevApprovesItsOwnCommitOnly(t *testing.T) {
 			},
 		}
 		var out lockedBuffer
-		layout := Layout{environment: "production", scaffolded: commitA, nodes: []Node{{grpc: api.serve(t)}}}
-		if err := New(layout, Config{Out: &out}).approveScaffold(t.Context()); err != nil && !errors.Is(err, context.Canceled) {
+		layout := Layout{scaffolded: commitA, nodes: []Node{{grpc: api.serve(t)}}}
+		if err := New(layout, Config{Out: &out}).awaitFirstDeployment(t.Context(), "production"); err != nil && !errors.Is(err, context.Canceled) {
 			t.Fatal(err)
 		}
-		if (len(approved) == 1) != own {
+		if (len(approved) == 1) != own || strings.Contains(out.String(), "waits for your approval") == own {
 			t.Errorf("own %v: approved %d times", own, len(approved))
 		}
 		if own && (approved[0].GetApprover() != "dev" || approved[0].GetExpectedCommit() != commitA) {

@@ -15,10 +15,11 @@ import (
 
 // Layout has the nodes and the folders of a development cluster.
 type Layout struct {
-	dir         string
-	environment string
-	repo        string
-	branch      string
+	dir          string
+	environments []string
+	repo         string
+	directory    string // of the configuration in repo
+	branch       string
 	// ownRepo is set if this command may create the repository.
 	ownRepo bool
 	// postgis is set if the example reads from a database.

@@ -1,11 +1,11 @@
 package devcluster
 
 import (
+	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
-	"strings"
 
+	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
@@ -14,9 +14,10 @@ type Options struct {
 	Nodes int
 	// Dir is the folder of the cluster.
 	Dir string
-	// Repo is the Git working tree to follow. If it is "", the command creates one in Dir.
-	Repo        string
-	Environment string
+	// Repo is the Git working tree to follow, or the folder with the configuration in one. If it is "", the command creates one in Dir.
+	Repo string
+	// Environments are served, the first of them at /ogc.
+	Environments []string
 	// BaseHTTP is the HTTP port of the first node, and the other nodes have the next ones. BasePort is the gRPC port of
 	// the first node.
 	BaseHTTP, BasePort int
@@ -26,6 +27,7 @@ type Options struct {
 
 // The defaults of Options, and how many nodes a cluster can begin with.
 const (
+	DefaultDir      = ".honua-dev"
 	DefaultNodes    = 3
 	DefaultBaseHTTP = 5000
 	DefaultBasePort = 7700
@@ -39,7 +41,7 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 	if err != nil {
 		return Layout{}, fmt.Errorf("--dir: %w", err)
 	}
-	layout := Layout{dir: dir, environment: o.Environment, repo: filepath.Join(dir, "config"), branch: scaffold.Branch, ownRepo: true, postgis: o.PostGIS}
+	layout := Layout{dir: dir, environments: o.Environments, repo: filepath.Join(dir, "config"), branch: scaffold.Branch, ownRepo: true, postgis: o.PostGIS}
 	earlier, found, err := readRecord(layout.recordFile())
 	if err != nil {
 		return Layout{}, err
@@ -51,10 +53,15 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 		layout.scaffolded = earlier.Scaffolded
 	}
 	if o.Repo != "" {
-		if layout.repo, err = filepath.Abs(o.Repo); err != nil {
-			return Layout{}, fmt.Errorf("--repo: %w", err)
+		layout.repo, layout.directory, err = gitsync.Locate(o.Repo)
+		if err == nil && layout.directory != "" {
+			_, err = gitsync.ListEnvironments(o.Repo)
 		}
-		layout.ownRepo, layout.branch = false, checkedOutBranch(layout.repo)
+		if err != nil {
+			return Layout{}, fmt.Errorf("--repo %s is not a Git working tree, or a configuration in one; 'honua init' makes one", o.Repo)
+		}
+		branch, _ := gitsync.CheckedOutBranch(layout.repo)
+		layout.ownRepo, layout.branch = false, cmp.Or(branch, scaffold.Branch)
 	}
 	if layout.nodes, err = layNodes(dir, o); err != nil {
 		return Layout{}, err
@@ -83,16 +90,4 @@ func (o *Options) continueFrom(earlier record, changed func(string) bool) error 
 		return fmt.Errorf("the nodes in %s know each other at --base-port %d. Leave the flag out, or name another --dir", o.Dir, earlier.BasePort)
 	}
 	return nil
-}
-
-// checkedOutBranch returns the branch that is checked out in a working tree, or "main" if that is not known.
-func checkedOutBranch(repo string) string {
-	head, err := os.ReadFile(filepath.Join(repo, ".git", "HEAD"))
-	if err != nil {
-		return scaffold.Branch
-	}
-	if branch, ok := strings.CutPrefix(strings.TrimSpace(string(head)), "ref: refs/heads/"); ok {
-		return branch
-	}
-	return scaffold.Branch
 }

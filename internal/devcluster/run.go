@@ -39,6 +39,9 @@ func (c *Cluster) Run(ctx context.Context) error {
 	if err := os.MkdirAll(c.layout.dir, 0o755); err != nil {
 		return fmt.Errorf("make the directory: %w", err)
 	}
+	if err := hideFromGit(c.layout.dir); err != nil {
+		return fmt.Errorf("make the directory: %w", err)
+	}
 	unlock, err := lockDirectory(c.layout.dir)
 	if err != nil {
 		return err
@@ -47,10 +50,16 @@ func (c *Cluster) Run(ctx context.Context) error {
 	if err := c.layout.checkPorts(ctx); err != nil {
 		return err
 	}
-	if err := c.prepare(); err != nil {
-		return err
+	for {
+		if err := c.prepare(); err != nil {
+			return err
+		}
+		next, err := c.superviseBranch(ctx)
+		if err != nil || next == "" || ctx.Err() != nil {
+			return err
+		}
+		c.layout.branch = next
 	}
-	return c.supervise(ctx)
 }
 
 // prepare creates what the nodes need: the repository, the data and the settings.
@@ -59,6 +68,7 @@ func (c *Cluster) prepare() error {
 	_, err := os.Stat(filepath.Join(l.repo, ".git"))
 	switch {
 	case err == nil:
+		c.say("following the commits of the branch %s in %s", l.branch, l.repo)
 	case !l.ownRepo:
 		return fmt.Errorf("--repo %s is not a Git working tree; 'honua init' makes one", l.repo)
 	default:
@@ -96,11 +106,13 @@ func (c *Cluster) supervise(ctx context.Context) error {
 		}
 		all.Go(func() { v.run(running) })
 	}
-	all.Go(func() {
-		if err := c.approveScaffold(running); err != nil {
-			c.say("the first commit could not be approved: %v", err)
-		}
-	})
+	for _, environment := range c.layout.environments {
+		all.Go(func() {
+			if err := c.awaitFirstDeployment(running, environment); err != nil {
+				c.say("the first deployment of %s cannot be watched: %v", environment, err)
+			}
+		})
+	}
 	if err := c.awaitReady(running); err != nil {
 		if ctx.Err() != nil {
 			return nil

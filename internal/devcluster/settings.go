@@ -20,19 +20,34 @@ func (l Layout) settings(node Node) section {
 			join = append(join, other.gossip)
 		}
 	}
+	watcher := section{"Branch": l.branch, "PollIntervalSeconds": pollSeconds}
+	gitOps := section{
+		"RepositoryUrl":  (&url.URL{Scheme: "file", Path: filepath.ToSlash(l.repo)}).String(),
+		"StateDirectory": filepath.Join(node.dir, "state"),
+		"Watcher":        watcher,
+	}
+	if l.directory != "" {
+		gitOps["Directory"] = l.directory
+	}
+	api := section{"GrpcAddress": node.grpc, "HttpAddress": node.http}
+	if len(l.environments) == 1 {
+		watcher["Environment"] = l.environments[0]
+	} else {
+		environments := section{}
+		for _, name := range l.environments {
+			environments[name] = section{"Branch": l.branch}
+		}
+		gitOps["Environments"], api["DefaultEnvironment"] = environments, l.environments[0]
+	}
 	return section{
-		"GitOps": section{
-			"RepositoryUrl":  (&url.URL{Scheme: "file", Path: filepath.ToSlash(l.repo)}).String(),
-			"StateDirectory": filepath.Join(node.dir, "state"),
-			"Watcher":        section{"Branch": l.branch, "Environment": l.environment, "PollIntervalSeconds": pollSeconds},
-		},
+		"GitOps":   gitOps,
 		"Registry": section{"DataDirectory": l.dataDirectory()},
 		"Cluster": section{
 			"NodeId": node.id, "DataDirectory": filepath.Join(node.dir, "cluster"), "Name": "honua-dev",
 			"RaftAddress": node.raft, "GossipAddress": node.gossip, "BootstrapExpect": len(l.nodes), "Join": join,
 		},
 		"Auth": section{"Enabled": false, "ReadersOnly": true, "AdminToken": "${file:" + l.tokenFile() + "}"},
-		"Api":  section{"GrpcAddress": node.grpc, "HttpAddress": node.http},
+		"Api":  api,
 	}
 }
 

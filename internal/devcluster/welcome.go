@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path/filepath"
+	"strings"
 	"sync"
 	"text/tabwriter"
 	"time"
@@ -46,7 +48,7 @@ func (c *Cluster) welcome(ctx context.Context, took time.Duration) {
 	if token, err := c.layout.token(); err == nil { // the nodes could not have started otherwise
 		fmt.Fprintf(&text, "Token for private layers, as the password with any user name: %s\n\n", token)
 	}
-	fmt.Fprintf(&text, "ready: %d nodes serve %s after %s; Ctrl-C stops them\n", len(c.layout.nodes), c.layout.environment, seconds(took))
+	fmt.Fprintf(&text, "ready: %d nodes serve %s after %s; Ctrl-C stops them\n", len(c.layout.nodes), strings.Join(c.layout.environments, ", "), seconds(took))
 	c.saying.Lock()
 	defer c.saying.Unlock()
 	_, _ = text.WriteTo(c.config.Out)
@@ -61,20 +63,25 @@ func (c *Cluster) next(w io.Writer) {
 	if first.grpc != connection.DefaultAddress {
 		address = " --address " + first.grpc
 	}
-	e := c.layout.environment
+	requests := ""
+	if c.layout.ownRepo {
+		requests = "\n  curl 'http://" + first.http + "/ogc/collections/cities/items?limit=10'"
+	}
+	for _, other := range c.layout.environments[1:] {
+		requests += "\n  curl http://" + first.http + "/environments/" + other + "/ogc/collections"
+	}
 	fmt.Fprintf(w, `
 Look at it, and decide:  http://%[2]s/ui/
 
 Try, in another terminal:
   honua status%[1]s
-  curl http://%[2]s/ogc/collections
-  curl 'http://%[2]s/ogc/collections/cities/items?limit=10'
+  curl http://%[2]s/ogc/collections%[5]s
   edit %[3]s/environments/%[4]s/metadata.json, git commit -a, then:
   honua environment sync %[4]s%[1]s
   honua deployment list%[1]s
   kill -9 one of the processes above, and look again
 
-`, address, first.http, c.layout.repo, e)
+`, address, first.http, filepath.Join(c.layout.repo, c.layout.directory), c.layout.environments[0], requests)
 }
 
 // leader returns the id of the leader, or "" if no node knows it yet.

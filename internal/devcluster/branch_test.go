@@ -1,0 +1,49 @@
+package devcluster
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
+)
+
+func TestDevFollowsTheBranchOfALinkedWorkingTree(t *testing.T) {
+	t.Setenv(envFakeNode, "ready")
+	first, linked := t.TempDir(), t.TempDir()
+	git := func(dir string, args ...string) string {
+		out, err := exec.Command("git", append([]string{"-C", dir}, args...)...).CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return string(out)
+	}
+	if _, err := scaffold.CreateRepository(first, scaffold.Author{Name: "ada", Email: "ada@example.org"}, scaffold.Files); err != nil {
+		t.Fatal(err)
+	}
+	git(first, "worktree", "add", "-b", "trunk", linked)
+	folder := filepath.Join(linked, "maps")
+	if err := os.MkdirAll(filepath.Join(folder, "environments"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	o := freePorts(t, Options{Nodes: 1, Dir: filepath.Join(linked, "cluster"), Repo: folder, Environments: []string{"staging", "production"}})
+	d := startDev(t, o, RestartPolicy{Never: true})
+	for i, branch := range []string{"trunk", "feature/wells"} {
+		git(linked, "checkout", "-B", branch)
+		eventually(t, "ready on "+branch, func() bool { return strings.Count(d.out.String(), "\nready") == i+1 })
+		loaded, err := config.Load(filepath.Join(d.dir, "node1", "appsettings.json"), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if g := loaded.GitOps; g.Watcher.Branch != branch || g.Directory != "maps" || len(g.Environments) != 2 || loaded.API.DefaultEnvironment != "staging" {
+			t.Errorf("on %s: %+v", branch, g)
+		}
+	}
+	d.stop(t)
+	if status := git(linked, "status", "--porcelain"); status != "" {
+		t.Errorf("the cluster's files would be committed:\n%s", status)
+	}
+}
