@@ -4,10 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
@@ -17,20 +21,28 @@ type initView struct {
 	Branch       string   `json:"branch"`
 	Commit       string   `json:"commit"`
 	Environments []string `json:"environments"`
+	// Files were added to a repository that existed. Commit is empty then.
+	Files []string `json:"files,omitempty"`
 }
 
 func newInitCommand(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "init DIR",
-		Short: "Make a configuration repository with an example",
-		Long: `Make a configuration repository in a folder that is empty or does not exist: the environments
-development, staging and production with an example layer, a policy, a README, and a first commit on
-the branch main. GIT_AUTHOR_NAME and GIT_AUTHOR_EMAIL set its author.`,
-		Example: "  honua init my-config\n  honua dev --repo my-config",
+		Short: "Add a configuration to a repository, or make one with an example",
+		Long: `Write the environments development, staging and production, and a policy.
+
+In a Git working tree with files, that is all: nothing is overwritten or committed.
+
+A folder that is empty or does not exist becomes a repository with an example layer, a README, and a
+first commit on the branch main. GIT_AUTHOR_NAME and GIT_AUTHOR_EMAIL set its author.`,
+		Example: "  honua init .\n  honua init my-config\n  honua dev --repo my-config",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := s.checkFormat(); err != nil {
 				return err
+			}
+			if entries, _ := os.ReadDir(args[0]); len(entries) > 0 {
+				return s.initExisting(args[0])
 			}
 			commit, err := scaffold.CreateRepository(args[0], scaffold.Author{
 				Name:  cmp.Or(s.env("GIT_AUTHOR_NAME"), "honua"),
@@ -43,6 +55,31 @@ the branch main. GIT_AUTHOR_NAME and GIT_AUTHOR_EMAIL set its author.`,
 			return s.print(made, func(w io.Writer) error { return initNext(w, made) })
 		},
 	}
+}
+
+// initExisting adds a configuration to a folder that has files.
+func (s *session) initExisting(dir string) error {
+	root, _, err := gitsync.Locate(dir)
+	if err == nil {
+		_, err = os.Stat(filepath.Join(root, ".git")) // a bare repository has no working tree
+	}
+	if err != nil {
+		return fmt.Errorf("%s is not empty: name a new folder, or run `git init` there first", dir)
+	}
+	made := initView{Directory: dir, Environments: scaffold.Environments()}
+	made.Branch, _ = gitsync.CheckedOutBranch(root)
+	if made.Files, err = scaffold.Extend(dir); err != nil {
+		return err
+	}
+	flag := ""
+	if filepath.Clean(dir) != "." {
+		flag = " --dir " + dir
+	}
+	return s.print(made, func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "Added, and not committed yet:\n  %s\n\nNext:\n  honua layer add FILE%s\n  git add -A && git commit -m Publish\n  honua dev --repo %s\n",
+			strings.Join(made.Files, "\n  "), flag, dir)
+		return err
+	})
 }
 
 func initNext(w io.Writer, made initView) error {
