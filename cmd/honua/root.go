@@ -10,6 +10,7 @@ configuration: a commit is checked, planned and activated on all nodes together,
 Begin on this machine:    honua dev
 Look at a cluster:        honua status
 Make a repository:        honua init my-config
+Publish a file:           honua layer add FILE
 
 Exit codes: 0 done, 1 error, 2 changes or approval pending (with --exit-code), 3 timed out,
 4 denied, 5 no leader, 6 outcome unknown (the error names the request id to repeat it with).`
@@ -46,7 +47,7 @@ func newRootCommand(s *session) *cobra.Command {
 	root.AddCommand(grouped(groupOperate,
 		newStatusCommand(s), newUICommand(s), newDeploymentCommand(s), newEnvironmentCommand(s), newClusterCommand(s), newSettingsCommand(s),
 		newNotificationCommand(s), newAuditCommand(s), newDataCommand(s), newTokenCommand(s), newDebugCommand(s))...)
-	root.AddCommand(grouped(groupAuthor, newInitCommand(s), newValidateCommand(s), newPlanCommand(s), newSchemaCommand(s))...)
+	root.AddCommand(grouped(groupAuthor, newInitCommand(s), newLayerCommand(s), newValidateCommand(s), newPlanCommand(s), newSchemaCommand(s))...)
 	root.AddCommand(grouped(groupOperate, newLoginCommand(s), newLogoutCommand(s), newWhoamiCommand(s), newContextCommand(s))...)
 	root.AddCommand(newVersionCommand(s))
 	explainUsage(root)

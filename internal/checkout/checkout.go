@@ -91,7 +91,7 @@ func (c *Checkout) Match(ctx context.Context, environment, name string) ([]catal
 	parsed := v.Parse()
 	for _, problem := range parsed.Problems {
 		if problem.Severity == catalog.Error {
-			return nil, errors.New(name + ": " + problem.Message)
+			return nil, errors.New(problem.Message)
 		}
 	}
 	return parsed.Model.DataSources[0].Files, nil

@@ -1,0 +1,181 @@
+package layeredit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// includePattern matches the files that Add writes.
+const includePattern = "layers/*.yaml"
+
+// defaultService has the layers for which nobody names a service.
+const defaultService = "data"
+
+// Options are what people say about new layers. What is zero is detected.
+type Options struct {
+	catalog.FileOptions
+
+	// Type is that of the data source for files. DataSource is the id of a database, for a table.
+	Type, DataSource                string
+	ID, Title, Service              string
+	Table, GeometryColumn, IDColumn string
+	SRID                            int
+	Private                         bool
+	License, Attribution            string
+	// Columns are the only ones to publish; empty: all.
+	Columns []string
+}
+
+// Add writes a layer for each file or pattern, or else one for the table of Options.DataSource.
+func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Result, error) {
+	prepare := e.prepareFile
+	if o.DataSource != "" {
+		prepare, arguments = e.prepareTable, []string{o.Table}
+	}
+	files := map[string][]byte{}
+	var results []Result
+	for _, argument := range arguments {
+		d := &draft{Options: o}
+		source, err := prepare(ctx, d, argument)
+		if err != nil {
+			return nil, about(argument, err)
+		}
+		name := "environments/" + cmp.Or(e.only, "common") + "/layers/" + d.ID + ".yaml"
+		switch {
+		case files[name] != nil:
+			return nil, fmt.Errorf("%s: two layers would have the id %s; add this one alone, with --id", argument, d.ID)
+		case e.exists(name):
+			return nil, fmt.Errorf("%s exists already; choose another --id, or run `honua layer add --update %s`", name, d.ID)
+		}
+		found, err := e.complete(ctx, d, source)
+		if err != nil {
+			return nil, about(argument, err)
+		}
+		files[name], results = d.yaml(), append(results, found.result(name))
+	}
+	for _, environment := range e.environments {
+		if err := e.edit(files, e.metadataFile(environment), func(d document) ([]byte, error) { return d.include(includePattern) }); err != nil {
+			return nil, err
+		}
+	}
+	return results, e.apply(ctx, files, results)
+}
+
+// about puts a name before an error that does not name a file already.
+func about(name string, err error) error {
+	if named := (*dataset.FileError)(nil); errors.As(err, &named) {
+		return err
+	}
+	return fmt.Errorf("%s: %w", name, err)
+}
+
+// prepareFile names the layer and its data source.
+func (e *Editor) prepareFile(ctx context.Context, d *draft, argument string) (source catalog.DataSource, err error) {
+	var files []catalog.DataFile
+	if d.path, files, err = e.match(ctx, argument); err != nil {
+		return source, err
+	}
+	if d.Type == "" {
+		if d.Type, err = e.identify(files[0]); err != nil {
+			return source, err
+		}
+	}
+	if err := e.name(d, nameOf(cmp.Or(d.Table, d.path))); err != nil {
+		return source, err
+	}
+	// An environment's own data source would replace one with the same id, and the layer would publish its data.
+	d.DataSource = d.ID
+	for n := 2; len(e.environmentsWith(d.DataSource)) > 0; n++ {
+		d.DataSource = d.ID + "." + strconv.Itoa(n)
+	}
+	// The parser checks the options, and spells them as the nodes will.
+	environment := e.environments[0]
+	parsed := catalog.ParseWith(catalog.NewestDialect, environment, []catalog.File{
+		{Path: catalog.MetadataPath(environment), Content: []byte(`{"include": ["new.yaml"], "services": []}`)},
+		{Path: "environments/common/new.yaml", Content: d.yaml()},
+	}, files)
+	if parsed.Model == nil {
+		problem := firstError(parsed.Problems)
+		return source, fmt.Errorf("%s: %s", problem.Field[strings.LastIndexByte(problem.Field, '.')+1:], problem.Message)
+	}
+	source = parsed.Model.DataSources[0]
+	if ignored := slices.Sorted(maps.Keys(source.Extra)); len(ignored) > 0 {
+		return source, fmt.Errorf("%s: is not an option of %s", ignored[0], source.Type)
+	}
+	if d.Table != "" && (source.Type == catalog.TypeGeoJSON || source.Type == catalog.TypeCSV) {
+		return source, fmt.Errorf("--table: %s has no tables", source.Type)
+	}
+	d.Type, d.FileOptions = source.Type, source.Options
+	return source, nil
+}
+
+// prepareTable names the layer, and returns the database as the first environment has it.
+func (e *Editor) prepareTable(_ context.Context, d *draft, table string) (catalog.DataSource, error) {
+	source, _ := e.models[e.environments[0]].DataSource(d.DataSource)
+	switch having := e.environmentsWith(d.DataSource); {
+	case len(having) == 0:
+		return source, fmt.Errorf("there is no data source %q; add it to %s first", d.DataSource, catalog.DataSourcesPath(e.environments[0]))
+	case len(having) < len(e.environments):
+		return source, fmt.Errorf("the data source %q is only in %s; add it to the other environments, or name one with -e", d.DataSource, strings.Join(having, ", "))
+	}
+	d.DataSource = source.ID
+	return source, e.name(d, catalog.TableNames(table)[0].Table)
+}
+
+func (e *Editor) environmentsWith(source string) []string {
+	return slices.DeleteFunc(slices.Clone(e.environments), func(environment string) bool {
+		_, found := e.models[environment].DataSource(source)
+		return !found
+	})
+}
+
+// name sets the id and title of the layer, and its service.
+func (e *Editor) name(d *draft, name string) error {
+	d.Title, d.ID = cmp.Or(d.Title, titleOf(cmp.Or(d.ID, name))), cmp.Or(d.ID, idOf(name))
+	if !catalog.ValidID(d.ID) {
+		return errors.New("name the layer with --id: letters and digits of ASCII, '.', '_' and '-', beginning with a letter or a digit")
+	}
+	d.Service = cmp.Or(d.Service, defaultService)
+	return nil
+}
+
+// complete reads the data, and writes what they say into the draft.
+func (e *Editor) complete(ctx context.Context, d *draft, source catalog.DataSource) (inspection, error) {
+	found, err := e.inspect(ctx, source, catalog.Layer{ID: d.ID, DataSource: source.ID, Table: d.Table, GeometryColumn: d.GeometryColumn, IDColumn: d.IDColumn, SRID: d.SRID})
+	if err := cmp.Or(err, found.refusal()); err != nil {
+		return found, err
+	}
+	layer := &found.Layer
+	if len(d.Columns) == 0 {
+		layer.Properties = found.listable()
+	}
+	for _, name := range d.Columns {
+		column, err := found.column(name)
+		if err != nil {
+			return found, err
+		}
+		layer.Properties = append(layer.Properties, column)
+	}
+	listed := names(layer.Properties)
+	if i := slices.IndexFunc(found.keys, func(key string) bool { return slices.Contains(listed, key) }); i >= 0 { // ids are public
+		layer.IDColumn = found.keys[i]
+		found.Findings = slices.DeleteFunc(found.Findings, func(f registry.Finding) bool { return f.Field == "idColumn" })
+	}
+	d.Table, d.GeometryColumn, d.IDColumn, d.SRID = layer.Table, layer.GeometryColumn, layer.IDColumn, layer.SRID
+	d.geometryType, d.properties, d.detected = layer.GeometryType, layer.Properties, found.options
+	if !strings.Contains(source.Path, "*") {
+		return found, nil
+	}
+	again, err := e.inspect(ctx, source, *layer) // what was found in all files together has to fit each of them
+	return found, cmp.Or(err, again.refusal())
+}

@@ -1,0 +1,57 @@
+package layeredit
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// document is a configuration file that people wrote. Each method returns its text with one change, or nil if it needs none.
+type document interface {
+	include(pattern string) ([]byte, error)
+	editColumns(layer string, edit columnEdit) ([]byte, error)
+}
+
+var errNotEditable = errors.New("the list is shared through an anchor, or written in a form that cannot be edited here; edit it by hand")
+
+// edit adds the new text of a file to files, unless it stays as it is.
+func (e *Editor) edit(files map[string][]byte, name string, change func(document) ([]byte, error)) error {
+	old, err := os.ReadFile(filepath.Join(e.dir, name))
+	if err != nil {
+		return err
+	}
+	text, err := editText(name, old, change)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	if text != nil {
+		files[name] = text
+	}
+	return nil
+}
+
+// editText keeps the byte order mark and the line ends of Windows.
+func editText(name string, old []byte, change func(document) ([]byte, error)) ([]byte, error) {
+	body := bytes.TrimPrefix(old, []byte("\ufeff"))
+	parse := parseYAML
+	if strings.EqualFold(path.Ext(name), ".json") {
+		parse = parseJSON
+	}
+	d, err := parse(bytes.ReplaceAll(body, []byte("\r\n"), []byte("\n")))
+	if err != nil {
+		return nil, err
+	}
+	text, err := change(d)
+	if text == nil || err != nil {
+		return nil, err
+	}
+	if bytes.Contains(body, []byte("\r\n")) {
+		text = bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))
+	}
+	return slices.Concat(old[:len(old)-len(body)], text), nil
+}

@@ -1,0 +1,75 @@
+package layeredit
+
+import (
+	"errors"
+	"regexp"
+	"testing"
+	"unicode/utf8"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+func TestEditsKeepWhatPeopleWrote(t *testing.T) {
+	include := func(d document) ([]byte, error) { return d.include(includePattern) }
+	columns := func(d document) ([]byte, error) {
+		return d.editColumns("b", columnEdit{
+			removed: map[string]bool{"gone": true}, retyped: map[string]string{"int": "number"}, added: []catalog.Property{{Name: "no", Type: "date"}},
+		})
+	}
+	// In the texts, «old→new» is a change.
+	change := regexp.MustCompile(`«([^→]*)→([^»]*)»`)
+	for _, c := range []struct {
+		name string
+		edit func(document) ([]byte, error)
+		text string
+	}{
+		{"a.json", include, "\ufeff{«→\r\n\t\"include\": [\"layers/*.yaml\"],»\r\n\t// ours\r\n\t\"services\": [],\r\n} // end"},
+		{"a.json", include, `{"Include": ["x.yaml"«→, "layers/*.yaml"»]}`},
+		{"a.yml", include, "# ours\n\nservices:   []\n«→include:\n  - \"layers/*.yaml\"\n»"},
+		{"a.yml", include, "include: [x.yaml«→, \"layers/*.yaml\"»] # ours\n"},
+		{"a.json", columns, `{"layers": [{"id": "a", "fields": [{"name": "gone"}]}, {"id": "b", "fields": [
+  {"name": "int", "dataType": "«int→number»", "alias": "I"}, // ours
+  «{"name": "gone", "type": "string"}→{ "name": "no", "type": "date" }»
+]}]}`},
+		{"a.yaml", columns, `services:
+-   layers:
+    -   id: a
+        properties: [{name: gone}]
+
+    -   id: b
+        properties:
+        - {alias: Größe, name: int, type: «int→number»}   # ours
+        - «name: gone
+          type: string→{ name: "no", type: date }»
+        title: B
+`},
+		{"a.yaml", columns, "layers: [{id: b, properties: [«{name: gone}→{name: \"no\", type: date}»]}] # ours\n"},
+	} {
+		got, err := editText(c.name, []byte(change.ReplaceAllString(c.text, "$1")), c.edit)
+		if want := change.ReplaceAllString(c.text, "$2"); err != nil || string(got) != want {
+			t.Errorf("got %v\n%s\nwant\n%s", err, got, want)
+		}
+	}
+	for _, shared := range []string{
+		"layers: [{id: b, properties: &p []}, {id: c, properties: *p}]", "layers: [{id: a, properties: &p []}, {id: b, properties: *p}]",
+		"layers: [&l {id: b, properties: []}, {<<: *l, id: c}]", "layers: [&l {id: a, properties: []}, {<<: *l, id: b}]",
+	} {
+		if got, err := editText("a.yaml", []byte(shared), columns); !errors.Is(err, errNotEditable) {
+			t.Errorf("%s becomes %s, %v", shared, got, err)
+		}
+	}
+}
+
+func FuzzNamesStayText(f *testing.F) {
+	for _, name := range []string{"a b", "007", "Null", "a: b", "a, b}", "#x", "a\nb", "名称", "*x", "a\u2028", "\t"} {
+		f.Add(name)
+	}
+	f.Fuzz(func(t *testing.T, name string) {
+		var got map[string]any
+		if err := yaml.Unmarshal([]byte(yamlProperty(catalog.Property{Name: name, Type: "string"})), &got); utf8.ValidString(name) && (err != nil || got["name"] != name) {
+			t.Errorf("%q is read as %v, %v", name, got, err)
+		}
+	})
+}

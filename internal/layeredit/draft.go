@@ -1,0 +1,89 @@
+package layeredit
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"regexp"
+	"strconv"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// draft is the file of a new layer.
+type draft struct {
+	Options
+
+	path         string // empty if the data source exists already
+	detected     map[string]string
+	geometryType string
+	properties   []catalog.Property
+}
+
+// yaml returns the file as a person would write it.
+func (d *draft) yaml() []byte {
+	var out bytes.Buffer
+	var indent string
+	list := func(key, id string) {
+		fmt.Fprintf(&out, "%s%s:\n%s  - id: %s\n", indent, key, indent, scalar(id))
+		indent += "    "
+	}
+	set := func(key, value string) {
+		if value = cmp.Or(value, d.detected[key]); value != "" {
+			fmt.Fprintf(&out, "%s%s: %s\n", indent, key, scalar(value))
+		}
+	}
+	if d.path != "" {
+		list("datasources", d.DataSource)
+		set("type", d.Type)
+		set("path", d.path)
+		set("x", d.X)
+		set("y", d.Y)
+		set("wkt", d.WKT)
+		set("delimiter", d.Delimiter)
+		set("encoding", d.Encoding)
+		set("fileColumn", d.FileColumn)
+		out.WriteByte('\n')
+		indent = ""
+	}
+	list("services", d.Service)
+	list("layers", d.ID)
+	set("title", d.Title)
+	if d.Private {
+		set("access", "private")
+	}
+	set("license", d.License)
+	set("attribution", d.Attribution)
+	set("datasource", d.DataSource)
+	set("table", d.Table)
+	set("geometryColumn", d.GeometryColumn)
+	set("geometryType", d.geometryType)
+	if d.SRID != 0 {
+		fmt.Fprintf(&out, "%ssrid: %d\n", indent, d.SRID)
+	}
+	set("idColumn", d.IDColumn)
+	if len(d.properties) > 0 {
+		fmt.Fprintf(&out, "%[1]s# Readers get the ids and these columns. When the columns change: honua layer add --update %[2]s\n%[1]sproperties:\n", indent, d.ID)
+	}
+	for _, p := range d.properties {
+		fmt.Fprintf(&out, "%s  - %s\n", indent, yamlProperty(p))
+	}
+	return out.Bytes()
+}
+
+func yamlProperty(p catalog.Property) string {
+	return "{ name: " + scalar(p.Name) + ", type: " + p.Type + " }"
+}
+
+var (
+	plainText = regexp.MustCompile(`^[\pL/]([\pL\pN_./ -]*[\pL\pN_])?$`)
+	keyword   = regexp.MustCompile(`(?i)^(null|true|false|yes|no|on|off|y|n)$`)
+)
+
+// scalar writes a text so that every version of YAML reads it as that text. YAML has the escapes of Go.
+func scalar(text string) string {
+	if plainText.MatchString(text) && !keyword.MatchString(text) {
+		return text
+	}
+	return strconv.Quote(text)
+}

@@ -1,0 +1,46 @@
+package registry
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Discoverer is a Source that can write the definition of a layer for one of its tables.
+type Discoverer interface {
+	// Discover completes a layer that names a table. What the layer says already is kept.
+	Discover(ctx context.Context, layer catalog.Layer) (Discovery, error)
+}
+
+// Discovery is what a source knows about a table.
+type Discovery struct {
+	// Layer has the geometry, the system, and an id column if the table needs one.
+	Layer catalog.Layer
+	// Columns are all that features can show, whichever the layer lists.
+	Columns []catalog.Property
+	// Count is the number of rows, or for a large table the source's estimate.
+	Count     int
+	Estimated bool
+	Extent    *BBox // nil if it is not known
+	// Findings are those of Check for the completed layer.
+	Findings []Finding
+}
+
+// Discover completes the definition of the layer from its table. The error wraps errors.ErrUnsupported if its source cannot.
+func (l *Layer) Discover(ctx context.Context) (Discovery, error) {
+	open, err := l.binding.source(ctx)
+	if err != nil {
+		return Discovery{}, err
+	}
+	discoverer, ok := open.entry.source.(Discoverer)
+	if !ok {
+		return Discovery{}, fmt.Errorf("discover the table of layer %q: %w", l.definition.ID, errors.ErrUnsupported)
+	}
+	found, err := discoverer.Discover(ctx, *l.definition)
+	if err != nil {
+		return Discovery{}, l.binding.fail(open, err)
+	}
+	return found, nil
+}

@@ -1,0 +1,85 @@
+package postgis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
+)
+
+// maxCounted is the number of rows that Discover counts.
+const maxCounted = 1_000_000
+
+// Discover implements registry.Discoverer.
+func (s *source) Discover(ctx context.Context, layer catalog.Layer) (registry.Discovery, error) {
+	d := registry.Discovery{Layer: layer}
+	err := s.borrow(ctx, layer.Table, func(conn *pgxpool.Conn) error {
+		t, err := s.tables.load(ctx, conn, layer.Table)
+		if err == nil && t != nil && t.readable { // otherwise Check says what is wrong
+			err = t.discover(ctx, conn, &d)
+		}
+		if err != nil {
+			return failed(ctx, s.where, err)
+		}
+		return nil
+	})
+	if err != nil || len(d.Findings) > 0 {
+		return d, err
+	}
+	if d.Findings, err = s.Check(ctx, &d.Layer); err != nil || slices.ContainsFunc(d.Findings, isError) {
+		return d, err
+	}
+	d.Extent, _ = s.Extent(ctx, &d.Layer) // a layer works without it
+	return d, nil
+}
+
+func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Discovery) error {
+	layer := &d.Layer
+	var geometries []string
+	for _, c := range t.columns {
+		switch kind := c.natural(); {
+		case c.is("geometry", "geography"):
+			geometries = append(geometries, c.name)
+		case kind != "":
+			d.Columns = append(d.Columns, catalog.Property{Name: c.name, Type: kind})
+		}
+	}
+	if layer.GeometryColumn == "" && len(geometries) == 1 {
+		layer.GeometryColumn = geometries[0]
+	}
+	if !slices.Contains(geometries, layer.GeometryColumn) {
+		d.Findings = []registry.Finding{{Field: "geometryColumn", Code: registry.CodeGeometry, Message: fmt.Sprintf(
+			"found %d columns with geometries in %q: %q; expected one, or the name of one", len(geometries), layer.Table, geometries)}}
+		return nil
+	}
+	for _, p := range d.Columns {
+		if t.idColumn(layer) == "" && p.Type != "json" && slices.Contains(t.unique, p.Name) && t.column(p.Name).notNull {
+			layer.IDColumn = p.Name
+		}
+	}
+	c := t.column(layer.GeometryColumn)
+	layer.GeometryType, layer.SRID = cmp.Or(layer.GeometryType, wkb.LinearType(c.geometry)), cmp.Or(layer.SRID, c.srid)
+	if layer.SRID == 0 { // the type of a computed column does not say it
+		statement := "SELECT " + quote(t.postgis) + ".ST_SRID(" + c.quoted + t.geometryCast + ") FROM " + t.quoted + " AS t WHERE " + c.quoted + " IS NOT NULL LIMIT 1"
+		if err := conn.QueryRow(ctx, statement).Scan(&layer.SRID); err != nil && !errors.Is(err, pgx.ErrNoRows) {
+			return err
+		}
+	}
+	if layer.SRID == 0 {
+		d.Findings = []registry.Finding{{Field: "srid", Code: registry.CodeSRID, Message: fmt.Sprintf("column %q names no reference system; expected its EPSG code", c.name)}}
+		return nil
+	}
+	err := conn.QueryRow(ctx, "SELECT count(*) FROM (SELECT FROM "+t.quoted+" LIMIT $1) s", maxCounted).Scan(&d.Count)
+	if d.Estimated = d.Count == maxCounted; d.Estimated {
+		d.Count = max(d.Count, int(t.rows))
+	}
+	return err
+}

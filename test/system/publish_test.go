@@ -1,0 +1,92 @@
+//go:build system
+
+package system
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/postgres"
+)
+
+// typeIn returns a function that runs a command in a folder, and expects a part of its output.
+func typeIn(t *testing.T, dir string, env ...string) func(command, want string) {
+	shell := pages.Shell{Dir: dir, Env: append(env, "PATH="+harness.Programs(t)+":"+os.Getenv("PATH"))}
+	return func(command, want string) {
+		t.Helper()
+		if out, err := shell.Run(t, command); err != nil || !strings.Contains(out, want) {
+			t.Fatalf("%s: %v; want %q in\n%s", command, err, want, out)
+		}
+	}
+}
+
+// The commands of the manual publish a repository, and each format then has all that a layer can do.
+func TestDocumentedPublishing(t *testing.T) {
+	t.Parallel()
+	c := harness.Start(t, harness.Options{Nodes: 1, Idle: true})
+	run := typeIn(t, c.Repo.Dir, "HONUA_ADDRESS="+c.Addresses()[0], "OGC=http://"+c.Nodes[0].HTTP+"/ogc/collections")
+	export := func(name string) {
+		c.Repo.Write("data/stations.csv", "code,name,lon,lat\nk/1,"+name+",8.5,47.5\nk/2,Pier,9,48\n")
+		run(`rm -rf trails parks.gpkg && mkdir -p trails/north && for f in w.shp.zip parks.gpkg trails/north/a.geojson; do
+ogr2ogr -oo X_POSSIBLE_NAMES=lon -oo Y_POSSIBLE_NAMES=lat -s_srs EPSG:4326 -t_srs EPSG:32632 $f data/stations.csv; done && mv w.shp.zip wards.zip`, "")
+	}
+	c.Repo.Git("rm", "-rq", ".")
+	export("Harbour")
+	for _, block := range pages.Marked(t, "publish") {
+		for _, command := range block.Commands() {
+			if !strings.Contains(command, "honua dev --repo .") { // the cluster of this test follows the repository
+				run(command, "")
+			}
+		}
+	}
+	run("honua layer add parks.gpkg", "2 features")
+	first := c.Repo.Commit("Publish")
+	c.Nodes[0].Start()
+	serves := func(commit, name string) {
+		t.Helper()
+		c.AwaitServed("development", commit)
+		c.AwaitSettled("development")
+		for _, id := range []string{"stations", "wards", "parks", "trails"} {
+			get := `curl -fsS "$OGC/` + id
+			run(get+`/items?bbox=8.49,47.49,8.51,47.51&filter=name='`+name+`'"`, `"numberMatched":1`)
+			run(get+`/items?f=html"`, "/items/k%2F1")
+			for _, path := range []string{"/items/k%2F1", "/tiles/WebMercatorQuad/0/0/0", "/items?f=csv", "/items?f=gpkg"} {
+				run(get+path+`" | grep -ao `+name, name)
+			}
+		}
+	}
+	serves(first, "Harbour")
+	export("Airport")
+	run("honua plan . -e development | grep -c '1 changed'", "4")
+	serves(c.Repo.Commit("Rename"), "Airport")
+	run("honua deployment rollback -e development --reason test --yes", "")
+	serves(first, "Harbour")
+}
+
+func TestDocumentedTableBecomesALayer(t *testing.T) {
+	t.Parallel()
+	server, dir := postgres.ForTest(t), t.TempDir()
+	must(t, server.Run(t.Context(), "postgres", `CREATE EXTENSION postgis;
+CREATE TABLE roads (code text NOT NULL UNIQUE, geom geometry(LineString, 25832), lanes integer, note text, secret text);
+INSERT INTO roads VALUES ('A1', 'SRID=25832;LINESTRING(500000 5600000, 500100 5600100)', 2, '', '');
+CREATE VIEW ends AS SELECT code, ST_StartPoint(geom) AS a, ST_EndPoint(geom) AS b FROM roads;
+CREATE ROLE honua LOGIN PASSWORD '`+readerPassword+`'; GRANT SELECT (code, geom, lanes, note) ON roads TO honua; GRANT SELECT ON ends TO honua`))
+	run := typeIn(t, dir, "DB="+server.Net("honua", readerPassword, "postgres"))
+	run("git init -q && honua init .", "")
+	sources := regexp.MustCompile(`Host=[^"]*`).ReplaceAllLiteralString(pages.One(t, "json datasources").Text, "${DB}")
+	must(t, os.WriteFile(filepath.Join(dir, "environments/production/datasources.json"), []byte(sources), 0o600))
+	run(pages.Marked(t, "table")[0].Commands()[0], " code, lanes, note\n")
+	const add = "honua layer add -e production --datasource gis 2>&1 --table "
+	run("! "+add+"road", `did you mean "public.roads"`)
+	run("! "+add+"ends", "--geometry-column")
+	run("! "+add+"ends --geometry-column b", "--id-column")
+	run(add+"ends --geometry-column b --id-column code && cat environments/production/layers/ends.yaml", "srid: 25832")
+	must(t, server.Run(t.Context(), "postgres", "ALTER TABLE roads DROP note, ALTER lanes TYPE real; GRANT SELECT ON roads TO honua"))
+	run("honua layer add --update roads", "lanes changes from integer to number, note is removed\n")
+	run("! grep -r -e secret -e "+readerPassword+" environments && honua validate . -e production --data .", "2 layers")
+}
