@@ -42,7 +42,7 @@ func (v Version) Components() []fsm.Component {
 		return nil
 	}
 	settings := v.Model.Settings
-	settings.Sources, settings.Overridden = nil, nil
+	settings.Sources, settings.Overridden, settings.Ogc.Private = nil, nil, false
 	list := []fsm.Component{{Name: "the settings", Definition: digest(settings, v.Model.About)}}
 	if len(v.Policy) > 0 {
 		list = append(list, fsm.Component{Name: "the policy", Definition: digest(string(v.Policy))})
@@ -57,7 +57,10 @@ func (v Version) Components() []fsm.Component {
 	for _, service := range v.Model.Services {
 		for _, layer := range service.Layers {
 			source := sources[layer.DataSource]
-			layer.Field = ""
+			if layer.Private { // apart from the layer, so that a private staging vouches for a public production
+				list = append(list, fsm.Component{Name: "access to " + strings.ToLower(layer.ID), Definition: digest(true)})
+			}
+			layer.Field, layer.Private = "", false
 			if source.Data.SHA256 != "" {
 				layer.DataSource = ""
 			}

@@ -1,0 +1,25 @@
+package planning
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// A private staging vouches for the layers of a public production.
+func TestAccessIsAComponentOfItsOwn(t *testing.T) {
+	components := func(private bool) []fsm.Component {
+		model := &catalog.Model{Services: []catalog.Service{{ID: "s", Layers: []catalog.Layer{{ID: "wells", Private: private}}}}}
+		model.Settings.Ogc.Private = private
+		return Version{Model: model}.Components()
+	}
+	var differing []string
+	for _, is := range fsm.ChangedComponents(components(false), components(true)) {
+		differing = append(differing, is.Name)
+	}
+	if !slices.Equal(differing, []string{"access to wells"}) {
+		t.Errorf("%q differ", differing)
+	}
+}
