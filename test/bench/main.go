@@ -41,6 +41,7 @@ func measurements() []measurement {
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
 		{"restart", "stop of everything, and of one node, to ready", 10, restart},
 		{"features", "OGC API Features from a GeoJSON file with 8 connections", 5, features},
+		{"private", "a private layer beside the same one in public", 5, privateLayers},
 		{"indexed", "pages, boxes, filters and first tiles of 200,000 points, in turns with the release that kept them in memory", 3, indexed},
 		{"import", "100 MB of each format into an index, in turns with ogr2ogr; GDAL needed", 3, imports},
 		{"crowd", "200 visitors, a quarter of them slow, on every public route of a leader with large geometries", 1, crowd},
