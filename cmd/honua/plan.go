@@ -230,7 +230,7 @@ func (s *session) revision(ctx context.Context, local *checkout.Checkout, name, 
 		return planning.Version{}, err
 	}
 	found.Model, found.Policy = model, rules
-	for _, problem := range problems { // only warnings are left here
+	for _, problem := range append(problems, local.Exposures(ctx, name, version)...) { // only warnings are left here
 		found.Warnings = append(found.Warnings, problem.Error())
 	}
 	return found, nil

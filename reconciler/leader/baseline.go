@@ -19,7 +19,9 @@ var errActiveUnreadable = errors.New("the active content cannot be read back")
 func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*baseline, error) {
 	dialect := dialectOf(state)
 	if env.Active == nil {
-		return &baseline{dialect: dialect, stored: w.storedData(state), refuses: state.RefusesData, compare: w.Compare, fallback: planning.FallbackPolicy(state, env.Name)}, nil
+		b := &baseline{dialect: dialect, stored: w.storedData(state), refuses: state.RefusesData, compare: w.Compare, fallback: planning.FallbackPolicy(state, env.Name)}
+		b.model = b.model.Restricted(state.Restrictions(env.Name)) // a restore can leave restrictions without a version
+		return b, nil
 	}
 	known := w.models[env.Name]
 	if known == nil || known.digest != env.Active.Digest {

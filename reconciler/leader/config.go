@@ -68,6 +68,8 @@ type Config struct {
 	Tracer trace.Tracer
 	// Transfer makes another voter the leader. If it is nil, a leader stays although it cannot store a commit.
 	Transfer func(ctx context.Context, nodeID string) error
+	// WithoutAuth means that nobody can sign in at this node. Private layers then fail before anybody is asked to approve them.
+	WithoutAuth bool
 }
 
 // ErrConfig means that a Config is incomplete.

@@ -25,6 +25,7 @@ func (t *tenure) follow(ctx context.Context, state *fsm.State) {
 	for _, branch := range Branches(settings) {
 		pollCtx, cancel := context.WithCancel(ctx)
 		p := &poller{tenure: t, watcher: NewBranchWatcher(settings, branch), stop: cancel, kicked: make(chan struct{}, 1), comparisons: map[string]*comparison{}}
+		p.watcher.withoutAuth = t.WithoutAuth
 		p.watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 			return t.Comparer.Models(pollCtx, before, after, t.fetching(pollCtx, open))
 		}

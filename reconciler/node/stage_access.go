@@ -12,9 +12,8 @@ func (n *Node) checkAccess(environment string, op *fsm.Operation, model *catalog
 	if op.Kind != fsm.Deploy {
 		return nil
 	}
-	if layer := model.FirstPrivateLayer(); layer != nil && !n.config.IdentifiesReaders {
-		return catalog.Problem{Position: layer.Pos, Message: "layer " + layer.ID + " is private, and nobody could sign in to read it: " +
-			"configure Auth in the settings of every node"}
+	if problems := model.WithoutAuth(); len(problems) > 0 && !n.config.IdentifiesReaders {
+		return problems[0]
 	}
 	encoded, err := n.bundles.get(op.Digest)
 	if err != nil {
