@@ -46,7 +46,7 @@ const (
 var htmlFiles embed.FS
 
 var pageTemplates = template.Must(template.New("").Funcs(template.FuncMap{
-	"text": cellText, "link": linkOf, "path": localPath, "number": groupDigits, "property": propertyText,
+	"text": cellText, "link": linkOf, "path": localPath, "segment": url.PathEscape, "number": groupDigits, "property": propertyText,
 }).ParseFS(htmlFiles, "html/*.html"))
 
 // wantsPage reports whether a request gets an HTML page: it has f=html, or its header Accept prefers HTML to JSON.
