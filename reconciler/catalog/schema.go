@@ -33,18 +33,19 @@ func object(names []string, types Schema, required ...string) Schema {
 // MetadataSchema describes metadata.json.
 func MetadataSchema() Schema {
 	n := namesOf(NewestDialect)
-	property := object(n.property, Schema{"type": suggested(PropertyTypes()), "dataType": suggested(PropertyTypes())}, "name")
+	property := object(append(n.property, "alias"), Schema{"type": suggested(PropertyTypes()), "dataType": suggested(PropertyTypes())}, "name")
 	license := Schema{"type": []string{"string", "object"}}
 	about := object([]string{"title", "description", "license", "attribution"}, Schema{"license": license})
-	layer := object(n.layer, Schema{
+	layer := object(append(n.layer, "keywords"), Schema{
+		"keywords":     listOf(typed("string")),
 		"geometryType": suggested(GeometryTypes()), "srid": Schema{"type": "integer", "minimum": 0, "maximum": MaxSRID},
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
 		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
 		"access": suggested(accessValues()),
 	}, "id")
 	service := object(n.service, Schema{"layers": listOf(layer), "enabled": typed("boolean"), "ogc": typed("object"), "license": license, "access": suggested(accessValues())}, "id")
-	return object(append(n.metadata, "catalog"), Schema{
-		"catalog": about, "include": listOf(typed("string")),
+	return object(append(n.metadata, "catalog", "datasources"), Schema{
+		"catalog": about, "datasources": listOf(dataSourceSchema(n)), "include": listOf(typed("string")),
 		"services": listOf(service), "layers": listOf(layer), "dataSources": listOf(dataSourceSchema(n)), "server": typed("object"),
 	})
 }
