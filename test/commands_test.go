@@ -40,6 +40,8 @@ func typists() map[string]typist {
 
 		// These need root, and more programs than Go and git.
 		"dev":        {"test/system/docs_test.go", "TestDocumentedFirstMinute"},
+		"publish":    {"test/system/publish_test.go", "TestDocumentedPublishing"},
+		"table":      {"test/system/publish_test.go", "TestDocumentedTableBecomesALayer"},
 		"tutorial":   {"test/system/docs_test.go", "TestTutorial"},
 		"postgis":    {"test/system/docs_test.go", "TestDocumentedDatabase"},
 		"source":     {"test/system/docs_test.go", "TestDocumentedOperations"},

@@ -64,7 +64,7 @@ ogr2ogr -oo X_POSSIBLE_NAMES=lon -oo Y_POSSIBLE_NAMES=lat -s_srs EPSG:4326 -t_sr
 	export("Airport")
 	run("honua plan . -e development | grep -c '1 changed'", "4")
 	serves(c.Repo.Commit("Rename"), "Airport")
-	run("honua deployment rollback -e development --reason test --yes", "")
+	run("honua deployment rollback -e development --reason test", "")
 	serves(first, "Harbour")
 }
 
