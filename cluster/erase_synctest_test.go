@@ -122,6 +122,23 @@ func TestRemovedDataLeavesEveryDisk(t *testing.T) {
 	})
 }
 
+// A part that was on its way during the removal is refused, and erased although it is the last entry of the log.
+func TestPartAfterTheRemovalIsErased(t *testing.T) {
+	bubble(t, func(l *lab) {
+		m := l.machine("a", func(c *Config) { c.BootstrapExpect, c.Join = 1, nil }).start()
+		l.settle(m)
+		private, hash := dataFile(1, 100)
+		l.removeData(hash)
+		late := &pb.Payload{Command: &pb.Payload_StoreData{StoreData: &pb.StoreData{Sha256: hash, Size: 100, Data: private}}}
+		if _, err := m.propose(time.Second, Command{Term: m.node.Status().Term, Payload: late}); err != nil || len(l.filesWith(private)) == 0 {
+			l.t.Fatalf("the part is not in the log: %v", err)
+		}
+		if err := m.node.eraseLog(l.t.Context(), m.node.Store().State()); err != nil || len(l.filesWith(private)) > 0 {
+			l.t.Errorf("it is still in %v: %v", l.filesWith(private), err)
+		}
+	})
+}
+
 func copyTree(t *testing.T, from, to string) {
 	t.Helper()
 	info, err := os.Stat(from)

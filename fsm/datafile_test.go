@@ -283,3 +283,28 @@ func TestWhenDataFilesAreComplete(t *testing.T) {
 		}
 	}
 }
+
+// A file that no bundle uses yet outlasts one change of the leader, in whichever term it was stored.
+func TestUnusedDataOutlastsOneTerm(t *testing.T) {
+	l := dataLab(t, 100)
+	l.newTerm()
+	hash := l.storeData([]byte("roads"))
+	for _, kept := range []bool{true, false} {
+		l.newTerm()
+		if l.observe("a", true); (l.state.DataFile(hash) != nil) != kept {
+			t.Errorf("in term %d it is kept: %t", l.term, !kept)
+		}
+	}
+}
+
+// When a removal is repeated, the bundles that had the whole file are gone. Old logs still have to be cleaned of them.
+func TestSecondRemovalRemembersTheBundles(t *testing.T) {
+	l := dataLab(t, 100)
+	hash, digest := hashOf([]byte("people")), l.upload("people")
+	l.ok(l.ask("ann", &pb.RemoveData{Sha256: hash, Reason: "personal", Contents: []string{digest}}))
+	l.ok(l.ask("ann", &pb.RemoveData{Sha256: hash, Reason: "Git was rewritten"}))
+	entry, err := fsm.Encode(fsm.Header{}, wrap(&pb.UploadChunk{Digest: digest}))
+	if err != nil || !l.state.RemovedData().In(entry) {
+		t.Errorf("an entry with the bundle is not recognised: %v", err)
+	}
+}

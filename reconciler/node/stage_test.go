@@ -3,11 +3,13 @@ package node
 import (
 	"errors"
 	"strings"
+	"syscall"
 	"testing"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/internal/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -50,5 +52,34 @@ func TestQuestionsAboutOtherOperations(t *testing.T) {
 		if answer, err := n.Stage(t.Context(), question); status.Code(err) != codes.FailedPrecondition {
 			t.Errorf("%s: %v, %v", name, answer, err)
 		}
+	}
+}
+
+// crowdedDisk belongs to a process that may open no more files.
+type crowdedDisk struct {
+	durable.Disk
+	crowded bool
+}
+
+func (d *crowdedDisk) CreateTemp(directory, pattern string) (string, durable.File, error) {
+	if d.crowded {
+		return "", nil, syscall.EMFILE
+	}
+	return d.Disk.CreateTemp(directory, pattern)
+}
+
+func TestWantOfDescriptorsNeitherRejectsNorEndsTheNode(t *testing.T) {
+	l, disk := newLab(t), &crowdedDisk{}
+	l.disk = disk
+	n := l.open()
+	defer func() { _ = n.Close() }()
+	l.begin("points.geojson", "cities")
+	disk.crowded = true
+	if answer, err := n.Stage(t.Context(), l.question()); status.Code(err) != codes.Unavailable || len(n.failed) > 0 {
+		t.Errorf("%v, %v", answer, err)
+	}
+	disk.crowded = false
+	if answer, err := n.Stage(t.Context(), l.question()); !answer.GetAccepted() {
+		t.Errorf("asked again: %v, %v", answer, err)
 	}
 }

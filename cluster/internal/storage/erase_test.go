@@ -96,3 +96,32 @@ func TestErase(t *testing.T) {
 		t.Errorf("entries %d to %d, term %d, candidate %s, entry %q", first, last, term, candidate, entry.Data)
 	}
 }
+
+// Until the name of a new log file is synced, a loss of power brings the old file back, without the votes since. Here only
+// that sync fails: the system follows the link before the dots, and filepath.Dir does not.
+func TestReplacedLogNeedsItsDirectorySynced(t *testing.T) {
+	root := t.TempDir()
+	if err := errors.Join(os.MkdirAll(root+"/disk/data", 0o700), os.Symlink(root+"/disk/data", root+"/link")); err != nil {
+		t.Fatal(err)
+	}
+	file, err := openLogFile(root + "/link/../data/" + LogFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if damaged, err := file.replace(); !damaged || !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("damaged %t: %v", damaged, err)
+	}
+}
+
+func TestUnfinishedSnapshotsAreDeletedAtTheStart(t *testing.T) {
+	dir := t.TempDir()
+	left := filepath.Join(dir, SnapshotFolder, "2-40-1700000000000.tmp")
+	if err := errors.Join(os.MkdirAll(left, 0o700), os.WriteFile(filepath.Join(left, "state.bin"), []byte("half a state"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	defer openDisk(t, dir).Close()
+	if names := found(t, dir, "half a state"); len(names) > 0 {
+		t.Error(names)
+	}
+}

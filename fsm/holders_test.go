@@ -1,0 +1,78 @@
+package fsm_test
+
+import (
+	"errors"
+	"io"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func TestI20DeploymentNeedsAMajorityOfHolders(t *testing.T) {
+	wells := []string{hashOf([]byte("wells"))}
+	for name, second := range map[string]func(*lab){
+		"nobody":         func(*lab) {},
+		"the same again": func(l *lab) { l.holdsFiles("a", "wells") },
+		"a learner": func(l *lab) {
+			l.ok(l.lead(&pb.RegisterNode{NodeId: "d", Incarnation: "d1", Voter: true}))
+			l.holdsFiles("d", "wells")
+		},
+		"a disk that was replaced since": func(l *lab) {
+			l.holdsFiles("b", "wells")
+			l.ok(l.lead(&pb.RegisterNode{NodeId: "b", Incarnation: "b2", Voter: true}))
+			l.refused(l.lead(&pb.RecordData{NodeId: "b", Incarnation: "b1", Index: l.index, Held: wells}), fsm.ClassAborted, "stale_incarnation")
+		},
+		"a node that lost the file": func(l *lab) {
+			l.holdsFiles("b", "wells")
+			l.ok(l.lead(&pb.RecordData{NodeId: "b", Incarnation: "b1", Index: l.index, Missing: wells}))
+		},
+		"a node without room": func(l *lab) {
+			l.ok(l.lead(&pb.RecordData{NodeId: "b", Incarnation: "b1", Index: l.index, NoRoom: wells}))
+		},
+		"a report from before the reservation": func(l *lab) { l.ok(l.lead(&pb.RecordData{NodeId: "b", Incarnation: "b1", Index: 3, Held: wells})) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := storeLab(t, 100)
+			command := l.offerFiles("production", "roads", "wells")
+			l.holdsFiles("a", "roads", "wells")
+			l.holdsFiles("c", "roads")
+			second(l)
+			l.refused(l.lead(command), fsm.ClassPrecondition, "data_missing")
+			l.holdsFiles("c", "wells")
+			l.ok(l.lead(command))
+			if l.state.Reservation("production") != nil {
+				t.Error("the reservation outlasts the deployment")
+			}
+		})
+	}
+}
+
+func TestI20FilesLeaveTheStateWithAMajority(t *testing.T) {
+	l := dataLab(t, 100)
+	hash := l.storeData([]byte("roads"))
+	l.deployData("c1", []byte("roads"))
+	l.enableStore()
+	detach := &pb.DetachData{Sha256: []string{hash}, Voters: threeVoters()}
+	l.holdsFiles("a", "roads")
+	l.refused(l.lead(detach), fsm.ClassPrecondition, "data_missing")
+	l.holdsFiles("c", "roads")
+	l.ok(l.lead(detach))
+	if _, err := l.dataFile("roads").WriteTo(io.Discard); !errors.Is(err, fsm.ErrDetached) || l.dataFile("roads").CompressedSize() != 0 {
+		t.Errorf("the state still has the bytes: %v", err)
+	}
+}
+
+func TestWhatANodeLacksAndWhatOnlyItHas(t *testing.T) {
+	l := storeLab(t, 100)
+	l.deployFiles("production", "both", "lost", "one")
+	l.offerFiles("development", "reserved")
+	l.holdsFiles("a", "reserved")
+	l.ok(l.lead(&pb.RecordData{NodeId: "a", Incarnation: "a1", Index: l.index, Missing: []string{l.dataFile("lost").SHA256}}))
+	l.ok(l.lead(&pb.RecordData{NodeId: "b", Incarnation: "b1", Index: l.index, Missing: []string{l.dataFile("lost").SHA256, l.dataFile("one").SHA256}}))
+	for node, want := range map[string][2]string{"a": {"", "one"}, "b": {"one", ""}, "c": {"both one", ""}} {
+		if got := [2]string{pathsOf(l.state.DataMissingAt(node)), pathsOf(l.state.DataOnlyAt(node))}; got != want {
+			t.Errorf("%s: %q, want %q", node, got, want)
+		}
+	}
+}

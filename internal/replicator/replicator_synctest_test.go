@@ -1,0 +1,218 @@
+package replicator
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// lab has the replicators a and b, which run on one state. A byte takes a second from one to the other.
+type lab struct {
+	t     *testing.T
+	store *fsm.Store
+	nodes map[string]*Replicator
+	mu    sync.Mutex
+	// full takes the room of b, and stuck stops downloads.
+	full, stuck atomic.Bool
+	sent        atomic.Int64
+}
+
+const (
+	parcels = "ten bytes!"
+	served  = "served"
+)
+
+func hashOf(text string) string { return bundle.Digest([]byte(text)) }
+
+func inLab(t *testing.T, test func(l *lab)) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &lab{t: t, store: fsm.NewStore(fsm.New()), nodes: map[string]*Replicator{}}
+		l.apply(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: &pb.SettingsValue{
+			Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}},
+		}}}})
+		l.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
+		for _, id := range []string{"a", "b"} {
+			l.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: id, Incarnation: id, Voter: true}}})
+			r, err := Open(Config{
+				NodeID: id, Incarnation: id, Directory: filepath.Join(t.TempDir(), "data"), Store: l.store, Cluster: l, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
+				Served: func() map[string]bool { return map[string]bool{hashOf(served): true} },
+				Room: func() int64 {
+					if id == "b" && l.full.Load() {
+						return 0
+					}
+					return 1 << 20
+				},
+			})
+			l.must(err)
+			l.nodes[id] = r
+		}
+		ctx, stop := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer stop()
+		for _, r := range l.nodes {
+			running.Go(func() { r.Run(ctx) })
+		}
+		test(l)
+	})
+}
+
+func (l *lab) must(err error) {
+	l.t.Helper()
+	if err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+func (l *lab) apply(payload *pb.Payload) { l.must(l.Propose(l.t.Context(), payload)) }
+
+func (l *lab) Propose(_ context.Context, payload *pb.Payload) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	data, err := fsm.Encode(fsm.Header{Term: 1, ProposedAt: time.Now().UnixMilli()}, payload)
+	if err != nil {
+		return err
+	}
+	result, err := l.store.Apply(fsm.Entry{Index: l.store.State().Index() + 1, Term: 1, Data: data})
+	return errors.Join(err, result.Err())
+}
+
+func (l *lab) Download(ctx context.Context, w io.Writer, node, hash string, offset int64) error {
+	var content bytes.Buffer
+	err := l.nodes[node].Send(&content, hash, offset)
+	for err == nil && content.Len() > 0 && sleep(ctx, time.Second) {
+		if !l.stuck.Load() {
+			l.sent.Add(1)
+			_, err = w.Write(content.Next(1))
+		}
+	}
+	return err
+}
+
+// commit does what a leader on node a does. Without files it ends the reservation.
+func (l *lab) commit(texts ...string) {
+	lease := l.nodes["a"].Blobs().Lease()
+	defer lease.Release()
+	var files []bundle.Reference
+	for _, text := range texts {
+		hash, err := lease.Put(int64(len(text)), strings.NewReader(text))
+		l.must(err)
+		files = append(files, bundle.Reference{Path: text, SHA256: hash, Size: int64(len(text))})
+	}
+	l.apply(fsm.ReserveData("prod", "digest", "commit", files)[0])
+}
+
+// heldBy waits, and checks what the state and the disks say of a file.
+func (l *lab) heldBy(text string, want ...string) {
+	l.t.Helper()
+	time.Sleep(time.Minute)
+	state := l.store.State()
+	if got := slices.Sorted(slices.Values(state.Holders(state.DataFile(hashOf(text))))); !slices.Equal(got, want) {
+		l.t.Errorf("the holders are %v, want %v", got, want)
+	}
+	for id, r := range l.nodes {
+		if content, _ := os.ReadFile(r.Blobs().Path(hashOf(text))); (string(content) == text) != slices.Contains(want, id) {
+			l.t.Errorf("%s has %q", id, content)
+		}
+	}
+}
+
+func TestDamagedFilesAreReplacedUnasked(t *testing.T) {
+	inLab(t, func(l *lab) {
+		path := func(id string) string { return l.nodes[id].Blobs().Path(hashOf(parcels)) }
+		l.commit(parcels)
+		l.heldBy(parcels, "a", "b")
+		l.must(os.WriteFile(path("a"), []byte("ten bites!"), 0o600))
+		l.heldBy(parcels, "a", "b")
+		l.must(errors.Join(os.Remove(path("a")), os.Truncate(path("b"), 3)))
+		l.heldBy(parcels)
+		synctest.Wait()
+		l.must(os.WriteFile(path("b"), []byte(parcels), 0o600)) // by an operator
+		l.heldBy(parcels, "a", "b")
+	})
+}
+
+func TestNodeWithoutRoomSaysSoAndStillBacksUp(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.full.Store(true)
+		l.commit(parcels)
+		l.heldBy(parcels, "a")
+		b, state := l.nodes["b"], l.store.State()
+		file := state.DataFile(hashOf(parcels))
+		if said := b.Warnings(); len(said) != 1 || !strings.Contains(said[0], "no room on the disk") || !slices.Equal(state.WithoutRoom(file), []string{"b"}) {
+			l.t.Errorf("it says %q, and the state %v", said, file.Copies)
+		}
+		var copied strings.Builder
+		if err := b.Copy(l.t.Context(), &copied, file); err != nil || copied.String() != parcels {
+			l.t.Errorf("it passes on %q, %v", &copied, err)
+		}
+		l.full.Store(false)
+		if l.heldBy(parcels, "a", "b"); len(b.Warnings()) > 0 {
+			l.t.Error(b.Warnings())
+		}
+	})
+}
+
+func TestOnlyProgressIsReported(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.commit(parcels)
+		time.Sleep(4500 * time.Millisecond)
+		l.stuck.Store(true)
+		time.Sleep(3 * time.Second)
+		state := l.store.State()
+		if p := state.Reservation("prod").Progress; len(p) != 1 || p[0].NodeID != "b" || p[0].Done != 4 || p[0].Total != 10 {
+			l.t.Errorf("%+v", p)
+		}
+		if time.Sleep(time.Minute); l.store.State() != state {
+			l.t.Error("a node that is stuck reports")
+		}
+	})
+}
+
+// A download continues under the next reservation. Without one, only served files stay.
+func TestFilesOutlastTheirReservationForAWhile(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.commit(served, parcels)
+		time.Sleep(10 * time.Second)
+		l.commit()
+		time.Sleep(time.Minute)
+		l.commit(served, parcels)
+		if l.heldBy(parcels, "a", "b"); l.sent.Load() != int64(len(served+parcels)) {
+			l.t.Errorf("%d bytes were sent", l.sent.Load())
+		}
+		l.commit()
+		time.Sleep(6 * time.Minute)
+		if got := l.nodes["b"].Blobs().Hashes(); !slices.Equal(got, []string{hashOf(served)}) {
+			l.t.Errorf("it keeps %v", got)
+		}
+	})
+}
+
+func TestRemovalReachesDownloadsAndServedFiles(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.commit(served)
+		time.Sleep(3 * time.Second)
+		l.apply(&pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: hashOf(served), Reason: "personal"}}})
+		time.Sleep(2 * time.Second)
+		for id, r := range l.nodes {
+			if left, err := filepath.Glob(r.config.Directory + "*/*"); err != nil || len(left) > 0 {
+				l.t.Errorf("%s has %v, %v", id, left, err)
+			}
+		}
+	})
+}

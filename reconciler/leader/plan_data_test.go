@@ -1,0 +1,177 @@
+package leader
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// dataRig is a rig whose watcher has a store. The limits are 10 bytes for a file in the log, and 30 for all.
+type dataRig struct {
+	*rig
+	watcher *BranchWatcher
+	reads   int
+}
+
+func newDataRig(t *testing.T, format uint32) *dataRig {
+	r := &dataRig{rig: newRig(t)}
+	r.enable(format)
+	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{
+		MaxFileBytes: 10, MaxDataBytes: 30, Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}},
+	}}}})
+	r.watcher = NewBranchWatcher(r.store.State().Settings(), "main")
+	var err error
+	if r.watcher.Blobs, err = blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")}); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func (r *dataRig) enable(format uint32) {
+	for _, id := range r.in.Voters {
+		r.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: format}))
+	}
+	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format}}})
+}
+
+// poll finds a commit with data files at the head.
+func (r *dataRig) poll(commit string, texts ...string) *Candidate {
+	files := []gitsync.File{{Path: catalog.MetadataPath("prod"), Content: []byte(`{"services": []}`)}}
+	var sources []string
+	for i, text := range texts {
+		sources = append(sources, fmt.Sprintf(`{"id": "s%d", "type": "GeoJSON", "path": "data/%[1]d.geojson"}`, i))
+		files = append(files, gitsync.File{Path: fmt.Sprintf("environments/prod/data/%d.geojson", i), Content: []byte(text), SHA256: bundle.Digest([]byte(text)), Size: int64(len(text))})
+	}
+	files = append(files, gitsync.File{Path: catalog.DataSourcesPath("prod"), Content: []byte(`{"datasources": [` + strings.Join(sources, ",") + `]}`)})
+	r.in.Candidates["prod"] = r.watcher.Find(r.store.State(), r.env(), commit, func(gitsync.Request) (*gitsync.Reading, error) {
+		r.reads++
+		return &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: commit}, Files: files}, nil
+	}).Candidate
+	return r.in.Candidates["prod"]
+}
+
+func (r *dataRig) report(text string, room bool, nodes ...string) {
+	for _, id := range nodes {
+		m := &pb.RecordData{NodeId: id, Incarnation: id + "1", Index: r.store.State().Index(), Held: []string{bundle.Digest([]byte(text))}}
+		if !room {
+			m.Held, m.NoRoom = nil, m.GetHeld()
+		}
+		r.apply(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: m}})
+	}
+}
+
+func (r *dataRig) failsWith(reason string) {
+	r.t.Helper()
+	r.carryOut()
+	if d := r.store.State().Deployment(r.env().CurrentID); d == nil || d.ReasonCode != reason || r.store.State().Reservation("prod") != nil {
+		r.t.Errorf("want %s: %+v", reason, d)
+	}
+}
+
+func TestI20FirstTheBytesThenTheDeployment(t *testing.T) {
+	r := newDataRig(t, fsm.FourthFormat)
+	r.poll("c1", "a commit that is overtaken")
+	r.carryOut()
+	c := r.poll("c2", "roads", "wells")
+	for range 2 { // the first reservation ends, and the second begins
+		r.decides("propose reserve/prod ReserveData", "wake 2000")
+		r.carryOut()
+	}
+	r.report("roads", true, "a", "b")
+	r.report("wells", true, "a")
+	r.report("wells", false, "b")
+	r.decides("wake 2000")
+	r.report("wells", true, "c")
+	r.decides("upload prod", "wake 2000")
+	r.upload(c)
+	r.carryOut()
+	if len(r.env().Waiting) != 1 || c.contents != nil {
+		t.Errorf("%d deployments wait, and %d files are in memory", len(r.env().Waiting), len(c.contents))
+	}
+}
+
+func TestTransfersThatCannotSucceed(t *testing.T) {
+	for reason, cause := range map[string]func(*dataRig){
+		fsm.ReasonNoRoom:   func(r *dataRig) { r.report("wells", false, "b", "c") },
+		"transfer_timeout": func(r *dataRig) { r.in.Now += 3_600_000 },
+		"data_removed": func(r *dataRig) {
+			r.apply(&pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: bundle.Digest([]byte("wells")), Reason: "private"}}})
+		},
+	} {
+		r := newDataRig(t, fsm.FourthFormat)
+		r.poll("c1", "roads", "wells")
+		r.carryOut()
+		cause(r)
+		r.failsWith(reason)
+	}
+	for _, format := range []uint32{fsm.ThirdFormat, fsm.FourthFormat} {
+		r := newDataRig(t, format)
+		r.poll("c1", "ten bytes1", "ten bytes2", "ten bytes3", "1")
+		r.failsWith("data_too_large")
+	}
+}
+
+func TestDataFilesAcrossAnUpgrade(t *testing.T) {
+	r := newDataRig(t, fsm.ThirdFormat)
+	c := r.poll("c1", "ten bytes!")
+	r.decides("upload prod", "wake 2000")
+	r.apply(DataPart(c, c.Data[0], 0, bundle.Compress))
+	if c := r.poll("c2", "eleven byte"); c.Code != codeFormat {
+		t.Errorf("a file that is too large for the log: %+v", c)
+	}
+	r.enable(fsm.FourthFormat)
+	r.report("ten bytes!", true, "a")
+	r.decides("wake 2000")
+	r.report("ten bytes!", true, "c")
+	r.poll("c2", "eleven byte")
+	r.decides("propose detach DetachData", "propose reserve/prod ReserveData", "wake 2000")
+}
+
+// The files of the newest candidate stay on the disk. If one is gone nevertheless, the commit is read again.
+func TestFilesOfACandidateStayOrAreReadAgain(t *testing.T) {
+	r := newDataRig(t, fsm.FourthFormat)
+	blobs := r.watcher.Blobs
+	left := func() int {
+		if err := blobs.Prune(func(string) bool { return false }); err != nil {
+			t.Fatal(err)
+		}
+		return len(blobs.Hashes())
+	}
+	r.poll("c1", "dams", "roads")
+	r.poll("c2", "roads", "wells")
+	wells := r.poll("c2", "roads", "wells").Data[1].SHA256
+	if r.reads != 2 || left() != 2 {
+		t.Errorf("%d reads, %d files", r.reads, left())
+	}
+	if os.Remove(blobs.Path(wells)) != nil || blobs.Verify(wells) == nil {
+		t.Fatal("the file is still there")
+	}
+	if r.poll("c2", "roads", "wells"); r.reads != 3 || left() != 2 {
+		t.Errorf("after the loss: %d reads, %d files", r.reads, left())
+	}
+	if r.watcher.Close(); left() != 0 {
+		t.Error("files outlast the watcher")
+	}
+}
+
+func TestAnswersAreRecordedWhileANodeMakesProgress(t *testing.T) {
+	r := newDataRig(t, fsm.FourthFormat)
+	r.upload(r.poll("c1"))
+	r.carryOut()
+	r.carryOut()
+	r.answer(false, true, "a", "b")
+	r.decides("ask c to stage", "wake 2000")
+	r.apply(&pb.Payload{Command: &pb.Payload_RecordProgress{RecordProgress: &pb.RecordProgress{NodeId: "c", Incarnation: "c1", Environment: "prod", Operation: r.env().Operation.ID}}})
+	r.decides("ask c to stage", "propose env/prod staged a=true b=true", "wake 2000")
+	r.carryOut()
+	r.decides("ask c to stage", "wake 2000")
+}
