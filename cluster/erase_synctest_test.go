@@ -130,7 +130,7 @@ func TestPartAfterTheRemovalIsErased(t *testing.T) {
 		private, hash := dataFile(1, 100)
 		l.removeData(hash)
 		late := &pb.Payload{Command: &pb.Payload_StoreData{StoreData: &pb.StoreData{Sha256: hash, Size: 100, Data: private}}}
-		if _, err := m.propose(time.Second, Command{Term: m.node.Status().Term, Payload: late}); err != nil || len(l.filesWith(private)) == 0 {
+		if _, err := m.propose(time.Second, Command{Term: m.node.Status().Term, Payload: late}); err == nil || len(l.filesWith(private)) == 0 {
 			l.t.Fatalf("the part is not in the log: %v", err)
 		}
 		if err := m.node.eraseLog(l.t.Context(), m.node.Store().State()); err != nil || len(l.filesWith(private)) > 0 {

@@ -66,7 +66,7 @@ func TestI20FilesLeaveTheStateWithAMajority(t *testing.T) {
 func TestWhatANodeLacksAndWhatOnlyItHas(t *testing.T) {
 	l := storeLab(t, 100)
 	l.deployFiles("production", "both", "lost", "one")
-	l.offerFiles("development", "reserved")
+	l.ok(l.reserve("development", "x", "reserved"))
 	l.holdsFiles("a", "reserved")
 	l.ok(l.lead(&pb.RecordData{NodeId: "a", Incarnation: "a1", Index: l.index, Missing: []string{l.dataFile("lost").SHA256}}))
 	l.ok(l.lead(&pb.RecordData{NodeId: "b", Incarnation: "b1", Index: l.index, Missing: []string{l.dataFile("lost").SHA256, l.dataFile("one").SHA256}}))
