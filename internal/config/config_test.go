@@ -40,7 +40,7 @@ func TestLoadFullFile(t *testing.T) {
 				"allowedHours": DeploymentPolicy{"start": "09:00", "end": "17:00"}, "minimumRiskLevelForApproval": "Medium",
 			}},
 			HistoryLimit: 200, EnableMetrics: true,
-			Limits: Limits{MaxFileBytes: 16 << 20, MaxBundleBytes: 64 << 20, MaxDataBytes: 512 << 20, MaxFiles: 10_000, FetchTimeout: 90 * time.Second, FetchMemoryBytes: 512 << 20},
+			Limits: Limits{MaxFileBytes: 16 << 20, MaxBundleBytes: 64 << 20, MaxFiles: 10_000, FetchTimeout: 90 * time.Second, FetchMemoryBytes: 512 << 20},
 		},
 		Cluster: Cluster{
 			NodeID: "node1", DataDirectory: "/var/honua/cluster", RaftAddress: "10.0.0.1:7701", GossipAddress: ":7702",

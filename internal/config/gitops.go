@@ -185,7 +185,8 @@ func (w *Webhook) describe(t *table) {
 func (l *Limits) describe(t *table) {
 	one(t, "MaxFileBytes", whole(1, maxBytes), &l.MaxFileBytes, preset{"16777216", "16777216 (16 MiB)"}, "Largest file of an environment that is no data file, in bytes.")
 	one(t, "MaxBundleBytes", whole(1, maxBytes), &l.MaxBundleBytes, preset{"67108864", "67108864 (64 MiB)"}, "All these files of an environment together, in bytes.")
-	one(t, "MaxDataBytes", whole(1, maxBytes), &l.MaxDataBytes, preset{"536870912", "536870912 (512 MiB)"}, "All data files of the repository that the cluster keeps, each once, in bytes.")
+	one(t, "MaxDataBytes", whole(1, maxBytes), &l.MaxDataBytes, derived("4 GiB; 512 MiB in upgraded clusters"),
+		"All data files of the repository that the cluster keeps, each once, in bytes.")
 	one(t, "MaxFiles", count(1_000_000), &l.MaxFiles, is("10000"), "Number of files of an environment.")
 	one(t, "FetchTimeout", span(), &l.FetchTimeout, is("00:01:00"), "Longest time without progress in a fetch. With progress it may take 30 times as long.")
 	one(t, "FetchMemoryBytes", whole(16*mib, maxBytes), &l.FetchMemoryBytes, preset{"536870912", "536870912 (512 MiB)"},

@@ -71,6 +71,7 @@ func (d *doctor) examine(ctx context.Context) {
 	d.checkCertificates()
 	d.checkRepository()
 	d.checkDirectories()
+	d.checkDisk()
 	d.checkExposure()
 	d.checkVoters()
 	d.checkPolicies()

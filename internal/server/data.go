@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"github.com/honua-io/honua-gitops/cluster"
-	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/clock"
+	"github.com/honua-io/honua-gitops/internal/diskspace"
 	"github.com/honua-io/honua-gitops/internal/replicator"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -36,9 +36,9 @@ func (p dataPeers) Propose(ctx context.Context, payload *pb.Payload) error {
 
 // roomForData returns how many more bytes of data files the disk takes, and still has room for Raft.
 func (srv *Server) roomForData() int64 {
-	disk, err := diskOf(srv.config.Cluster.DataDirectory)
+	disk, err := diskspace.Of(srv.config.Cluster.DataDirectory)
 	if err != nil {
 		return math.MaxInt64
 	}
-	return int64(disk.Free) - blobstore.Reserve(int64(disk.Size))
+	return disk.Spare()
 }

@@ -1,6 +1,11 @@
 package server
 
-import "math"
+import (
+	"math"
+
+	"github.com/honua-io/honua-gitops/api/web"
+	"github.com/honua-io/honua-gitops/internal/diskspace"
+)
 
 // freeBytes returns the free space on the disk of the data directory. Space that cannot be measured counts as unlimited.
 func (srv *Server) freeBytes() int64 {
@@ -9,4 +14,10 @@ func (srv *Server) freeBytes() int64 {
 		return math.MaxInt64
 	}
 	return int64(disk.Free)
+}
+
+// diskOf measures the file system that a directory is on.
+func diskOf(directory string) (web.Disk, error) {
+	space, err := diskspace.Of(directory)
+	return web.Disk{Free: space.Free, Size: space.Size}, err
 }
