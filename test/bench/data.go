@@ -124,9 +124,14 @@ func decisions(until, ctx context.Context, all *client.Client) (took []float64, 
 
 // changed commits what was written, and waits until it is deployed.
 func (d *deploying) changed(ctx context.Context, all *client.Client, message string) error {
+	d.repo.commit(message)
+	return synced(ctx, all, message, 5*time.Millisecond)
+}
+
+// synced asks for a poll, and looks at intervals until the commit with a message is deployed.
+func synced(ctx context.Context, all *client.Client, message string, interval time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*readyWithin)
 	defer cancel()
-	d.repo.commit(message)
 	if _, err := all.Environments().SyncEnvironment(ctx, &pb.SyncEnvironmentRequest{Environment: "development"}); err != nil {
 		return err
 	}
@@ -136,10 +141,13 @@ func (d *deploying) changed(ctx context.Context, all *client.Client, message str
 			return err
 		}
 		e := answer.GetEnvironment()
-		if e.GetCurrentDeployment().GetMessage() == message && e.GetCurrentDeployment().GetState() == pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED {
+		if strings.TrimSpace(e.GetCurrentDeployment().GetMessage()) == message && e.GetCurrentDeployment().GetState() == pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED {
 			return nil
 		}
-		if !rest(ctx, 5*time.Millisecond) {
+		if failure := e.GetCurrentDeployment().GetErrorMessage() + e.GetPollError(); failure != "" {
+			return fmt.Errorf("%s: %s", message, failure)
+		}
+		if !rest(ctx, interval) {
 			return fmt.Errorf("%s: %v: %w", message, e.GetCurrentDeployment().GetErrorMessage(), ctx.Err())
 		}
 	}

@@ -37,6 +37,8 @@ func measurements() []measurement {
 		{"writes", "replicated admin writes and reads through the public API", 5, writes},
 		{"etcd", "failover, writes, memory and idle CPU in turns with etcd, if that is on the PATH", 5, besideEtcd},
 		{"data", "decisions while a data file of 12.5 MB is stored, and the log of 100 commits beside 50 MB of data", 5, data},
+		{"parcels", "ten changed parcels in a file of 95 MB: sync to served beside ogr2ogr, memory, log and elections; GDAL needed", 20, parcels},
+		{"parcels10", "ten such files: memory, restart, and the backup and restore of 2 GB; 20 GB of disk needed", 1, manyParcels},
 		{"compare", "the differences of 1,000,000 features without ids, also on one point", 3, comparison},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
 		{"restart", "stop of everything, and of one node, to ready", 10, restart},
@@ -59,6 +61,8 @@ type bench struct {
 	environments int
 	// importMegabytes is the size of imported files.
 	importMegabytes int
+	// parcelMegabytes is the size of a file of parcels.
+	parcelMegabytes int
 	// program is the honua binary.
 	program string
 	// scratch is a temporary folder for this measurement.
@@ -99,6 +103,7 @@ func measure(ctx context.Context, args []string) error {
 	program := flags.String("honua", "", "measure this binary instead of building one")
 	environments := flags.Int("environments", 500, "history: how many environments, with 200 deployments each")
 	importMegabytes := flags.Int("import-mb", 100, "import: the size of each file")
+	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10: the size of each file")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
 	if err := flags.Parse(args); err != nil {
@@ -136,6 +141,7 @@ func measure(ctx context.Context, args []string) error {
 		}
 		b := &bench{report: report, rounds: m.rounds, environments: *environments, program: *program, scratch: filepath.Join(scratch, m.name)}
 		b.importMegabytes = *importMegabytes
+		b.parcelMegabytes = *parcelMegabytes
 		if *rounds > 0 {
 			b.rounds = *rounds
 		}

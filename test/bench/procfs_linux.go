@@ -66,6 +66,14 @@ func rssOf(pid int) float64 {
 	return total
 }
 
+// anonymousOf is rssOf without the page cache.
+func anonymousOf(pid int) (total float64) {
+	for _, p := range withDescendants(pid) {
+		total += statusField(p, "RssAnon:")
+	}
+	return total
+}
+
 // peakRSS returns the largest resident memory that a process had, without its descendants, in the same unit.
 func peakRSS(pid int) float64 { return statusField(pid, "VmHWM:") }
 

@@ -15,6 +15,8 @@ func ownCPU() (time.Duration, error) { return 0, errors.New("CPU times are measu
 
 func rssOf(int) float64 { return 0 }
 
+func anonymousOf(int) float64 { return 0 }
+
 func peakRSS(int) float64 { return 0 }
 
 func peakOfChildren() float64 { return 0 }
