@@ -5,6 +5,7 @@ package chaos
 import (
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 
 	"github.com/honua-io/honua-gitops/test/harness"
@@ -36,9 +37,23 @@ func (r *repository) Commit(environment string, random *rand.Rand) string {
 	case chance < 4 && r.layers < maxLayers:
 		r.layers++
 		return r.repo.AddLayer(environment, fmt.Sprintf("layer-%d", r.commits))
+	case chance < 9:
+		return r.commitData(environment)
 	default:
 		return r.repo.SetTitle(environment, fmt.Sprintf("Cities %d", r.commits))
 	}
+}
+
+// dataPadding makes a data file large enough for faults to meet its transfer.
+const dataPadding = 1 << 20
+
+// commitData commits another version of the file that an environment's layers read.
+func (r *repository) commitData(environment string) string {
+	folder := "environments/" + environment
+	r.repo.Write(folder+"/data/cities.geojson", fmt.Sprintf(`{"type": "FeatureCollection", "features": [{"type": "Feature", "id": 1,
+  "properties": {"name": "Aosta", "population": %d}, "geometry": {"type": "Point", "coordinates": [7.3, 45.7]}}]}`, r.commits)+strings.Repeat(" ", dataPadding))
+	r.repo.Write(folder+"/datasources.json", `{"datasources": [{"id": "files", "type": "GeoJSON", "path": "data/cities.geojson"}]}`)
+	return r.repo.Commit(fmt.Sprintf("Data of %s, %d", environment, r.commits))
 }
 
 // Rewrite replaces the newest commits of the branch by another one.

@@ -121,7 +121,13 @@ func (r *round) rested(ctx context.Context, newest string) error {
 			return fmt.Errorf("%s is %v: %s", e.Name, known.GetHealth(), known.GetHealthMessage())
 		}
 	}
-	return r.ready(ctx)
+	data, err := r.cluster.Client().DataFiles().ListDataFiles(ctx, &pb.ListDataFilesRequest{})
+	for _, f := range data.GetFiles() {
+		if len(f.GetNodes()) < len(r.cluster.Nodes) {
+			return fmt.Errorf("I20: only %v have %s (%.8s)", f.GetNodes(), f.GetPath(), f.GetSha256())
+		}
+	}
+	return errors.Join(err, r.ready(ctx))
 }
 
 // ends waits until all nodes are at the same index, and returns the hash of each node's state there.

@@ -271,7 +271,7 @@ func sizeOf(t *testing.T, path string) (size int64) {
 	return size
 }
 
-// A commit that changes a title does not send the data files again.
+// Data files do not go through the log, neither with their own commit nor with later ones.
 func TestTitlesBesideDataAddLittleToTheLog(t *testing.T) {
 	t.Parallel()
 	const files, size, titles = 4, 300_000, 20
@@ -299,8 +299,8 @@ func TestTitlesBesideDataAddLittleToTheLog(t *testing.T) {
 	}
 	c.Nodes[0].Stop()
 	stored, grown := logBytes(t, c.Nodes[0], before)
-	if stored < files*size/2 {
-		t.Fatalf("this test proves nothing: the data files took %d bytes of the log", stored)
+	if stored > 64_000 {
+		t.Errorf("the data files took %d bytes of the log", stored)
 	}
 	if limit := titles * 20_000; grown > limit {
 		t.Errorf("%d titles took %d bytes of the log, more than %d", titles, grown, limit)

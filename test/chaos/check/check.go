@@ -46,7 +46,7 @@ func Run(e *Evidence) *Verdict {
 	v := &Verdict{}
 	v.count(e)
 	for _, check := range []func(*Verdict, *Evidence){
-		acknowledged, journals, digests, approvals, targets, records, rewrites, held, logs, hashes, audits, sessions, ends, rates,
+		acknowledged, journals, digests, approvals, targets, records, rewrites, held, logs, hashes, audits, sessions, dataFiles, ends, rates,
 	} {
 		check(v, e)
 	}
