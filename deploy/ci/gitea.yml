@@ -1,6 +1,7 @@
 # Comments each pull request of a configuration repository with what it would change. Copy this file to
 # .gitea/workflows/honua-plan.yml (Forgejo: .forgejo/workflows) and comment-plan.sh to .gitea/comment-plan.sh.
 # The image of the runner needs curl and jq.
+# Set the variable HONUA_VERSION to the commit or version that the nodes run (honua version).
 name: Honua plan
 on: pull_request
 jobs:
@@ -11,7 +12,8 @@ jobs:
         with: { fetch-depth: 0 } # plans compare commits
       - uses: actions/setup-go@v5
         with: { go-version: stable }
-      - run: go install github.com/honua-io/honua-gitops/cmd/honua@latest
+      - run: go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
+        env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
       - run: .gitea/comment-plan.sh
         env:
           BASE: ${{ github.event.pull_request.base.sha }}

@@ -1,6 +1,7 @@
 # Comments each pull request of a configuration repository with what it would change. Copy this file to
 # .github/workflows/honua-plan.yml and comment-plan.sh to .github/comment-plan.sh. GitHub lets the jobs of forks and of
 # Dependabot write no comments: their plans are in the summary of the job.
+# Set the variable HONUA_VERSION to the commit or version that the nodes run (honua version).
 name: Honua plan
 on: pull_request
 permissions:
@@ -14,7 +15,10 @@ jobs:
         with: { fetch-depth: 0 } # plans compare commits
       - uses: actions/setup-go@v5
         with: { go-version: stable }
-      - run: go install github.com/honua-io/honua-gitops/cmd/honua@latest
+      - uses: actions/cache@v4
+        with: { path: ~/go/bin/honua, key: "honua-${{ runner.arch }}-${{ vars.HONUA_VERSION }}" }
+      - run: test -x ~/go/bin/honua || go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
+        env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
       - run: .github/comment-plan.sh
         env:
           BASE: HEAD^1 # the checkout is a merge; its first parent is the branch into which the request goes

@@ -1,0 +1,27 @@
+# Waits until production serves a commit, and fails if its deployment does. Copy this file to .github/workflows/honua-wait.yml.
+# It needs no secret, but an entry in Auth.Workloads with the role viewer (docs/security.md), a runner that reaches the nodes,
+# and the variables HONUA_ADDRESS and HONUA_CA_PEM, the certificate of the cluster's authority.
+# Set the variable HONUA_VERSION to the commit or version that the nodes run (honua version).
+name: Honua deployment
+on:
+  push:
+    branches: [main]
+permissions:
+  id-token: write
+jobs:
+  wait:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/setup-go@v5
+        with: { go-version: stable, cache: false }
+      - uses: actions/cache@v4
+        with: { path: ~/go/bin/honua, key: "honua-${{ runner.arch }}-${{ vars.HONUA_VERSION }}" }
+      - run: test -x ~/go/bin/honua || go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
+        env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
+      - run: |
+          printenv HONUA_CA_PEM > ca.pem
+          honua environment wait production --commit "$GITHUB_SHA" --ca ca.pem --timeout 50m
+        env:
+          HONUA_ADDRESS: ${{ vars.HONUA_ADDRESS }}
+          HONUA_CA_PEM: ${{ vars.HONUA_CA_PEM }}
+          HONUA_GITHUB_AUDIENCE: honua-production

@@ -1,0 +1,14 @@
+# Waits until production serves a commit, and fails if its deployment does. Include this file in .gitlab-ci.yml.
+# It needs no secret, but an entry in Auth.Workloads with the role viewer (docs/security.md), a runner that reaches the nodes,
+# the variable HONUA_ADDRESS, and HONUA_CA of the type File with the certificate of the cluster's authority.
+# Set the variable HONUA_VERSION to the commit or version that the nodes run (honua version).
+honua-wait:
+  image: golang:1
+  timeout: 1h # the token lasts as long
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  id_tokens:
+    HONUA_TOKEN: { aud: honua-production }
+  script:
+    - go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
+    - honua environment wait production --commit "$CI_COMMIT_SHA" --timeout 50m
