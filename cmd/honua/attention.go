@@ -20,24 +20,17 @@ func attention(o overview) []string {
 		if !noticed(o.Cluster.Servers, o.Cluster.WaitsFor) {
 			say("%s: %s", o.Cluster.NodeID, o.Cluster.WaitsFor)
 		}
+	case o.Cluster.Starting():
+		say("%s is starting: ask again in a moment, or ask another node with --address", o.Cluster.NodeID)
 	case !o.Cluster.Founded():
 		say("no cluster yet: a new one begins once as many nodes as their Cluster.BootstrapExpect says reach each other, "+
 			"an existing one admits %s when its leader answers; its log messages say what it waits for", o.Cluster.NodeID)
 	case !o.Cluster.Led():
 		say("no leader: start nodes until %d voters reach each other; nothing can be changed before. Are so many lost for good? docs/disaster-recovery.md", o.Cluster.Quorum)
 	}
+	ofNodes, explained := nodesAttention(o)
+	lines = append(lines, ofNodes...)
 	for _, server := range o.Cluster.Servers {
-		for _, notice := range server.Notices {
-			say("%s: %s", server.ID, notice)
-		}
-		if !server.Healthy && len(server.Notices) == 0 {
-			say("%s is not healthy: look at its log messages, or ask it: honua health gitops --http-address %s", server.ID, server.HTTPAddress)
-		}
-	}
-	for _, server := range o.Cluster.Servers {
-		for _, warning := range server.Warnings {
-			say("%s: %s", server.ID, warning)
-		}
 		if line := backupAttention(server, time.Now()); line != "" {
 			lines = append(lines, line)
 		}
@@ -49,7 +42,13 @@ func attention(o overview) []string {
 	if o.Freeze != nil {
 		say("all environments are paused%s; to continue: honua environment resume --all", pauseText(*o.Freeze))
 	}
-	lines = append(lines, environmentsAttention(o.Environments)...)
+	environments := slices.Clone(o.Environments)
+	for i, e := range environments {
+		if explained[e.Name] && e.Health == "Degraded" {
+			environments[i].Health = "" // its message repeats what the nodes say
+		}
+	}
+	lines = append(lines, environmentsAttention(environments)...)
 	for _, n := range o.Notifications {
 		if line := notificationAttention(n); line != "" {
 			lines = append(lines, line)
@@ -159,7 +158,7 @@ func environmentsAttention(environments []view.Environment) []string {
 		unnamed.Name = whichever
 		if e.CurrentDeployment != nil {
 			d := *e.CurrentDeployment
-			d.ID = "ID"
+			d.ID, d.ErrorMessage = "ID", strings.ReplaceAll(d.ErrorMessage, "environments/"+e.Name+"/", "environments/"+whichever+"/")
 			unnamed.CurrentDeployment = &d
 		}
 		own := environmentAttention(e)
@@ -173,17 +172,10 @@ func environmentsAttention(environments []view.Environment) []string {
 	}
 	lines := make([]string, len(order))
 	for i, line := range order {
-		const limit = 5
-		names := problems[line].environments
-		switch more := len(names) - limit; {
-		case len(names) == 1:
-			lines[i] = problems[line].own
-			continue
-		case more > 1:
-			names = append(names[:limit:limit], fmt.Sprintf("%d more environments", more))
+		lines[i] = problems[line].own
+		if names := problems[line].environments; len(names) > 1 {
+			lines[i] = enumerate(names, "environments") + strings.TrimPrefix(line, whichever)
 		}
-		last := len(names) - 1
-		lines[i] = strings.Join(names[:last], ", ") + " and " + names[last] + strings.TrimPrefix(line, whichever)
 	}
 	return lines
 }
@@ -208,7 +200,7 @@ func environmentAttention(e view.Environment) []string {
 		say("the repository cannot be read: %s; nodes serve what they have and try again: check it and its credentials, on a node: honua config check --git FILE", e.PollError)
 	}
 	if e.Health == "Unhealthy" || e.Health == "Degraded" {
-		say("%s: %s", e.Health, orElse(e.HealthMessage, "honua environment show "+e.Name))
+		say("%s: %s; to see what to correct: honua environment drift %s", e.Health, orElse(e.HealthMessage, "no node says why"), e.Name)
 	}
 	if len(e.KeptPrivate) > 0 {
 		say(`kept private, although the version that came back calls them public: %s; the next deployment decides: commit "access": "private" or "public"`,

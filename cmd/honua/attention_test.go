@@ -17,6 +17,7 @@ func TestAttentionWithoutALeader(t *testing.T) {
 		line, remedies string
 	}{
 		{"before there is a cluster", view.ClusterStatus{NodeID: "node1"}, "NO CLUSTER YET: node1 belongs to none", "as many nodes as their Cluster.BootstrapExpect says"},
+		{"right after a start", view.ClusterStatus{NodeID: "node1", ClusterID: "c1"}, "STARTING: node1", "ask again"},
 		{"a quorum lost", view.ClusterStatus{NodeID: "node1", Quorum: 2, Servers: server}, "NO LEADER: 2 voters have to reach each other", "start nodes until 2 voters reach each other"},
 		{"what a node waits for", view.ClusterStatus{NodeID: "node1", WaitsFor: "it was removed"}, "NO CLUSTER YET", "node1: it was removed"},
 		{

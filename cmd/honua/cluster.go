@@ -122,6 +122,8 @@ const statusTimeout = 2 * time.Second
 
 func leaderLine(w io.Writer, status view.ClusterStatus) {
 	switch {
+	case status.Starting():
+		fmt.Fprintf(w, "STARTING: %s has not read its Raft log yet\n\n", status.NodeID)
 	case !status.Founded():
 		fmt.Fprintf(w, "NO CLUSTER YET: %s belongs to none\n\n", status.NodeID)
 	case !status.Led():

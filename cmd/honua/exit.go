@@ -50,6 +50,7 @@ func exitRows() []exitRow {
 		{client.ErrTimeout, exitTimeout},
 		{context.DeadlineExceeded, exitTimeout},
 		{client.ErrUnreachable, exitError},
+		{client.ErrTrust, exitError},
 		{client.ErrCanceled, exitError},
 		{client.ErrFailed, exitError},
 		{client.ErrGap, exitError},

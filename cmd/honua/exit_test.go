@@ -61,14 +61,14 @@ func TestExitTableIsTotal(t *testing.T) {
 	rows := map[string]bool{"ErrRefused": true}
 	names := map[error]string{
 		client.ErrNoLeader: "ErrNoLeader", client.ErrTimeout: "ErrTimeout", client.ErrUnreachable: "ErrUnreachable",
-		client.ErrCanceled: "ErrCanceled", client.ErrFailed: "ErrFailed", client.ErrGap: "ErrGap", client.ErrConfig: "ErrConfig",
+		client.ErrCanceled: "ErrCanceled", client.ErrFailed: "ErrFailed", client.ErrTrust: "ErrTrust", client.ErrGap: "ErrGap", client.ErrConfig: "ErrConfig",
 		client.ErrUndecided: "ErrUndecided",
 	}
 	for _, row := range exitRows() {
 		rows[names[row.err]] = true
 	}
 	for _, file := range []string{"errors.go", "config.go"} {
-		parsed, err := parser.ParseFile(token.NewFileSet(), "../../internal/client/"+file, nil, 0)
+		parsed, err := parser.ParseFile(token.NewFileSet(), "../../api/client/"+file, nil, 0)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,6 +18,7 @@ import (
 
 func newStatusCommand(s *session) *cobra.Command {
 	var read readFlags
+	var withExitCode bool
 	command := &cobra.Command{
 		Use:     "status",
 		Short:   "One screen: leader, nodes, environments, what awaits approval, what is wrong and what to do",
@@ -31,10 +32,19 @@ func newStatusCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return s.print(o, func(w io.Writer) error { return s.printOverview(w, o) })
+			switch err := s.print(o, func(w io.Writer) error { return s.printOverview(w, o) }); {
+			case err != nil || !withExitCode:
+				return err
+			case !o.Cluster.Led() || o.Stale && !read.stale:
+				return errors.Join(client.ErrNoLeader, errSaid)
+			case len(o.Attention) > 0:
+				return errPending
+			}
+			return nil
 		},
 	}
 	read.register(command.Flags())
+	command.Flags().BoolVar(&withExitCode, "exit-code", false, "exit with 2 if something needs attention, and with 5 if there is no leader")
 	return command
 }
 

@@ -21,7 +21,7 @@ import * as login from './views/login.js';
 import * as missing from './views/missing.js';
 import * as overview from './views/overview.js';
 
-// Each page is a module whose page(parameters, redraw) returns { title, draw(), close?() }. All are loaded at the start,
+// Each page is a module whose page(parameters, redraw, go) returns { title, draw(), close?() }. All are loaded at the start,
 // so that a click needs no file while the connection is lost.
 const pages = [
   [/^\/ui\/$/, overview],
@@ -58,7 +58,7 @@ function open() {
 // pageOf opens a page. An address whose escapes cannot be decoded leads nowhere.
 function pageOf(view, parameters) {
   try {
-    return view.page(parameters.map(decodeURIComponent), changed);
+    return view.page(parameters.map(decodeURIComponent), changed, go);
   } catch (error) {
     if (error instanceof URIError) return missing.page();
     throw error;
@@ -79,7 +79,7 @@ function draw() {
   const waiting = live.ready && known() ? guarded(overview.waitingDecisions) : 0;
   document.title = (waiting > 0 ? `(${waiting}) ` : '') + [guarded(() => current.title), 'Honua'].filter((part) => typeof part === 'string' && part).join(' · ');
   show(app, bar(), h('main.page', { id: 'main', tabindex: '-1' }, content), staleness());
-  guarded(() => tellNews(go));
+  guarded(() => tellNews(go, overview));
   if (live.ready && !performance.getEntriesByName('first-view').length) performance.mark('first-view');
 }
 

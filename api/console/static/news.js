@@ -3,13 +3,12 @@
 import { h } from './dom.js';
 import { live, may } from './live.js';
 import { outside } from './address.js';
-import { broken, decisions } from './views/overview.js';
 import { title } from './parts.js';
 
 let known = null; // what was there before; nobody is told of that
 
 // watched lists what people are told of, by a key that stays the same.
-function watched() {
+function watched({ broken, decisions }) {
   const found = new Map();
   for (const { list } of decisions()) {
     const mine = list.filter((d) => may('approver', d.environment));
@@ -24,12 +23,12 @@ function watched() {
 const wanted = () => 'Notification' in window && Notification.permission === 'granted' && localStorage.getItem('news') === 'on';
 
 // tellNews shows a notification for everything that is new since the last call, if this window is not being looked at.
-export function tellNews(go) {
+export function tellNews(go, overview) {
   if (!live.ready || !wanted()) {
     known = null;
     return;
   }
-  const now = watched();
+  const now = watched(overview);
   for (const [key, { text, path }] of known && document.hidden ? now : []) {
     if (known.has(key)) continue;
     const note = new Notification('Honua', { body: text, tag: key, icon: outside('/ui/static/icon.svg') }); // other tabs replace it, because of its tag

@@ -30,6 +30,9 @@ type ClusterStatus struct {
 // Founded reports whether the node that answered belongs to a cluster, that is, whether it knows any voters.
 func (s ClusterStatus) Founded() bool { return len(s.Servers) > 0 }
 
+// Starting reports whether the node that answered has the data directory of a cluster, and does not know its voters yet.
+func (s ClusterStatus) Starting() bool { return !s.Founded() && s.ClusterID != "" && s.WaitsFor == "" }
+
 // Led reports whether there is a leader with a majority. Without one, nothing can be changed.
 func (s ClusterStatus) Led() bool { return s.LeaderID != "" && s.HasQuorum }
 

@@ -2,9 +2,8 @@ import { h } from '../dom.js';
 import { outside } from '../address.js';
 import { Refused } from '../api.js';
 import { end, live } from '../live.js';
-import { go } from '../app.js';
 
-export function page(_, redraw) {
+export function page(_, redraw, go) {
   const query = new URLSearchParams(location.search);
   const next = /^\/(ui\/|environments\/|(v1\/)?ogc($|[/?]))/.test(query.get('next')) ? query.get('next') : '/ui/';
   let problem = query.get('problem') || live.session?.error || '';

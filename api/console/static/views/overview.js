@@ -1,10 +1,11 @@
 import { h } from '../dom.js';
 import { call } from '../api.js';
 import { changed, live, may } from '../live.js';
-import { badge, cause, causeText, commit, deploymentLink, healthBadge, learn, productionFirst, riskBadge, some, stateBadge, title, waits, when } from '../parts.js';
+import { badge, causeText, commit, deploymentLink, healthBadge, learn, productionFirst, riskBadge, stateBadge, title, waits, when } from '../parts.js';
 import { newsButton } from '../news.js';
-import { activeOf, briefly, nothingNewer, outageText, outages } from '../standing.js';
+import { activeOf, nothingNewer, outageText, outages } from '../standing.js';
 import { gated, given } from './deployment.js';
+import { problems } from './problems.js';
 import { summary } from './plan.js';
 import { count, healthOf, number, riskOf, short, stateOf } from '../text.js';
 
@@ -109,33 +110,10 @@ function decision({ list, rollback }, planned) {
         inAll && h('small', list.map((d, i) => [i ? ', ' : '', h('a', { href: `/ui/deployments/${encodeURIComponent(d.id)}` }, d.environment)]))]];
 }
 
-// attention lists everything in all environments that a person has to decide or look at: outages first, then failures,
+// attention lists everything in all environments that a person has to decide or look at: problems first,
 // then what waits for approval.
 function attention(all) {
-  const items = [];
-  // What is the same in several environments is one entry, so that a lost file does not hide what waits for a decision.
-  const same = new Map();
-  for (const e of all.filter(broken)) {
-    const causes = outages(e).slice(0, 3).map(outageText);
-    const key = [healthOf(e), ...causes].join('\n');
-    if (!same.has(key)) same.set(key, { causes, list: [] });
-    same.get(key).list.push(e);
-  }
-  for (const { causes, list } of same.values()) {
-    items.push([badge(healthOf(list[0])), some(list, link), ': ', causes.length ? causes.map((text, i) => [i ? '; ' : '', cause(text)]) : 'see what the nodes say']);
-  }
-  for (const node of live.status?.servers || []) {
-    if (!node.healthy && !said(node).length) items.push([badge(node.id, 'bad'), h('a', { href: '/ui/cluster' }, 'Cluster'), ': the node does not answer, or is behind']);
-  }
-  for (const e of all) {
-    const d = e.currentDeployment;
-    if (stateOf(d) === 'Failed') items.push([badge('Failed'), deploymentLink(d), ` for ${e.name}: `, cause(d.errorMessage || d.reasonCode)]);
-    if (e.pollError) items.push([badge('Git', 'warn'), link(e), `: ${e.pollError}`]);
-  }
-  items.push(...decisions().map((one, i) => decision(one, i < mostItems)));
-  for (const node of live.status?.servers || []) {
-    for (const notice of said(node).filter((text) => !all.some((e) => broken(e) && text.startsWith(`${e.name}: `)))) items.push([badge(node.id, 'warn'), h('a', { href: '/ui/cluster' }, 'Cluster'), `: ${briefly(notice)}`]);
-  }
+  const items = [...problems(live.status?.servers || [], all, all.filter(broken)), ...decisions().map((one, i) => decision(one, i < mostItems))];
   if (!items.length) return null;
   const entries = (list) => h('ul', list.map((item) => h('li', item[0], h('span', item.slice(1)))));
   return h('section.attention', { 'data-key': 'attention', 'aria-label': 'Needs attention' }, h('h2', 'Needs attention'),
