@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"regexp"
@@ -54,6 +55,24 @@ func TestEachSettingIsChecked(t *testing.T) {
 	} {
 		if err := config.Validate(); !errors.Is(err, ErrConfig) {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestTokensFollowOnlySafeHints(t *testing.T) {
+	source := func(context.Context) (string, error) { return "t", nil }
+	for name, test := range map[string]struct {
+		config Config
+		want   bool
+	}{
+		"no token":                 {Config{}, true},
+		"a token with TLS":         {Config{Token: "t", TLS: &tls.Config{}}, true},
+		"a token in the clear":     {Config{Token: "t"}, false},
+		"a source":                 {Config{TokenSource: source, TLS: &tls.Config{}}, false},
+		"a source, and its leader": {Config{TokenSource: source, Addresses: []string{"leader:7700"}}, true},
+	} {
+		if got := test.config.mayFollow("leader:7700"); got != test.want {
+			t.Errorf("%s: %t", name, got)
 		}
 	}
 }

@@ -1,0 +1,78 @@
+package login_test
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/api/auth/authtest"
+	"github.com/honua-io/honua-gitops/internal/login"
+)
+
+// browse opens a page, after a tab of an earlier sign-in has come back.
+func browse(t *testing.T) func(string) {
+	return func(page string) {
+		parsed, _ := url.Parse(page)
+		for _, address := range []string{parsed.Query().Get("redirect_uri") + "?state=earlier&code=earlier", page} {
+			answer, err := http.Get(address)
+			if err != nil {
+				t.Fatal(err)
+			}
+			answer.Body.Close()
+		}
+	}
+}
+
+func TestASignInOutlivesItsTokenAndAnOutageButNotABlock(t *testing.T) {
+	product := authtest.Products()["Entra ID"]
+	var ago atomic.Int64
+	ago.Store(int64(2 * product.Life))
+	issuer := authtest.New(t, product, func() time.Time { return time.Now().Add(-time.Duration(ago.Load())) })
+	session, err := (&login.Client{Issuer: issuer.URL, ID: authtest.CLIClientID, Claims: []string{"email"}}).WithBrowser(t.Context(), 0, browse(t))
+	if err != nil || !session.Expired() || strings.Contains(session.Token, "~") {
+		t.Fatalf("%+v, %v", session, err)
+	}
+	ago.Store(0)
+	issuer.Alter(func(map[string]any) int { return http.StatusBadGateway })
+	if err := session.Renew(t.Context()); err == nil || errors.Is(err, login.ErrEnded) {
+		t.Errorf("during an outage: %v", err)
+	}
+	issuer.Alter(nil)
+	if err := session.Renew(t.Context()); err != nil || session.Due() {
+		t.Errorf("after the outage: until %s, %v", session.Expires, err)
+	}
+	issuer.Block()
+	for range 2 {
+		if err := session.Renew(t.Context()); !errors.Is(err, login.ErrEnded) || !session.Expired() {
+			t.Errorf("blocked: %v", err)
+		}
+	}
+	if asked, _ := issuer.Renewed(); asked != 3 {
+		t.Errorf("the issuer was asked %d times", asked)
+	}
+}
+
+func TestASignInThatCannotWorkSaysWhy(t *testing.T) {
+	issuer := authtest.New(t, authtest.Products()["Keycloak"], time.Now)
+	odd := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `{"issuer": "http://%s", "authorization_endpoint": "ftp://%[1]s"}`, r.Host)
+	}))
+	defer odd.Close()
+	for want, c := range map[string]login.Client{
+		"Auth.Oidc.Scopes": {Issuer: issuer.URL, Scopes: []string{"groups"}},
+		"calls itself":     {Issuer: issuer.URL + "/"},
+		"not an https URL": {Issuer: strings.Replace(odd.URL, "http", "ftp", 1)},
+		`endpoint "ftp`:    {Issuer: odd.URL},
+		"invalid_client":   {Issuer: issuer.URL, ID: "unknown"},
+	} {
+		if _, err := c.WithBrowser(t.Context(), 0, browse(t)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+}
