@@ -12,7 +12,7 @@ Look at a cluster:        honua status
 Make a repository:        honua init my-config
 Publish a file:           honua layer add FILE
 
-Exit codes: 0 done, 1 error, 2 changes or approval pending (with --exit-code), 3 timed out,
+Exit codes: 0 done, 1 error, 2 changes, approval or attention needed (with --exit-code), 3 timed out,
 4 denied, 5 no leader, 6 outcome unknown (the error names the request id to repeat it with).`
 
 // newRootCommand returns the root command with all others.

@@ -20,6 +20,11 @@ export const needsCommit = (d) => Boolean(d) && !(d.stateHistory || []).some((t)
 // final is the same for a held content, whose deployment may not be known any more.
 export const final = (hold) => { const d = live.deployments.get(hold.deploymentId); return d ? needsCommit(d) : !holds[hold.reason]; };
 
+// gated reports whether the rollback away from a deployment waits for approval.
+export const gated = (d) => (d.approvalReasons || []).includes('rollback');
+
+export const given = (d) => `${(d.approvals || []).length} of ${d.requiredApprovers || 1}`;
+
 // onItsWay lists the deployments of an environment that wait or are being applied.
 export const onItsWay = (name) => [...live.deployments.values()].filter((d) => d.environment === name && ['AwaitingApproval', 'Pending', 'Applying'].includes(stateOf(d)));
 
@@ -86,7 +91,7 @@ export function outages(e) {
   let more = 0;
   for (const part of (e.healthMessage || '').split(/; (?=node \S+:? )/)) {
     const [, node, text] = part.match(/^node (\S+?):? (.*)$/s) || [null, '', part];
-    for (const one of text.split(/; (?=layer |and \d+ more$)/)) {
+    for (const one of text.split(/; (?=layer |data: |and \d+ more$)/)) {
       const rest = one.match(/^and (\d+) more$/);
       const [, layer, why] = one.match(/^layer (.+?): (.*)$/s) || [null, '', one];
       if (rest) more = Math.max(more, Number(rest[1]));

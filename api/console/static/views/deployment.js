@@ -4,7 +4,7 @@ import { call } from '../api.js';
 import { live } from '../live.js';
 import { action, badge, cause, commit, facts, failed, learn, loaded, newest, paused, perNode, productionFirst, riskBadge, section, stamp, stateBadge, table, title, waits, when } from '../parts.js';
 import { begins, cancel, earlier, entry, scheduled } from '../scheduled.js';
-import { needsCommit } from '../standing.js';
+import { gated, given, needsCommit } from '../standing.js';
 import { told } from './audit.js';
 import { beforeApproval, planKey } from './gate.js';
 import { Maps } from './maps.js';
@@ -87,11 +87,6 @@ function details(d) {
 }
 
 const tones = { AwaitingApproval: 'wait', Pending: 'wait', Applying: 'busy', Completed: 'good', Failed: 'bad', RolledBack: 'warn' };
-
-// gated reports whether the rollback away from a deployment waits for approval.
-export const gated = (d) => (d.approvalReasons || []).includes('rollback');
-
-export const given = (d) => `${(d.approvals || []).length} of ${d.requiredApprovers || 1}`;
 
 // sentence describes the state of a deployment.
 function sentence(d) {
