@@ -111,13 +111,14 @@ func appendParents(parents, level []box32) []box32 {
 	return parents
 }
 
-// search calls found with each item whose exact box intersects the area, in any order.
-func (t *tree) search(area box, found func(item uint32)) {
+// search calls found with each item whose exact box intersects the area, in any order. If inside is set, the box is
+// wholly in the area.
+func (t *tree) search(area box, found func(item uint32, inside bool)) {
 	top := len(t.levels) - 1
 	t.searchNode(top, 0, area, found)
 }
 
-func (t *tree) searchNode(level, from int, area box, found func(item uint32)) {
+func (t *tree) searchNode(level, from int, area box, found func(item uint32, inside bool)) {
 	boxes := t.levels[level]
 	for at := from; at < min(from+fanout, len(boxes)); at++ {
 		switch b := boxes[at].wide(); {
@@ -125,12 +126,12 @@ func (t *tree) searchNode(level, from int, area box, found func(item uint32)) {
 		case b.inside(area):
 			below := level * fanoutBits
 			for _, item := range t.items[at<<below : min((at+1)<<below, len(t.items))] {
-				found(item)
+				found(item, true)
 			}
 		case level > 0:
 			t.searchNode(level-1, at*fanout, area, found)
 		case t.exact(t.items[at]).meets(area):
-			found(t.items[at])
+			found(t.items[at], false)
 		}
 	}
 }

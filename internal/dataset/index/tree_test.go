@@ -41,7 +41,7 @@ func TestTreeFindsWhatAScanFinds(t *testing.T) {
 					want = append(want, uint32(i))
 				}
 			}
-			index.tree.search(area, func(item uint32) { got = append(got, item) })
+			index.tree.search(area, func(item uint32, _ bool) { got = append(got, item) })
 			slices.Sort(got)
 			if !slices.Equal(got, want) {
 				t.Fatalf("n=%d: found %d, want %d", n, len(got), len(want))

@@ -43,19 +43,25 @@ func (x *Index) view(layer *catalog.Layer, crs registry.CRS) (view, error) {
 
 // append adds one feature as a GeoJSON Feature.
 func (v *view) append(out []byte, index int) []byte {
-	out = append(out, `{"type":"Feature"`...)
+	e := v.data.entry(index)
+	record := v.data.part(e.offset, e.id+e.geometry+e.properties)
+	id, geometry, properties := record[:e.id], record[e.id:e.id+e.geometry], record[e.id+e.geometry:]
 	var scratch [20]byte
-	if id := v.ids.At(index, scratch[:]); len(id) > 0 {
+	if v.ids.column != "" || !v.ids.Unique() {
+		id = v.ids.At(index, scratch[:])
+	}
+	out = append(out, `{"type":"Feature"`...)
+	if len(id) > 0 {
 		out = append(out, `,"id":`...)
 		out = append(out, id...)
 	}
 	out = append(out, `,"geometry":`...)
-	out = v.appendGeometry(out, v.data.Geometry(index))
+	out = v.appendGeometry(out, geometry)
 	out = append(out, `,"properties":`...)
 	if v.whole {
-		out = rawjson.AppendOrNull(out, v.data.Properties(index))
+		out = rawjson.AppendOrNull(out, properties)
 	} else {
-		out = v.appendProperties(out, v.data.Properties(index))
+		out = v.appendProperties(out, properties)
 	}
 	return append(out, '}')
 }

@@ -4,8 +4,10 @@ package rawjson
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"iter"
+	"math/bits"
 )
 
 // Skip returns the index after the value that begins at i.
@@ -23,12 +25,26 @@ func Skip(b []byte, i int) int {
 }
 
 func skipString(b []byte, i int) int {
-	for i++; b[i] != '"'; i++ {
-		if b[i] == '\\' {
-			i++
-		}
+	for i = special(b, i+1); b[i] != '"'; {
+		i = special(b, i+2)
 	}
 	return i + 1
+}
+
+// special returns the index of the next quote or backslash. Filters spend most of their time here, so it looks at eight
+// bytes at a time: subtracting 1 from each sets the highest bit of the first one that is 0.
+func special(b []byte, i int) int {
+	const ones, highest = 0x01010101_01010101, 0x80808080_80808080
+	for ; i+8 <= len(b); i += 8 {
+		word := binary.LittleEndian.Uint64(b[i:])
+		if found := (((word ^ ones*'"') - ones) | ((word ^ ones*'\\') - ones)) &^ word & highest; found != 0 {
+			return i + bits.TrailingZeros64(found)/8
+		}
+	}
+	for b[i] != '"' && b[i] != '\\' {
+		i++
+	}
+	return i
 }
 
 func skipNested(b []byte, i int) int {
@@ -56,14 +72,23 @@ func Members(object []byte) iter.Seq2[[]byte, []byte] {
 			return
 		}
 		for i := 1; i < len(object); i++ {
-			keyEnd := skipString(object, i)
+			key, keyEnd := keyAt(object, i)
 			valueEnd := Skip(object, keyEnd+1)
-			if !yield(Text(object[i:keyEnd]), object[keyEnd+1:valueEnd]) {
+			if !yield(key, object[keyEnd+1:valueEnd]) {
 				return
 			}
 			i = valueEnd
 		}
 	}
+}
+
+// keyAt returns the content of the string that begins at i, and the index after it.
+func keyAt(b []byte, i int) (key []byte, end int) {
+	if end = special(b, i+1); b[end] == '"' {
+		return b[i+1 : end], end + 1
+	}
+	end = skipString(b, i)
+	return Text(b[i:end]), end
 }
 
 // Elements yields the values of an array. For any other value it yields nothing.
@@ -123,9 +148,13 @@ func AppendOrNull(out, value []byte) []byte {
 
 // Member returns a property's value, or nil if the object has no such property.
 func Member(object []byte, name string) []byte {
-	for key, value := range Members(object) {
-		if string(key) == name {
-			return value
+	if len(object) <= len("{}") || object[0] != '{' {
+		return nil
+	}
+	for i := 1; i < len(object); i++ {
+		key, colon := keyAt(object, i)
+		if i = Skip(object, colon+1); string(key) == name {
+			return object[colon+1 : i]
 		}
 	}
 	return nil
