@@ -1,0 +1,47 @@
+package leader
+
+import (
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+// I12: the fourth format gives no other digest to a version that is active or held. New versions get the new rules.
+func TestDigestsSurviveTheFourthFormat(t *testing.T) {
+	const name = "environments/common/data/a.geojson"
+	const named = `{"services":[],"dataSources":[{"id":"d","type":"GeoJSON","path":"data/a.geojson"}]}`
+	withData := func(metadata string) *gitsync.Reading {
+		r := readingOf(metadata, "")
+		r.Files = append(r.Files, gitsync.File{Path: name, Content: []byte("{}"), SHA256: bundle.Digest([]byte("{}")), Size: 2})
+		return r
+	}
+	unread := func(metadata string) *gitsync.Reading {
+		r := readingOf(metadata, "")
+		r.Unread = []string{name}
+		return r
+	}
+	unnamed := []catalog.File{{Path: name, Content: []byte("{}")}}
+	for _, c := range []struct {
+		metadata string
+		read     func(string) *gitsync.Reading
+		next     catalog.Dialect
+	}{{named, withData, catalog.WithAccess}, {emptyCatalog, unread, catalog.Strict}} {
+		old := prepare("prod", "main", baseline{dialect: catalog.WithData}, withData(c.metadata)).Digest
+		for _, b := range []baseline{{digest: old}, {digest: "other", inUse: func(digest string) bool { return digest == old }}} {
+			b.dialect, b.unnamed = catalog.WithAccess, unnamed
+			if got := prepare("prod", "main", b, c.read(c.metadata)); got.Digest != old || len(got.Problems) > 0 {
+				t.Errorf("%s: the digest changes; %v", c.metadata, got.Problems)
+			}
+			next, err := content.Decode(prepare("prod", "main", b, c.read(c.metadata+"\n")).Encoded)
+			if err != nil || next.Dialect != c.next || len(next.Files) != 1 {
+				t.Errorf("%s: the next version has dialect %d and %d files; %v", c.metadata, next.Dialect, len(next.Files), err)
+			}
+			if prepare("prod", "main", b, readingOf(c.metadata, "")).Digest == old {
+				t.Errorf("%s: a deleted file stays", c.metadata)
+			}
+		}
+	}
+}

@@ -1,0 +1,26 @@
+package leader
+
+import (
+	"testing"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// A poll that ends while the one before it is on its way into the log is recorded too. Somebody may wait for it.
+func TestNewerPollIsRecordedToo(t *testing.T) {
+	recorded := func(p Poll) *pb.Payload {
+		return &pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: &pb.ObservePoll{Branch: p.Branch, Generation: p.Generation, NextPollMs: p.NextPoll}}}
+	}
+	older := Poll{Branch: "main", Generation: 1, NextPoll: 10}
+	for _, newer := range []Poll{{Branch: "main", Generation: 2, NextPoll: 10}, {Branch: "main", Generation: 1, NextPoll: 20}} {
+		p := NewPlanner()
+		p.Polled(older, nil)
+		p.Polled(newer, nil)
+		if p.Executed(recorded(older)); p.polls["main"] != newer {
+			t.Errorf("%+v is lost", newer)
+		}
+		if p.Executed(recorded(newer)); len(p.polls) != 0 {
+			t.Errorf("%+v is recorded again", newer)
+		}
+	}
+}
