@@ -40,6 +40,7 @@ func measurements() []measurement {
 		{"parcels", "ten changed parcels in a file of 95 MB: sync to served beside ogr2ogr, memory, log and elections; GDAL needed", 20, parcels},
 		{"parcels10", "ten such files: memory, restart, and the backup and restore of 2 GB; 20 GB of disk needed", 1, manyParcels},
 		{"compare", "the differences of 1,000,000 features without ids, also on one point", 3, comparison},
+		{"nightly", "a new leader's first deployment after 1,000 versions of 15 MB, beside one version, from a server with filters", 3, nightly},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
 		{"restart", "stop of everything, and of one node, to ready", 10, restart},
 		{"features", "OGC API Features from a GeoJSON file with 8 connections", 5, features},
@@ -63,6 +64,8 @@ type bench struct {
 	importMegabytes int
 	// parcelMegabytes is the size of a file of parcels.
 	parcelMegabytes int
+	// versions is the number of nightly commits.
+	versions int
 	// program is the honua binary.
 	program string
 	// scratch is a temporary folder for this measurement.
@@ -104,6 +107,7 @@ func measure(ctx context.Context, args []string) error {
 	environments := flags.Int("environments", 500, "history: how many environments, with 200 deployments each")
 	importMegabytes := flags.Int("import-mb", 100, "import: the size of each file")
 	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10: the size of each file")
+	versions := flags.Int("versions", 1000, "nightly: how many versions of the file")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
 	if err := flags.Parse(args); err != nil {
@@ -142,6 +146,7 @@ func measure(ctx context.Context, args []string) error {
 		b := &bench{report: report, rounds: m.rounds, environments: *environments, program: *program, scratch: filepath.Join(scratch, m.name)}
 		b.importMegabytes = *importMegabytes
 		b.parcelMegabytes = *parcelMegabytes
+		b.versions = *versions
 		if *rounds > 0 {
 			b.rounds = *rounds
 		}

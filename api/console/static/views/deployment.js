@@ -80,7 +80,7 @@ function details(d) {
   const begun = d.stateHistory?.findLast((t) => t.to === 'DEPLOYMENT_STATE_APPLYING' && t.from !== t.to)?.at;
   const completed = d.stateHistory?.findLast((t) => t.to === 'DEPLOYMENT_STATE_COMPLETED' && t.from !== t.to)?.at;
   return section('Details', facts([
-    ['State', h('code', stateOf(d))], ['Commit', commit(d.commit)], ['Begun', begun && stamp(begun)], ['Deployed in', completed && begun <= completed && duration(begun, completed)],
+    ['State', h('code', stateOf(d))], ['Commit', commit(d.commit)], ['Tag', d.tag], ['Begun', begun && stamp(begun)], ['Deployed in', completed && begun <= completed && duration(begun, completed)],
     ['Served for', completed && last('ROLLED_BACK') > completed && duration(completed, last('ROLLED_BACK'))],
     ['Found by', by(d.initiatedBy)], ['Id', h('code', d.id)], ['Replaced by', d.supersededBy && link(d.supersededBy)], ['Rolled back to', d.rolledBackTo && link(d.rolledBackTo)],
   ]));
