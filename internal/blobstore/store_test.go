@@ -174,3 +174,17 @@ func TestOtherFilesAreNeitherDeletedNorHandedOut(t *testing.T) {
 	}
 	onDisk(t, s, "cities")
 }
+
+func TestUnreadableFileStaysUntilNobodyWantsIt(t *testing.T) {
+	s, hash := open(t, Config{}), hashOf("roads")
+	must(t, os.Mkdir(s.Path(hash), 0o700)) // it can be opened, and not read
+	if err := s.Verify(hash); !errors.Is(err, ErrDamaged) || s.Has(hash) {
+		t.Error(err)
+	}
+	for _, wanted := range []bool{true, false} {
+		must(t, s.Prune(func(string) bool { return wanted }))
+		if _, err := os.Stat(s.Path(hash)); (err == nil) != wanted {
+			t.Errorf("wanted %t: %v", wanted, err)
+		}
+	}
+}
