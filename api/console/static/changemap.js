@@ -9,7 +9,7 @@ import { HonuaMap, around, boxOf, boxesOf, lines, prepare } from './map.js';
  * @typedef {{ distance: number, reshaped?: boolean, areas?: number[], lengths?: number[] }} Movement
  * @typedef {Feature & { change: Kind, before?: Feature, columns?: string[], movement?: Movement }} Difference
  * @typedef {{ kind: string, rings: number[][][] }} Shape
- * @typedef {Partial<Difference> & { shapes: Shape[], was?: Shape[] }} Drawn
+ * @typedef {Partial<Difference> & { shapes: Shape[], was?: Shape[], cut?: boolean, square?: number[][] }} Drawn
  */
 
 const TINY = 24; // pixels below which a line or an area gets the sign of a point
@@ -40,12 +40,13 @@ export class ChangeMap extends HonuaMap {
   }
 
   /**
-   * describe marks only the values that count as changed: not those of a new column, for example.
-   * @param {{ feature: Difference, layer: object }} chosen
+   * describe has the name and the marked values of the feature's row in the table.
+   * @param {{ feature: Difference, layer: { caption: (feature: Difference) => { name: string, columns: string[] } } }} chosen
    */
   describe({ feature, layer }) {
-    const changed = Object.fromEntries((feature.columns || []).map((name) => [name, feature.before?.properties?.[name]]));
-    super.describe({ feature: { ...feature, before: { properties: { ...feature.properties, ...changed } } }, layer });
+    const { name, columns } = layer.caption(feature);
+    const changed = Object.fromEntries(columns.map((column) => [column, feature.before?.properties?.[column]]));
+    super.describe({ feature: { ...feature, id: name, before: { properties: { ...feature.properties, ...changed } } }, layer: {} });
   }
 
   /**
@@ -57,7 +58,7 @@ export class ChangeMap extends HonuaMap {
    */
   drawFeature(g, feature, copy, line, fill) {
     if (!feature.change) {
-      this.trace(g, feature.shapes, copy, line, this.zoom > 14 ? 0.6 : 0.3, this.zoom > 14 ? 1.5 : 1);
+      this.drawContext(g, feature, copy, line);
       return;
     }
     const colour = this.colour(lines[feature.change]);
@@ -65,6 +66,7 @@ export class ChangeMap extends HonuaMap {
     const chosen = feature === this.chosen;
     const few = !this.many?.has(feature.change);
     if (chosen) this.trace(g, shapes, copy, this.colour('--map-chosen'), 0.25, 12);
+    else if (few && feature.change === 'added') this.trace(g, shapes, copy, colour, 0.3, 7); // the parts of a split line lie below it
     super.drawFeature(g, { ...feature, shapes, was: null }, copy, colour, chosen ? 'transparent' : fill);
     if (!shapes.length || !few && !chosen && this.zoom < 16) return;
     if (feature.was) this.drawBefore(g, feature, copy);
@@ -72,6 +74,26 @@ export class ChangeMap extends HonuaMap {
     if (shapes[0].kind !== 'point' && Math.max(right - left, bottom - top) * this.scale < TINY) {
       super.drawFeature(g, { change: feature.change, shapes: [{ kind: 'point', rings: [[[(left + right) / 2, (top + bottom) / 2]]] }] }, copy, colour, fill);
     }
+  }
+
+  /**
+   * drawContext draws a feature of the surroundings, without the edges that a tile has cut into it.
+   * @param {CanvasRenderingContext2D} g
+   * @param {Drawn} feature
+   * @param {number} copy
+   * @param {string} colour
+   */
+  drawContext(g, feature, copy, colour) {
+    g.save();
+    if (feature.cut && feature.square) {
+      const [[left, top], [right, bottom]] = feature.square.map(([x, y]) => this.screen([x + copy, y]));
+      g.beginPath();
+      g.rect(left, top, right - left, bottom - top);
+      g.clip();
+    }
+    const close = this.zoom > 15.5;
+    this.trace(g, feature.shapes, copy, colour, close ? 0.7 : 0.4, close ? 1.5 : 1);
+    g.restore();
   }
 
   /**

@@ -49,13 +49,14 @@ export class Differences {
     addEventListener('keydown', (event) => this.pressed(event), { signal: this.listening.signal });
   }
 
-  /** open makes the map, once its place is on the page. */
+  /** open makes the map, once its place is on the page, and again if that place was replaced. */
   open() {
     const root = document.getElementById('map-changes');
-    if (!root || this.map) return;
+    if (!root || this.map?.root === root) return;
+    this.map?.destroy();
     const { layer, others, changes, baseMap } = this.options;
     const selection = new URLSearchParams({ edited: 'true', column: this.column });
-    const own = { ...layer, changes: `${changes}&${selection}`, heard: this.heard.bind(this), failed: this.failed.bind(this) };
+    const own = { ...layer, changes: `${changes}&${selection}`, heard: this.heard.bind(this), failed: this.failed.bind(this), caption: this.caption.bind(this) };
     const settings = { layers: [own], context: [...others, layer], baseMap, filter: '', label: 'What changes in this layer' };
     this.map = Object.assign(new ChangeMap(root, settings), { hidden: this.hidden });
   }
@@ -126,7 +127,7 @@ export class Differences {
   narrow(column) {
     this.map?.destroy();
     this.column = column;
-    this.map = this.current = null;
+    this.current = null;
     this.page = { ...this.page, features: [], note: 'Comparing the features …' };
     this.options.redraw();
   }
@@ -159,7 +160,7 @@ export class Differences {
     return [
       present.map((kind) => h('label', { 'data-key': kind },
         h('input', { type: 'checkbox', checked: !this.hidden.has(kind), onchange: () => this.toggle(kind) }), sign(kind, `${number(total(kind))} ${kind}`))),
-      h('small.soft', total('moved') > 0 && 'Dashed: before. ', 'Grey: around them. ', rewritten),
+      h('small.soft', total('moved') > 0 && 'Dashed: before. ', 'Grey: surroundings. ', rewritten),
     ];
   }
 
@@ -179,13 +180,23 @@ export class Differences {
       counts.map(([name, count]) => h('option', { value: name, selected: name === this.column }, `${name} (${number(count)})`))));
   }
 
+  /**
+   * caption returns the name of a feature, and those of its changed columns that the person is looking for.
+   * @param {Difference} f
+   */
+  caption(f) {
+    return {
+      name: written(f.properties?.[this.page?.nameColumn || ''] || (f.id ?? 'without an id')),
+      columns: (f.columns || []).filter((name) => (this.column ? name === this.column : !this.page?.rewritten?.includes(name))),
+    };
+  }
+
   /** @param {Difference} f */
   row(f) {
-    const names = (f.columns || []).filter((name) => (this.column ? name === this.column : !this.page?.rewritten?.includes(name)));
-    const name = f.properties?.[this.page?.nameColumn || ''] || (f.id ?? 'without an id');
+    const { name, columns: names } = this.caption(f);
     return h('tr', { 'aria-current': f === this.current && 'true', onclick: () => this.go(f) },
       h('td', sign(f.change, f.change)),
-      h('td', h('button.quiet', { type: 'button', title: 'Show it on the map' }, written(name))),
+      h('td', h('button.quiet', { type: 'button', title: 'Show it on the map' }, name)),
       h('td', f.change === 'moved' && h('span', movement(f), names.length > 0 && '; '),
         names.slice(0, VALUES).map((column, i) => [
           i ? '; ' : '', h('span.soft', column), ' ', h('del', written(f.before?.properties?.[column])), ' → ', h('ins', written(f.properties?.[column])),

@@ -2597,7 +2597,7 @@ type DataChange struct {
 	// Those of moved that move by a tenth of the extent's diagonal or more, and the median of their ways in metres.
 	Displaced uint64  `protobuf:"varint,19,opt,name=displaced,proto3" json:"displaced,omitempty"`
 	Distance  float64 `protobuf:"fixed64,20,opt,name=distance,proto3" json:"distance,omitempty"`
-	// Those of moved that keep none of their values.
+	// Those of moved that get mostly other values.
 	Replaced uint64 `protobuf:"varint,21,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	// The new file says of itself that features are missing.
 	Incomplete    bool `protobuf:"varint,22,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
