@@ -45,10 +45,8 @@ func (r *Replicator) Report(ctx context.Context) error {
 			m.Missing = append(m.Missing, f.SHA256)
 		}
 	}
-	if reported() == 0 {
-		return nil
-	}
-	if err := r.blobs.Sync(); err != nil {
+	// Also without news: a read of Git may have replaced a damaged file of which this node is a holder already.
+	if err := r.blobs.Sync(); err != nil || reported() == 0 {
 		return err
 	}
 	return r.config.Cluster.Propose(ctx, &pb.Payload{Command: &pb.Payload_RecordData{RecordData: m}})
