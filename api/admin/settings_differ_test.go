@@ -78,9 +78,14 @@ func TestDifferingSettingsLookAtEveryField(t *testing.T) {
 	for i := range fields.Len() {
 		file := whole()
 		message := file.ProtoReflect()
-		if fields.Get(i).Kind() == protoreflect.BoolKind {
-			message.Set(fields.Get(i), protoreflect.ValueOfBool(true))
-		} else {
+		switch field := fields.Get(i); {
+		case field.Kind() == protoreflect.BoolKind:
+			message.Set(field, protoreflect.ValueOfBool(true))
+		case !message.Has(field) && field.Kind() == protoreflect.StringKind:
+			message.Set(field, protoreflect.ValueOfString("other"))
+		case !message.Has(field) && field.Kind() == protoreflect.Int64Kind:
+			message.Set(field, protoreflect.ValueOfInt64(1))
+		default:
 			message.Clear(fields.Get(i))
 		}
 		if len(DifferingSettings(state, file)) == 0 {

@@ -72,8 +72,10 @@ type Config struct {
 	Warnings func() []string
 	// RemovedData returns where this node still has data files that were removed; optional.
 	RemovedData func() []string
-	Now         func() time.Time
-	Logger      *slog.Logger
+	// FreeBytes returns the free space on the disk of the data directory; optional.
+	FreeBytes func() int64
+	Now       func() time.Time
+	Logger    *slog.Logger
 	// Tracer makes the spans of what is done for a commit; nil makes none.
 	Tracer trace.Tracer
 	// IdentifiesReaders means that people can sign in to read private layers. Otherwise the node rejects such layers.

@@ -2,6 +2,7 @@ package acceptance
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -130,5 +131,27 @@ func TestTagsOfASubFolder(t *testing.T) {
 	}
 	if plan := c.CLI("plan", filepath.Join(c.Repo.Dir, "maps"), "--from", ten, "--to", moved, "-e", development).Expect(t, 0).Out; !strings.Contains(plan, "Layer: trails") {
 		t.Errorf("the plan of a new folder:\n%s", plan)
+	}
+}
+
+// A leader that cannot write its mirror hands over, and the commit is deployed. The nodes share one disk, so this needs
+// 1 GiB of free space there.
+func TestLeaderThatCannotFetchHandsOver(t *testing.T) {
+	t.Parallel()
+	c := harness.Start(t, harness.Options{
+		RepositoryOf: func(dir string) string { return gitserver.New(t, filepath.Dir(dir)).URL + "/" + filepath.Base(dir) },
+	})
+	c.AwaitSettled(development)
+	leader := c.Leader()
+	mirror := filepath.Join(leader.Dir, "cluster", "mirror")
+	if err := os.RemoveAll(mirror); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(mirror, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c.AwaitServed(development, c.Repo.AddLayer(development, "lakes"))
+	if !strings.Contains(leader.Log(), "hands the leadership over") {
+		t.Errorf("%s does not say why it has stopped leading", leader.ID)
 	}
 }
