@@ -88,6 +88,11 @@ func (p *DeploymentPolicy) describe(t *table) {
 		var gate DeploymentPolicy
 		rule(t, "Environment", plain(), &gate, "Deployments wait until this environment has served the same commit.")
 		rule(t, "HealthyFor", span(), &gate, "That environment must have been healthy for this time since then.")
+		var feeds []string
+		list(t, "Feeds", plain(), &feeds, "Layers that change more often than that, and pass although they were replaced.")
+		if len(feeds) > 0 {
+			gate.set("feeds", feeds)
+		}
 		if gate != nil {
 			p.set(policyAfter, gate)
 		}
