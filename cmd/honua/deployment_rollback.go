@@ -27,11 +27,11 @@ deployed again until somebody retries the deployment, or uses --lift-hold.`,
 		Example: `  honua deployment rollback -e production --dry-run
   honua deployment rollback -e production --reason "tiles are empty"
   honua deployment rollback -e production --to production-20261120-091500 --reason "tiles are empty"`,
-		Args: cobra.NoArgs,
-		PreRun: func(cmd *cobra.Command, _ []string) {
+		Args: func(cmd *cobra.Command, args []string) error {
 			if !dryRun {
 				required(cmd, "reason")
 			}
+			return cobra.NoArgs(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dryRun {

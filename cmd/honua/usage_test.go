@@ -9,7 +9,7 @@ import (
 func TestWrongCommandLines(t *testing.T) {
 	for line, want := range map[string]string{
 		"init":                            "an argument is missing\nUsage: honua init DIR [flags]",
-		"deployment approve a b":          "wrong number of arguments: a b\nUsage: honua deployment approve ID [flags]",
+		"deployment approve a b":          "wrong number of arguments: a b\nUsage: honua deployment approve ID | -e ENVIRONMENT [flags]",
 		"status now":                      "wrong number of arguments: now\nUsage: honua status [flags]",
 		"statsu":                          `unknown command "statsu" for "honua"; did you mean status?`,
 		"deployment aprove a":             `unknown command "aprove" for "honua deployment"; did you mean approve?`,
