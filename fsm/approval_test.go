@@ -436,3 +436,18 @@ func TestApprovalsFromBeforeARollback(t *testing.T) {
 		}
 	}
 }
+
+// Whoever repeats an approval must not take a deployment for served that was rolled back since.
+func TestRepeatedApprovalOfWhatWasRolledBack(t *testing.T) {
+	l := newLab(t, environment("production", approvers(1)))
+	var id string
+	for _, commit := range []string{"c1", "c2"} {
+		id = l.commit("production", commit)
+		l.ok(l.approve("bea", id))
+		l.run("production", id)
+	}
+	l.ok(l.approve("bea", id))
+	l.ok(l.rollback("production", ""))
+	l.run("production", "")
+	l.refused(l.approve("bea", id), fsm.ClassPrecondition, "wrong_state")
+}

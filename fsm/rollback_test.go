@@ -383,3 +383,20 @@ func TestRollbackPastForgottenDeployments(t *testing.T) {
 	}
 	l.refused(l.rollback("production", ""), fsm.ClassPrecondition, "no_target")
 }
+
+// I7: a second rollback goes further back, also if the holds were lifted and the first one passed over a version.
+func TestRollbackNeverProposesWhatWasRolledBack(t *testing.T) {
+	l := newLab(t)
+	l.raise(fsm.FourthFormat)
+	oldest, good, passedOver := l.deploy("production", "c1"), l.deploy("production", "c2"), l.deploy("production", "c3")
+	l.deploy("production", "c4")
+	l.ok(l.rollback("production", good))
+	l.run("production", "")
+	l.ok(l.ask("admin", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	if target := l.ok(l.rollback("production", "")).Message; target != oldest {
+		t.Errorf("it goes to %s, want %s", target, oldest)
+	}
+	l.run("production", "")
+	l.refused(l.rollback("production", ""), fsm.ClassPrecondition, "no_target")
+	l.ok(l.rollback("production", passedOver))
+}

@@ -66,7 +66,7 @@ func TestPlanLeavesADayToGoBack(t *testing.T) {
 	const last = 5000
 	for i, id := range []string{"a", "b", "c"} {
 		r.says(id, 2)
-		r.in.Peers[id].Status.StartedMs = last - int64(i)
+		r.in.Peers[id].Status.StartedMs = last - int64(1-i%2) // the one in the middle
 	}
 	raises := func() bool {
 		for _, p := range r.plan().Proposals {

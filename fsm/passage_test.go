@@ -1,0 +1,301 @@
+package fsm_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// layered is a cluster of the fourth format in which production waits for staging for an hour. A version is written like
+// "roads:d1:x1 wells:d1:y1", with the definition and the data of each layer.
+type layered struct {
+	*pair
+	commits int
+}
+
+const (
+	firstLayers = "roads:d1:x1 wells:d1:y1"
+	mistake     = "roads:d1:x2 wells:d1:y1"
+	correction  = "roads:d1:x3 wells:d1:y1"
+)
+
+func newLayered(t *testing.T, alter ...func(*pb.PolicyValue)) *layered {
+	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
+	l.raise(fsm.FourthFormat)
+	production := gatedBy("staging")
+	for _, f := range alter {
+		f(production.GetPolicy())
+	}
+	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(production, environment("staging", plainPolicy()))}))
+	g := &layered{pair: &pair{l}}
+	id := g.both(firstLayers)
+	overridden(l, id)
+	l.run("production", id)
+	return g
+}
+
+func withApproval(p *pb.PolicyValue) { p.RequiresApproval = true }
+
+// record does what a leader does for a commit, and returns its deployments; "" where it has nothing new.
+func (g *layered) record(inProduction, inStaging string) (production, staging string) {
+	g.t.Helper()
+	g.advance(second)
+	g.commits++
+	poll := &pb.ObservePoll{Branch: "main", Head: fmt.Sprint("c", g.commits)}
+	create := func(name, layers string) (id string) {
+		digest := g.upload(name + layers)
+		poll.Findings = append(poll.Findings, &pb.PollFinding{Environment: name, Commit: poll.GetHead(), Digest: digest})
+		if env := g.env(name); digest != env.LatestDigest && digest != env.Base().Digest {
+			id = g.ok(g.lead(g.creation(name, poll.GetHead(), name+layers))).DeploymentID
+		}
+		for i, layer := range strings.Fields(layers) {
+			if parts := strings.Split(layer, ":"); g.state.Manifest(name, digest) == nil {
+				g.ok(g.lead(&pb.StoreManifest{
+					Environment: name, Digest: digest, Offset: uint32(i), Total: uint32(len(strings.Fields(layers))),
+					Components: []*pb.ComponentValue{{Name: parts[0], Definition: parts[0] + parts[1], Data: parts[2]}},
+				}))
+			}
+		}
+		return id
+	}
+	production, staging = create("production", inProduction), create("staging", inStaging)
+	g.ok(g.lead(poll))
+	return production, staging
+}
+
+// push records a commit on top of the others, which staging serves.
+func (g *layered) push(inProduction, inStaging string) string {
+	g.t.Helper()
+	production, staging := g.record(inProduction, inStaging)
+	for _, id := range g.env("production").Waiting {
+		if id != production {
+			g.ok(g.lead(&pb.ObserveAncestry{DeploymentId: id, Head: g.env("production").LatestCommit, OnBranch: true}))
+		}
+	}
+	if staging != "" {
+		g.serve(staging)
+	}
+	return production
+}
+
+func (g *layered) both(layers string) string { return g.push(layers, layers) }
+
+// watch lets time pass under the eyes of a leader.
+func (g *layered) watch(ms int64) {
+	for ; ms > 0; ms -= minute - 1 {
+		g.advance(min(ms, minute-1))
+		g.ok(g.lead(&pb.ObserveGates{DueMs: g.now}))
+	}
+}
+
+// opensAt checks that a deployment may begin at a time, and not before.
+func (g *layered) opensAt(id string, at int64) {
+	g.t.Helper()
+	g.watch(at - 1 - g.now)
+	g.closed(id)
+	g.watch(1)
+	g.run("production", id)
+}
+
+func (g *layered) rollBackStaging(to string) {
+	g.advance(second)
+	g.ok(g.rollback("staging", to))
+	g.run("staging", "")
+}
+
+func TestGateTimeRunsOnWhileOtherLayersChange(t *testing.T) {
+	g := newLayered(t)
+	id, since := g.both(mistake), g.env("staging").Active.At
+	g.watch(10 * minute)
+	g.both("roads:d1:x2 wells:d2:y2")
+	g.opensAt(id, since+hour)
+}
+
+func TestGateCountsACopyFromItsTimeInStaging(t *testing.T) {
+	for _, copied := range []string{mistake, "roads:own:x2 wells:d1:y1"} {
+		g := newLayered(t)
+		if own := strings.Replace(copied, "x2", "x1", 1); own != firstLayers {
+			id := g.push(own, firstLayers)
+			g.opensAt(id, g.now+hour)
+		}
+		g.push(strings.Replace(copied, "x2", "x1", 1), mistake)
+		g.watch(hour)
+		g.run("production", g.push(copied, correction))
+	}
+}
+
+func TestGateAsksAfterAReplacement(t *testing.T) {
+	for name, test := range map[string]struct{ production, staging, then string }{
+		"other data":         {mistake, mistake, correction},
+		"another definition": {mistake, mistake, "roads:d2:x2 wells:d1:y1"},
+		"the layer is gone":  {mistake, mistake, "wells:d1:y1"},
+		"a removal":          {"wells:d1:y1", "wells:d1:y1", correction},
+		"an own definition":  {"roads:own:x2 wells:d1:y1", mistake, correction},
+		"another name":       {mistake, "streets:d1:x2 wells:d1:y1", "streets:d1:x3 wells:d1:y1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newLayered(t, withApproval)
+			id := g.push(test.production, test.staging)
+			approvedByBea(g.lab, id)
+			g.push(test.production, test.then)
+			g.watch(hour - second - 1)
+			g.advance(1)
+			g.closed(id)
+			g.refused(g.lead(&pb.ObserveGates{DueMs: g.now + 1}), fsm.ClassAborted, "not_due")
+			g.watch(1)
+			d, want := g.is(id, fsm.AwaitingApproval), []fsm.Replacement{{Name: "roads", By: g.env("staging").Active.DeploymentID}}
+			if len(d.Approvals) > 0 || !slices.Contains(d.ApprovalReasons, "after_replaced") || !slices.Equal(d.Evidence.Replaced, want) {
+				t.Errorf("%v, %q, %+v", d.Approvals, d.ApprovalReasons, d.Evidence)
+			}
+			approvedByBea(g.lab, id)
+			g.run("production", id)
+		})
+	}
+}
+
+func TestGateTakesItsQuestionBack(t *testing.T) {
+	g := newLayered(t)
+	id := g.both(mistake)
+	g.push(mistake, correction)
+	g.watch(hour)
+	g.is(id, fsm.AwaitingApproval)
+	g.both(mistake)
+	g.opensAt(id, g.now+hour)
+}
+
+// The list of periods is cut, and what a deployment relies on stays.
+func TestGateLetsAFeedPass(t *testing.T) {
+	for feed, passes := range map[string]bool{"Roads": true, "wells": false} {
+		g := newLayered(t, func(p *pb.PolicyValue) { p.After.Feeds = []string{"lakes", feed} })
+		id := g.both(mistake)
+		for i := range 20 {
+			g.both(fmt.Sprintf("roads:d1:z%d wells:d1:y1", i))
+		}
+		g.watch(hour - 20*second)
+		if d := g.deployment(id); !slices.Equal(d.Evidence.Tried, []string{"roads"}) || len(g.env("production").Waiting) > 3 {
+			t.Errorf("%+v, and %q wait", d.Evidence, g.env("production").Waiting)
+		}
+		if passes {
+			g.run("production", id)
+		} else {
+			g.is(id, fsm.AwaitingApproval)
+		}
+	}
+}
+
+func TestGateStopsWhatStagingRejected(t *testing.T) {
+	for name, reject := range map[string]func(g *layered, staging string){
+		"rolled back": func(g *layered, staging string) {
+			g.serve(staging)
+			g.watch(hour)
+			g.rollBackStaging("")
+		},
+		"rolled back with a later one": func(g *layered, staging string) {
+			first := g.env("staging").Active.DeploymentID
+			g.serve(staging)
+			g.push(firstLayers, correction)
+			g.rollBackStaging(first)
+		},
+		"refused by a node": func(g *layered, staging string) {
+			g.ok(g.begin("staging", staging))
+			g.ok(g.stage("staging", "a: no such column", "b", "c"))
+		},
+		"cancelled": func(g *layered, staging string) {
+			g.ok(g.ask("bea", &pb.CancelCommand{DeploymentId: staging, Reason: "wrong"}))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newLayered(t)
+			_, staging := g.record(firstLayers, mistake)
+			reject(g, staging)
+			id := g.push("roads:own:x2 wells:d1:y1", firstLayers)
+			g.watch(hour)
+			g.closed(id)
+			if e := g.deployment(id).Evidence; !g.passage(id).Lost || !slices.Equal(e.Rejected, []string{"roads"}) {
+				t.Errorf("%+v", e)
+			}
+			again := g.both("roads:d1:x2 wells:d1:y2")
+			g.opensAt(again, g.now+hour)
+		})
+	}
+}
+
+func TestGateWaitsForWhatStagingIsDeciding(t *testing.T) {
+	g := newLayered(t, func(p *pb.PolicyValue) { p.After.HealthyForMs = 0 })
+	id, staging := g.record(mistake, mistake)
+	g.bring("staging", staging)
+	g.closed(id)
+	g.ok(g.finish("staging", "a", "b", "c"))
+	if !g.passage(id).Open {
+		t.Error("staging serves it")
+	}
+	g.ok(g.rollback("staging", ""))
+	g.closed(id)
+}
+
+func TestGateSupersedesWhatLeftTheBranch(t *testing.T) {
+	g := newLayered(t)
+	id := g.both(mistake)
+	g.watch(hour)
+	g.record("roads:d1:x2 wells:d1:y2", mistake)
+	g.closed(id)
+	g.refused(g.lead(&pb.ObserveAncestry{DeploymentId: id, Head: "c2"}), fsm.ClassAborted, "stale_head")
+	g.ok(g.lead(&pb.ObserveAncestry{DeploymentId: id, Head: "c3"}))
+	g.is(id, fsm.Superseded)
+	g.refused(g.lead(&pb.ObserveAncestry{DeploymentId: id, Head: "c3"}), fsm.ClassAborted, "stale_head")
+}
+
+// A change that staging never had counts from its commit, or from a newer one with the same content.
+func TestGateForWhatWasNotTried(t *testing.T) {
+	g := newLayered(t)
+	id, staging := g.record(mistake, "roads:d1:x1 wells:typo:y1")
+	g.ok(g.begin("staging", staging))
+	g.ok(g.stage("staging", "a: no such column", "b", "c"))
+	g.watch(hour)
+	g.closed(id)
+	g.push(mistake, "roads:d1:x1 wells:d2:y1")
+	if e := g.deployment(id).Evidence; !slices.Equal(e.Untried, []string{"roads"}) || len(e.Tried) > 0 {
+		t.Errorf("%+v", e)
+	}
+	g.opensAt(id, g.now+hour)
+}
+
+// The two environments have different digests at one commit.
+func TestGateWaitsForWhatWaitsInStaging(t *testing.T) {
+	g := newLayered(t)
+	id, _ := g.record(mistake, mistake)
+	g.record(correction, mistake)
+	if p := g.passage(id); p.Lost || p.Open {
+		t.Errorf("%+v", p)
+	}
+}
+
+func TestGateStartsAgainAfterAMinuteWithoutALeader(t *testing.T) {
+	g := newLayered(t)
+	id := g.both(mistake)
+	g.watch(hour - second)
+	g.advance(minute)
+	if g.passage(id).Open {
+		t.Error("the next leader takes the gate for open")
+	}
+	g.closed(id)
+	g.opensAt(id, g.now+hour)
+}
+
+func TestThreeWaitAtAGate(t *testing.T) {
+	g := newLayered(t, withApproval)
+	var ids []string
+	for i := range 5 {
+		ids = append(ids, g.both(fmt.Sprintf("roads:d1:x2 wells:d1:y%d", i+1)))
+		if i < 3 {
+			approvedByBea(g.lab, ids[i])
+		}
+	}
+	if got, want := g.env("production").Waiting, []string{ids[0], ids[2], ids[4]}; !slices.Equal(got, want) {
+		t.Errorf("%q wait, want %q", got, want)
+	}
+}

@@ -1,0 +1,134 @@
+package fsm_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// replanning returns the command that gives a deployment a new plan with a low risk.
+func (l *lab) replanning(id string) *pb.ReplanDeployment {
+	d := l.deployment(id)
+	return &pb.ReplanDeployment{
+		DeploymentId: id, ExpectedPlanId: d.PlanID(), Activation: l.env(d.Environment).LastActivation, Plan: []byte("new"), Risk: pb.RiskValue_RISK_VALUE_LOW,
+	}
+}
+
+// overtaken returns a deployment that was planned and decided on while an earlier one was on its way, which is active now.
+func overtaken(t *testing.T, risk pb.RiskValue, decide func(l *lab, id string)) (*lab, string) {
+	policy := approvers(1)
+	policy.RequiresApproval, policy.MinimumRisk, policy.ApproveRewrite = false, pb.RiskValue_RISK_VALUE_MEDIUM, true
+	l := newLab(t, environment("production", policy))
+	l.raise(fsm.FourthFormat)
+	notifying := settings(environment("production", policy))
+	notifying.Notifications = []*pb.NotificationValue{hook("chat")}
+	l.ok(l.ask("admin", &pb.SetSettings{Settings: notifying}))
+	l.deploy("production", "c1")
+	l.ok(l.begin("production", l.commit("production", "c2")))
+	id := l.commit("production", "c3", func(m *pb.CreateDeployment) { m.Risk = risk })
+	decide(l, id)
+	l.ok(l.stage("production", "a", "b", "c"))
+	l.ok(l.activate("production"))
+	l.ok(l.finish("production", "a", "b", "c"))
+	return l, id
+}
+
+func undecided(*lab, string)          {}
+func approvedByBea(l *lab, id string) { l.ok(l.approve("bea", id)) }
+func overridden(l *lab, id string) {
+	l.ok(l.ask("admin", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: "outage"}))
+}
+
+func TestI18NothingBeginsOnAStalePlan(t *testing.T) {
+	for _, decide := range []func(*lab, string){undecided, overridden} {
+		l, id := overtaken(t, pb.RiskValue_RISK_VALUE_LOW, decide)
+		l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonStalePlan)
+		late, other := l.replanning(id), l.replanning(id)
+		late.Activation, other.ExpectedPlanId = 1, "another"
+		l.refused(l.lead(late), fsm.ClassAborted, "stale_base")
+		l.refused(l.lead(other), fsm.ClassAborted, "stale_base")
+		l.ok(l.lead(l.replanning(id)))
+		l.refused(l.lead(l.replanning(id)), fsm.ClassAborted, "stale_base")
+		l.run("production", id)
+	}
+}
+
+func TestI18RecordOfAnEarlierFormatIsPlannedAgain(t *testing.T) {
+	l := newLab(t, environment("production", approvers(1)))
+	l.raise(fsm.ThirdFormat)
+	id := l.commit("production", "c1")
+	approvedByBea(l, id)
+	l.raise(fsm.FourthFormat)
+	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonStalePlan)
+	l.ok(l.lead(l.replanning(id)))
+	l.run("production", id)
+}
+
+func TestI5ApprovalsOfAnEarlierPlan(t *testing.T) {
+	const low, high = pb.RiskValue_RISK_VALUE_LOW, pb.RiskValue_RISK_VALUE_HIGH
+	removed := []string{"Layer wells: the layer is removed"}
+	by := func(name string) *pb.LineageValue {
+		return &pb.LineageValue{Contributors: []*pb.ContributorValue{{Name: name}}}
+	}
+	for name, test := range map[string]struct {
+		before, after pb.RiskValue
+		decide        func(*lab, string)
+		newRisks      []string
+		lineage       *pb.LineageValue
+		asks          string
+	}{
+		"the same risks":              {high, high, approvedByBea, nil, by("ada"), ""},
+		"no risk any more":            {high, low, undecided, nil, nil, ""},
+		"another risk of that level":  {high, high, approvedByBea, removed, nil, "wells"},
+		"a risk where there was none": {low, high, undecided, nil, nil, "risk"},
+		"a rewritten branch":          {high, high, approvedByBea, nil, &pb.LineageValue{Rewritten: true}, "force_push"},
+		"the approver contributed":    {high, high, approvedByBea, nil, by("bea"), "bea"},
+		"unknown contributors":        {high, high, approvedByBea, nil, &pb.LineageValue{ContributorsUnknown: true}, "bea"},
+		"an override":                 {high, high, overridden, nil, &pb.LineageValue{Rewritten: true}, ""},
+		"an override of less":         {high, high, overridden, removed, nil, "wells"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l, id := overtaken(t, test.before, test.decide)
+			m := l.replanning(id)
+			m.Risk, m.NewRisks, m.Lineage = test.after, test.newRisks, test.lineage
+			l.ok(l.lead(m))
+			if test.asks == "" {
+				l.run("production", id)
+				return
+			}
+			var last *fsm.Event
+			for e := range l.state.Undelivered("chat") {
+				last = e
+			}
+			if d := l.is(id, fsm.AwaitingApproval); len(d.Approvals) > 0 || !strings.Contains(d.AskedAgain, test.asks) || last.AskedAgain != d.AskedAgain {
+				t.Errorf("%v, %q, %+v", d.Approvals, d.AskedAgain, last)
+			}
+		})
+	}
+}
+
+func TestI5ApprovalsLapseAfterARollback(t *testing.T) {
+	for _, decide := range []func(*lab, string){approvedByBea, overridden} {
+		l, id := overtaken(t, pb.RiskValue_RISK_VALUE_HIGH, decide)
+		undone := l.ok(l.rollback("production", "")).DeploymentID
+		l.run("production", "")
+		if d := l.is(id, fsm.AwaitingApproval); len(d.Approvals) > 0 || !strings.Contains(d.AskedAgain, undone) {
+			t.Errorf("%+v", d)
+		}
+	}
+}
+
+func TestApprovalNamesItsPlan(t *testing.T) {
+	l, id := overtaken(t, pb.RiskValue_RISK_VALUE_HIGH, undecided)
+	seen := &pb.ApproveCommand{DeploymentId: id, ExpectedPlanId: l.deployment(id).PlanID()}
+	l.refused(l.ask("bea", seen), fsm.ClassPrecondition, "changed")
+	m := l.replanning(id)
+	m.Risk = pb.RiskValue_RISK_VALUE_HIGH
+	l.ok(l.lead(m))
+	l.refused(l.ask("bea", seen), fsm.ClassPrecondition, "changed")
+	seen.ExpectedPlanId = l.deployment(id).PlanID()
+	l.ok(l.ask("bea", seen))
+	l.run("production", id)
+}
