@@ -46,7 +46,10 @@ type execution struct {
 }
 
 // vote is an approval that the log holds.
-type vote struct{ approver, policy string }
+type vote struct {
+	approver, policy string
+	at               int64
+}
 
 // activation is a committed decision about what is served.
 type activation struct {

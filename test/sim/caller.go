@@ -52,7 +52,7 @@ func (c *caller) act() {
 		w.after(w.between(200, 1500), c.act)
 		return
 	}
-	c.ask(payload, func() { w.after(w.between(200, 2500), c.act) })
+	c.ask(payload, func() { w.after(w.pace(200, 2500), c.act) })
 }
 
 // ask sends a request until it is decided.

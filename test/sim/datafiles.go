@@ -39,8 +39,7 @@ func (l *Library) addDataVariants(environment string) error {
 		return err
 	}
 	for i := range dataVariants {
-		v := plain(environment, 0)
-		v.name = fmt.Sprintf("data%d", i)
+		v := &variant{name: fmt.Sprintf("data%d", i), files: []gitsync.File{metadataFile(environment, `{"services": []}`)}}
 		v.files = append(v.files, gitsync.File{Path: catalog.DataSourcesPath(environment), Content: []byte(
 			`{"datasources": [{"id": "a", "type": "GeoJSON", "path": "data/0.geojson"}, {"id": "b", "type": "GeoJSON", "path": "data/1.geojson"}]}`)})
 		for k := range 2 {

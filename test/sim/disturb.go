@@ -13,8 +13,14 @@ func (w *world) disturb() {
 	if w.calm {
 		return
 	}
-	w.after(w.between(300, 4000), w.disturb)
+	w.after(w.pace(300, 4000), w.disturb)
 	if !w.happens("disturbances") {
+		return
+	}
+	if w.alwaysGated && w.chance(0.7) {
+		if w.chance(0.1) {
+			w.isolate()
+		}
 		return
 	}
 	n := pick(w, w.nodes)
@@ -161,7 +167,7 @@ func (w *world) push() {
 	if w.calm {
 		return
 	}
-	w.after(w.between(300, 3000), w.push)
+	w.after(w.pace(300, 3000), w.push)
 	if !w.happens("pushes") {
 		return
 	}

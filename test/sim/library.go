@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -33,6 +34,8 @@ type Library struct {
 	gated []*pb.PolicyValue
 	// contents are the packed contents by their digest.
 	contents map[string][]byte
+	// layers has the titles of the layers of each content.
+	layers map[string]map[string]string
 	// withData are the variants with data files, and blobs these files by their hashes.
 	withData map[string][]*variant
 	blobs    map[string][]byte
@@ -44,7 +47,7 @@ var environmentNames = [...]string{"production", "staging"}
 
 // NewLibrary makes the contents and policies.
 func NewLibrary() (*Library, error) {
-	l := &Library{variants: map[string][]*variant{}, broken: map[string][]*variant{}, contents: map[string][]byte{}}
+	l := &Library{variants: map[string][]*variant{}, broken: map[string][]*variant{}, contents: map[string][]byte{}, layers: map[string]map[string]string{}}
 	l.withData, l.blobs = map[string][]*variant{}, map[string][]byte{}
 	for _, environment := range environmentNames {
 		for i := range 12 {
@@ -55,6 +58,7 @@ func NewLibrary() (*Library, error) {
 			if err := l.pack(fsm.New(), environment, v); err != nil {
 				return nil, err
 			}
+			l.layers[v.digest] = layersOf(environment, i)
 			l.variants[environment] = append(l.variants[environment], v)
 		}
 		l.broken[environment] = brokenVariants(environment)
@@ -70,6 +74,9 @@ func NewLibrary() (*Library, error) {
 		l.policies = append(l.policies, value)
 		gated := settingsPolicy(i)
 		gated.After = policy.Gate{Environment: "staging", HealthyFor: time.Duration(gateWaits[i%len(gateWaits)]) * time.Millisecond}
+		if i%4 == 2 {
+			gated.After.Feeds = "roads"
+		}
 		if value, err = gated.Value(); err != nil {
 			return nil, err
 		}
@@ -82,15 +89,37 @@ func metadataFile(environment, content string) gitsync.File {
 	return gitsync.File{Path: catalog.MetadataPath(environment), Content: []byte(content)}
 }
 
+// layersOf returns the titles of the layers of the i-th variant.
+func layersOf(environment string, i int) map[string]string {
+	titles := map[string]string{"roads": fmt.Sprint("roads ", i/2), "wells": fmt.Sprint("wells ", i%2)}
+	if i == 7 {
+		delete(titles, "wells")
+	}
+	if i == 4 && environment == "production" {
+		titles["depots"] = "depots"
+	}
+	return titles
+}
+
 func plain(environment string, i int) *variant {
 	// The text grows, so that the contents have one to five chunks.
 	title := fmt.Sprintf("%s %d", environment, i)
 	for n := range i {
 		title += fmt.Sprintf(" %x", bundle.Digest(fmt.Appendf(nil, "%d/%d", i, n))[:24])
 	}
+	var layers []string
+	for _, name := range layerNames {
+		if title := layersOf(environment, i)[name]; title != "" {
+			layers = append(layers, fmt.Sprintf(`{"id": %q, "title": %q, "datasource": "db", "table": %[1]q, "geometryColumn": "geom", "geometryType": "Point", "srid": 4326}`, name, title))
+		}
+	}
+	sources := gitsync.File{
+		Path:    "environments/" + environment + "/datasources.json",
+		Content: []byte(`{"datasources": [{"id": "db", "type": "PostgreSQL", "connectionString": "${DATABASE}"}]}`),
+	}
 	return &variant{
 		name:  fmt.Sprintf("v%d", i),
-		files: []gitsync.File{metadataFile(environment, fmt.Sprintf(`{"services": [], "x-title": %q}`, title))},
+		files: []gitsync.File{sources, metadataFile(environment, fmt.Sprintf(`{"services": [{"id": "maps", "title": "Maps", "layers": [%s]}], "x-title": %q}`, strings.Join(layers, ", "), title))},
 	}
 }
 

@@ -27,6 +27,10 @@ func (b *book) observe(index uint64, entry *logEntry, prev, next *fsm.State, res
 	if p.attempt != nil && p.attempt.denied {
 		t.broken("I3", "an attempt that was called not executed is executed")
 	}
+	if t.unobserved() && prev.Now() > 0 {
+		b.w.count("gates: a minute without a leader")
+		b.layers.observed = next.Now()
+	}
 	t.fences()
 	t.requestOnce()
 	if t.result.Refusal != nil || t.result.Replayed {
@@ -45,6 +49,11 @@ func (b *book) observe(index uint64, entry *logEntry, prev, next *fsm.State, res
 	}
 	t.votes()
 	t.tried()
+	for _, name := range environmentNames {
+		if was := prev.Environment(name); was != nil {
+			t.noteLayers(was, next.Environment(name))
+		}
+	}
 	t.expired()
 	for _, name := range environmentNames {
 		if was, is := prev.Environment(name), next.Environment(name); was != is && is != nil {
@@ -114,7 +123,8 @@ func fenceOf(p *pb.Payload) (environment string, sequence uint64, fenced bool) {
 // executed before (I3).
 func (t *transition) unchanged() {
 	for _, name := range environmentNames {
-		if t.prev.Environment(name) != t.next.Environment(name) {
+		// Any entry moves the clock, and may so restart the time at a gate.
+		if was, is := t.prev.Environment(name), t.next.Environment(name); was != is && (!t.unobserved() || was.Changed != is.Changed) {
 			t.broken("I3", "it was refused or repeated, and environment %s changed", name)
 		}
 	}
@@ -222,6 +232,7 @@ func (t *transition) deployment(id string) {
 	if is == nil || was == is {
 		return
 	}
+	t.keptAtGate(was, is)
 	before := fsm.StateNone
 	if was != nil {
 		before = was.State

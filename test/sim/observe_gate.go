@@ -87,7 +87,7 @@ func (t *transition) votes() {
 
 func (t *transition) vote(d *fsm.Deployment, who string) {
 	if d != nil && d.State == fsm.AwaitingApproval {
-		t.b.votes[d.ID] = append(t.b.votes[d.ID], vote{approver: strings.ToLower(who), policy: d.Policy.Digest()})
+		t.b.votes[d.ID] = append(t.b.votes[d.ID], vote{approver: strings.ToLower(who), policy: d.Policy.Digest(), at: t.next.Now()})
 	}
 }
 
@@ -101,6 +101,7 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 	if t.prev.Hold(env.Name, d.Digest) != nil {
 		t.broken("I5", "deployment %s begins and is held", d.ID)
 	}
+	t.planIsTrue(env, d)
 	if t.b.overrides[d.ID] {
 		return
 	}
@@ -109,7 +110,7 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 	}
 	p := fsm.PolicyInForce(t.prev, env.Name)
 	if p.After != nil {
-		t.passes(d, p.After)
+		t.passes(env, d, p.After)
 	}
 	if !gated(p, env, d) {
 		return
@@ -128,7 +129,7 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 // gated reports whether a policy asks for approvals of a deployment.
 func gated(p *fsm.Policy, env *fsm.Environment, d *fsm.Deployment) bool {
 	return p.RequiresApproval || p.MinimumRisk != fsm.RiskNone && d.Risk >= p.MinimumRisk ||
-		d.Rewritten && p.ApproveRewrite || env.AfterRollback && p.ApproveAfterRollback
+		d.Rewritten && p.ApproveRewrite || env.AfterRollback && p.ApproveAfterRollback || d.AfterReplaced
 }
 
 // involved reports whether a person wrote or requested a deployment. It compares

@@ -72,6 +72,8 @@ const (
 	ShowOlder Fault = "show an older state"
 	// OpenGate lets a deployment begin before staging has served its commit (gates).
 	OpenGate Fault = "open a gate early"
+	// KeepPlan lets a deployment keep its plan when another version becomes active (I18).
+	KeepPlan Fault = "keep a stale plan"
 	// HideBuild reports every node's build as the newest one, so that a format
 	// comes into force that not all nodes know.
 	HideBuild Fault = "hide an old build"
@@ -83,7 +85,7 @@ func Faults() []Fault {
 	return []Fault{
 		ActivateTwice, SkipIntent, SkipSync, SkipBundleSync, SkipDirectorySync, SwapStaged, ServeForeign, ActOnOld, DropAcknowledged, ExecuteTwice, DenyExecuted,
 		CountTwice, ForgeTerm, ReuseIndex, RollBackAnywhere, LoseEntry, CopyRecord, HideRewrite, ForgeAudit, MisreadCommit,
-		ForgetFinish, ForgetFollow, ReadAnywhere, ReadAtOnce, ShowOlder, OpenGate, SkipDataSync,
+		ForgetFinish, ForgetFollow, ReadAnywhere, ReadAtOnce, ShowOlder, OpenGate, SkipDataSync, KeepPlan,
 	}
 }
 
@@ -93,7 +95,7 @@ func (w *world) planted(f Fault) bool { return w.config.Fault == f }
 // makes the states of nodes differ.
 func (w *world) mutates() bool {
 	switch w.config.Fault {
-	case CountTwice, ReuseIndex, RollBackAnywhere, CopyRecord, ForgeAudit, OpenGate:
+	case CountTwice, ReuseIndex, RollBackAnywhere, CopyRecord, ForgeAudit, OpenGate, KeepPlan:
 		return true
 	default:
 		return false
@@ -143,7 +145,15 @@ func (w *world) plantExecution(n *node, entry *logEntry, result fsm.Result) {
 			for _, id := range env.Waiting {
 				if d := state.Deployment(id); d != nil && d.Gate() != nil {
 					d.Crossing = &fsm.Crossing{Digest: d.Digest, Served: 1}
+					d.Evidence = &fsm.Evidence{Since: 1}
 				}
+			}
+		}
+	case KeepPlan:
+		for env := range state.Environments() {
+			for _, id := range env.Waiting {
+				base := env.Base()
+				state.Deployment(id).Base = &base
 			}
 		}
 	case ReuseIndex:

@@ -34,6 +34,7 @@ var people = [...]string{"ana", "bob", "cyd", "dan"}
 // populate makes the nodes, the repository, the callers and everything that
 // disturbs them.
 func (w *world) populate() {
+	w.alwaysGated = w.config.Seed%gatedEvery == 1
 	w.populateGit()
 	file := w.newSettings()
 	count := 3
@@ -86,7 +87,7 @@ func (w *world) populateGit() {
 	}
 	first := w.git.add(-1, people[0], w.newContent(nil))
 	w.git.branches["main"] = &branch{name: "main", head: first}
-	if w.chance(0.3) {
+	if !w.alwaysGated && w.chance(0.3) {
 		w.git.branches["develop"] = &branch{name: "develop", head: first}
 	}
 	w.pushed(w.git.branches["main"], "first commit")
@@ -95,10 +96,12 @@ func (w *world) populateGit() {
 // newContent returns a content with other variants for some environments, or
 // for all if there is no old one.
 func (w *world) newContent(old map[string]*variant) map[string]*variant {
-	next := map[string]*variant{}
+	next, same := map[string]*variant{}, w.random.IntN(8) // the others have a policy without a gate
 	for _, name := range environmentNames {
 		next[name] = old[name]
-		if old == nil || w.chance(0.6) {
+		if w.alwaysGated && (old == nil || w.chance(0.75)) {
+			next[name] = w.library.variants[name][same]
+		} else if !w.alwaysGated && (old == nil || w.chance(0.6)) {
 			next[name] = pick(w, w.library.variants[name])
 			if old != nil && w.commitsData() && w.chance(0.8) {
 				next[name] = pick(w, w.library.withData[name])
@@ -124,7 +127,7 @@ func (w *world) newSettings() *settingsFile {
 		if i > 0 && w.git.branches["develop"] != nil {
 			branch = "develop"
 		}
-		if i > 0 && w.chance(0.3) {
+		if i > 0 && !w.alwaysGated && w.chance(0.3) {
 			break
 		}
 		s.Environments = append(s.Environments, &pb.EnvironmentValue{Name: name, Branch: branch, Policy: w.newPolicy(name)})
@@ -134,7 +137,12 @@ func (w *world) newSettings() *settingsFile {
 
 // newPolicy returns a policy of the settings for an environment.
 func (w *world) newPolicy(environment string) *pb.PolicyValue {
-	if environment == "production" && w.chance(0.4) {
+	switch {
+	case w.alwaysGated && environment == "staging":
+		return w.library.policies[0]
+	case w.alwaysGated: // gates that take time, with and without approvals and feeds
+		return w.library.gated[[]int{1, 10, 5, 2}[w.config.Seed/gatedEvery%4]]
+	case environment == "production" && w.chance(0.4):
 		return pick(w, w.library.gated)
 	}
 	return pick(w, w.library.policies)
@@ -180,6 +188,7 @@ func (w *world) changeEnvironments(s *pb.SettingsValue) {
 	last := environmentNames[len(environmentNames)-1]
 	branch := pick(w, slices.Sorted(maps.Keys(w.git.branches)))
 	switch list := s.GetEnvironments(); {
+	case w.alwaysGated:
 	case len(list) == len(environmentNames) && w.chance(0.1):
 		s.Environments = list[:len(list)-1]
 	case len(list) == len(environmentNames) && w.chance(0.3):

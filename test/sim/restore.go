@@ -31,13 +31,14 @@ type memory struct {
 	awaiting map[string]int64
 	// trials are the tests in each environment.
 	trials map[string]trials
+	layers layerLog
 }
 
 func (m memory) clone() memory {
 	return memory{
 		executions: maps.Clone(m.executions), records: maps.Clone(m.records), votes: maps.Clone(m.votes),
 		overrides: maps.Clone(m.overrides), completed: maps.Clone(m.completed), begun: maps.Clone(m.begun), awaiting: maps.Clone(m.awaiting),
-		trials: maps.Clone(m.trials),
+		trials: maps.Clone(m.trials), layers: m.layers,
 	}
 }
 

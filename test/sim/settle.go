@@ -30,6 +30,9 @@ func (w *world) chaos() {
 	if w.withData() {
 		end *= 3 // transfers take many steps
 	}
+	if w.alwaysGated {
+		end += 1000
+	}
 	if w.config.steps > 0 {
 		end = min(end, w.config.steps)
 	}

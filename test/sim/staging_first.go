@@ -67,7 +67,7 @@ func (t *transition) tried() {
 			trials.ails = 0
 		}
 		was := t.prev.Environment(name)
-		if op := was.Operation; op != nil && op.Phase == fsm.Verifying && is.LastOutcome != was.LastOutcome && is.LastOutcome.OK {
+		if op := was.Operation; op != nil && op.Phase == fsm.Verifying && is.LastOutcome != was.LastOutcome && (is.LastOutcome.OK || is.Retired) {
 			trials.complete(is.Active.Digest, op.Kind == fsm.Rollback, now)
 		}
 		b.trials[name] = trials
@@ -115,19 +115,24 @@ func (t *transition) reports(environment string, broken map[string]bool) {
 }
 
 // passes checks that a deployment which begins was tested in the environment at its gate.
-func (t *transition) passes(d *fsm.Deployment, gate *fsm.Gate) {
+func (t *transition) passes(env *fsm.Environment, d *fsm.Deployment, gate *fsm.Gate) {
 	w := t.b.w
 	t.b.w.count("gates passed")
 	trials := t.b.trials[gate.Environment]
 	at := slices.IndexFunc(trials.served, func(one trial) bool {
 		return slices.ContainsFunc(w.atGate(d, gate), func(tested *variant) bool { return tested.digest == one.digest })
 	})
+	tried := t.passesByContent(env, d, gate) && len(d.Evidence.Tried) > 0
 	switch {
-	case at < 0:
+	case at < 0 && !tried:
 		t.broken("gates", "deployment %s begins, and %s does not serve commit %.7s", d.ID, gate.Environment, d.Commit)
 	case w.misled:
 	case trials.ails != 0 && w.now-trials.ails >= outageMs+clockSlack:
 		t.broken("gates", "deployment %s begins, and %s is broken since %d ms", d.ID, gate.Environment, w.now-trials.ails)
+	case tried:
+		if w.now-trials.healthy < gate.HealthyFor-clockSlack {
+			t.broken("gates", "deployment %s begins %d ms after the last outage of %s", d.ID, w.now-trials.healthy, gate.Environment)
+		}
 	case w.now-max(trials.served[at].since, trials.healthy) < gate.HealthyFor-clockSlack:
 		t.broken("gates", "deployment %s begins %d ms after %s began to serve commit %.7s, and %d ms after its last outage", d.ID,
 			w.now-trials.served[at].since, gate.Environment, d.Commit, w.now-trials.healthy)
@@ -153,6 +158,9 @@ func opensLater(state *fsm.State, d *fsm.Deployment) bool {
 	if d.State != fsm.Pending || d.Gate() == nil || d.Overridden || env.Pause != nil || state.Meta().Freeze != nil || env.Operation != nil {
 		return false
 	}
+	if other := state.Environment(d.Gate().Environment); other != nil && other.Operation != nil && other.Operation.Gated {
+		return false
+	}
 	return !passage.Open && passage.Opens > 0 || passage.Open && state.MayBegin(d) == nil
 }
 
@@ -165,6 +173,9 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 			tested = later
 		}
 	}
+	if head, _ := w.git.headOf(d.Branch); other != nil && head.content[name] != nil && head.content[name].digest == digestOf(other.Active) {
+		tested = head.content[name] // it has the same content for this environment, so it counts too
+	}
 	_, words := admin.WaitsFor(state, d)
 	w.count("gates closed at the end")
 	names := func(reasons ...string) {
@@ -175,6 +186,15 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	switch {
 	case other == nil || other.Retired || other.Branch != d.Branch:
 		names("not an environment of this branch")
+	case w.offBranch(state.Environment(d.Environment), d):
+		w.broken("gates", "deployment %s waits, and its commit has left the branch", d.ID)
+	case d.Evidence != nil && len(d.Evidence.Rejected) > 0:
+		w.count("gates: rolled back or refused")
+		names("--override")
+	case other.Operation != nil && other.Operation.Gated:
+		names("rolled back", "rollback", "replaced", "which is", "healthy for", "is paused")
+	case other.Health != fsm.Healthy && state.Passage(d, state.Now()).Replaced:
+		names("replaced")
 	case tested != nil && state.Hold(name, tested.digest) != nil:
 		names("refused", "which is "+other.Health.String()) // it may have been served before it was refused
 	case tested != nil && digestOf(other.Active) == tested.digest && other.Operation == nil:

@@ -62,6 +62,14 @@ func kindOf(p *pb.Payload) string {
 		return "Activate"
 	case *pb.Payload_FinishDeployment:
 		return "FinishDeployment"
+	case *pb.Payload_ReplanDeployment:
+		return "ReplanDeployment"
+	case *pb.Payload_StoreManifest:
+		return "StoreManifest"
+	case *pb.Payload_ObserveAncestry:
+		return "ObserveAncestry"
+	case *pb.Payload_ObserveGates:
+		return "ObserveGates"
 	case *pb.Payload_CorrectTime:
 		return "CorrectTime"
 	case *pb.Payload_ExpireApproval:

@@ -24,6 +24,8 @@ type world struct {
 	steps      int
 	// calm means that no more faults happen, and what was broken heals.
 	calm bool
+	// alwaysGated means that production waits for staging throughout the run, and that commits mostly change both alike.
+	alwaysGated bool
 	// misled means that the clocks of a majority were wrong for some time.
 	misled bool
 	// disturbed means that a disk has returned an error.
