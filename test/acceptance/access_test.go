@@ -1,0 +1,128 @@
+package acceptance
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+// A layer stays private when the deployment that made it so is rolled back automatically.
+func TestAutomaticRollbackKeepsLayerPrivate(t *testing.T) {
+	t.Parallel()
+	c := startApart(t)
+	c.AwaitServed(production, c.Repo.Commits()[0])
+	for _, n := range c.Nodes {
+		copyCities(t, n, "extra.geojson")
+	}
+	c.Repo.WriteSources(production, "extra.geojson")
+	c.Repo.Write("environments/production/appsettings.json", `{"Ogc":{"Access":"private"}}`)
+	commit := c.Repo.Commit("Make the layers private")
+	failVerification(t, c, commit)
+	await(t, c, production, commit, rolled)
+	c.AwaitServed(production, c.Repo.Commits()[0])
+	for _, n := range c.Nodes {
+		if r, err := n.Get(t.Context(), "/ogc/collections/cities/items"); r.Code != http.StatusUnauthorized {
+			t.Errorf("%s answers %d, %v", n.ID, r.Code, err)
+		}
+	}
+}
+
+// An environment that is added does not get the address /ogc, although it is the first by name: not at a restart, not at an
+// upgrade, and not on a node with a new disk.
+func TestDefaultEnvironmentStays(t *testing.T) {
+	t.Parallel()
+	free := harness.Section{"RequiresApproval": false}
+	c := harness.Start(t, harness.Options{Environments: []string{"live", "test"}, Policies: map[string]harness.Section{"live": free, "test": free, "draft": free}})
+	c.AwaitServed("live", c.Repo.Commits()[0])
+	c.Repo.WriteMetadata("draft", harness.Layer{ID: "cities", Title: "Cities", Source: "files"})
+	c.Repo.WriteSources("draft", "cities.geojson")
+	commit := c.Repo.Commit("Add an environment")
+	for i, lost := range []string{"cluster/default-environment.json", "nothing", "cluster"} {
+		n := c.Nodes[i]
+		if lost == "cluster" {
+			c.AwaitServed("draft", commit)
+		}
+		n.Stop()
+		var settings harness.Section
+		content, _ := os.ReadFile(n.SettingsFile())
+		if err := json.Unmarshal(content, &settings); err != nil {
+			t.Fatal(err)
+		}
+		settings["GitOps"].(harness.Section)["Environments"].(harness.Section)["draft"] = harness.Section{"Branch": "main"}
+		content, _ = json.Marshal(settings)
+		if err := errors.Join(os.WriteFile(n.SettingsFile(), content, 0o600), os.RemoveAll(filepath.Join(n.Dir, lost))); err != nil {
+			t.Fatal(err)
+		}
+		n.Start()
+		n.AwaitReady()
+	}
+	c.AwaitServed("live", c.Repo.Commits()[0])
+	for _, n := range c.Nodes {
+		if r, err := n.Get(t.Context(), "/ogc"); !strings.Contains(string(r.Body), "Honua: live") {
+			t.Errorf("%s serves %.80s at /ogc, %v", n.ID, r.Body, err)
+		}
+	}
+}
+
+// A node with the settings of a Honua.Server that demanded credentials goes on serving, and warns until Ogc.Access is set.
+func TestEnforcedAuthenticationIsReported(t *testing.T) {
+	t.Parallel()
+	c := harness.Start(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
+		settings["honua"] = harness.Section{"authentication": harness.Section{"enforce": true}}
+	}})
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		if status := c.CLI("status").Out; !strings.Contains(status, "Ogc.Access") || !strings.Contains(c.Nodes[0].Log(), "Ogc.Access") {
+			return fmt.Errorf("the log or the status lacks the warning:\n%s", status)
+		}
+		return nil
+	})
+	c.Repo.Write("environments/development/appsettings.json", `{"Ogc":{"Access":"public"}}`)
+	c.AwaitServed("development", c.Repo.Commit("Decide"))
+	if status := c.CLI("status").Out; strings.Contains(status, "Ogc.Access") {
+		t.Errorf("the warning stays:\n%s", status)
+	}
+}
+
+// Nobody is asked to approve a private layer that nobody could read.
+func TestPrivateLayersNeedAuth(t *testing.T) {
+	t.Parallel()
+	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{production}, Unready: true})
+	c.Repo.Write("environments/production/appsettings.json", `{"Ogc":{"Access":"private"}}`)
+	if d := await(t, c, production, c.Repo.Commit("Make the layers private"), failed); !strings.Contains(d.GetErrorMessage(), "configure Auth") {
+		t.Error(d.GetErrorMessage())
+	}
+}
+
+// The plan warns that another environment publishes the data, and a restore into an empty cluster lists what is public.
+func TestPeopleLearnWhatIsPublic(t *testing.T) {
+	t.Parallel()
+	free := harness.Section{"RequiresApproval": false, "MinimumRiskLevelForApproval": "Critical"}
+	c := harness.Start(t, harness.Options{
+		Nodes: 1, Environments: []string{"live", "test"}, Policies: map[string]harness.Section{"live": free, "test": free},
+		Adjust: func(_ *harness.Node, settings harness.Section) {
+			settings["Auth"] = harness.Section{"ReadersOnly": true}
+		},
+	})
+	c.AwaitServed("test", c.Repo.Commits()[0])
+	c.Repo.Write("environments/live/appsettings.json", `{"Ogc":{"Access":"private"}}`)
+	id := c.AwaitServed("live", c.Repo.Commit("Make the layers private")).GetActiveDeploymentId()
+	for _, args := range [][]string{{"deployment", "plan", "-e", "live", "--id", id}, {"plan", c.Repo.Dir, "-e", "live", "--from", "HEAD~1"}} {
+		if plan := c.CLI(args...).Expect(t, 0).Out; !strings.Contains(plan, "access: public -> private") || !strings.Contains(plan, "public in test as layer cities") {
+			t.Errorf("%s:\n%s", args, plan)
+		}
+	}
+	backup := filepath.Join(t.TempDir(), "backup.snap")
+	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
+	empty := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{production}, Unready: true})
+	await(t, empty, production, empty.Repo.Commits()[0], awaiting)
+	if out := empty.CLI("cluster", "snapshot", "restore", backup, "--reason", "a test", "--yes").Expect(t, 0).Out; !strings.Contains(out, "test/cities") || strings.Contains(out, "live/") {
+		t.Error(out)
+	}
+}
