@@ -46,15 +46,18 @@ func TestWhatAPlanNames(t *testing.T) {
 	settings := func(before, after string) Request {
 		return Request{Before: version(t, all, before), After: version(t, all, after)}
 	}
+	elsewhere := layers(all, all)
+	elsewhere.After.Model.DataSources[0].ConnectionString = "Host=other;Password=hunter2"
 	for name, test := range map[string]struct {
 		request Request
 		risk    catalog.Risk
 		want    []string
 	}{
-		"a deleted list":  {layers(use+"]", all), catalog.RiskHigh, []string{"publishes every column of the table"}},
-		"a new list":      {layers(all, use+"]"), catalog.RiskHigh, []string{"publishes only the column use"}},
-		"a listed column": {layers(use+"]", use+`,{"name":"owner","type":"string"}]`), catalog.RiskMedium, []string{"publishes the column owner", "pg needs the column owner in the table parcels"}},
-		"another table":   {layers(all, `"table":"owners"`), catalog.RiskHigh, []string{"publishes every column of the table", "pg needs the table owners with the column geom"}},
+		"a deleted list":   {layers(use+"]", all), catalog.RiskHigh, []string{"publishes every column of the table"}},
+		"a new list":       {layers(all, use+"]"), catalog.RiskHigh, []string{"publishes only the column use"}},
+		"a listed column":  {layers(use+"]", use+`,{"name":"owner","type":"string"}]`), catalog.RiskMedium, []string{"publishes the column owner", "pg needs the column owner in the table parcels"}},
+		"another database": {elsewhere, catalog.RiskMedium, []string{"publishes every column of the table", "pg needs the table parcels"}},
+		"another table":    {layers(all, `"table":"owners"`), catalog.RiskHigh, []string{"publishes every column of the table", "pg needs the table owners with the column geom"}},
 
 		"a first policy":       {Request{After: Version{Policy: lax}}, catalog.RiskHigh, []string{"requiresApproval: true -> false"}},
 		"back to the settings": {Request{Before: Version{Policy: two}, Fallback: lax}, catalog.RiskHigh, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},

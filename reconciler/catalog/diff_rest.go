@@ -13,6 +13,12 @@ const policyFolder = ".gitops/"
 
 func (d *differ) dataSources(before, after *Model) {
 	old, now := byID(before.DataSources, sourceID), byID(after.DataSources, sourceID)
+	unlisted := map[string]bool{} // the sources of layers without a list of columns
+	for _, layer := range layersByID(after) {
+		if len(layer.Properties) == 0 {
+			unlisted[fold(layer.DataSource)] = true
+		}
+	}
 	for i := range after.DataSources {
 		source := &after.DataSources[i]
 		subject := subject{kind: KindDataSource, id: source.ID, at: source.Pos}
@@ -20,6 +26,9 @@ func (d *differ) dataSources(before, after *Model) {
 		if !found {
 			d.added(subject)
 			continue
+		}
+		if earlier.ConnectionString != source.ConnectionString && unlisted[fold(source.ID)] {
+			subject.detail = "a layer without properties " + source.everyColumn()
 		}
 		var fields fieldList
 		fields.check("id", earlier.ID != source.ID)

@@ -34,8 +34,11 @@ var ErrPlan = errors.New("the stored plan is not readable")
 func EncodePlan(plan catalog.Plan) ([]byte, error) {
 	for keep := 1 << 20; ; keep /= 2 {
 		encoded, err := encodePlan(shortened(plan, keep))
-		if err != nil || len(encoded) <= MaxPlan || keep == 1 {
+		if err != nil || len(encoded) <= MaxPlan {
 			return encoded, err
+		}
+		if keep == 1 {
+			return nil, fmt.Errorf("the plan has more than %d bytes even with one line in each list: a name, such as that of a column, is too long", MaxPlan)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package content
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strings"
@@ -60,5 +61,22 @@ func TestDamagedPlan(t *testing.T) {
 		if _, err := DecodePlan([]byte(stored)); !errors.Is(err, ErrPlan) {
 			t.Errorf("%q: %v", stored, err)
 		}
+	}
+}
+
+// The columns of a file cannot make a plan too large for the log.
+func TestPlansWithManyColumns(t *testing.T) {
+	var names []string
+	for i := range 5000 {
+		names = append(names, fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i))))
+	}
+	columns := &catalog.ColumnChanges{Added: names}
+	plan := catalog.Plan{Risk: catalog.RiskHigh, Modified: []catalog.Change{{Item: catalog.Item{Data: &catalog.DataChange{Columns: columns}}}}}
+	if stored, err := EncodePlan(plan); err != nil || len(stored) > MaxPlan || len(plan.Modified[0].Data.Columns.Added) != len(names) {
+		t.Errorf("%d bytes, %v", len(stored), err)
+	}
+	columns.Added = []string{strings.Join(names, "")}
+	if stored, err := EncodePlan(plan); err == nil {
+		t.Errorf("one long name gives %d bytes", len(stored))
 	}
 }
