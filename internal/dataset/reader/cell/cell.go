@@ -75,7 +75,7 @@ func Misfit(place, column, kind string) error {
 func IsMissing(text []byte) bool {
 	switch string(text) {
 	case "", "NA", "N/A", "n/a", "na", "n.a.", "#N/A", "#NV", "<NA>", "NULL", "null", "Null", "<Null>", `\N`, "None", "NaN", "nan", "-", "--", "–", "—", ".", "?",
-		"#DIV/0!", "#VALUE!", "#REF!", "#NUM!", "#NAME?":
+		"#DIV/0!", "#VALUE!", "#REF!", "#NUM!", "#NAME?", "inf", "-inf", "Inf", "-Inf": // JSON has no infinity
 		return true
 	}
 	return false

@@ -18,6 +18,7 @@ type column struct {
 	filled                           bool
 	notBoolean, notDate, notDateTime bool
 	point, comma                     reading
+	ambiguousLine                    int // the first line with a value like 1,234, which each mark reads differently
 }
 
 // reading sums up the values of a column as numbers with one decimal mark.
@@ -47,11 +48,16 @@ func (c *column) observe(text []byte, line int) {
 	c.filled = true
 	if c.point.fits() || c.comma.fits() {
 		var scratch [40]byte
-		_, form := cell.AppendNumber(scratch[:0], text, '.')
-		if c.point.add(form, line); c.comma.fits() && form != cell.Valid|cell.Whole {
-			_, form = cell.AppendNumber(scratch[:0], text, ',')
+		_, withPoint := cell.AppendNumber(scratch[:0], text, '.')
+		withComma := withPoint
+		if withPoint != cell.Valid|cell.Whole {
+			_, withComma = cell.AppendNumber(scratch[:0], text, ',')
 		}
-		c.comma.add(form, line)
+		c.point.add(withPoint, line)
+		c.comma.add(withComma, line)
+		if c.ambiguousLine == 0 && withPoint != 0 && withComma != 0 && withPoint != withComma {
+			c.ambiguousLine = line
+		}
 	}
 	if c.kind != "" {
 		return
@@ -67,17 +73,19 @@ func (c *column) observe(text []byte, line int) {
 // decide sets the type and the decimal mark. fileMark is that of the file, or 0 if it does not show. What may be no number stays
 // text, which loses nothing: "101,102" can be two bus routes.
 func (c *column) decide(fileMark, delimiter byte, warn func(string)) error {
-	// Values like 1,234 fit both marks. Among semicolons, points in other columns prove little: coordinates are often pasted in.
-	ambiguous := c.point.fits() && c.comma.fits() && c.comma.forms&cell.Decimal != 0 && c.point.groupedLine > 0 && fileMark != ',' && delimiter != ','
 	chosen := c.point
 	c.mark = '.'
 	if c.point.fits() && c.comma.fits() && fileMark == ',' || !c.point.fits() && (c.comma.fits() || c.comma.failedLine > c.point.failedLine) {
 		chosen, c.mark = c.comma, ','
 	}
+	// An ambiguous value has thousands only if the file agrees: one 1,5 that somebody typed must not turn 1.234 into 1234. Among
+	// semicolons, points in other columns prove little, because coordinates are often pasted in.
+	agrees := c.mark == ',' && fileMark == ',' || c.mark == '.' && fileMark != ',' && (delimiter == ',' || !c.comma.fits())
+	ambiguous := c.ambiguousLine > 0 && chosen.fits() && chosen.groupedLine > 0 && !agrees
 	switch {
 	case c.kind == "number" && ambiguous:
-		return fmt.Errorf("line %d: the comma in column %q can separate thousands or decimals; write a decimal point, or list the column as integer or string",
-			c.point.groupedLine, c.name)
+		return fmt.Errorf("line %d: the separator in column %q can stand before thousands or decimals; write all its numbers with a decimal point, or list it as integer or string",
+			c.ambiguousLine, c.name)
 	case c.kind != "":
 	case !c.filled:
 		c.kind = "string"
@@ -89,7 +97,7 @@ func (c *column) decide(fileMark, delimiter byte, warn func(string)) error {
 		c.kind = "datetime"
 	case !chosen.fits(), chosen.forms&cell.Code != 0:
 		c.kind = "string"
-	case chosen.groupedLine > 0 && chosen.forms&cell.Decimal == 0, c.mark == ',' && fileMark != ',' && delimiter == ',':
+	case ambiguous, chosen.groupedLine > 0 && chosen.forms&cell.Decimal == 0, c.mark == ',' && fileMark != ',' && delimiter == ',':
 		c.kind = "string"
 		warn(fmt.Sprintf("line %d: column %q is read as text, because the separators between its digits can mean several things; "+
 			"if it has numbers, give it the type integer or number in properties", max(chosen.groupedLine, c.point.failedLine), c.name))

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	runewidth "golang.org/x/text/width"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 )
 
@@ -42,9 +44,9 @@ func (c *coordinate) read(text []byte, mark byte, hemispheres string) {
 
 var anglePattern = regexp.MustCompile(`^([-NSEW]?) ?([\d.,]{1,20}) ?(?:[°º] ?(?:([\d.,]{1,20}) ?['′’] ?(?:([\d.,]{1,20}) ?(?:["″”]|''))?)?)? ?([NSEW]?)$`)
 
-// angle reads degrees as people type them: 48.2°, 48.2 N or 48°12'30"N.
+// angle reads degrees as people type them: 48.2°, 48.2 N or 48°12'30"N, also in the wide digits of East Asia.
 func angle(text []byte, hemispheres string) (float64, bool) {
-	parts := anglePattern.FindSubmatch(text)
+	parts := anglePattern.FindSubmatch(runewidth.Fold.Bytes(text))
 	if parts == nil {
 		return 0, false
 	}

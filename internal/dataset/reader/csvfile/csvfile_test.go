@@ -90,7 +90,10 @@ func TestTypesOfColumns(t *testing.T) {
 		{"1.234", "1,5", "integer", "integer 1234", ""},
 		{"007 3.0", "1.5", "integer", "integer 7 3", ""},
 		{"1.50", "1.5", "string", `string "1.50"`, ""},
-		{"1,234", "1.5", "number", "", "error: line 2: the comma in"},
+		{"1,234", "1.5", "number", "", "error: line 2: the separator in"},
+		{"1.234 1,5", "1.5", "number", "", "error: line 2: the separator in"},
+		{"1.5 1,234", "1,5", "number", "", "error: line 3: the separator in"},
+		{"1.234 1,5", "1.5", "", `string "1.234" "1,5"`, "is read as text"},
 		{"1 1.5", "1.5", "integer", "", `error: line 3: the value of column "v" does not fit`},
 		{"01/02/2030", "1.5", "date", "", "error: honua layer add --update"},
 	} {
@@ -154,6 +157,7 @@ func TestGeometriesAndRefusals(t *testing.T) {
 		{"x,y" + strings.Repeat(",a", 2000), o{}, "", "error: the limit is 2000"},
 		{"x,y\n1" + strings.Repeat(",", maxCells), o{}, "", "error: line 2 has more than"},
 		{"x,y\n1,\"" + strings.Repeat("a", maxRowBytes), o{X: "x", Y: "y", Delimiter: ","}, "", "error: line 2: the row is longer"},
+		{"n,x,y\nTotal,1,2\nTotal,１．５,2", o{}, "Point [1,2];Point [1.5,2]", "line 3: the last row looks like a sum"},
 		{"x,y\n", o{}, "", ""},
 		{"", o{}, "", "error: it is empty"},
 	} {

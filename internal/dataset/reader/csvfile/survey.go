@@ -35,6 +35,7 @@ type survey struct {
 // survey reads all rows, because the last one can change the type of a column.
 func (t *table) survey(ctx context.Context) error {
 	var s survey
+	var total tally
 	decoded := t.charset.Name != charset.UTF8
 	odd, err := t.eachRow(ctx, func(cells [][]byte, line int) error {
 		for i := range t.columns {
@@ -42,6 +43,9 @@ func (t *table) survey(ctx context.Context) error {
 				return fmt.Errorf("line %d is not %s; %s", line, t.charset.Name, charset.Hint)
 			}
 			t.columns[i].observe(cells[i], line)
+		}
+		if total = (tally{}); isTotal(cells[0]) {
+			total.add(line)
 		}
 		t.surveyPosition(&s, cells, line)
 		return nil
@@ -60,9 +64,19 @@ func (t *table) survey(ctx context.Context) error {
 		return fmt.Errorf("line %d: the numbers in %s are not degrees; set srid (--srid) to the EPSG code of their reference system", s.outside.line, t.at.describe(t.names))
 	}
 	t.warn(odd.notes, "left out, because there is only one cell, as in a note")
+	t.warn(total, "the last row looks like a sum, and is served as a feature; delete it if it is none")
 	t.warn(odd.short, "fewer cells than columns; the last columns have no value")
 	t.warn(s.missing, "no position; served without a geometry")
 	return t.findMark(s.commas)
+}
+
+// isTotal reports whether a row begins as sums do in spreadsheets. It can still be a feature, such as a filling station.
+func isTotal(first []byte) bool {
+	switch string(first) {
+	case "Total", "TOTAL", "total", "Grand Total", "Sum", "Summe", "Gesamt", "Totale", "Totaal", "合計":
+		return true
+	}
+	return false
 }
 
 func (t *table) warn(rows tally, what string) {
@@ -121,9 +135,9 @@ func (t *table) findMark(commas int) error {
 	case t.projected && t.at.wkt < 0:
 		x, y := &t.columns[t.at.x], &t.columns[t.at.y]
 		t.mark = cmp.Or(x.provenMark(), y.provenMark())
-		if t.mark == 0 && x.point.fits() && x.point.forms != x.comma.forms {
+		if t.mark == 0 && x.point.fits() && x.ambiguousLine > 0 {
 			return fmt.Errorf("line %d: the separator in column %q can stand before thousands or decimals; save coordinates without separators of thousands",
-				max(x.point.groupedLine, x.comma.groupedLine), x.name)
+				x.ambiguousLine, x.name)
 		}
 	}
 	for i := 0; i < len(t.columns) && t.mark == 0 && t.delimiter != ','; i++ {

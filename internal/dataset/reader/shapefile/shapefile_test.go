@@ -3,6 +3,7 @@ package shapefile
 import (
 	"archive/zip"
 	"bytes"
+	"errors"
 	"maps"
 	"math"
 	"regexp"
@@ -46,6 +47,14 @@ func TestShapes(t *testing.T) {
 		if ring.ReplaceAllString(strings.Join(got.Geometries, ";"), "$1") != want+";Point [3,4]" || (got.Warnings != "") != strings.HasPrefix(name, "damaged") {
 			t.Errorf("%s: got %q, %q, %v", name, got.Geometries, got.Warnings, got.Err)
 		}
+	}
+}
+
+func TestNestingRingsIsBounded(t *testing.T) {
+	corner := []float64{0, 0, 0, 9, 1, 1, 9, 0, 0, 0}
+	rings := slices.Repeat([][]float64{corner, {5, 5}}, 4000) // each hole is in the box of each ring, and in none of the rings
+	if _, err := new(converter).appendWKB(nil, shape(5, rings...)); !errors.Is(err, errRings) {
+		t.Errorf("got %v", err)
 	}
 }
 
