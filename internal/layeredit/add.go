@@ -61,7 +61,11 @@ func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Resu
 		if err != nil {
 			return nil, about(argument, err)
 		}
-		files[name], results = d.yaml(), append(results, found.result(name))
+		result := found.result(name)
+		if ignored := e.firstIgnored(ctx, source.Files); ignored != "" {
+			result.Warnings = append(result.Warnings, "Git ignores "+ignored+", and a cluster gets only what is committed; change .gitignore, or use `git add --force`")
+		}
+		files[name], results = d.yaml(), append(results, result)
 	}
 	for _, environment := range e.environments {
 		if err := e.edit(files, e.metadataFile(environment), func(d document) ([]byte, error) { return d.include(includePattern) }); err != nil {
@@ -73,7 +77,7 @@ func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Resu
 
 // about puts a name before an error that does not name a file already.
 func about(name string, err error) error {
-	if named := (*dataset.FileError)(nil); errors.As(err, &named) {
+	if named := (*dataset.FileError)(nil); errors.As(err, &named) || strings.Contains(err.Error(), name+": ") {
 		return err
 	}
 	return fmt.Errorf("%s: %w", name, err)

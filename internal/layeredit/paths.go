@@ -1,10 +1,12 @@
 package layeredit
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
@@ -53,6 +55,19 @@ func (e *Editor) match(ctx context.Context, argument string) (string, []catalog.
 		failure = cmp.Or(failure, err)
 	}
 	return "", nil, failure
+}
+
+// firstIgnored returns the first of the files that `git add` would leave out, or "". Many repositories ignore *.zip or data/.
+func (e *Editor) firstIgnored(ctx context.Context, files []catalog.DataFile) string {
+	var paths bytes.Buffer
+	for _, file := range files {
+		paths.WriteString("./" + file.Path + "\x00")
+	}
+	git := exec.CommandContext(ctx, "git", "-c", "core.fsmonitor=", "check-ignore", "--stdin", "-z")
+	git.Dir, git.Stdin = e.dir, &paths
+	out, _ := git.Output() // it fails if none is ignored; and without Git, nobody commits from here
+	first, _, _ := strings.Cut(string(out), "\x00")
+	return strings.TrimPrefix(first, "./")
 }
 
 // identify returns the type of data source for a file.
