@@ -26,6 +26,7 @@ type fakeAPI struct {
 
 	deployments  []*pb.Deployment
 	environments []*pb.Environment
+	plan         *pb.PlanDeploymentResponse
 	status       *pb.GetStatusResponse
 	// watched has the messages that every watch of an environment gets, in this
 	// order.
@@ -102,6 +103,14 @@ func (f *fakeAPI) WatchDeployments(_ *pb.WatchDeploymentsRequest, stream grpc.Se
 	}
 	<-stream.Context().Done()
 	return stream.Context().Err()
+}
+
+func (f *fakeAPI) PlanDeployment(context.Context, *pb.PlanDeploymentRequest) (*pb.PlanDeploymentResponse, error) {
+	return f.plan, nil
+}
+
+func (f *fakeAPI) GetEnvironment(context.Context, *pb.GetEnvironmentRequest) (*pb.GetEnvironmentResponse, error) {
+	return &pb.GetEnvironmentResponse{Environment: &pb.Environment{Waiting: f.deployments}}, nil
 }
 
 func (f *fakeAPI) ListEnvironments(context.Context, *pb.ListEnvironmentsRequest) (*pb.ListEnvironmentsResponse, error) {

@@ -1,0 +1,45 @@
+package planning
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Two environments have the same components, wherever their files are, until readers would get something else.
+func TestComponentsFollowTheContent(t *testing.T) {
+	model := func(environment string) *catalog.Model {
+		at := catalog.Position{File: environment, Line: len(environment)}
+		return &catalog.Model{
+			Environment: environment,
+			DataSources: []catalog.DataSource{{ID: environment, Data: catalog.DataFile{Path: environment, SHA256: "1"}, Pos: at}, {ID: "db", ConnectionString: "one"}},
+			Services: []catalog.Service{{ID: "maps", Pos: at, Layers: []catalog.Layer{
+				{ID: "Wells", DataSource: environment, Pos: at, Field: environment}, {ID: "roads", DataSource: "db"},
+			}}},
+		}
+	}
+	for i, test := range []struct {
+		change func(*catalog.Model)
+		want   string
+	}{
+		{func(m *catalog.Model) { m.DataSources[0].Data.SHA256 = "2" }, "wells"},
+		{func(m *catalog.Model) { m.DataSources[0].Options.X = "lat" }, "wells"},
+		{func(m *catalog.Model) { m.Services[0].Layers[1].Private = true }, "access to roads"},
+		{func(m *catalog.Model) { m.Services[0].Layers = m.Services[0].Layers[:1] }, "roads"},
+		{func(m *catalog.Model) { m.DataSources[1].ConnectionString = "two" }, "data source db"},
+		{func(m *catalog.Model) { m.Services[0].Title = "Maps" }, "service maps"},
+		{func(m *catalog.Model) { m.Settings.Ogc.MaxLimit = 5 }, "the settings"},
+	} {
+		staging, production := Version{Model: model("staging")}, Version{Model: model("production")}
+		test.change(production.Model)
+		var got []string
+		for _, is := range fsm.ChangedComponents(staging.Components(), production.Components()) {
+			got = append(got, is.Name)
+		}
+		if !slices.Equal(got, []string{test.want}) {
+			t.Errorf("change %d: %q differ, want %q", i, got, test.want)
+		}
+	}
+}
