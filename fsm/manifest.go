@@ -77,6 +77,9 @@ func ChangedComponents(before, after []Component) iter.Seq2[Component, Component
 	}
 }
 
+// AccessPrefix begins the name of the component that a layer has beside its own while it is private.
+const AccessPrefix = "access to "
+
 // removal stands for the definition of a component that is removed.
 const removal = "removed"
 

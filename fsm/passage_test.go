@@ -18,9 +18,10 @@ type layered struct {
 }
 
 const (
-	firstLayers = "roads:d1:x1 wells:d1:y1"
-	mistake     = "roads:d1:x2 wells:d1:y1"
-	correction  = "roads:d1:x3 wells:d1:y1"
+	privateRoads = "access_to_roads:d1: "
+	firstLayers  = "roads:d1:x1 wells:d1:y1"
+	mistake      = "roads:d1:x2 wells:d1:y1"
+	correction   = "roads:d1:x3 wells:d1:y1"
 )
 
 func newLayered(t *testing.T, alter ...func(*pb.PolicyValue)) *layered {
@@ -56,7 +57,7 @@ func (g *layered) record(inProduction, inStaging string) (production, staging st
 			if parts := strings.Split(layer, ":"); g.state.Manifest(name, digest) == nil {
 				g.ok(g.lead(&pb.StoreManifest{
 					Environment: name, Digest: digest, Offset: uint32(i), Total: uint32(len(strings.Fields(layers))),
-					Components: []*pb.ComponentValue{{Name: parts[0], Definition: parts[0] + parts[1], Data: parts[2]}},
+					Components: []*pb.ComponentValue{{Name: strings.ReplaceAll(parts[0], "_", " "), Definition: parts[0] + parts[1], Data: parts[2]}},
 				}))
 			}
 		}
@@ -133,6 +134,7 @@ func TestGateAsksAfterAReplacement(t *testing.T) {
 		"other data":         {mistake, mistake, correction},
 		"another definition": {mistake, mistake, "roads:d2:x2 wells:d1:y1"},
 		"the layer is gone":  {mistake, mistake, "wells:d1:y1"},
+		"it becomes private": {mistake, mistake, privateRoads + mistake},
 		"a removal":          {"wells:d1:y1", "wells:d1:y1", correction},
 		"an own definition":  {"roads:own:x2 wells:d1:y1", mistake, correction},
 		"another name":       {mistake, "streets:d1:x2 wells:d1:y1", "streets:d1:x3 wells:d1:y1"},
@@ -154,6 +156,17 @@ func TestGateAsksAfterAReplacement(t *testing.T) {
 			approvedByBea(g.lab, id)
 			g.run("production", id)
 		})
+	}
+}
+
+// A layer that was private in staging all along, or is private in production too, was not corrected there.
+func TestGateWithPrivateLayers(t *testing.T) {
+	for production, staging := range map[string]string{mistake: privateRoads + mistake, privateRoads + mistake: mistake} {
+		g := newLayered(t)
+		id := g.push(production, staging)
+		g.push(production, privateRoads+mistake)
+		g.watch(hour)
+		g.run("production", id)
 	}
 }
 

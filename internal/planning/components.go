@@ -58,7 +58,7 @@ func (v Version) Components() []fsm.Component {
 		for _, layer := range service.Layers {
 			source := sources[layer.DataSource]
 			if layer.Private { // apart from the layer, so that a private staging vouches for a public production
-				list = append(list, fsm.Component{Name: "access to " + strings.ToLower(layer.ID), Definition: digest(true)})
+				list = append(list, fsm.Component{Name: fsm.AccessPrefix + strings.ToLower(layer.ID), Definition: digest(true)})
 			}
 			layer.Field, layer.Private = "", false
 			if source.Data.SHA256 != "" {
