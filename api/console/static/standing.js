@@ -25,6 +25,9 @@ export const gated = (d) => (d.approvalReasons || []).includes('rollback');
 
 export const given = (d) => `${(d.approvals || []).length} of ${d.requiredApprovers || 1}`;
 
+// found is the time at which a deployment was recorded.
+export const found = (d) => d.stateHistory?.[0]?.at || d.startedAt;
+
 // onItsWay lists the deployments of an environment that wait or are being applied.
 export const onItsWay = (name) => [...live.deployments.values()].filter((d) => d.environment === name && ['AwaitingApproval', 'Pending', 'Applying'].includes(stateOf(d)));
 

@@ -4,7 +4,7 @@ import { call } from '../api.js';
 import { live } from '../live.js';
 import { action, badge, cause, commit, facts, failed, learn, loaded, newest, paused, perNode, productionFirst, riskBadge, section, stamp, stateBadge, table, title, waits, when } from '../parts.js';
 import { begins, cancel, earlier, entry, scheduled } from '../scheduled.js';
-import { gated, given, needsCommit } from '../standing.js';
+import { found, gated, given, needsCommit } from '../standing.js';
 import { told } from './audit.js';
 import { beforeApproval, planKey } from './gate.js';
 import { Maps } from './maps.js';
@@ -69,9 +69,6 @@ function head(d, answer) {
     h('div.heading', h('h1', title(d), others > 0 && h('span.soft', ` and ${others} earlier commit${others > 1 ? 's' : ''}`)), stateBadge(d), riskBadge(riskOf(d.risk))),
     h('p.soft', commit(newest(d).commit), newest(d).author && ` by ${newest(d).author}`, found(d) && [', found ', when(found(d))], '.'));
 }
-
-// found is the time at which a deployment was recorded.
-export const found = (d) => d.stateHistory?.[0]?.at || d.startedAt;
 
 // details has the facts that no decision needs.
 function details(d) {

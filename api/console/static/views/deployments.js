@@ -2,7 +2,7 @@ import { h } from '../dom.js';
 import { call } from '../api.js';
 import { live } from '../live.js';
 import { again, choice, commit, deploymentLink, failed, filters, productionFirst, search, stateBadge, table, when } from '../parts.js';
-import { found } from './deployment.js';
+import { found } from '../standing.js';
 import { inWords, stateOf } from '../text.js';
 
 // deploymentTable is a table of deployments in several environments, or in one.
