@@ -41,6 +41,8 @@ type cell struct {
 func cells(id string) map[string]cell {
 	const env = "production"
 	return map[string]cell{
+		pb.IdentityService_GetIdentity_FullMethodName: {request: &pb.GetIdentityRequest{}, scope: anywhere},
+
 		pb.DeploymentService_ListDeployments_FullMethodName:    {request: &pb.ListDeploymentsRequest{Environment: env}},
 		pb.DeploymentService_GetDeployment_FullMethodName:      {request: &pb.GetDeploymentRequest{Id: id}},
 		pb.DeploymentService_WatchDeployments_FullMethodName:   {request: &pb.WatchDeploymentsRequest{Environment: env}, stream: true},

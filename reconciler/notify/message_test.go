@@ -44,6 +44,10 @@ func occasions() []*fsm.Event {
 		{Kind: fsm.EventPaused, Actor: "bea", Reason: "the data centre moves"},
 		{Kind: fsm.EventResumed, Environment: "production", Actor: "bea"},
 		{Kind: fsm.EventDropped, Actor: fsm.Watcher, Count: 312},
+		{Kind: fsm.EventNodeLost, Actor: fsm.Watcher, NodeID: "node2"},
+		{Kind: fsm.EventNodeBack, Actor: fsm.Watcher, NodeID: "node2"},
+		{Kind: fsm.EventGitUnreachable, Actor: fsm.Watcher, Reason: "the Git server refused the credentials"},
+		{Kind: fsm.EventGitBack, Actor: fsm.Watcher},
 	}
 	for i, e := range events {
 		e.At, e.ID = at+int64(i)*1000, fmt.Sprint("id-", i)
