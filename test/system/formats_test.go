@@ -51,8 +51,13 @@ func TestFormatsGiveTheSameFeatures(t *testing.T) {
 				names := strings.Fields(format.files)
 				ogr2ogr(t, filepath.Join(dir, names[0]), original, strings.Fields(fmt.Sprint(format.options, " -t_srs EPSG:", srid))...)
 				got := importedFeatures(t, dir, format.kind, names, map[string]int{catalog.TypeCSV: srid}[format.kind])
-				if diff := cmp.Diff(want, got, cmpopts.EquateApprox(0, 1e-7)); diff != "" {
-					t.Errorf("%s in EPSG:%d (-want +got):\n%.3000s", names[0], srid, diff)
+				if len(got) != len(want) {
+					t.Fatalf("%s has %d of %d features", names[0], len(got), len(want))
+				}
+				for i := range want {
+					if !cmp.Equal(want[i], got[i], cmpopts.EquateApprox(0, 1e-7)) {
+						t.Fatalf("%s in EPSG:%d, feature %d:\n got %v\nwant %v", names[0], srid, i, got[i], want[i])
+					}
 				}
 			}
 		})
@@ -94,16 +99,20 @@ func importedFeatures(t *testing.T, dir, kind string, names []string, srid int) 
 // randomFeatures returns points, lines or areas in Massachusetts, as encoding/json would decode them. Odd seeds have heights.
 func randomFeatures(seed uint64) (features []jsonObject) {
 	random := rand.New(rand.NewPCG(seed, 1))
+	kind, height := seed/2%3, 7.0
 	ring := func(x, y, radius, direction float64) (positions []any) {
 		corners := 5 + random.IntN(9)
 		for i := range corners {
 			sin, cos := math.Sincos(direction * 2 * math.Pi * float64(i) / float64(corners))
-			positions = append(positions, []any{x + radius*cos, y + radius*sin, float64(random.IntN(900))}[:2+seed%2])
+			if kind != 2 { // GDAL writes the holes of an area that is not level as outer rings
+				height = float64(random.IntN(900))
+			}
+			positions = append(positions, []any{x + radius*cos, y + radius*sin, height}[:2+seed%2])
 		}
 		return append(positions, positions[0])
 	}
 	for i := range 40 {
-		x, y, kind := -72+random.Float64(), 42+random.Float64()/2, seed/2%3
+		x, y := -72+random.Float64(), 42+random.Float64()/2
 		count := 1 + random.IntN(3)
 		if kind == 0 { // a Shapefile cannot mix points and multipoints
 			count = 1 + int(seed%2)
