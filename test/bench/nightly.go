@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -127,7 +128,11 @@ func (e nightlyExport) writeHistory(versions int) error {
 		end := e.end(night)
 		if night > 0 { // both sizes, a copy of the beginning, and the new end
 			script := bytes.Repeat(binary.AppendUvarint(nil, uint64(len(first))), 2)
-			pack.Delta(base, append(append(script, 0xf0, byte(same), byte(same>>8), byte(same>>16), byte(len(end))), end...))
+			script = append(script, 0xf0, byte(same), byte(same>>8), byte(same>>16))
+			for part := range slices.Chunk(end, 127) {
+				script = append(append(script, byte(len(part))), part...)
+			}
+			pack.Delta(base, script)
 		}
 		name, err := shared.(hash.Cloner).Clone()
 		if err != nil {
