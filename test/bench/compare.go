@@ -45,6 +45,9 @@ func comparison(ctx context.Context, b *bench) error {
 
 func compareExports(ctx context.Context, b *bench, e treeExport) error {
 	folder := filepath.Join(b.scratch, e.name)
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return err
+	}
 	defer os.RemoveAll(folder)
 	indexes := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(file catalog.DataFile) string { return file.Path }})
 	defer indexes.Close()
