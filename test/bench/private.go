@@ -44,6 +44,7 @@ func privateLayers(ctx context.Context, b *bench) error {
 		return err
 	}
 	n := cluster.nodes[0]
+	processes := map[string]int{"node": n.PID}
 	for _, name := range cluster.environments {
 		if err := n.awaitServed(ctx, "/environments/"+name+collectionsPath); err != nil {
 			return err
@@ -53,19 +54,24 @@ func privateLayers(ctx context.Context, b *bench) error {
 		{name: "private/collections", path: func() string { return collectionsPath }},
 		{name: "private/items-10", path: randomPage(itemsPath, area{120, 60, 500}, 10)},
 	} {
-		var shares []float64
+		var shares, publicCPU, privateCPU []float64
 		for range b.rounds {
-			public, err := requests(ctx, 1, nil, n.http, func() string { return "/environments/public" + load.path() })
+			public, err := requests(ctx, 1, processes, n.http, func() string { return "/environments/public" + load.path() })
 			if err != nil {
 				return err
 			}
-			private, err := requests(ctx, 1, nil, token+"@"+n.http, func() string { return "/environments/private" + load.path() })
+			private, err := requests(ctx, 1, processes, token+"@"+n.http, func() string { return "/environments/private" + load.path() })
 			if err != nil {
 				return err
 			}
 			shares = append(shares, 100*private.rates[0]/public.rates[0])
+			publicCPU, privateCPU = append(publicCPU, public.cpu["node"]...), append(privateCPU, private.cpu["node"]...)
 		}
 		b.add(load.name+"/of-public-rate", "percent", atLeast(90), shares...)
+		if len(publicCPU) > 0 {
+			b.add(load.name+"/cpu-public", "us", goal{}, publicCPU...)
+			b.add(load.name+"/cpu-private", "us", goal{}, privateCPU...)
+		}
 	}
 	return nil
 }
