@@ -11,11 +11,14 @@ BUF     := go tool -modfile=$(TOOLS)/buf/go.mod buf
 RELEASED_API := test/compat/surface/released.binpb
 LINTER  := go tool -modfile=$(TOOLS)/lint/go.mod golangci-lint
 
-# What `make test-long` and friends may be told: SEEDS=100000 FROM=1 make sim, DEV_FLAGS='--nodes 5' make run.
+# What `make test-release` and friends may be told: SEEDS=100000 FROM=1 make sim, DEV_FLAGS='--nodes 5' make run.
 SEEDS      ?= 20000
 FROM       ?= 1
 LOSSES     ?= 5000
 MESSAGE_LOSSES ?= 500
+STORIES    ?= 200
+SKIP       ?=
+SAMPLE     ?=
 FUZZTIME   ?= 10s
 BENCHCOUNT ?= 6
 BENCH_FLAGS ?=
@@ -63,9 +66,18 @@ test: ## the tests for every change: each package, 2,000 simulated clusters, 250
 	@bash $(TOOLS)/test.sh short
 
 .PHONY: test-long
-test-long: ## the other real clusters, the race detector for all packages with goroutines, simulation and leader losses in bulk (SEEDS=…, LOSSES=…)
+test-long: ## the other real clusters, and the released builds beside this one
 	@bash $(TOOLS)/test.sh long
-	@$(MAKE) --no-print-directory sim losses
+
+.PHONY: test-release
+test-release: ## before a release: random seeds, runs in bulk, the race detector for all packages, installed packages; needs root
+	@export HONUA_TEST_SEED=$${HONUA_TEST_SEED:-$$((RANDOM * 32768 + RANDOM + 1))}; echo "HONUA_TEST_SEED=$$HONUA_TEST_SEED"; \
+	bash $(TOOLS)/test.sh release; \
+	$(MAKE) --no-print-directory test test-long sim losses stories test-system test-packages FROM=$$HONUA_TEST_SEED
+
+.PHONY: stories
+stories: ## play STORIES random stories against real nodes, and compare each plan with what readers get
+	go test -count=1 -timeout=0 ./test/stories -stories=$(STORIES)
 
 .PHONY: sim
 sim: ## the deterministic simulation over SEEDS seeds from FROM on, without the race detector; with two builds: TAGS=honua_next_format
@@ -77,8 +89,8 @@ losses: ## clusters in one process that lose LOSSES leaders, and one that loses 
 	go test -count=1 -timeout=0 ./cluster -run '^TestMessagesOutliveLeaders$$' -message-losses=$(MESSAGE_LOSSES) -v | grep -v '^ *=== '
 
 .PHONY: test-system
-test-system: ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…)
-	go test -count=1 -tags system ./test/system -timeout 30m -parallel 3 -leader-kills $(LEADERS) -partitions $(PARTITIONS)
+test-system: ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…, SKIP=…)
+	go test -count=1 -tags system ./test/system -timeout 30m -parallel 3 -leader-kills $(LEADERS) -partitions $(PARTITIONS) -skip '$(SKIP)'
 	go test -count=1 -tags system ./test/browser ./test/system/postgis ./test/faults -timeout 20m
 	go test -count=1 -tags system -run 'OnPostGIS|OfTheRegistry|RoundTrip' ./api/ogc
 
@@ -108,8 +120,8 @@ corruptions: ## damage CORRUPTIONS files of the nodes of a running cluster, one 
 	go test -count=1 -tags system -run '^TestCorruptions$$' -timeout 0 ./test/system -v -corruptions $(CORRUPTIONS) | grep -v '^ *\(=== \|--- the end\)'
 
 .PHONY: mutants
-mutants: ## remove the checks in the lines changed SINCE=origin/main, or those of PACKAGES, one at a time, and list what no test notices (CHECKS=… TESTS=…)
-	@go run ./test/mutants $(if $(SINCE)$(PACKAGES),$(if $(SINCE),-since $(SINCE)),-since origin/main) $(if $(CHECKS),-run '$(CHECKS)') $(if $(TESTS),-tests '$(TESTS)') $(PACKAGES)
+mutants: ## remove the checks in the lines changed SINCE=origin/main, or those of PACKAGES, one at a time, and list what no test notices (CHECKS=… TESTS=… SAMPLE=…)
+	@go run ./test/mutants $(if $(SINCE)$(PACKAGES),$(if $(SINCE),-since $(SINCE)),-since origin/main) $(if $(CHECKS),-run '$(CHECKS)') $(if $(TESTS),-tests '$(TESTS)') $(if $(SAMPLE),-sample $(SAMPLE) -seed $(FROM)) $(PACKAGES)
 
 .PHONY: test-docker
 test-docker: ## a cluster of containers, deployed to, killed and cut off; needs Docker, docker-compose and jq
