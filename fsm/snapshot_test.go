@@ -24,7 +24,7 @@ var update = flag.Bool("update", false, "write the newest golden files")
 // v1.snap never changes, because clusters have such files. The same is true for
 // this one once a release has written it. Until then, write it again (-update)
 // when records get a new field.
-const newestGolden = "v3.snap"
+const newestGolden = "v4.snap"
 
 // populated returns a state in which every field of every record is set.
 func populated(records int) *State {
@@ -46,6 +46,8 @@ func populated(records int) *State {
 		c.restrictions.put(filled[Restrictions](from))
 		c.manifests.put(filled[Manifest](from))
 		c.trials.put(filled[Trial](from))
+		c.reservations.put(filled[Reservation](from))
+		c.outages.put(filled[outage](from))
 		c.sessions.put(filled[SessionRecord](from))
 		c.events.put(filled[Event](from))
 		c.deliveries.put(filled[Delivery](from))
@@ -181,6 +183,7 @@ var goldenHashes = map[string]string{
 	"v1.snap": "37394a2bc354138c789852ab8f7c4b619dfd9d4e39f095ff016206f60715937b",
 	"v2.snap": "687652c5a83f65127a3b8ead219084f5881e61a11c78acd969d998c3bdc8f7dc",
 	"v3.snap": "e08884230749ccb98731dd4a86d0b7ac3626ad736201c158ff3490469a5c6e2c",
+	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
 }
 
 func TestSnapshotInfo(t *testing.T) {
@@ -197,7 +200,7 @@ func TestSnapshotInfo(t *testing.T) {
 		Records: map[string]uint64{
 			"meta": 1, "environment": 2, "deployment": 2, "activation": 2, "bundle": 2,
 			"upload": 2, "node": 2, "hold": 2, "request": 2, "audit": 2, "token": 2, "session": 2,
-			"event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
+			"reservation": 2, "outage": 2, "event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
 		},
 		StateHash: s.Hash(), Size: int64(len(data)),
 	}
