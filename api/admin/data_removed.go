@@ -28,7 +28,7 @@ func bundlesWith(state *fsm.State, hash string) []string {
 }
 
 // notRemovedYet is what a node still has that does not know of the newest removal.
-const notRemovedYet = "everything: it has not received the removal yet"
+const notRemovedYet = "its data directory: it has not received the removal yet"
 
 // removedPlaces asks every member where it still has removed data files, and returns those that have some or do not
 // answer.

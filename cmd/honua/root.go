@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-const rootLong = `Honua GitOps keeps a cluster of Honua nodes in step with a Git repository of
-configuration: a commit is checked, planned and activated on all nodes together, or on none.
+const rootLong = `Honua GitOps deploys map layers from Git to a Raft cluster, and serves them over OGC API Features.
+Each commit is checked, planned and published on all nodes together, or on none.
 
 Begin on this machine:    honua dev
 Look at a cluster:        honua status

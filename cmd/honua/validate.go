@@ -130,7 +130,7 @@ func (s *session) printValidation(v validation, dir, revision string, unchecked 
 		if v.Valid {
 			fmt.Fprintf(w, "%s is valid: %s, %s\n", v.Environment, count(v.Services, "service"), count(v.Layers, "layer"))
 			if unchecked > 0 { // only a comparison with the data can find this
-				fmt.Fprintf(w, "The data of %s are not in the repository and were not checked: --data FOLDER compares tables and columns, and names layers whose late pages are slow.\n",
+				fmt.Fprintf(w, "The data of %s are not in the repository and were not checked: --data FOLDER compares tables and columns, and names layers that get slower from page to page.\n",
 					count(unchecked, "layer"))
 			}
 		}

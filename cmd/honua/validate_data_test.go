@@ -17,7 +17,7 @@ func TestValidateWithData(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "points.geojson"), []byte(points), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for property, want := range map[string]string{"name": "late pages are slow", "nam": `no feature has a property "nam"`} {
+	for property, want := range map[string]string{"name": "slower from page to page", "nam": `no feature has a property "nam"`} {
 		files := []catalog.File{
 			{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[{"id":"l","title":"L","datasource":"d",
 "geometryType":"Point","srid":4326,"properties":[{"name":"` + property + `","type":"string"}]}]}]}`)},

@@ -12,8 +12,8 @@ maintainer: Honua GitOps <honua-gitops@users.noreply.github.com>
 homepage: https://github.com/honua-io/honua-gitops
 description: |
   Configuration from Git for a cluster of geospatial servers
-  Honua GitOps keeps every node of a cluster in step with a Git repository of
-  configuration, and serves its layers over OGC API Features.
+  Honua GitOps deploys map layers from a Git repository to a Raft cluster,
+  and serves them over OGC API Features.
 # git is needed for repositories on the same machine, such as that of honua dev.
 recommends:
   - ca-certificates

@@ -97,10 +97,10 @@ func (t *table) checkID(layer *catalog.Layer) []registry.Finding {
 		finding.Message = fmt.Sprintf("found column %q of type %s; expected an integer or a text", c.name, c.declared)
 	case !c.unique:
 		finding.Warning = true
-		finding.Message = fmt.Sprintf("column %q has no unique index of its own; expected unique ids. Otherwise late pages of the layer are slow", c.name)
+		finding.Message = fmt.Sprintf("column %q has no unique index of its own; expected unique ids. Otherwise the layer gets slower from page to page", c.name)
 	case !c.notNull:
 		finding.Warning = true
-		finding.Message = fmt.Sprintf("column %q has rows without a value; expected an id in each. Otherwise late pages of the layer are slow", c.name)
+		finding.Message = fmt.Sprintf("column %q has rows without a value; expected an id in each. Otherwise the layer gets slower from page to page", c.name)
 	default:
 		return nil
 	}

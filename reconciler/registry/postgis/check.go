@@ -200,11 +200,11 @@ func (t *table) checkID(layer *catalog.Layer) []registry.Finding {
 	}
 	if !slices.Contains(t.unique, c.name) {
 		return []registry.Finding{{Field: "idColumn", Code: registry.CodeID, Warning: true, Message: fmt.Sprintf(
-			"column %q has no unique index of its own; expected unique ids. Otherwise late pages of the layer are slow", c.name)}}
+			"column %q has no unique index of its own; expected unique ids. Otherwise the layer gets slower from page to page", c.name)}}
 	}
 	if !c.notNull {
 		return []registry.Finding{{Field: "idColumn", Code: registry.CodeOrder, Warning: true, Message: fmt.Sprintf(
-			"column %q may be null; expected NOT NULL. Otherwise late pages of the layer are slow", c.name)}}
+			"column %q may be null; expected NOT NULL. Otherwise the layer gets slower from page to page", c.name)}}
 	}
 	return nil
 }
