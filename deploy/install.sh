@@ -80,8 +80,9 @@ cluster() {
 }
 # Plain JSON, so that jq reads it too.
 settings() {
-  local grpc=:7700
-  [[ -n $peers ]] || grpc=127.0.0.1:7700
+  local grpc=:7700 ui='{ "Address": "127.0.0.1:5080" }'
+  # A single node has no certificates, so nobody would have to sign in to its console.
+  [[ -n $peers ]] || grpc=127.0.0.1:7700 ui='{}'
   cat <<JSON
 {
   "GitOps": {
@@ -98,6 +99,7 @@ settings() {
     "DataDirectory": "/var/honua/cluster",
 $(cluster)
   },
+  "Ui": $ui,
   "Api": { "GrpcAddress": "$grpc", "HttpAddress": ":5000" },
   "Serilog": { "MinimumLevel": { "Default": "Information" } }
 }
@@ -125,7 +127,7 @@ if [[ -z $root ]]; then
 fi
 echo "installed $("$binary" version 2>/dev/null | head -n 1)"
 if [[ -n $peers && ! -e $root/etc/honua/tls/gossip.key ]]; then
-  echo 'first: on one node, head -c 32 /dev/urandom | base64 >/etc/honua/tls/gossip.key; copy it to all of them'
+  echo "missing: put the cluster's ca.pem and gossip.key, and this node's node.pem and node.key, into /etc/honua/tls (docs/install-linux.md)"
 fi
 cat <<TEXT
 next: sudo -u honua honua config check --git $file

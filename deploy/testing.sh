@@ -15,6 +15,14 @@ documented() {
   ' docs/*.md | grep . || { echo "no page has a block marked console $1" >&2; return 1; }
 }
 
+# signed_in TERMINAL FILE: the token that FILE has on a line of its own signs an admin in to the console, through the
+# documented tunnel. TERMINAL is a function that runs a command on the reader's machine.
+signed_in() {
+  local token
+  token=$(grep -Em 1 '^[[:graph:]]{32,}$' "$2") &&
+    "$1" "curl -fsS -d '{\"token\":\"$token\"}' http://localhost:5080/ui/api/session" | jq -e '.name == "alice" and .roles["*"] == "admin"'
+}
+
 eventually() { # eventually WHAT COMMAND…: the command has to succeed within two minutes
   local what=$1 end=$((SECONDS + 120))
   shift

@@ -124,6 +124,13 @@ func (c *codes) use(file string, n ast.Node) bool {
 			c.note(file, n.Value)
 		}
 	case *ast.CompositeLit:
+		if nameOf(n.Type) == "Refusal" {
+			for _, element := range n.Elts {
+				if field, is := element.(*ast.KeyValueExpr); is && nameOf(field.Key) == "Reason" {
+					c.note(file, field.Value)
+				}
+			}
+		}
 		// In these types, the code is the first field.
 		if len(n.Elts) > 0 && slices.Contains([]string{"failure", "notice"}, nameOf(n.Type)) {
 			c.note(file, n.Elts[0])

@@ -23,6 +23,7 @@ func typists() map[string]typist {
 		"production":  {"test/acceptance/docs_production_test.go", "TestProductionCommandsOfTheDocs"},
 		"repository":  {"test/acceptance/docs_production_test.go", "TestRepositoryCommandsOfTheDocs"},
 
+		"staging":       {"test/acceptance/docs_staging_test.go", "TestDocumentedStaging"},
 		"notifications": {"test/acceptance/docs_notifications_test.go", "TestDocumentedNotifications"},
 
 		"recover": {"test/recovery/recover_test.go", "TestRecoverALostMajority"},
@@ -40,6 +41,9 @@ func typists() map[string]typist {
 
 		// These need root, and more programs than Go and git.
 		"dev":        {"test/system/docs_test.go", "TestDocumentedFirstMinute"},
+		"own":        {"test/system/docs_test.go", "TestDocumentedOwnFile"},
+		"logs":       {"test/system/docs_runbook_test.go", "TestDocumentedLogQueries"},
+		"mapserver":  {"test/system/docs_runbook_test.go", "TestDocumentedMapServer"},
 		"publish":    {"test/system/publish_test.go", "TestDocumentedPublishing"},
 		"table":      {"test/system/publish_test.go", "TestDocumentedTableBecomesALayer"},
 		"tutorial":   {"test/system/docs_test.go", "TestTutorial"},
@@ -65,6 +69,9 @@ func parsed() map[string][]string {
 			"make bench-compare BASE=/tmp/before/results.txt",
 			"make chaos", "make chaos CHAOS_FLAGS='--minutes 2 --seed 7 --nodes 5 --faults kill,partition,power'", "make soak SOAK_MINUTES=180", "make chaos-planted",
 		},
+		"it needs an issuer and a browser; test/acceptance/login_test.go signs in at one of its own": {
+			"honua login node1,node2,node3 --ca ca.pem --name production", "honua context use staging", "honua whoami",
+		},
 		"README.md has it too, where it is typed": {"make run"},
 		"the program comes from an archive; other tests type the same": {
 			"./honua cluster snapshot inspect before-the-upgrade.snap", "./honua config check appsettings.Production.json",
@@ -87,7 +94,7 @@ func parsed() map[string][]string {
 var (
 	remark    = regexp.MustCompile(`\s+#.*$`)
 	goingOn   = regexp.MustCompile(`\s*\\\n\s*`)
-	languages = []string{"", "console", "json", "mermaid", "text", "yaml"}
+	languages = []string{"", "console", "go", "json", "mermaid", "text", "yaml"}
 )
 
 // Every block of a page is fenced and names its language. If it holds commands, its mark says which test types them.

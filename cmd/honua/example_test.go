@@ -28,6 +28,9 @@ func TestExamplesOfTheManual(t *testing.T) {
 		"environments/staging/metadata.json":       example,
 		"environments/files/datasources.json":      pages.One(t, "json path").Text,
 		"environments/files/metadata.json":         cities,
+		"environments/parks/metadata.json":         `{"include": ["layers/*.yaml"], "services": []}`,
+		"environments/parks/layers/parks.yaml":     pages.One(t, "yaml layer").Text,
+		"data/parks.geojson":                       `{"type":"Feature","id":1,"properties":{"name":"Green"},"geometry":{"type":"Point","coordinates":[8,47]}}`,
 		".gitops/deployment-policy.yaml":           pages.One(t, "yaml after").Text,
 	} {
 		path := filepath.Join(dir, place)
@@ -38,7 +41,7 @@ func TestExamplesOfTheManual(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, environment := range []string{"production", "staging", "files"} {
+	for _, environment := range []string{"production", "staging", "files", "parks"} {
 		if got := honua(t, "validate", dir, "-e", environment); got.code != 0 || got.err != "" {
 			t.Errorf("%s: exit code %d\n%s%s", environment, got.code, got.out, got.err)
 		}

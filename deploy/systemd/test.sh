@@ -181,6 +181,8 @@ eventually 'the nodes have a leader' leader
 run operator 'systemd operator'
 run operator 'systemd approve'
 grep -q '"type": *"Feature"' "$work/said" || fail "no node serves the example: $(<"$work/said")"
+run operator 'systemd console' '/^ssh/s|$| >/dev/null 2>\&1|' # the tunnel would keep the output open
+eventually 'the reader is signed in to the console' signed_in operator "$work/said"
 in_order docs/install-linux.md
 
 say 'more commits'

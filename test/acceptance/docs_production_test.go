@@ -67,7 +67,7 @@ func role(command string) string {
 		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(command, part) })
 	}
 	switch {
-	case does("--override", "--all", "environment import", "cluster transfer-leader"):
+	case does("--override", "--all", "environment import", "cluster transfer-leader", "token create"):
 		return "admin"
 	case does("deployment approve", "deployment reject", "deployment rollback", "--lift-hold"):
 		return "approver"
@@ -124,10 +124,7 @@ func (g *guarded) completed() deployment {
 }
 
 func (g *guarded) shell() *pages.Shell {
-	return &pages.Shell{Dir: g.Dir, Places: []string{
-		"10.0.0.1:7700,10.0.0.2:7700,10.0.0.3:7700", strings.Join(g.Addresses(), ","), "http://127.0.0.1:5000", "https://" + g.Nodes[0].HTTP, "/var/honua", g.Dir,
-		"pki/ca.pem", g.CAFile(), "pki/alice.pem", g.Admin().Cert, "pki/alice.key", g.Admin().Key, // a token takes precedence over these certificates
-	}}
+	return &pages.Shell{Dir: g.Dir, Places: []string{"/var/honua", g.Dir}}
 }
 
 // run runs one command, with the lowest role that may do so.
@@ -204,6 +201,8 @@ func TestRepositoryCommandsOfTheDocs(t *testing.T) {
 			shows := regexp.MustCompile(`(?s)High.*olicy|olicy.*High`)
 			if strings.Contains(command, "--between") {
 				shows = regexp.MustCompile("for production with the configuration of staging")
+			} else if !strings.Contains(command, "--from") {
+				shows = regexp.MustCompile(`-> working tree\nRisk Level: Low`) // the policy is committed
 			}
 			if out, err := shell.Run(t, command); err != nil || !shows.MatchString(out) {
 				t.Errorf("%s: %v\n%s", block.Place(), err, out)

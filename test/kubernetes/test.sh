@@ -100,6 +100,10 @@ start reader connection "${account_of_reader[@]}" "$here/terminal.sh" "$work/rea
 echo 'kubernetes connect' >>"$work/ran"
 eventually 'the connection to the cluster is open' grep Forwarding "$work/log/connection"
 run 'kubernetes approve'
+start reader console "${account_of_reader[@]}" "$here/terminal.sh" "$work/reader" "$(documented 'kubernetes approve' | grep '^export'; documented 'kubernetes console')"
+echo 'kubernetes console' >>"$work/ran"
+eventually 'the reader is signed in to the console' signed_in reader "$work/log/console"
+stop console
 stop connection
 eventually 'the example is served' served
 rolled_out deployment/honua-readers

@@ -38,13 +38,14 @@ type guide struct {
 	// programs is a folder for PATH.
 	programs string
 	base     harness.Ports
-	issuer   *issuer
-	nodes    []*harness.Process
+	// issuer and platform stand for the hosts that give tokens to people and to jobs.
+	issuer, platform *issuer
+	nodes            []*harness.Process
 }
 
 func openGuide(t *testing.T) *guide {
 	t.Helper()
-	return &guide{t: t, blocks: pages.Of(t, securityPage), dir: t.TempDir(), programs: harness.Programs(t), base: harness.TakePorts(t), issuer: newIssuer(t)}
+	return &guide{t: t, blocks: pages.Of(t, securityPage), dir: t.TempDir(), programs: harness.Programs(t), base: harness.TakePorts(t), issuer: newIssuer(t), platform: newIssuer(t)}
 }
 
 // block returns the text of all blocks of commands with this mark, in the order of the pages.
@@ -76,6 +77,7 @@ func (g *guide) settings(node int) []byte {
 		}
 	}
 	settings["Auth"].(harness.Section)["Oidc"].(harness.Section)["Issuer"] = g.issuer.url
+	settings["Auth"].(harness.Section)["Workloads"].(harness.Section)["ci"].(harness.Section)["Issuer"] = g.platform.url
 	text, err := json.MarshalIndent(settings, "", "  ")
 	if err != nil {
 		g.t.Fatal(err)
@@ -87,6 +89,7 @@ func (g *guide) settings(node int) []byte {
 // free ones, and folders temporary ones.
 func (g *guide) here(text string, node int) string {
 	text = strings.ReplaceAll(text, `":5000"`, `"10.0.0.1:5000"`) // all nodes are on this machine
+	text = strings.ReplaceAll(text, "127.0.0.1:5080", "10.0.0.1:5080")
 	var lines []string
 	for line := range strings.Lines(text) {
 		if !strings.Contains(line, `"Join"`) && !strings.Contains(line, "tls server") && !strings.Contains(line, "HONUA_ADDRESS") {
@@ -95,7 +98,7 @@ func (g *guide) here(text string, node int) string {
 		lines = append(lines, line)
 	}
 	text = strings.Join(lines, "")
-	for port, offset := range map[string]int{"7700": 0, "7701": 1, "7702": 2, "5000": 3} {
+	for port, offset := range map[string]int{"7700": 0, "7701": 1, "7702": 2, "5000": 3, "5080": 4} {
 		text = regexp.MustCompile(`(10\.0\.0\.\d:)`+port).ReplaceAllString(text, "${1}"+strconv.Itoa(g.base.Base()+offset))
 	}
 	for from, to := range map[string]string{

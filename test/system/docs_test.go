@@ -20,6 +20,18 @@ func TestDocumentedFirstMinute(t *testing.T) {
 	newHost(t, t.TempDir()).typeAll(pages.Marked(t, "dev"))
 }
 
+// The three commands of the README publish a file of the reader's repository.
+func TestDocumentedOwnFile(t *testing.T) {
+	h, block := newHost(t, t.TempDir()), pages.One(t, "console own")
+	h.run(`git init -q /srv/maps && printf 'name,lon,lat\nHarbour,8.5,47.5\n' > /srv/maps/stations.csv`)
+	shell := h.shell()
+	shell.Env = append(shell.Env, "PATH="+harness.Programs(t)+":"+os.Getenv("PATH"))
+	for _, line := range append([]string{"cd /srv/maps"}, block.Commands()...) {
+		h.typed(block, shell, line)
+	}
+	h.run("curl -fsS localhost:5000/ogc/collections/stations/items | grep Harbour")
+}
+
 // A reader of the tutorial uses two terminals. The first one runs the servers. A block of text shows a part of what the commands
 // before it print.
 func TestTutorial(t *testing.T) {
@@ -196,7 +208,7 @@ func (s *site) found() {
 func (s *site) signIn() {
 	s.t.Helper()
 	s.terminal = s.shell(s.hosts[0])
-	for _, line := range operations(s.t)[0].Commands() {
+	for _, line := range pages.One(s.t, "console systemd operator").Commands() {
 		if strings.HasPrefix(line, "export ") {
 			s.act(line)
 		}

@@ -16,6 +16,7 @@ data:
         "Watcher": { "Branch": "main", "Environment": "production", "PollIntervalSeconds": 30 }
       },
       "Api": { "TrustedProxies": ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"] },
+      "Ui": { "Address": "127.0.0.1:5080" },
       "Registry": { "DataDirectory": "/var/honua/data" },
       "Cluster": {
         "DataDirectory": "/var/honua/cluster",
