@@ -105,15 +105,23 @@ func (srv *Server) consoleURL() string {
 	}
 	address := srv.addresses().HTTP
 	if srv.config.UI.Address != "" {
-		host, _, _ := net.SplitHostPort(address)
-		_, port, _ := net.SplitHostPort(srv.config.UI.Address)
-		address = net.JoinHostPort(host, port)
+		address = consoleAddress(address, srv.config.UI.Address)
 	}
 	scheme := "http://"
 	if srv.config.API.TLS.Enabled() {
 		scheme = "https://"
 	}
 	return scheme + address + consolePath
+}
+
+// consoleAddress returns where people reach a console with a listener of its own. On loopback it does not answer at the
+// node's advertised host.
+func consoleAddress(advertised, listen string) string {
+	host, port, _ := net.SplitHostPort(listen)
+	if host != "localhost" && !net.ParseIP(host).IsLoopback() {
+		host, _, _ = net.SplitHostPort(advertised)
+	}
+	return net.JoinHostPort(host, port)
 }
 
 // origin says at which addresses clients reach this node: at a public one, or as each request and its proxies say.
