@@ -39,6 +39,7 @@ var refusals = [...]struct {
 	{ErrUnknownNode, "UNKNOWN_NODE", codes.NotFound, "unknown_node"},
 	{ErrLastVoter, "LAST_VOTER", codes.FailedPrecondition, "membership_refused"},
 	{ErrWouldLoseQuorum, "WOULD_LOSE_QUORUM", codes.FailedPrecondition, "membership_refused"},
+	{ErrLastHolder, "LAST_HOLDER", codes.FailedPrecondition, "membership_refused"},
 	{ErrNotVoter, "NOT_VOTER", codes.FailedPrecondition, "membership_refused"},
 	{ErrForeignCluster, "FOREIGN_CLUSTER", codes.FailedPrecondition, "membership_refused"},
 	{ErrAddressInUse, "ADDRESS_IN_USE", codes.AlreadyExists, "membership_refused"},

@@ -120,7 +120,7 @@ func (s *peerService) Remove(ctx context.Context, r *pb.RemoveRequest) (*pb.Remo
 	if err := s.n.authorizeMembership(r.GetCaller()); err != nil {
 		return nil, s.n.rpcError(err)
 	}
-	index, err := s.n.removeHere(ctx, r.GetNodeId())
+	index, err := s.n.removeHere(ctx, r.GetNodeId(), asksToKeepData(ctx))
 	if err != nil {
 		return nil, s.n.rpcError(err)
 	}

@@ -101,12 +101,16 @@ func (s *clusters) RemoveServer(ctx context.Context, r *pb.RemoveServerRequest) 
 		return nil, err
 	}
 	id, _ := s.requestID(ctx, r.GetRequestId())
+	remove := s.Membership.Remove
 	if !r.GetForce() {
 		if err := s.checkLastHolder(ctx, r.GetId()); err != nil {
 			return nil, err
 		}
+		if guard, ok := s.Membership.(holderGuard); ok {
+			remove = guard.RemoveUnlessLastHolder
+		}
 	}
-	index, err := s.Membership.Remove(ctx, s.callerOf(ctx), r.GetId())
+	index, err := remove(ctx, s.callerOf(ctx), r.GetId())
 	if err != nil {
 		return nil, s.changeFailed(s.suggestNode(err, r.GetId()), id)
 	}
