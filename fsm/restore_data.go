@@ -7,6 +7,11 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// Replaceable reports whether a restore would take a saved state for one of this cluster.
+func (s *State) Replaceable(saved *State, force bool) bool {
+	return newChange(s, Entry{}, nil).replaceable(saved, force) == nil
+}
+
 // checkBackupData refuses a restore whose data files are not, or no longer, on a majority of the voters (I20).
 func (c *change) checkBackupData(command *pb.RestoreBackup) error {
 	if c.meta.Format < FourthFormat || len(command.GetVoters()) == 0 {

@@ -61,7 +61,13 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 			files = append(files, bundle.Reference{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
 		}
 	}
-	if len(files) > 0 {
+	switch {
+	case len(files) == 0:
+	case !s.Store.State().Replaceable(saved, command.GetForce()):
+		// The files stay here. The answer is left to the log, which may know the request already. With voters and no
+		// reservation it restores nothing, even if this node's state is stale.
+		command.Voters = []string{s.Membership.Status().NodeID}
+	default:
 		defer s.releaseBackup(ctx, command.GetDigest())
 		if command.Voters, err = s.replicate(ctx, command.GetDigest(), files); err != nil {
 			return err
