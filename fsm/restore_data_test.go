@@ -108,3 +108,21 @@ func TestBackupCarriesDataFiles(t *testing.T) {
 		t.Error("a backup is written without its files")
 	}
 }
+
+func TestBackupSaysWhichFilesItLacks(t *testing.T) {
+	old, l := storeLab(t, 100), storeLab(t, 100)
+	old.deployFiles("production", "lost", "roads")
+	l.ok(l.restore(l.bringBackup(old.save(), 1<<16), true))
+	l.holdsFiles("b", "roads")
+	l.ok(l.reserve("production", "x", "on its way"))
+	var file bytes.Buffer
+	if err := fsm.WriteBackup(&file, l.state, func(w io.Writer, f *fsm.DataFile) error {
+		_, err := io.WriteString(w, f.Path)
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := fsm.ReadSnapshotInfo(&file); err != nil || !slices.Equal(info.MissingData, referencesTo("lost")) {
+		t.Errorf("%v, %v", info.MissingData, err)
+	}
+}

@@ -4,10 +4,13 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/honua-io/honua-gitops/fsm/bundle"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -40,12 +43,31 @@ type SnapshotInfo struct {
 	StateHash [32]byte
 	// Size is the size of the whole snapshot, in bytes.
 	Size int64
+	// MissingData are the data files that its versions need and that it does not carry, sorted by hash.
+	MissingData []bundle.Reference
 }
 
 // ReadSnapshotInfo reads a snapshot to its end and checks it against its
 // checksum, without building the state. The errors are those of ReadSnapshot.
 func ReadSnapshotInfo(r io.Reader) (SnapshotInfo, error) {
-	return newFrameReader(r).scan(formats(), func(pb.SnapshotKind, []byte) error { return nil })
+	in, missing := newFrameReader(r), map[string]bundle.Reference{}
+	in.skippedPart = func(hash string) { delete(missing, hash) }
+	info, err := in.scan(formats(), func(kind pb.SnapshotKind, body []byte) error {
+		if kind != pb.SnapshotKind_SNAPSHOT_KIND_DATA_FILE {
+			return nil
+		}
+		if f := new(pb.DataFileRecord); proto.Unmarshal(body, f) == nil && f.GetDetached() && f.GetRefs() > 0 {
+			missing[f.GetSha256()] = bundle.Reference{Path: f.GetPath(), SHA256: f.GetSha256(), Size: f.GetSize()}
+		}
+		return nil
+	})
+	if err != nil {
+		return SnapshotInfo{}, err
+	}
+	for _, hash := range slices.Sorted(maps.Keys(missing)) {
+		info.MissingData = append(info.MissingData, missing[hash])
+	}
+	return info, nil
 }
 
 // snapshotFormats is the formats that a build reads; it writes the newest.

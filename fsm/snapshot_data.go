@@ -103,12 +103,16 @@ func ReadBackup(r io.Reader, store func(hash string, size int64, content io.Read
 
 // readDataFile reads the file that begins with a frame, if anybody wants it.
 func (in *frameReader) readDataFile(body []byte) error {
-	if in.dataFile == nil {
+	if in.dataFile == nil && in.skippedPart == nil {
 		return nil
 	}
 	part := &pb.BackupDataPart{}
 	if proto.Unmarshal(body, part) != nil || part.GetSize() < 0 || !bundle.IsHash(part.GetSha256()) {
 		return damaged("a part of a data file is not readable")
+	}
+	if in.dataFile == nil {
+		in.skippedPart(part.GetSha256())
+		return nil
 	}
 	hash, first := part.GetSha256(), true
 	content := &dataPartReader{left: part.GetSize(), next: func() ([]byte, error) {

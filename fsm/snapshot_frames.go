@@ -21,6 +21,8 @@ type frameReader struct {
 	buf  []byte
 	// dataFile takes the data files of a backup; nil passes over them.
 	dataFile func(hash string, size int64, content io.Reader) error
+	// skippedPart is told whose parts are passed over; it may be nil.
+	skippedPart func(hash string)
 }
 
 func newFrameReader(r io.Reader) *frameReader {

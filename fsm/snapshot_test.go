@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/honua-io/honua-gitops/fsm/bundle"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -203,6 +204,11 @@ func TestSnapshotInfo(t *testing.T) {
 			"reservation": 2, "outage": 2, "event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
 		},
 		StateHash: s.Hash(), Size: int64(len(data)),
+	}
+	for f := range s.DataFiles() { // a snapshot carries none
+		if f.Detached {
+			want.MissingData = append(want.MissingData, bundle.Reference{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
+		}
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

@@ -57,6 +57,7 @@ After that, the newest commit in Git is deployed as usual. To prevent this, run 
 			if err != nil {
 				return err
 			}
+			s.warnOfMissingData(shown)
 			if !yes {
 				question := fmt.Sprintf("Replace everything that this cluster decided since by the state of %s (cluster %s, index %d)?", shown.Time, shown.ClusterName, shown.Index)
 				if err := s.confirm(question); err != nil {

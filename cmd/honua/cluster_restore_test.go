@@ -71,3 +71,13 @@ func TestFormatOfASnapshot(t *testing.T) {
 		t.Errorf("exit code %d\n%s%s", got.code, got.out, got.err)
 	}
 }
+
+// A snapshot of format 4 names data files, and has none.
+func TestSnapshotThatLacksDataFilesSaysSo(t *testing.T) {
+	for file, lacks := range map[string]bool{"v3.snap": false, "v4.snap": true} {
+		got := honua(t, "cluster", "snapshot", "inspect", "../../fsm/testdata/snapshot/"+file, "-o", "json")
+		if got.code != 0 || strings.Contains(got.out, `"missingData"`) != lacks || strings.Contains(got.err, file+" lacks") != lacks {
+			t.Errorf("%s: exit code %d\n%s%s", file, got.code, got.out, got.err)
+		}
+	}
+}

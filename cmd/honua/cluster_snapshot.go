@@ -32,6 +32,8 @@ type snapshotView struct {
 	StateHash   string            `json:"stateHash"`
 	Size        int64             `json:"size"`
 	Records     map[string]uint64 `json:"records"`
+	// MissingData are the data files that it does not carry, each with its SHA-256 and its path.
+	MissingData []string `json:"missingData,omitempty"`
 }
 
 func newClusterSnapshotCommand(s *session) *cobra.Command {
@@ -166,6 +168,7 @@ func (s *session) inspectSnapshot(path string) error {
 	if err != nil {
 		return err
 	}
+	s.warnOfMissingData(shown)
 	return s.print(shown, func(w io.Writer) error {
 		fmt.Fprintf(w, "%s is whole: %d bytes, format %d\n", path, shown.Size, shown.StateFormat)
 		pair(w, "Cluster", shown.ClusterName+" "+shown.ClusterID)
@@ -180,6 +183,15 @@ func (s *session) inspectSnapshot(path string) error {
 	})
 }
 
+func (s *session) warnOfMissingData(shown snapshotView) {
+	if len(shown.MissingData) > 0 {
+		fmt.Fprintf(s.err, "warning: %s lacks %s, which a restore cannot bring back:\n", shown.File, count(len(shown.MissingData), "data file"))
+	}
+	for _, file := range shown.MissingData {
+		fmt.Fprintln(s.err, " ", safe(file))
+	}
+}
+
 func readSnapshotFile(path string) (snapshotView, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -190,9 +202,13 @@ func readSnapshotFile(path string) (snapshotView, error) {
 	if err != nil {
 		return snapshotView{}, fmt.Errorf("%s: %w", path, err)
 	}
+	var missing []string
+	for _, f := range info.MissingData {
+		missing = append(missing, f.SHA256+" "+f.Path)
+	}
 	return snapshotView{
 		File: path, Format: info.Format, StateFormat: info.StateFormat, ClusterID: info.ClusterID, ClusterName: info.ClusterName,
 		Epoch: info.Epoch, Index: info.Index, Term: info.Term, Time: time.UnixMilli(info.Time).UTC().Format(time.RFC3339),
-		StateHash: hex.EncodeToString(info.StateHash[:]), Size: info.Size, Records: info.Records,
+		StateHash: hex.EncodeToString(info.StateHash[:]), Size: info.Size, Records: info.Records, MissingData: missing,
 	}, nil
 }
