@@ -79,7 +79,7 @@ func Open(config Config) (*Replicator, error) {
 	}
 	r := &Replicator{config: config, diskChanged: make(chan struct{}, 1), failures: map[string]error{}, releasedAt: map[string]time.Time{}}
 	var err error
-	r.blobs, err = blobstore.Open(blobstore.Config{Directory: config.Directory, Files: config.Files, Room: config.Room, Banned: r.Removed})
+	r.blobs, err = blobstore.Open(blobstore.Config{Directory: config.Directory, Files: config.Files, Room: config.Room, Banned: r.Removed, Size: r.size})
 	return r, err
 }
 
@@ -90,6 +90,13 @@ func (r *Replicator) Blobs() *blobstore.Store { return r.blobs }
 func (r *Replicator) Removed(hash string) bool {
 	f := r.config.Store.State().DataFile(hash)
 	return f != nil && f.RemovedAtMs != 0
+}
+
+func (r *Replicator) size(hash string) int64 {
+	if f := r.config.Store.State().DataFile(hash); f != nil {
+		return f.Size
+	}
+	return 0
 }
 
 // Pauses of the loops.

@@ -216,3 +216,18 @@ func TestRemovalReachesDownloadsAndServedFiles(t *testing.T) {
 		}
 	})
 }
+
+func TestOperatorMayCopyALostFileSlowly(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.apply(fsm.ReserveData("prod", "digest", "commit", []bundle.Reference{{Path: parcels, SHA256: hashOf(parcels), Size: int64(len(parcels))}})[0])
+		file, err := os.Create(l.nodes["b"].Blobs().Path(hashOf(parcels)))
+		l.must(err)
+		for _, part := range []string{parcels[:4], parcels[4:]} {
+			l.heldBy(parcels)
+			_, err = file.WriteString(part)
+			l.must(err)
+		}
+		l.must(file.Close())
+		l.heldBy(parcels, "a", "b")
+	})
+}

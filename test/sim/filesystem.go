@@ -158,8 +158,11 @@ func (h *handle) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Seek moves to an offset from the beginning.
-func (h *handle) Seek(offset int64, _ int) (int64, error) {
+// Seek counts from the start of the file, or from its end.
+func (h *handle) Seek(offset int64, whence int) (int64, error) {
+	if whence == io.SeekEnd {
+		offset += int64(len(h.file.data))
+	}
 	h.at = int(offset)
 	return offset, nil
 }
