@@ -87,7 +87,7 @@ func (c *Cache) buildOnDisk(ctx context.Context, key string, m *meter) (*index.I
 	defer func() { _ = os.Remove(file.Name()) }() // it has been renamed, or else Prune tries again
 	err = c.build(ctx, m, func(part []byte) error {
 		var disk unix.Statfs_t
-		if unix.Fstatfs(int(file.Fd()), &disk) == nil && disk.Blocks > 0 {
+		if c.statfs(int(file.Fd()), &disk) == nil && disk.Blocks > 0 {
 			free, total := float64(disk.Bavail)*float64(disk.Bsize), float64(disk.Blocks)*float64(disk.Bsize)
 			if free < min(float64(c.config.ReserveBytes), total/4) {
 				return syscall.ENOSPC

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -53,11 +55,14 @@ const (
 type Cache struct {
 	config Config
 	slot   chan struct{} // see Acquire
+	statfs func(fd int, disk *unix.Statfs_t) error
 
 	mu      sync.Mutex
 	entries map[string]*entry // by key; nil when the cache is closed
 	// retired have lost their files, but may still be served. A removal has to reach them.
 	retired []*entry
+	// removed is that of the last Prune. Without it, a caller could open an index just before it is swept, and so keep it.
+	removed func(sha256 string) bool
 }
 
 // entry is an index, the work on it, or the reason why its files are invalid.
@@ -87,7 +92,7 @@ func NewCache(config Config) *Cache {
 	config.MaxMemory = cmp.Or(config.MaxMemory, DefaultMemory)
 	config.MaxTime = cmp.Or(config.MaxTime, 30*time.Minute)
 	config.MaxHeapBytes = cmp.Or(config.MaxHeapBytes, debug.SetMemoryLimit(-1)/2)
-	return &Cache{config: config, slot: make(chan struct{}, 1), entries: map[string]*entry{}}
+	return &Cache{config: config, slot: make(chan struct{}, 1), statfs: unix.Fstatfs, entries: map[string]*entry{}}
 }
 
 // Acquire waits until no other heavy child process runs, so that a node needs memory for one only. The caller must not
@@ -159,6 +164,8 @@ func (c *Cache) claim(key string, mine *entry) (x *index.Index, pending *entry, 
 	switch e := c.entries[key]; {
 	case c.entries == nil:
 		return nil, nil, ErrClosed
+	case mine.spec.has(c.removed):
+		return nil, nil, errRemoved
 	case e == nil:
 	case e.building():
 		return nil, e, nil

@@ -50,6 +50,9 @@ func TestRemovalReachesEveryIndex(t *testing.T) {
 		if err := <-outcome; !errors.Is(err, errRemoved) || !deleted.Revoked() || !rebuilt.Revoked() || innocent.Revoked() {
 			t.Errorf("%v; revoked: %t, %t, %t", err, deleted.Revoked(), rebuilt.Revoked(), innocent.Revoked())
 		}
+		if err := c.Import(t.Context(), unopened, nil); !errors.Is(err, errRemoved) {
+			t.Errorf("an import that begins later: %v", err)
+		}
 		l.expectOnDisk(other)
 	})
 }
@@ -76,4 +79,15 @@ func TestOneHeavyJobAtATime(t *testing.T) {
 		l.must(<-outcomes)
 		l.expectOnDisk(small, heavy)
 	})
+}
+
+func TestRemovalSparesTheSameFileInTheDataDirectory(t *testing.T) {
+	l := newLab(t)
+	c, committed := l.start(Config{}), l.commit(pointsFile(1))
+	moved := Spec{Type: committed.Type, Files: committed.Files}
+	gone, served := l.open(c, committed), l.open(c, moved)
+	l.must(c.Prune(nil, func(string) bool { return true }))
+	if l.expectOnDisk(moved); !gone.Revoked() || served.Revoked() {
+		t.Errorf("revoked: %t, %t", gone.Revoked(), served.Revoked())
+	}
 }

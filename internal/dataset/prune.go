@@ -44,10 +44,11 @@ func (c *Cache) Prune(keep []Spec, removed func(sha256 string) bool) error {
 	return c.sweep(kept)
 }
 
-// cancelImports ends the imports of removed files, and returns what to wait for.
+// cancelImports ends the imports of removed files, refuses new ones, and returns what to wait for.
 func (c *Cache) cancelImports(removed func(sha256 string) bool) (ends []<-chan struct{}) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.removed = removed
 	for _, e := range c.entries {
 		if e.building() && e.spec.has(removed) {
 			e.cancel(errRemoved)

@@ -94,7 +94,8 @@ func (s Spec) groups() (groups [][]int) {
 
 func endingOf(name string) string { return strings.ToLower(path.Ext(name)) }
 
-// has reports whether one of the files has a hash that matches. matches may be nil.
+// has reports whether one of the files has a hash that matches. matches may be nil. A file in a node's data directory never
+// matches: it is the operator's, and may have been moved there from the repository.
 func (s Spec) has(matches func(sha256 string) bool) bool {
-	return matches != nil && slices.ContainsFunc(s.Files, func(file catalog.DataFile) bool { return matches(file.SHA256) })
+	return matches != nil && s.Dialect >= catalog.WithData && slices.ContainsFunc(s.Files, func(file catalog.DataFile) bool { return matches(file.SHA256) })
 }
