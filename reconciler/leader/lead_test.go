@@ -42,6 +42,8 @@ type fakes struct {
 	polls []time.Time
 	// prepared counts the polls that were announced to the repository.
 	prepared int
+	// upload is how long it takes to store a bundle.
+	upload time.Duration
 }
 
 // timesRead is how often a commit was read.
@@ -52,6 +54,9 @@ func (f *fakes) timesRead() int {
 }
 
 func (f *fakes) Propose(_ context.Context, term uint64, payload *pb.Payload) (fsm.Result, error) {
+	if payload.GetUploadChunk() != nil {
+		time.Sleep(f.upload)
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	data, err := fsm.Encode(fsm.Header{Proposer: "a", Term: term, ProposedAt: time.Now().UnixMilli()}, payload)

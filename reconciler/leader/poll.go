@@ -71,6 +71,7 @@ func (p *poller) run(ctx context.Context) {
 		}
 	}()
 	backoff := gitsync.Backoff{Interval: interval}
+	var behind backlog
 	for requested := false; ctx.Err() == nil; {
 		poll := p.watcher.Begin(p.Store.State())
 		var candidates []*Candidate
@@ -91,6 +92,7 @@ func (p *poller) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+		behind.polled(p.Store.State(), poll, candidates)
 		next := p.Now().Add(backoff.Next(p.watcher.Failures(poll, candidates), p.Random()))
 		poll.NextPoll = next.UnixMilli()
 		p.post(ctx, func() {
@@ -98,7 +100,7 @@ func (p *poller) run(ctx context.Context) {
 				p.planner.Polled(poll, candidates)
 			}
 		})
-		requested = p.await(ctx, repository, next)
+		requested = p.catchUp(ctx, repository, &behind) || p.await(ctx, repository, next)
 	}
 }
 
