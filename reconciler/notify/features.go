@@ -23,6 +23,7 @@ func planOf(state *fsm.State, e *fsm.Event) catalog.Plan {
 	if err != nil {
 		return catalog.Plan{} // the message says what matters without it
 	}
+	plan.Warnings = append(gateWarnings(d), plan.Warnings...)
 	return plan
 }
 

@@ -48,6 +48,9 @@ func Plan(state *fsm.State, target string, now int64, claimed *fsm.Claim) Step {
 	if claim := delivery.Claim; claim != nil && claim.First == events[0].Number {
 		return goOn(state, to, *claim, claimed)
 	}
+	if wait := evidenceWait(state, events[0], now); wait > 0 {
+		return Step{Wait: wait}
+	}
 	next := events[:1]
 	if !disturbs(to, delivery, next[0]) {
 		if to.Type == fsm.NotificationWebhook && once(to) {
