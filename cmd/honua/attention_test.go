@@ -106,11 +106,11 @@ func TestAttentionForManyEnvironments(t *testing.T) {
 // A deployment that waits for another environment needs attention only if nothing goes on there by itself.
 func TestGatesInStatus(t *testing.T) {
 	for code, want := range map[string]struct {
-		attention int
-		begins    string
+		attention       int
+		heading, begins string
 	}{
-		"gate":        {0, "begins as soon as it can: waits for staging"},
-		"gate_closed": {1, "does not begin before somebody acts: waits for staging"},
+		"gate":        {0, "Begins by itself", "begins as soon as it can: waits for staging"},
+		"gate_closed": {1, "Stopped at the gate", "does not begin before somebody acts: waits for staging"},
 	} {
 		d := view.Deployment{ID: "production-1", State: "Pending", WaitingCode: code, WaitingFor: "waits for staging"}
 		lines := environmentAttention(view.Environment{Name: "production", Waiting: []view.Deployment{d}})
@@ -118,7 +118,7 @@ func TestGatesInStatus(t *testing.T) {
 			t.Errorf("%s: %q", code, lines)
 		}
 		var shown bytes.Buffer
-		if scheduled(&shown, d); !d.BeginsByItself() || !strings.Contains(shown.String(), want.begins) {
+		if printPending(&shown, []view.Deployment{d}); !strings.HasPrefix(shown.String(), "\n"+want.heading) || !strings.Contains(shown.String(), want.begins) {
 			t.Errorf("%s: %s", code, shown.String())
 		}
 	}

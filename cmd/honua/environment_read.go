@@ -152,12 +152,7 @@ func (s *session) environmentDetails(w io.Writer, e view.Environment) error {
 	if len(e.Holds) > 0 {
 		fmt.Fprintf(w, "Next: fix it with a new commit, or honua environment sync %s --lift-hold\n", e.Name)
 	}
-	for _, d := range e.Waiting {
-		if d.BeginsByItself() {
-			fmt.Fprintln(w, "Begins by itself:")
-			scheduled(w, d)
-		}
-	}
+	printPending(w, e.Waiting)
 	if d := e.CurrentDeployment; d != nil {
 		newline(w)
 		s.deploymentSummary(w, *d)

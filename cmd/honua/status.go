@@ -127,13 +127,7 @@ func (s *session) printOverview(w io.Writer, o overview) error {
 			fmt.Fprintf(w, "    %s\n", person)
 		}
 	}
-	if len(o.BeginsByItself) > 0 {
-		fmt.Fprintln(w, "\nBegins by itself:")
-	}
-	for _, d := range o.BeginsByItself {
-		scheduled(w, d)
-		decisionNotes(w, d)
-	}
+	printPending(w, o.BeginsByItself)
 	if len(o.Attention) > 0 {
 		fmt.Fprintln(w, "\nNeeds attention:")
 	}
@@ -141,6 +135,22 @@ func (s *session) printOverview(w io.Writer, o overview) error {
 		fmt.Fprintf(w, "  ! %s\n", safe(line))
 	}
 	return nil
+}
+
+// printPending lists the deployments that begin by themselves, and apart from them those at a closed gate.
+func printPending(w io.Writer, deployments []view.Deployment) {
+	section := func(heading string, closed bool) {
+		listed := slices.DeleteFunc(slices.Clone(deployments), func(d view.Deployment) bool { return !d.BeginsByItself() || d.AtClosedGate() != closed })
+		if len(listed) > 0 {
+			fmt.Fprintf(w, "\n%s:\n", heading)
+		}
+		for _, d := range listed {
+			scheduled(w, d)
+			decisionNotes(w, d)
+		}
+	}
+	section("Begins by itself", false)
+	section("Stopped at the gate", true)
 }
 
 // decisionNotes prints why people are asked again about a deployment, and what its gate does not vouch for.

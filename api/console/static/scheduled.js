@@ -8,12 +8,15 @@ import { stateOf } from './text.js';
 // scheduled reports whether a deployment begins by itself, once what it waits for is over.
 export const scheduled = (d) => stateOf(d) === 'Pending' && Boolean(d.waitingCode) && d.waitingCode !== 'dry_run';
 
+// stopped reports whether a deployment waits at a gate that does not open before somebody acts.
+export const stopped = (d) => d.waitingCode === 'gate_closed';
+
 // earlier lists the deployments that begin by themselves although a newer one waits.
 export const earlier = (d) => (['AwaitingApproval', 'Pending'].includes(stateOf(d)) ? onItsWay(d.environment).filter((one) => one.id !== d.id && scheduled(one) && one.stateHistory?.[0]?.at < d.stateHistory?.[0]?.at) : []);
 
 // begins says when a deployment begins, and how to stop it without this page.
 export const begins = (d) => [d.mayBeginAt ? ['It begins by itself ', when(d.mayBeginAt), '. ']
-  : d.waitingCode === 'gate_closed' ? 'It does not begin before somebody acts. ' : 'It begins by itself as soon as nothing is in its way. ',
+  : stopped(d) ? 'It does not begin before somebody acts. ' : 'It begins by itself as soon as nothing is in its way. ',
   'To stop it, cancel it here or with ', h('code', `honua deployment cancel ${d.id} --reason WHY`), '.'];
 
 // cancel returns the button that stops a deployment.

@@ -3,7 +3,7 @@ import { progressText } from '../dataprogress.js';
 import { call } from '../api.js';
 import { live } from '../live.js';
 import { action, badge, cause, commit, facts, failed, learn, loaded, newest, paused, perNode, productionFirst, riskBadge, section, stamp, stateBadge, table, title, waits, when } from '../parts.js';
-import { begins, cancel, earlier, entry, scheduled } from '../scheduled.js';
+import { begins, cancel, earlier, entry, scheduled, stopped } from '../scheduled.js';
 import { found, gated, given, needsCommit } from '../standing.js';
 import { told } from './audit.js';
 import { beforeApproval, planKey } from './gate.js';
@@ -52,7 +52,7 @@ export function page([id], redraw) {
       return [
         head(now, first.value),
         progress({ ...now, planId: first.value?.deployment?.planId, warnings: first.value?.plan?.warnings }), // an approval names the plan that is shown
-        before.length > 0 && section('Begins by itself before this one', before.map(entry)),
+        before.length > 0 && section(before.some(stopped) ? 'Waits before this one' : 'Begins by itself before this one', before.map(entry)),
         first.value?.plan && now.risk ? whatChanges(first.value, { active: active && first.value.replaces?.digest === active.activeDigest, map: maps.draw(now, first.value), others: promotions(now) }) : maps.draw(now, first.value),
         details(now),
         section('Audit', table(['Time', 'Who', 'What', 'Reason'], records.map((r) => [stamp(r.at), by(r.actor), h('code', r.action), told(r)]),

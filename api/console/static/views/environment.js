@@ -3,7 +3,7 @@ import { transferText } from '../dataprogress.js';
 import { call } from '../api.js';
 import { live, may } from '../live.js';
 import { action, badge, commit, deploymentLink, facts, failed, healthBadge, paused, section, stateBadge, table, title, waits, when } from '../parts.js';
-import { entry, scheduled } from '../scheduled.js';
+import { entry, scheduled, stopped } from '../scheduled.js';
 import { final, ofNewest, onItsWay, outageNotice, standing, whyHeld } from '../standing.js';
 import { count, moment, number, short, span, word } from '../text.js';
 import { deploymentTable, pager } from './deployments.js';
@@ -34,7 +34,8 @@ export function page([name], redraw) {
           standing(e, history.rows[0]),
           buttons(e, history.rows, known)),
         notices(e),
-        open.some(scheduled) && section('Begins by itself', open.filter(scheduled).map(entry)),
+        open.some((d) => scheduled(d) && !stopped(d)) && section('Begins by itself', open.filter((d) => scheduled(d) && !stopped(d)).map(entry)),
+        open.some(stopped) && section('Stopped at the gate', open.filter(stopped).map(entry)),
         open.length > 1 && !open.every(scheduled) && section('On its way', open.filter((d) => !scheduled(d)).map((d) => h('div.next', { 'data-key': d.id }, stateBadge(d), h('p', deploymentLink(d)), h('p.soft', waits(d))))),
         section('Served', served.draw(e, known), history.button()),
         section('Deployments', deploymentTable(deployments.rows, 'There is none yet.'), deployments.button()),
