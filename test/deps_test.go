@@ -56,7 +56,7 @@ func folderRules() []folderRule {
 		{"internal/scaffold", []string{"gitsync"}, "it makes a repository, and knows nothing of clusters"},
 		{"internal/devcluster", []string{"api/client", "gitsync", "proto"}, "it runs nodes as processes, on the branch of a working tree"},
 		{"internal/layeredit", []string{"gitsync", "reconciler/catalog", "reconciler/registry"}, "layers are written offline, with the code that nodes read them with"},
-		{"internal/planning", []string{"fsm", "reconciler/catalog", "reconciler/content", "reconciler/policy"}, "a plan follows from two versions, with or without a cluster"},
+		{"internal/planning", []string{"fsm", "reconciler/catalog", "reconciler/content", "reconciler/policy", "reconciler/registry/cql"}, "a plan follows from two versions, with or without a cluster"},
 		{"internal/pairing", []string{"reconciler/catalog"}, "features are paired by what they hold, wherever they come from"},
 		{"internal/server", []string{anything}, "the parts of a node are wired here, and only here"},
 		{"cmd", []string{anything}, "commands drive all of it"},

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // Version is one side of a plan. The zero value is an environment that serves nothing.
@@ -69,10 +70,11 @@ func Promotion(r Request) (catalog.Plan, []catalog.Problem) {
 	return r.complete(catalog.Promotion(r.After.Model, r.Before.Model))
 }
 
-// complete adds the commits, the warnings and the data to the difference of the configurations.
+// complete adds the commits, the warnings, the columns of filters and the data to the difference of the configurations.
 func (r Request) complete(plan catalog.Plan) (catalog.Plan, []catalog.Problem) {
 	plan.FromCommit, plan.ToCommit = r.Before.Commit, r.After.Commit
 	plan.Warnings = slices.Concat(plan.Warnings, r.After.Warnings)
+	plan.Migrations = catalog.Migrations(r.Before.Model, r.After.Model, cql.PropertyNames)
 	if r.Compare == nil {
 		return plan, nil
 	}

@@ -46,6 +46,16 @@ func TestWhatAPlanNames(t *testing.T) {
 	settings := func(before, after string) Request {
 		return Request{Before: version(t, all, before), After: version(t, all, after)}
 	}
+	about := func(members string) Version {
+		v, err := VersionOf("production", "c1", content.Bundle{Dialect: catalog.NewestDialect, Files: []catalog.File{
+			{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[],"catalog":{` + members + `}}`)},
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return v
+	}
+	const filter = `,"filter":"open = TRUE and CASEI(\"land use\") NOT IN (CASEI('army')) AND (date > DATE('2020-01-01') OR area IS NULL OR area BETWEEN 1 AND 2)"`
 	elsewhere := layers(all, all)
 	elsewhere.After.Model.DataSources[0].ConnectionString = "Host=other;Password=hunter2"
 	for name, test := range map[string]struct {
@@ -58,6 +68,9 @@ func TestWhatAPlanNames(t *testing.T) {
 		"a listed column":  {layers(use+"]", use+`,{"name":"owner","type":"string"}]`), catalog.RiskMedium, []string{"publishes the column owner", "pg needs the column owner in the table parcels"}},
 		"another database": {elsewhere, catalog.RiskMedium, []string{"publishes every column of the table", "pg needs the table parcels"}},
 		"another table":    {layers(all, `"table":"owners"`), catalog.RiskHigh, []string{"publishes every column of the table", "pg needs the table owners with the column geom"}},
+
+		"a filter":    {layers(all+`,"filter":"open = TRUE"`, all+filter), catalog.RiskHigh, []string{"pg needs the columns land use, date, area in the table parcels"}},
+		"the catalog": {Request{Before: about(`"title":"Maps"`), After: about(`"title":"Atlas","contact":"hunter2"`)}, catalog.RiskMedium, []string{"catalog.title: Maps -> Atlas"}},
 
 		"a first policy":       {Request{After: Version{Policy: lax}}, catalog.RiskHigh, []string{"requiresApproval: true -> false"}},
 		"back to the settings": {Request{Before: Version{Policy: two}, Fallback: lax}, catalog.RiskHigh, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},
@@ -78,7 +91,7 @@ func TestWhatAPlanNames(t *testing.T) {
 			}
 		}
 		stored, err := plan.MarshalJSON()
-		for _, wrong := range []string{"hunter2", "4711", "use is removed", "autoRollback"} {
+		for _, wrong := range []string{"hunter2", "4711", "use is removed", "autoRollback", "unknown property catalog", `unknown property \"catalog`} {
 			if err != nil || strings.Contains(string(stored), wrong) {
 				t.Errorf("%s: %q is in %s: %v", name, wrong, stored, err)
 			}

@@ -13,7 +13,7 @@ type tableUse struct {
 }
 
 // tables returns the tables of databases that a model reads, and their order.
-func (m *Model) tables() (map[tableKey]*tableUse, []tableKey) {
+func (m *Model) tables(filterColumns func(string) []string) (map[tableKey]*tableUse, []tableKey) {
 	uses := map[tableKey]*tableUse{}
 	var order []tableKey
 	sources := byID(m.DataSources, sourceID)
@@ -30,7 +30,11 @@ func (m *Model) tables() (map[tableKey]*tableUse, []tableKey) {
 				use = &tableUse{source: source.ID, has: map[string]bool{}}
 				uses[key], order = use, append(order, key)
 			}
-			for _, column := range append([]string{layer.IDColumn, layer.GeometryColumn}, propertyNames(layer.Properties)...) {
+			columns := append([]string{layer.IDColumn, layer.GeometryColumn}, propertyNames(layer.Properties)...)
+			if filterColumns != nil && layer.Filter != "" {
+				columns = append(columns, filterColumns(layer.Filter)...)
+			}
+			for _, column := range columns {
 				if column != "" && !use.has[column] {
 					use.has[column], use.columns = true, append(use.columns, column)
 				}
@@ -40,10 +44,11 @@ func (m *Model) tables() (map[tableKey]*tableUse, []tableKey) {
 	return uses, order
 }
 
-// migrations lists the tables and columns that only the new model names: somebody must have created them first.
-func migrations(before, after *Model) (list []string) {
-	old, _ := before.tables()
-	now, order := after.tables()
+// Migrations lists the tables and columns that only the new model names: somebody must have created them first.
+// filterColumns returns the columns in a filter, which this package cannot read. It and the models may be nil.
+func Migrations(before, after *Model, filterColumns func(filter string) []string) (list []string) {
+	old, _ := orEmpty(before).tables(filterColumns)
+	now, order := orEmpty(after).tables(filterColumns)
 	for _, key := range order {
 		use, earlier := now[key], old[key]
 		if earlier == nil {

@@ -108,8 +108,27 @@ func (d *differ) files(before, after *Model) {
 	for _, path := range slices.Sorted(maps.Keys(paths)) {
 		var fields fieldList
 		fields.extras(before.Extra[path], after.Extra[path])
+		if i := slices.IndexFunc(fields, func(c fieldChange) bool { return c.field == "catalog" }); i >= 0 && path == MetadataPath(d.plan.Environment) {
+			fields = slices.Replace(fields, i, i+1, catalogChanges(before.Extra[path]["catalog"], after.Extra[path]["catalog"])...)
+		}
 		d.modified(subject{kind: KindFile, id: path, at: Position{File: path}}, fields)
 	}
+}
+
+// catalogChanges describes a change of the property catalog, which has the risk of any other at the top of a file. Only what
+// readers see is shown with its values.
+func catalogChanges(old, next []byte) (changes []fieldChange) {
+	values := DiffJSON(old, next)
+	for _, v := range values {
+		if slices.Contains([]string{"title", "description", "attribution", "license", "license.name", "license.url"}, v.Field) {
+			v.Field = "catalog." + v.Field
+			changes = append(changes, valueChanges(changeUnknown, []FieldChange{v})...)
+		}
+	}
+	if len(changes) == 0 || len(changes) < len(values) {
+		changes = append(changes, fieldChange{field: "catalog", rule: changeUnknown, detail: "catalog changed"})
+	}
+	return changes
 }
 
 func fileSubject(path string) subject {
