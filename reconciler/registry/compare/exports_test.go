@@ -134,3 +134,18 @@ func TestPlansOfExports(t *testing.T) {
 		})
 	}
 }
+
+func TestBrokenExportThatIsTooLargeToCompare(t *testing.T) {
+	six := wells(1, 6, 1)
+	for after, want := range map[string]catalog.Risk{
+		wells(2, 7, 1): catalog.RiskLow,
+		edit(six, `\{"type":"Point[^}]*\}`, "null"):   catalog.RiskHigh,
+		edit(six, `\[([\d.]+),([\d.]+)\]`, "[$2,$1]"): catalog.RiskHigh,
+	} {
+		files, plan := store{}, catalog.Plan{Risk: catalog.RiskLow}
+		plan.AddData((&Comparer{MaxFeatures: 5}).Models(t.Context(), files.model(catalog.Layer{}, six), files.model(catalog.Layer{}, after), files.open))
+		if line := plan.Modified[0]; plan.Risk != want || line.Data.Compared {
+			t.Errorf("%v, not %v: %s", plan.Risk, want, line.Summary())
+		}
+	}
+}
