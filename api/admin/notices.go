@@ -88,6 +88,8 @@ func (v serverView) behind() []string {
 			found = append(found, fmt.Sprintf("serves nothing of %s yet", e.Name))
 		case served.Epoch < e.Active.Epoch || served.Index < e.Active.Index:
 			found = append(found, fmt.Sprintf("serves activation %d of %s, the newest is %d", served.Index, e.Name, e.Active.Index))
+		case !served.Healthy && v.hidden[e.Name]:
+			found = append(found, e.Name+": people with a role there see what is wrong")
 		case !served.Healthy:
 			found = append(found, fmt.Sprintf("%s: %s", e.Name, served.Message))
 		}

@@ -20,10 +20,15 @@ const inspectionTime = 500 * time.Millisecond
 func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status) []*pb.Server {
 	answers, aside := s.inspect(ctx, status)
 	compared := s.comparison(answers, status)
+	hidden := map[string]bool{}
+	for e := range state.Environments() {
+		hidden[e.Name] = identityOf(ctx).RoleIn(e.Name) < Viewer
+	}
 	messages := make([]*pb.Server, len(status.Servers))
 	for i, member := range status.Servers {
 		v := serverView{member: member, node: state.Node(member.ID), state: state, status: status, differs: compared.of(member.ID), aside: aside[member.ID]}
 		v.asked, v.answer = s.Nodes != nil && member.ID != status.NodeID, answers[member.ID]
+		v.hidden = hidden
 		messages[i] = v.message()
 		if messages[i].GetLeader() { // one line is enough for the whole cluster
 			if line := compared.replicatedTime(state); line != "" {
@@ -84,6 +89,8 @@ type serverView struct {
 	aside AsideError
 	// differs names the differences between its settings and clock and those of the others.
 	differs []string
+	// hidden has the environments in which the caller has no role.
+	hidden map[string]bool
 }
 
 // learning reports whether the member will vote and does not yet. Until then the cluster can lose fewer nodes.

@@ -3,7 +3,6 @@ package admin
 import (
 	"bytes"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -25,15 +24,15 @@ func (c *core) withoutOtherEnvironments(caller Identity, answer any) any {
 		return answer // without a role, it is a node or a public method
 	}
 	state := c.Store.State()
-	hidden := func(environment string) bool { return caller.RoleIn(environment) < Viewer }
+	hidden := func(environment string) bool { return environment == "" || caller.RoleIn(environment) < Viewer }
 	message = proto.Clone(message) // its lists may belong to the state
 	_ = protorange.Range(message.ProtoReflect(), func(at protopath.Values) error {
 		if inner, ok := at.Index(-1).Value.Interface().(protoreflect.Message); ok {
 			switch m := inner.Interface().(type) {
 			case *pb.Deployment:
-				hideGateReason(m, hidden)
+				hideGateReason(m, state, hidden)
 			case *pb.Server:
-				hideServed(m, state, hidden)
+				hideServed(m, hidden)
 			}
 		}
 		return nil
@@ -41,31 +40,37 @@ func (c *core) withoutOtherEnvironments(caller Identity, answer any) any {
 	return message
 }
 
-// ownChanges matches the circumstances of a wait that only say what became of the deployment's own changes.
-var ownChanges = regexp.MustCompile(`^which (refused|replaced|skipped|is not) `)
-
-// hideGateReason removes the other environment's own words from the reason why a deployment waits for it.
-func hideGateReason(m *pb.Deployment, hidden func(string) bool) {
-	gate := m.GetGate()
-	what, circumstances, found := strings.Cut(gate.GetWaitingFor(), ", ") // as gateOf writes it
-	if !found || !hidden(gate.GetEnvironment()) || ownChanges.MatchString(circumstances) {
+// hideGateReason replaces the reason why a deployment waits for a hidden environment, unless it is marked as shareable.
+func hideGateReason(m *pb.Deployment, state *fsm.State, hidden func(string) bool) {
+	other := m.GetGate().GetEnvironment()
+	if !hidden(other) {
 		return
 	}
-	gate.WaitingFor = what + "; people with a role there see why"
+	words := "waits for " + other + "; people with a role there see why"
+	if d := state.Deployment(m.GetId()); d != nil && d.State.Waiting() && !state.Passage(d, state.Now()).Open {
+		if w := gateOf(state, d); w.shareable {
+			words = w.words
+		}
+	}
+	if m.GetGate().GetWaitingFor() != "" {
+		m.Gate.WaitingFor = words
+	}
 	if m.GetWaitingCode() == fsm.ReasonGate || m.GetWaitingCode() == closed {
-		m.WaitingFor = gate.GetWaitingFor()
+		m.WaitingFor = words
 	}
 }
 
-// hideServed removes what a node reports about some environments. Such lines begin with the environment's name and a colon.
-func hideServed(m *pb.Server, state *fsm.State, hidden func(string) bool) {
+// hideServed removes what a node reports about some environments. Its warnings are free text of any release, so only those
+// stay that begin with the name of a visible environment. Notices are written for their caller: see serverView.hidden.
+func hideServed(m *pb.Server, hidden func(string) bool) {
 	m.Serves = slices.DeleteFunc(m.Serves, func(s *pb.ServedBy) bool { return hidden(s.GetEnvironment()) })
-	for _, lines := range [][]string{m.GetNotices(), m.GetWarnings()} {
-		for i, line := range lines {
-			if name, _, found := strings.Cut(line, ": "); found && state.Environment(name) != nil && hidden(name) {
-				lines[i] = name + ": people with a role there see what is wrong"
-			}
-		}
+	all := len(m.Warnings)
+	m.Warnings = slices.DeleteFunc(m.Warnings, func(line string) bool {
+		name, _, _ := strings.Cut(line, ": ")
+		return hidden(name)
+	})
+	if len(m.Warnings) < all {
+		m.Warnings = append(m.Warnings, "has warnings that people with a role in every environment see")
 	}
 }
 
@@ -82,12 +87,19 @@ func withheldFiles(model *catalog.Model, files map[string][]byte) map[string]boo
 	for name := range files {
 		withheld[name] = catalog.InDataFolder(model.Environment, name)
 	}
+	for _, f := range model.DataFiles() { // the other version may have the same file without naming it
+		withheld[f.Path] = true
+	}
 	for _, f := range model.Files {
-		isData := slices.Contains([]string{".geojson", ".csv", ".tsv", ".dbf", ".kml", ".gml", ".gpx"}, strings.ToLower(path.Ext(f.Path))) ||
-			bytes.Contains(files[f.Path], []byte(`"Feature"`))
-		if isData || !strings.HasPrefix(f.Path, "environments/"+model.Environment+"/") {
+		if mayHoldFeatures(f.Path, files[f.Path]) || !strings.HasPrefix(f.Path, "environments/"+model.Environment+"/") {
 			withheld[f.Path] = true
 		}
 	}
 	return withheld
+}
+
+func mayHoldFeatures(name string, content []byte) bool {
+	endings := []string{".geojson", ".topojson", ".ndjson", ".jsonl", ".csv", ".tsv", ".psv", ".tab", ".wkt", ".dbf", ".kml", ".gml", ".gpx"}
+	return slices.Contains(endings, strings.ToLower(path.Ext(name))) ||
+		slices.ContainsFunc([]string{`"Feature"`, `"features"`, `"Topology"`}, func(word string) bool { return bytes.Contains(content, []byte(word)) })
 }

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func TestFilesWithFeaturesAreNotShown(t *testing.T) {
@@ -15,6 +17,7 @@ func TestFilesWithFeaturesAreNotShown(t *testing.T) {
 		all["environments/"+name] = "withheld"
 	}
 	all["environments/development/a.json"], all["environments/development/README.md"] = `{"type":"Feature","id":"withheld"}`, "shown"
+	all["environments/development/esri.json"] = `{"features":[{"attributes":{"owner":"withheld"}}]}`
 	answer := a.plan(t, &pb.PlanDeploymentRequest{Id: a.commit(t, strings.Repeat("01", 20), all), IncludeFiles: true}).String()
 	if strings.Contains(answer, "withheld") || !strings.Contains(answer, "shown") {
 		t.Error(answer)
@@ -23,13 +26,13 @@ func TestFilesWithFeaturesAreNotShown(t *testing.T) {
 
 func TestStatusOfOtherEnvironmentsIsHidden(t *testing.T) {
 	c := &core{Config: Config{Store: admintest.New(t).Store()}}
-	lines := []string{"production: theirs", "development: ours"}
+	lines := []string{"production: theirs", "in production it is theirs", "development: ours"}
 	status := &pb.GetStatusResponse{Servers: []*pb.Server{{
-		Notices: lines, Warnings: lines, Serves: []*pb.ServedBy{{Environment: "production", Message: "theirs"}, {Environment: "development", Message: "ours"}},
+		Warnings: lines, Serves: []*pb.ServedBy{{Environment: "production", Message: "theirs"}, {Environment: "development", Message: "ours"}},
 	}}}
 	for environment, theirs := range map[string]int{"development": 0, AllEnvironments: 3} {
 		shown := fmt.Sprint(c.withoutOtherEnvironments(Identity{Roles: map[string]Role{environment: Viewer}}, status))
-		if strings.Count(shown, "theirs") != theirs || strings.Count(shown, "ours") != 3 {
+		if strings.Count(shown, "theirs") != theirs || strings.Count(shown, "ours") != 2 {
 			t.Errorf("viewer@%s: %s", environment, shown)
 		}
 	}
@@ -41,6 +44,48 @@ func TestCommandWithoutEnvironmentNeedsTheRoleEverywhere(t *testing.T) {
 	for environment, allowed := range map[string]bool{"development": false, AllEnvironments: true} {
 		if err := CheckCommand(state, Identity{Roles: map[string]Role{environment: Deployer}}, poll); (err == nil) != allowed {
 			t.Errorf("deployer@%s: %v", environment, err)
+		}
+	}
+}
+
+// A file whose layer is removed or added is an ordinary file in one of the two versions.
+func TestFormerDataFileIsNotShown(t *testing.T) {
+	const name = "environments/development/owners.txt"
+	texts := map[string][]byte{name: []byte("x;y;owner\n1;2;withheld\n")}
+	named := withheldFiles(&catalog.Model{Environment: "development", DataSources: []catalog.DataSource{{Files: []catalog.DataFile{{Path: name}}}}}, nil)
+	unnamed := withheldFiles(&catalog.Model{Environment: "development", Files: []catalog.FileDigest{{Path: name}}}, texts)
+	if shown := fmt.Sprint(fileDifferences(nil, texts, named, unnamed), fileDifferences(texts, nil, unnamed, named)); strings.Contains(shown, "withheld") {
+		t.Error(shown)
+	}
+}
+
+func TestReasonsOfAnotherEnvironmentAreHidden(t *testing.T) {
+	for text, test := range map[string]struct {
+		change    func(gated)
+		shareable bool
+	}{
+		"to serve commit":   {func(g gated) { g.Stage("development", g.waiting("development")) }, true},
+		"window of its":     {func(gated) {}, false},
+		"healthy for 0 of":  {func(g gated) { g.serve(); g.health(true) }, true},
+		"holidays":          {func(g gated) { g.pause(0) }, false},
+		"the table is gone": {func(g gated) { g.serve(); g.health(false); g.Advance(time.Hour); g.health(false) }, false},
+	} {
+		g := gated{admintest.New(t)}
+		g.Gate("main", 2*time.Hour)
+		g.Push("new")
+		test.change(g)
+		c, state := &core{Config: Config{Store: g.Store(), Now: time.Now}}, g.Store().State()
+		d := state.Deployment(g.waiting("production"))
+		m := &pb.Deployment{Id: d.ID}
+		addWaiting(m, state, d)
+		addDecision(m, state, d)
+		for _, role := range []Role{NoRole, Viewer} {
+			caller := Identity{Roles: map[string]Role{"production": Viewer, "development": role}}
+			servers := (&clusters{core: c}).servers(withIdentity(t.Context(), caller), state, Status{Servers: []RaftServer{{ID: "n1"}}})
+			shown := fmt.Sprint(c.withoutOtherEnvironments(caller, m), c.withoutOtherEnvironments(caller, servers[0]))
+			if strings.Contains(shown, text) != (test.shareable || role == Viewer) {
+				t.Errorf("%q with the role %v: %s", text, role, shown)
+			}
 		}
 	}
 }
