@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"crypto/sha256"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/lru"
 )
 
 // The ways in which a caller can prove an identity, as the audit spells them.
@@ -84,6 +86,8 @@ const AdminIdentity = "admin-token"
 type Authenticator struct {
 	config     Config
 	identities map[string]Grants
+	// readers has the bearers of the tokens that were used last, by their hashes.
+	readers *lru.Cache[[sha256.Size]byte, *cachedReader]
 }
 
 // New returns an authenticator, or an error that wraps ErrConfig.
@@ -103,6 +107,7 @@ func New(c Config) (*Authenticator, error) {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
 	a := &Authenticator{config: c, identities: make(map[string]Grants, len(c.Identities))}
+	a.readers = lru.New[[sha256.Size]byte, *cachedReader](cachedReaders, cachedReaders)
 	for name, grants := range c.Identities {
 		a.identities[strings.ToLower(name)] = grants
 	}

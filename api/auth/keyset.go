@@ -25,7 +25,7 @@ const (
 var (
 	errNotSigned  = errors.New("its signature is not right")
 	errUnknownKey = errors.New("it is signed with a key that the issuer does not show")
-	errNoKeys     = errors.New("the issuer's keys cannot be fetched; the node's log messages say why")
+	errNoKeys     = fmt.Errorf("the issuer's keys cannot be fetched; the node's log messages say why (%w)", ErrIssuerUnavailable)
 )
 
 // keySet has an issuer's keys. The key set of the library is not used for two reasons: it asks the issuer for each
@@ -80,7 +80,7 @@ func (k *keySet) find(ctx context.Context, id string) []jose.JSONWebKey {
 	now := k.now()
 	if (len(found) == 0 || now.Sub(k.fetched) >= keysKept) && now.Sub(k.asked) >= issuerPause {
 		k.asked = now
-		keys, err := k.fetch(ctx)
+		keys, err := k.fetch(context.WithoutCancel(ctx)) // for all callers, also if this one leaves
 		if k.failed = err != nil; k.failed {
 			k.log.WarnContext(ctx, "the OIDC issuer's keys cannot be fetched", "url", k.url, "error", err)
 			return found

@@ -26,6 +26,9 @@ import (
 // ErrJWT is wrapped by errors of Verify. The text says which check failed, and never quotes the token.
 var ErrJWT = errors.New("the OIDC token is not accepted")
 
+// ErrIssuerUnavailable is wrapped beside ErrJWT if the token may be right, but the issuer does not answer.
+var ErrIssuerUnavailable = errors.New("try again later")
+
 // OIDCConfig says which OpenID Connect tokens are accepted.
 type OIDCConfig struct {
 	// Issuer is the provider's URL, exactly as its tokens spell it. Required.
@@ -187,12 +190,13 @@ func (o *OIDC) ready(ctx context.Context) (*keySet, error) {
 	if o.keys != nil {
 		return o.keys, nil
 	}
-	unreachable := fmt.Errorf("%w: the issuer %s cannot be asked for its keys", ErrJWT, o.config.Issuer)
+	unreachable := fmt.Errorf("%w: the issuer %s cannot be asked for its keys (%w)", ErrJWT, o.config.Issuer, ErrIssuerUnavailable)
 	if now := o.config.Now(); now.Sub(o.tried) < issuerPause {
 		return nil, unreachable
 	}
 	o.tried = o.config.Now()
-	provider, err := oidc.NewProvider(oidc.ClientContext(ctx, o.client), o.config.Issuer)
+	// A caller that leaves must not use up the attempt of all others. The client has a timeout.
+	provider, err := oidc.NewProvider(oidc.ClientContext(context.WithoutCancel(ctx), o.client), o.config.Issuer)
 	var document login.Document
 	if err == nil {
 		err = provider.Claims(&document)

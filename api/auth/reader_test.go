@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -53,5 +54,46 @@ func TestForwardedIdentityWithoutRoles(t *testing.T) {
 		if err != nil || identity.RoleIn("") != want {
 			t.Errorf("%s: %+v, %v", name, identity, err)
 		}
+	}
+}
+
+func TestCachedReaderEndsWithItsToken(t *testing.T) {
+	r := newRig(t)
+	expect := func(upToDate bool, want error) {
+		if identity, err := r.IdentifyReader(t.Context(), r.token, upToDate); !errors.Is(err, want) || identity.Reads("production", "water") != (want == nil) {
+			t.Errorf("%+v, %v, want %v", identity, err, want)
+		}
+	}
+	expect(true, nil)
+	if r.knownReader(r.token) == nil {
+		t.Error("the reader is not cached")
+	}
+	expect(true, nil)
+	expect(false, ErrOutdated)
+	r.revoke(t)
+	expect(true, ErrUnknownToken)
+}
+
+func TestUnavailableIssuerIsNoWrongToken(t *testing.T) {
+	p, now := newProvider(t), moment
+	key, other := p.newKey("one", "ES256"), p.newKey("other", "ES256")
+	p.publish(key)
+	o := p.verifier(&now, nil)
+	left, cancel := context.WithCancel(t.Context())
+	cancel()
+	_, _ = o.Verify(left, p.sign(key, p.claims(nil)))
+	if _, err := o.Verify(t.Context(), p.sign(key, p.claims(nil))); err != nil {
+		t.Errorf("after a caller has left: %v", err)
+	}
+	for _, down := range []bool{false, true} {
+		for _, verifier := range []*OIDC{o, p.verifier(&now, nil)} {
+			if _, err := verifier.Verify(t.Context(), p.sign(other, p.claims(nil))); !errors.Is(err, ErrJWT) || errors.Is(err, ErrIssuerUnavailable) != down {
+				t.Errorf("down: %t: %v", down, err)
+			}
+		}
+		p.mu.Lock()
+		p.down = true
+		p.mu.Unlock()
+		now = now.Add(issuerPause)
 	}
 }

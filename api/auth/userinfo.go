@@ -70,6 +70,9 @@ func (o *OIDC) askUserInfo(ctx context.Context, all claimSet, access string, max
 		}
 		if err != nil {
 			o.config.Logger.WarnContext(ctx, "the OIDC issuer's UserInfo cannot be fetched", "error", err)
+			if errors.Is(err, ErrIssuerUnavailable) {
+				return fmt.Errorf("%w (%w)", errUserInfo, ErrIssuerUnavailable)
+			}
 			return errUserInfo
 		}
 		o.mu.Lock()
@@ -87,9 +90,12 @@ func (o *OIDC) fetchUserInfo(ctx context.Context, access string) ([]byte, error)
 	request.Header.Set("Authorization", "Bearer "+access)
 	answer, err := o.client.Do(request)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w (%w)", err, ErrIssuerUnavailable)
 	}
 	defer answer.Body.Close()
+	if answer.StatusCode >= http.StatusInternalServerError || answer.StatusCode == http.StatusTooManyRequests {
+		return nil, fmt.Errorf("the issuer answers %s (%w)", answer.Status, ErrIssuerUnavailable)
+	}
 	if answer.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the issuer answers %s", answer.Status)
 	}

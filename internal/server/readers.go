@@ -55,7 +55,7 @@ func (srv *Server) identifyReader(w http.ResponseWriter, r *http.Request) (_ ogc
 	switch {
 	case err == nil:
 		return identity, nil
-	case errors.Is(err, auth.ErrOutdated):
+	case errors.Is(err, auth.ErrOutdated), errors.Is(err, auth.ErrIssuerUnavailable):
 		return nil, fmt.Errorf("%w: %w", ogc.ErrUnverifiable, err)
 	case inHeader:
 		srv.metrics.ObserveDenial(false)
