@@ -2,6 +2,7 @@ package node
 
 import (
 	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -84,5 +85,29 @@ func TestLateNodeKeepsRestrictions(t *testing.T) {
 	defer n.Close()
 	if !restricted(old) {
 		t.Error("a start forgets the restriction")
+	}
+}
+
+func TestDeletedRestrictionsAreNoticed(t *testing.T) {
+	for access, want := range map[string]bool{"public": true, "private": false} {
+		l := newAccessLab(t)
+		n, replicated := l.open(), l.store
+		l.beginWith(catalog.WithAccess, `"access":"`+access+`"`)
+		l.activate()
+		if err := errors.Join(n.saveRestrictions(), n.Close(), os.RemoveAll(n.restrictionsPath())); err != nil {
+			t.Fatal(err)
+		}
+		start := func(store *fsm.Store, want bool) {
+			l.store = store
+			l.caughtUp.Store(store == replicated)
+			n := l.open()
+			_, known := n.Restrictions(l.focus, "")
+			if err := errors.Join(n.saveRestrictions(), n.Close()); err != nil || known != want {
+				t.Errorf("%s: known: %t, want %t; %v", access, known, want, err)
+			}
+		}
+		start(fsm.NewStore(fsm.New()), want)
+		start(replicated, true)
+		start(fsm.NewStore(fsm.New()), true)
 	}
 }
