@@ -1,6 +1,27 @@
 package registry
 
-import "github.com/honua-io/honua-gitops/reconciler/catalog"
+import (
+	"strings"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// redacted returns the finding without the position and id of the feature that it quotes, if the layer hides any feature.
+// Findings go into stored plans, logs and notifications.
+func (f Finding) redacted(layer *catalog.Layer) Finding {
+	if (layer.Private || layer.Filter != "") && f.Code == CodeSRID && strings.Contains(f.Message, "position [") {
+		f.Message = "found positions that do not fit the reference system, such as metres for degrees or degrees for metres; " +
+			"none is quoted, because the layer is private or has a filter"
+	}
+	return f
+}
+
+func redactFindings(findings []Finding, layer *catalog.Layer) (shown []Finding) {
+	for _, f := range findings {
+		shown = append(shown, f.redacted(layer))
+	}
+	return shown
+}
 
 // Problem reports a finding about a layer of a model, in the words and at the place that a strict build uses.
 func (f Finding) Problem(model *catalog.Model, definition *catalog.Layer) catalog.Problem {
@@ -12,5 +33,5 @@ func (f Finding) Problem(model *catalog.Model, definition *catalog.Layer) catalo
 			}
 		}
 	}
-	return layer.problem(f)
+	return layer.problem(f.redacted(definition))
 }

@@ -88,7 +88,8 @@ type inspection struct {
 func (i *inspection) of(ctx context.Context, source Source, layer *catalog.Layer) ([]Finding, error) {
 	inspector, ok := source.(Inspector)
 	if !ok {
-		return source.Check(ctx, layer)
+		findings, err := source.Check(ctx, layer)
+		return redactFindings(findings, layer), err
 	}
 	if i.check == nil {
 		check, err := inspector.Inspect(ctx)
@@ -97,7 +98,7 @@ func (i *inspection) of(ctx context.Context, source Source, layer *catalog.Layer
 		}
 		i.check = check
 	}
-	return i.check(layer), nil
+	return redactFindings(i.check(layer), layer), nil
 }
 
 // Finding is one difference between a layer's definition and the live source.

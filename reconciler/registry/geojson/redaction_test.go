@@ -1,0 +1,40 @@
+package geojson_test
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+)
+
+func TestProblemsQuoteNoHiddenPosition(t *testing.T) {
+	const file = `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"properties":{"n":1},"geometry":{"type":"Point","coordinates":[691607,5334760]}}]}`
+	dir, logger := t.TempDir(), slog.New(slog.DiscardHandler)
+	if err := os.WriteFile(filepath.Join(dir, "nests.geojson"), []byte(file), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	driver, err := geojson.New(geojson.Config{DataDirectory: dir, Logger: logger})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := registry.New(registry.Config{Drivers: map[string]registry.Driver{catalog.TypeGeoJSON: driver}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: logger})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, layer := range []catalog.Layer{{ID: "public"}, {ID: "private", Private: true}, {ID: "filtered", Filter: "n = 2"}} {
+		layer.DataSource, layer.GeometryType, layer.SRID = "nests", "Point", registry.WGS84
+		_, problems := r.Build(t.Context(), registry.BuildInput{Environment: "test", Checks: registry.Strict, Model: &catalog.Model{
+			DataSources: []catalog.DataSource{{ID: "nests", Type: catalog.TypeGeoJSON, ConnectionString: "nests.geojson"}},
+			Services:    []catalog.Service{{Layers: []catalog.Layer{layer}}},
+		}})
+		if said := fmt.Sprint(problems); !strings.Contains(said, "position") || strings.Contains(said, "691607") != (layer.ID == "public") {
+			t.Errorf("%s: %s", layer.ID, said)
+		}
+	}
+}
