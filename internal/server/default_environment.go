@@ -35,6 +35,8 @@ func (srv *Server) openDefaultEnvironment() {
 	case errors.Is(err, fs.ErrNotExist) && len(srv.node.Serves()) > 0:
 		// An earlier release ran here, and served the first by name of the environments that it knew.
 		name = names[max(0, slices.IndexFunc(names, srv.knewEnvironment))]
+		// It stored nothing that tells an environment that was added after its start from one that was deployed late.
+		srv.component("ogc").Warn("this environment is at /ogc from now on; if it was added since the last start, set Api.DefaultEnvironment", "environment", name)
 	}
 	if name != stored || err != nil { // also an empty name, so that the next start is not taken for an upgrade
 		srv.storeDefaultEnvironment(name)
