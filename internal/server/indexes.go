@@ -29,10 +29,19 @@ func (srv *Server) newIndexes() *dataset.Cache {
 
 // storedAmongFiles implements registry.Config.Stored. By default, Registry.DataDirectory is the folder of the stored files.
 func (srv *Server) storedAmongFiles(sha256 string) bool {
-	stored := filepath.Join(srv.config.Cluster.DataDirectory, node.DataFolder, sha256)
-	if within, err := filepath.Rel(srv.config.Registry.DataDirectory, stored); err != nil || !filepath.IsLocal(within) {
+	stored, err := filepath.EvalSymlinks(filepath.Join(srv.config.Cluster.DataDirectory, node.DataFolder, sha256))
+	if err != nil {
 		return false
 	}
-	_, err := os.Stat(stored)
-	return err == nil
+	layers, err := os.Stat(srv.config.Registry.DataDirectory)
+	if err != nil {
+		return false
+	}
+	// Names tell nothing, because a link or a second mount gives a folder another one.
+	for path := stored; path != filepath.Dir(path); path = filepath.Dir(path) {
+		if folder, err := os.Stat(filepath.Dir(path)); err == nil && os.SameFile(folder, layers) {
+			return true
+		}
+	}
+	return false
 }
