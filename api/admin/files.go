@@ -106,7 +106,7 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 		After:  planning.Version{Commit: d.Commit, Model: target.Restricted(restrictions), Policy: next.Policy},
 	})
 	if kept := target.KeptPrivate(restrictions); len(kept) > 0 {
-		plan.Warnings = append(plan.Warnings, "kept private, although this version calls them public: "+listNames(slices.Sorted(maps.Keys(kept))))
+		plan.Warnings = append(plan.Warnings, "kept private, although this version calls them public: "+planning.ListNames(slices.Sorted(maps.Keys(kept))))
 	}
 	answer.Plan = catalogMessage(plan)
 	base := &fsm.Activation{Environment: d.Environment, DeploymentID: other.ID, Commit: other.Commit, Digest: other.Digest, At: other.CompletedAt}

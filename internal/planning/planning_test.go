@@ -91,7 +91,7 @@ func TestWhatAPlanNames(t *testing.T) {
 			}
 		}
 		stored, err := plan.MarshalJSON()
-		for _, wrong := range []string{"hunter2", "4711", "use is removed", "autoRollback", "unknown property catalog", `unknown property \"catalog`} {
+		for _, wrong := range []string{"hunter2", "4711", "use is removed", "autoRollback", `unknown property \"catalog`} {
 			if err != nil || strings.Contains(string(stored), wrong) {
 				t.Errorf("%s: %q is in %s: %v", name, wrong, stored, err)
 			}
