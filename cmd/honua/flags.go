@@ -19,7 +19,8 @@ type globalFlags struct {
 
 func (g *globalFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&g.Context, "context", "", "the cluster, by its name in honua context list ($"+connection.EnvContext+")")
-	flags.StringVar(&g.Address, "address", "", "gRPC addresses of nodes, host:port[,host:port…] ($"+connection.EnvAddress+"; else the context's, or "+connection.DefaultAddress+")")
+	flags.StringVar(&g.Address, "address", "", "gRPC addresses of nodes, host:port[,host:port…] ($"+connection.EnvAddress+", or else the context's)")
+	flags.Lookup("address").DefValue = connection.DefaultAddress // only for the help: the value stays empty, so that a context can win
 	flags.StringVar(&g.CA, "ca", "", "file with the authorities to trust, PEM ($"+connection.EnvCA+")")
 	flags.StringVar(&g.Cert, "cert", "", "file with the client's certificate, PEM ($"+connection.EnvCert+")")
 	flags.StringVar(&g.Key, "key", "", "file with the certificate's private key, PEM ($"+connection.EnvKey+")")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/server"
@@ -119,8 +120,12 @@ func (s *session) applySettings(ctx context.Context, request *pb.ApplySettingsRe
 	if err != nil {
 		return err
 	}
+	wanted := view.NewSettings(request.GetSettings())
+	if limit := &wanted.GitOps.Limits.MaxDataBytes; *limit == 0 && inForce.GitOps.Limits.MaxDataBytes == fsm.InitialMaxDataBytes {
+		*limit = fsm.InitialMaxDataBytes // the cluster has stored the default
+	}
 	shown := settingsApplied{}
-	if shown.Changes, err = inForce.Changes(view.NewSettings(request.GetSettings())); err != nil {
+	if shown.Changes, err = inForce.Changes(wanted); err != nil {
 		return err
 	}
 	if !dryRun && len(shown.Changes) > 0 {
