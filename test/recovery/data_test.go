@@ -171,11 +171,11 @@ func filesWith(t *testing.T, folder, hash, text string) (names []string) {
 	return names
 }
 
-// Nodes of the released build are upgraded one after another. Nothing is deployed anew, although the repository has a
+// Nodes of the release before data files are upgraded one after another. Nothing is deployed anew, although the repository has a
 // folder for data. A commit that uses path too early is deployed once the new format is in force.
 func TestDataFilesAfterAnUpgrade(t *testing.T) {
 	t.Parallel()
-	before := released.Binary(t, released.Newest)
+	before := released.Binary(t, released.Second)
 	c := harness.Start(t, harness.Options{Program: before})
 	c.Repo.Write("environments/"+development+"/data/towns.geojson", `{"type":"FeatureCollection","features":[]}`)
 	first := c.AwaitServed(development, c.Repo.Commit("Add a file that no layer reads"))

@@ -206,6 +206,9 @@ func nameOf(element any, place int) string {
 	fields, _ := element.(map[string]any)
 	for _, name := range []string{"id", "sequence", "name", "index", "activationIndex"} {
 		if value, there := fields[name]; there {
+			if role, there := fields["role"]; there { // one person can have several
+				return fmt.Sprintf("%s=%v,role=%v", name, value, role)
+			}
 			return fmt.Sprintf("%s=%v", name, value)
 		}
 	}
