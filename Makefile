@@ -35,6 +35,8 @@ PARTITIONS ?= 20
 
 # Every checkout shares Go's cache, and programs without debugging information are linked faster.
 export GOFLAGS ?= -trimpath -ldflags=-w
+# The program has no cgo. Without it here, each package is compiled once for the program, the linter and the tests.
+lint proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants: export CGO_ENABLED = 0
 
 INFO    := github.com/honua-io/honua-gitops/internal/buildinfo
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
