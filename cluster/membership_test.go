@@ -355,8 +355,6 @@ func TestRemovedNodeOutlivesItsConfiguration(t *testing.T) {
 	})
 }
 
-// In each case of these tests, one check alone decides.
-
 func TestWhoMayJoin(t *testing.T) {
 	n := &Node{
 		cfg: Config{NodeID: "a", ClusterName: "gis"}, store: fsm.NewStore(fsm.New()),

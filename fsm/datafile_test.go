@@ -191,8 +191,6 @@ func TestRemovalOutlivesARestore(t *testing.T) {
 	}
 }
 
-// In each case of these tests, one check alone decides.
-
 func TestBadPartsOfDataFiles(t *testing.T) {
 	data := bytes.Repeat([]byte("features "), 60_000) // two whole parts and a rest
 	for name, test := range map[string]struct {

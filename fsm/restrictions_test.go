@@ -14,7 +14,7 @@ func TestOnlyDeploymentsLiftRestrictions(t *testing.T) {
 		c.bundles.put(&Bundle{Digest: "next", Restrictions: []string{"a", "z"}})
 		c.putRestrictions("production", strings.Fields("a b c d e f g h i j"))
 		c.putRestrictions("staging", []string{"b"})
-		lifted := (&State{tables: c.tables}).LiftedRestrictions("production", func(entry string) bool { return strings.Contains("abi", entry) })
+		lifted := (&State{tables: c.tables}).LiftedRestrictions("production", func(entry string) bool { return entry == "a" || entry == "b" || entry == "i" })
 		c.restrict("production", &Operation{Kind: kind, Digest: "next"}, lifted)
 		after := &State{tables: c.tables}
 		if got := strings.Join(after.Restrictions("production"), " "); got != want || len(after.Restrictions("staging")) != 1 {

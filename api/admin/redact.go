@@ -19,7 +19,7 @@ import (
 
 const redacted = "***"
 
-const secretWords = `pass[ _-]?word|passwd|pwd|psw|secret|token|api[_-]?key|accesskey|accountkey|privatekey`
+const secretWords = `pass[ _-]?word|passwd|pwd|psw|secret|token|api[_-]?key|accesskey|accountkey|privatekey` //nolint:gosec // names, not values
 
 var (
 	// secretName is the name of a value that is a secret as a whole.

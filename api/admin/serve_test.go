@@ -126,8 +126,6 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 	}
 }
 
-// In each case of these tests, one check alone decides.
-
 func TestConfigNeedsItsParts(t *testing.T) {
 	node := newOneNode(t)
 	good := Config{Proposer: node, Reader: node, Store: node.Store(), Membership: node, Classify: classify, Logger: slog.Default()}

@@ -43,8 +43,6 @@ func TestNewRequestID(t *testing.T) {
 	}
 }
 
-// In each case of these tests, one check alone decides.
-
 func TestEachSettingIsChecked(t *testing.T) {
 	two := []string{"127.0.0.1:7700", "10.0.0.1:7700"}
 	for name, config := range map[string]Config{

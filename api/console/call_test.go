@@ -14,8 +14,6 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 )
 
-// In each case of these tests, one check alone decides.
-
 func TestRefusals(t *testing.T) {
 	people["stranger-token"] = admin.Identity{Name: "sam", Authentication: "oidc"}
 	t.Cleanup(func() { delete(people, "stranger-token") })

@@ -225,8 +225,6 @@ func townBench(t testing.TB, change func(*Config)) *bench {
 	return b
 }
 
-// In each case of these tests, one check alone decides.
-
 func TestConfigNeedsItsParts(t *testing.T) {
 	good := Config{Registry: &registry.Registry{}, Environments: []string{"production"}, Logger: slog.Default()}
 	if err := good.Validate(); err != nil {

@@ -31,7 +31,8 @@ func (a *API) describe(t *table) {
 	one(t, "MetricsAddress", address(), &a.MetricsAddress, derived("Api.HttpAddress"), "Address of /metrics.")
 	one(t, "PublicUrl", webAddress(), &a.PublicURL, derived("the address in each request"),
 		"The address at which clients reach the layers and the console through a proxy, with the path that the proxy adds, such as https://gis.example.org/geo. All links begin with it.")
-	one(t, "DefaultEnvironment", plain(), &a.DefaultEnvironment, derived("the first by name when the cluster began"), "The environment whose layers are at /ogc. All are at /environments/<name>/ogc.")
+	one(t, "DefaultEnvironment", plain(), &a.DefaultEnvironment, derived("the first by name when the cluster began"),
+		"The environment whose layers are at /ogc. All are at /environments/<name>/ogc.")
 	list(t, "TrustedProxies", network(), &a.TrustedProxies,
 		"Addresses and networks of proxies. Their headers Forwarded and X-Forwarded-Proto, -Host, -Prefix and -For say "+
 			"how clients reach a node that has several names. Default: loopback addresses.")

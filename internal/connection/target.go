@@ -94,7 +94,7 @@ func (s Store) selected(o Options) (string, *Context, error) {
 	all, err := s.Load()
 	switch {
 	case err != nil && o.Context == "" && (o.Address != "" || errors.Is(err, fs.ErrPermission)):
-		return "", nil, nil //nolint:nilerr // a script, or a command under sudo, does not depend on somebody's contexts
+		return "", nil, nil // a script, or a command under sudo, does not depend on somebody's contexts
 	case err != nil:
 		return "", nil, err
 	}

@@ -119,7 +119,7 @@ func (e *Editor) readModels(ctx context.Context) (map[string]*catalog.Model, err
 		}
 		parsed := version.Parse()
 		if parsed.Model == nil {
-			return nil, fmt.Errorf("%s: %v", environment, firstError(parsed.Problems))
+			return nil, fmt.Errorf("%s: %w", environment, firstError(parsed.Problems))
 		}
 		models[environment] = parsed.Model
 	}

@@ -270,8 +270,6 @@ func BenchmarkPlanIdle(b *testing.B) {
 	}
 }
 
-// In each case of these tests, one check alone decides.
-
 // follow makes the settings name these environments, each with its branch.
 func (r *rig) follow(branches map[string]string) {
 	r.t.Helper()

@@ -277,8 +277,6 @@ func eventually(t *testing.T, holds func() bool) {
 	t.Fatalf("it does not hold after %v", within)
 }
 
-// In each case of these tests, one check alone decides.
-
 func TestConfigNeedsItsParts(t *testing.T) {
 	good := newLab(t).open().config
 	if err := good.Validate(); err != nil {

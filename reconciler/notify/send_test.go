@@ -393,8 +393,6 @@ func TestProblemsHoldNoSecrets(t *testing.T) {
 	}
 }
 
-// In each of these tests, one check alone decides.
-
 func TestEachPartIsNeeded(t *testing.T) {
 	for name, leave := range map[string]func(*Config){
 		"Store": func(c *Config) { c.Store = nil }, "Proposer": func(c *Config) { c.Proposer = nil }, "Expand": func(c *Config) { c.Expand = nil },

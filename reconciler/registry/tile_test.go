@@ -4,8 +4,6 @@ import (
 	"testing"
 )
 
-// In each case of these tests, one check alone decides.
-
 func TestTilesThatExist(t *testing.T) {
 	for place, want := range map[[3]int]bool{
 		{0, 0, 0}: true, {24, 1<<24 - 1, 0}: true, {1, 0, 1}: true,

@@ -54,7 +54,9 @@ func TestSecretsRotate(t *testing.T) {
 			}
 		},
 	})
-	admin := func(round string) harness.Credentials { return harness.Credentials{Token: "token-of-the-administrator-" + round} }
+	admin := func(round string) harness.Credentials {
+		return harness.Credentials{Token: "token-of-the-administrator-" + round}
+	}
 	for _, round := range []string{"1", "2"} {
 		for name, secret := range map[string]string{
 			"user": "user-" + round, "password": "password-" + round, "admin": admin(round).Token, "url": target.URL + "/" + round,

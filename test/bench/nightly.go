@@ -3,7 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
-	"crypto/sha1" //nolint:gosec // Git's names
+	"crypto/sha1"
 	"encoding/binary"
 	"fmt"
 	"hash"
@@ -122,7 +122,7 @@ func (e nightlyExport) writeHistory(versions int) error {
 	pack, first, same := gitserver.NewPack(), e.version(0), len(e.unchanged)
 	base := pack.Next()
 	pack.Whole("blob", first)
-	shared := sha1.New() //nolint:gosec // Git's names
+	shared := sha1.New()
 	fmt.Fprintf(shared, "blob %d\x00%s", len(first), e.unchanged)
 	for night := range versions {
 		end := e.end(night)

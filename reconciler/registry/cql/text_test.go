@@ -7,8 +7,6 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// In each case of these tests, one check alone decides.
-
 // The columns of elections, fuel prices and statistics have names that look like numbers or keywords.
 func TestNamesThatLookLikeSomethingElse(t *testing.T) {
 	names := []string{"2e_tour", "2e", "e5", "1.halbjahr", "not", "null"}

@@ -229,8 +229,6 @@ func TestExtentAndWidths(t *testing.T) {
 	}
 }
 
-// In each case of these tests, one check alone decides.
-
 const twoTowns = `{"type":"FeatureCollection","features":[
 {"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[7,51]},"properties":{"name":"open"}},
 {"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[8,52]},"properties":{"name":"secret"}}]}`

@@ -10,8 +10,6 @@ import (
 	"time"
 )
 
-// In each case of these tests, one check alone decides.
-
 func TestSettings(t *testing.T) {
 	good := Config{DataDirectory: "data", Logger: slog.New(slog.DiscardHandler)}
 	for name, spoil := range map[string]func(*Config){

@@ -234,7 +234,7 @@ func (p *wktReader) numbersAhead() int {
 }
 
 func isNumeral(token string) bool {
-	if token == "" || !strings.Contains("0123456789+-.NnIi", token[:1]) { // an error would cost two allocations
+	if token == "" || !strings.ContainsAny(token[:1], "0123456789+-.NnIi") { // an error would cost two allocations
 		return false
 	}
 	_, err := strconv.ParseFloat(token, 64)

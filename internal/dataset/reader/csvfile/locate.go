@@ -156,7 +156,7 @@ func axisOf(word string) axis {
 		return northing
 	case "lon", "long", "lng", "longitude", "xlong", "xlon", "longitud", "longitudine", "längengrad", "laengengrad", "lengtegraad", "долгота", "経度", "经度", "經度", "경도":
 		return longitude
-	case "lat", "latitude", "ylat", "latitud", "latitudine", "breitengrad", "breedtegraad", "широта", "緯度", "纬度", "위도":
+	case "lat", "latitude", "ylat", "latitud", "latitudine", "breitengrad", "breedtegraad", "широта", "緯度", "纬度", "위도": //nolint:misspell // Italian
 		return latitude
 	}
 	return noAxis
