@@ -71,6 +71,9 @@ func first(one, other string) string {
 // browser does. A proxy can hide all signs, so false proves nothing.
 func Proxied(r *http.Request) bool {
 	_, page, named := strings.Cut(r.Header.Get("Origin"), "://")
+	if site := r.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
+		named = false // the page is on another server, so its name says nothing about a proxy
+	}
 	return isForwarded(r.Header) || r.Header.Get("Via") != "" || r.Header.Get("X-Real-Ip") != "" || !r.ProtoAtLeast(1, 1) ||
 		named && !strings.EqualFold(page, r.Host)
 }
