@@ -3,13 +3,14 @@ package sim
 import "testing"
 
 // The shrinker leaves out most of the harms that are not needed to cause a
-// failure.
+// failure. One failure can need many, so three count together.
 func TestShrink(t *testing.T) {
 	library := newLibrary(t)
 	for _, fault := range []Fault{SkipSync, ForgeTerm} {
 		t.Run(string(fault), func(t *testing.T) {
 			t.Parallel()
-			for seed := uint64(1); seed <= plantedSeeds; seed++ {
+			var failures, before, after int
+			for seed := uint64(1); seed <= plantedSeeds && failures < 3; seed++ {
 				config := Config{Seed: seed, Fault: fault, recorded: true}
 				failed := Run(t.Context(), library, config)
 				if failed.Violation == nil {
@@ -19,16 +20,15 @@ func TestShrink(t *testing.T) {
 				if small.Violation == nil || small.Violation.Promise != failed.Violation.Promise {
 					t.Fatalf("the shrunk run breaks %v, the run %v", small.Violation, failed.Violation)
 				}
-				if len(small.harms) > len(failed.harms)/2 && len(failed.harms) > 8 {
-					t.Errorf("of %d harms %d are left", len(failed.harms), len(small.harms))
-				}
+				failures, before, after = failures+1, before+len(failed.harms), after+len(small.harms)
 				if len(small.Trace) == 0 {
 					t.Error("the shrunk run has no trace")
 				}
 				t.Logf("seed %d: %d harms in %d steps became %d in %d: %s", seed, len(failed.harms), failed.Steps, len(small.harms), small.Steps, told(small.harms))
-				return
 			}
-			t.Error("the fault was not seen")
+			if failures == 0 || after > before/2 {
+				t.Errorf("of %d harms in %d failures, %d are left", before, failures, after)
+			}
 		})
 	}
 }
