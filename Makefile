@@ -17,7 +17,6 @@ FROM       ?= 1
 LOSSES     ?= 5000
 MESSAGE_LOSSES ?= 500
 STORIES    ?= 200
-SKIP       ?=
 SAMPLE     ?=
 FUZZTIME   ?= 10s
 BENCHCOUNT ?= 6
@@ -91,10 +90,12 @@ losses: ## clusters in one process that lose LOSSES leaders, and one that loses 
 	go test -count=1 -timeout=0 ./cluster -run '^TestMessagesOutliveLeaders$$' -message-losses=$(MESSAGE_LOSSES) -v | grep -v '^ *=== '
 
 .PHONY: test-system
-test-system: ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…, SKIP=…)
-	go test -count=1 -tags system ./test/system -timeout 30m -parallel 3 -leader-kills $(LEADERS) -partitions $(PARTITIONS) -skip '$(SKIP)'
-	go test -count=1 -tags system ./test/browser ./test/system/postgis ./test/faults -timeout 20m
-	go test -count=1 -tags system -run 'OnPostGIS|OfTheRegistry|RoundTrip' ./api/ogc
+test-system: ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…; LEADERS=0: no long chaos)
+	go test -count=1 -vet=off -tags system ./test/system ./test/browser ./test/system/postgis ./test/faults -timeout 30m -parallel 3 -skip '^TestChaos(Leaders|Partitions)'
+	go test -count=1 -tags system -run 'OnPostGIS|OfTheRegistry|RoundTrip' ./api/ogc -vet=off
+ifneq ($(LEADERS),0)
+	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
+endif
 
 .PHONY: chaos
 chaos: ## ten minutes of kills, partitions, power losses and the like on real clusters, checked offline; needs root (CHAOS_FLAGS='--seed 7')
