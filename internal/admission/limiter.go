@@ -32,23 +32,29 @@ type Limiter struct {
 	mu      sync.Mutex
 	running int
 	clients map[string]*client
-	waiting []*waiter // in the order of their arrival
+	uses    map[use]int // running requests
+	waiting []*waiter   // in the order of their arrival
 }
 
 type client struct {
 	running, queued int
-	resources       map[string]int // running requests
+}
+
+// use is a resource as one client uses it.
+type use struct {
+	client   *client
+	resource string
 }
 
 type waiter struct {
-	client   *client
-	resource string
-	admitted chan struct{}
+	use
+	admitted chan struct{} // closed when the request may work; nil if it did not have to wait
+	left     bool
 }
 
 // NewLimiter returns a limiter without requests.
 func NewLimiter(limits Limits) *Limiter {
-	return &Limiter{limits: limits, clients: make(map[string]*client)}
+	return &Limiter{limits: limits, clients: make(map[string]*client), uses: make(map[use]int)}
 }
 
 // Acquire waits for a slot for the client of ctx. It fails with ErrBusy or the error of ctx. After a success, call release;
@@ -59,7 +65,10 @@ func (l *Limiter) Acquire(ctx context.Context, resource string) (release func(),
 	if w == nil {
 		return nil, ErrBusy
 	}
-	release = sync.OnceFunc(func() { l.leave(name, w) })
+	release = func() { l.leave(name, w) }
+	if w.admitted == nil {
+		return release, nil
+	}
 	select {
 	case <-w.admitted:
 		return release, nil
@@ -78,16 +87,18 @@ func (l *Limiter) enqueue(name, resource string) *waiter {
 	defer l.mu.Unlock()
 	c := l.clients[name]
 	if c == nil {
-		c = &client{resources: make(map[string]int)}
+		c = &client{}
 		l.clients[name] = c
 	}
 	if c.queued == maxQueued {
 		return nil
 	}
-	w := &waiter{client: c, resource: resource, admitted: make(chan struct{})}
+	w := &waiter{use: use{c, resource}}
 	c.queued++
 	l.waiting = append(l.waiting, w)
-	l.admit()
+	if l.admit() != w {
+		w.admitted = make(chan struct{})
+	}
 	return w
 }
 
@@ -95,6 +106,10 @@ func (l *Limiter) enqueue(name, resource string) *waiter {
 func (l *Limiter) leave(name string, w *waiter) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if w.left {
+		return
+	}
+	w.left = true
 	c := w.client
 	if i := slices.Index(l.waiting, w); i >= 0 {
 		l.waiting = slices.Delete(l.waiting, i, i+1)
@@ -102,36 +117,39 @@ func (l *Limiter) leave(name string, w *waiter) {
 	} else {
 		l.running--
 		c.running--
-		if c.resources[w.resource]--; c.resources[w.resource] == 0 {
-			delete(c.resources, w.resource)
+		if l.uses[w.use]--; l.uses[w.use] == 0 {
+			delete(l.uses, w.use)
 		}
 	}
 	if c.running+c.queued == 0 {
 		delete(l.clients, name)
 	}
-	l.admit()
+	if next := l.admit(); next != nil {
+		close(next.admitted)
+	}
 }
 
-// admit lets the next request work, if one may.
-func (l *Limiter) admit() {
+// admit gives a slot to the next request, and returns it, or nil if none may work. One request that comes or goes admits
+// one at most.
+func (l *Limiter) admit() *waiter {
 	if l.running == l.limits.Total {
-		return
+		return nil
 	}
 	next := -1
 	for i, w := range l.waiting {
 		c := w.client
-		if (next < 0 || c.running < l.waiting[next].client.running) && c.running < l.limits.PerClient && c.resources[w.resource] < l.limits.PerResource {
+		if (next < 0 || c.running < l.waiting[next].client.running) && c.running < l.limits.PerClient && l.uses[w.use] < l.limits.PerResource {
 			next = i
 		}
 	}
 	if next < 0 {
-		return
+		return nil
 	}
 	w := l.waiting[next]
 	l.waiting = slices.Delete(l.waiting, next, next+1)
 	l.running++
 	w.client.queued--
 	w.client.running++
-	w.client.resources[w.resource]++
-	close(w.admitted)
+	l.uses[w.use]++
+	return w
 }

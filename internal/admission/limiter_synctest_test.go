@@ -49,7 +49,7 @@ func TestWhoIsAdmitted(t *testing.T) {
 			}
 			stop()
 			synctest.Wait()
-			if strings.Join(got, " ") != test.admitted || l.running != 0 || len(l.clients) != 0 {
+			if strings.Join(got, " ") != test.admitted || l.running != 0 || len(l.clients)+len(l.uses) != 0 {
 				t.Errorf("%s: admitted %v, want %s; %d requests of %d clients are left", name, got, test.admitted, l.running, len(l.clients))
 			}
 		})
