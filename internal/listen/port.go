@@ -25,9 +25,9 @@ type accepted struct {
 
 // Share begins to accept connections, and returns the port with its first listener. The port closes with the last one.
 func Share(l net.Listener) (*Port, net.Listener) {
-	p := &Port{Listener: l, accepted: make(chan accepted), closed: make(chan struct{})}
+	p := &Port{Listener: l, accepted: make(chan accepted), closed: make(chan struct{}), servers: 1}
 	p.accepts.Go(p.accept)
-	return p, p.Next()
+	return p, &turn{port: p, closed: make(chan struct{})}
 }
 
 func (p *Port) accept() {
@@ -44,12 +44,17 @@ func (p *Port) accept() {
 	}
 }
 
-// Next returns a listener for one more server. Call it while another one is open.
+// Next returns a listener for one more server. If the port has closed, so is the listener.
 func (p *Port) Next() net.Listener {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.servers++
-	return &turn{port: p, closed: make(chan struct{})}
+	next := &turn{port: p, closed: make(chan struct{})}
+	if p.servers == 0 {
+		next.once.Do(func() { close(next.closed) })
+	} else {
+		p.servers++
+	}
+	return next
 }
 
 // leave closes the port after the last server.

@@ -69,3 +69,18 @@ func TestOneServerAfterTheOther(t *testing.T) {
 		t.Error("the port is open after the end of the last server")
 	}
 }
+
+// A node can be stopped while it opens its next server.
+func TestServerAfterTheLastOne(t *testing.T) {
+	inner, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	port, first := Share(inner)
+	if err := errors.Join(first.Close(), port.Next().Close()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := port.Next().Accept(); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("a closed port accepts: %v", err)
+	}
+}

@@ -36,6 +36,9 @@ func (s *supervisor) open(ctx context.Context, aside error) (*Server, error) {
 	if err := srv.open(ctx); err != nil {
 		return nil, err
 	}
+	if s.current.Load() != nil && ctx.Err() != nil { // the node stops, and the server before may have closed the ports
+		return nil, errors.Join(ctx.Err(), srv.abandon(context.WithoutCancel(ctx)))
+	}
 	if aside != nil {
 		srv.logger.ErrorContext(ctx, "this node serves what it has, and takes no part in the cluster until its disk can be written", "error", aside)
 	}
@@ -95,6 +98,9 @@ func (s *supervisor) next(ctx context.Context, srv *Server, done <-chan error) (
 			return nil, err
 		case reason := <-srv.left:
 			next, err := s.open(ctx, reason)
+			if err != nil && ctx.Err() != nil {
+				return nil, <-done
+			}
 			if err != nil {
 				return nil, errors.Join(reason, err)
 			}
@@ -109,7 +115,7 @@ func (s *supervisor) next(ctx context.Context, srv *Server, done <-chan error) (
 			next.logger.InfoContext(ctx, "the disk can be written again: this node takes part in the cluster again")
 			return next, nil
 		}
-		if text := fmt.Sprint(err); text != said {
+		if text := fmt.Sprint(err); text != said && ctx.Err() == nil {
 			srv.logger.ErrorContext(ctx, "the disk can be written again, but this node cannot start", "error", err)
 			said = text
 		}
