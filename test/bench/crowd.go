@@ -66,6 +66,8 @@ func crowd(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer repo.close()
+	repo.writeBorders()
+	repo.commit("Publish the borders")
 	cluster, err := startCluster(ctx, b.program, plan{
 		dir: filepath.Join(b.scratch, "cluster"), repository: repo.httpURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
 	})
@@ -78,8 +80,7 @@ func crowd(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer all.Close()
-	repo.writeBorders()
-	if err := (&deploying{cluster, repo}).changed(ctx, all, "Add the borders"); err != nil {
+	if err := cluster.awaitHealthy(ctx); err != nil {
 		return err
 	}
 	leader, err := cluster.leader(ctx)
