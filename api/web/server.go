@@ -79,6 +79,7 @@ type Server struct {
 	metrics *http.Server
 	console *http.Server
 	limit   int
+	drainer *drainer
 }
 
 // New makes a server; Serve starts it.
@@ -92,12 +93,17 @@ func New(cfg Config) (*Server, error) {
 	if cfg.WriteTimeout == 0 {
 		cfg.WriteTimeout = 5 * time.Minute
 	}
-	return &Server{
+	s := &Server{
 		main:    cfg.server(cfg.Origin.Handler(cfg.routes())),
 		metrics: cfg.server(cfg.metricsRoutes()),
 		console: cfg.server(cfg.ConsoleOrigin.Handler(cfg.consoleRoutes())),
 		limit:   cfg.MaxConnections,
-	}, nil
+		drainer: newDrainer(),
+	}
+	for _, server := range []*http.Server{s.main, s.metrics, s.console} {
+		server.ConnState = s.drainer.track
+	}
+	return s, nil
 }
 
 func (c Config) server(handler http.Handler) *http.Server {
@@ -146,7 +152,7 @@ func (s *Server) serve(server *http.Server, l net.Listener) error {
 	if server.TLSConfig != nil {
 		serve = func(l net.Listener) error { return server.ServeTLS(l, "", "") }
 	}
-	err := serve(l)
+	err := s.drainer.serve(l, serve)
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}
@@ -156,6 +162,7 @@ func (s *Server) serve(server *http.Server, l net.Listener) error {
 // Shutdown stops the server: it accepts no new requests and lets the current ones finish. Requests that are not
 // finished when ctx ends are cut off, and the error says so.
 func (s *Server) Shutdown(ctx context.Context) error {
+	s.drainer.drain(ctx)
 	err := errors.Join(s.main.Shutdown(ctx), s.metrics.Shutdown(ctx), s.console.Shutdown(ctx))
 	if err == nil {
 		return nil
