@@ -42,7 +42,7 @@ type Input struct {
 	Companions map[string]File
 }
 
-// Options are what the configuration says about a file. What is zero has to be detected.
+// Options are what the configuration says about a file. The reader detects each option that is not set.
 type Options struct {
 	// Dialect fixes the rules of detection, so that every build reads a version in the same way.
 	Dialect catalog.Dialect
