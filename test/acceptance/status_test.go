@@ -59,6 +59,6 @@ func TestStatusNamesEachCauseOnce(t *testing.T) {
 	c.Nodes[2].Kill()
 	says(2, "node3: did not answer.*start it", "development and staging: the repository cannot be read")
 	c.Nodes[1].Kill()
-	says(5, "no leader(?s:.*)")
+	says(5, "node1: there is no leader: .*start node2, node3(?s:.*)") // before node1 has asked the others, it names no node
 	c.Nodes[0].CLI("status").Expect(t, 0)
 }
