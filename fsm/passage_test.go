@@ -312,3 +312,35 @@ func TestThreeWaitAtAGate(t *testing.T) {
 		t.Errorf("%q wait, want %q", got, want)
 	}
 }
+
+// A message says that an earlier deployment begins by itself only while its gate can still open.
+func TestApprovalEventLeavesOutWhatWaitsAtAClosedGate(t *testing.T) {
+	for name, test := range map[string]struct {
+		then   func(g *layered, first string)
+		branch string // of staging
+		named  bool
+	}{
+		"the time runs":     {func(*layered, string) {}, "main", true},
+		"replaced":          {func(g *layered, _ string) { g.push(mistake, correction) }, "main", false},
+		"rolled back":       {(*layered).rollBackStaging, "main", false},
+		"on another branch": {func(*layered, string) {}, "other", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newLayered(t, withApproval)
+			first := g.env("staging").Active.DeploymentID
+			earlier := g.both(mistake)
+			approvedByBea(g.lab, earlier)
+			test.then(g, first)
+			changed := settings(gatedBy("staging"), environment("staging", plainPolicy()))
+			withApproval(changed.GetEnvironments()[0].GetPolicy())
+			changed.Environments[1].Branch, changed.Notifications = test.branch, []*pb.NotificationValue{hook("chat")}
+			g.ok(g.ask("admin", &pb.SetSettings{Settings: changed}))
+			newer := g.commit("production", "newer000")
+			g.is(earlier, fsm.Pending)
+			events := slices.Collect(g.state.Undelivered("chat"))
+			if len(events) != 1 || events[0].DeploymentID != newer || (events[0].EarlierID == earlier) != test.named {
+				t.Errorf("%+v", events)
+			}
+		})
+	}
+}
