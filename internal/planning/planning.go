@@ -60,7 +60,7 @@ func Make(r Request) (catalog.Plan, []catalog.Problem) {
 	plan := catalog.Diff(r.Before.Model, r.After.Model)
 	plan.Environment = r.Environment
 	if !bytes.Equal(r.Before.Policy, r.After.Policy) {
-		plan.AddPolicy(r.Environment, policy.File, catalog.DiffJSON(r.policyOf(r.Before), r.policyOf(r.After)))
+		plan.AddPolicy(r.Environment, policy.File, r.policyChanges())
 	}
 	return r.complete(plan)
 }
@@ -92,6 +92,23 @@ func (r Request) complete(plan catalog.Plan) (catalog.Plan, []catalog.Problem) {
 		}
 	}
 	return plan, errs
+}
+
+// policyChanges returns the fields that differ. If there are none, a file has come or gone that repeats the fallback. That
+// still matters, because it decides whether a commit or an operator can change the policy.
+func (r Request) policyChanges() []catalog.FieldChange {
+	changes := catalog.DiffJSON(r.policyOf(r.Before), r.policyOf(r.After))
+	if before, after := r.Before.policySource(), r.After.policySource(); len(changes) == 0 && before != after {
+		return []catalog.FieldChange{{Field: "source", Before: before, After: after + ", with the same values"}}
+	}
+	return changes
+}
+
+func (v Version) policySource() string {
+	if len(v.Policy) > 0 {
+		return "the repository"
+	}
+	return "the settings of the cluster"
 }
 
 // policyOf returns the normalised policy that is in force while a version is active.

@@ -74,8 +74,11 @@ func TestWhatAPlanNames(t *testing.T) {
 
 		"a first policy":       {Request{After: Version{Policy: lax}}, catalog.RiskHigh, []string{"requiresApproval: true -> false"}},
 		"back to the settings": {Request{Before: Version{Policy: two}, Fallback: lax}, catalog.RiskHigh, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},
+		"an equal policy":      {Request{After: Version{Policy: lax}, Fallback: lax}, catalog.RiskHigh, []string{"the settings of the cluster -> the repository, with the same values"}},
 
-		"a known setting": {settings(``, `"Cors":{"AllowedOrigins":["*"]}`), catalog.RiskMedium, []string{`[] -> ["*"]`}},
+		"a default, written down": {settings(``, `"Cors":{"AllowedOrigins":[]}`), catalog.RiskMedium, []string{"stays []"}},
+		"a default, taken out":    {settings(`"Cors":{"AllowedOrigins":[]}`, ``), catalog.RiskMedium, []string{"stays []"}},
+		"a known setting":         {settings(``, `"Cors":{"AllowedOrigins":["*"]}`), catalog.RiskMedium, []string{`[] -> ["*"]`}},
 		"unknown settings": {settings(`"Mail":{"Port":25,"Url":"hunter2"}`, `"Mail":{"Port":587,"Url":["hunter2"],"Password":4711}`), catalog.RiskMedium,
 			[]string{"Port: 25 -> 587", "Url: *** -> ***", "Password: none -> ***"}},
 	} {

@@ -79,8 +79,12 @@ func settingValues(name string, before, after any) []FieldChange {
 	})
 }
 
-// valuesText lists changed values in one line.
-func valuesText(values []FieldChange) string {
+// settingText says in one line what becomes of a setting that is added to the files or removed from them.
+func settingText(name string, before, after any) string {
+	values := settingValues(name, before, after)
+	if _, unknown := after.(json.RawMessage); len(values) == 0 && after != nil && !unknown { // the files repeat a default
+		return "stays " + valueText(after)
+	}
 	texts := make([]string, len(values))
 	for i, v := range values {
 		texts[i] = strings.TrimPrefix(v.String(), changeValue+": ")

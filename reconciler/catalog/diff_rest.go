@@ -59,7 +59,7 @@ func (d *differ) settings(before, after Settings) {
 	for _, name := range slices.Sorted(maps.Keys(after.Sources)) {
 		subject := subject{kind: KindSetting, id: name, at: after.Sources[name]}
 		if _, found := before.Sources[name]; !found {
-			subject.detail = valuesText(settingValues(name, old[name], now[name]))
+			subject.detail = settingText(name, old[name], now[name])
 			d.added(subject)
 		} else if !sameJSON(old[name], now[name]) {
 			d.modified(subject, valueChanges(changeValue, settingValues(name, old[name], now[name])))
@@ -67,7 +67,7 @@ func (d *differ) settings(before, after Settings) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(before.Sources)) {
 		if _, found := after.Sources[name]; !found {
-			d.removed(subject{kind: KindSetting, id: name, at: before.Sources[name], detail: valuesText(settingValues(name, old[name], now[name]))})
+			d.removed(subject{kind: KindSetting, id: name, at: before.Sources[name], detail: settingText(name, old[name], now[name])})
 		}
 	}
 }
