@@ -22,7 +22,7 @@ func newEnvironmentWaitCommand(s *session) *cobra.Command {
 		Short: "Wait until an environment serves the files of a commit",
 		Long: `Wait until an environment serves the files of a commit: the commit is deployed, its files are the same as
 those that are deployed, or a later commit has brought its change.
-The exit code is 1 if the deployment fails, and 3 if --timeout is over before.`,
+The exit code is 1 if the deployment fails or was rolled back, and 3 if --timeout is over before.`,
 		Example: "  honua environment wait production --commit $(git rev-parse HEAD) --timeout 2m",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -204,6 +204,21 @@ func TestWait(t *testing.T) {
 	}
 }
 
+func TestWaitEndsWhenItsOwnCommitWillNotBeServed(t *testing.T) {
+	for _, state := range []pb.DeploymentState{pb.DeploymentState_DEPLOYMENT_STATE_FAILED, pb.DeploymentState_DEPLOYMENT_STATE_ROLLED_BACK} {
+		api := sampleAPI()
+		d := &pb.Deployment{Id: "production-2", Commit: "abc789b0", State: state, ErrorMessage: "no such table"}
+		api.watched = []*pb.WatchEnvironmentsResponse{{Index: 40, Environment: &pb.Environment{Name: "production", DeployedCommit: commitA, CurrentDeployment: d}}}
+		wait := []string{"environment", "wait", "production", "--address", api.serve(t), "--commit"}
+		if got := honua(t, append(wait, "abc789b")...); got.code != exitError || !strings.Contains(got.err, "no such table") {
+			t.Errorf("%v: exit code %d\n%s", state, got.code, got.err)
+		}
+		if got := honua(t, append(wait, "0123456", "--timeout", "200ms")...); got.code == exitDone || got.code == exitError {
+			t.Errorf("%v, and another commit: exit code %d\n%s", state, got.code, got.err)
+		}
+	}
+}
+
 // A command that changes something waits for the outcome, and shows the
 // progress.
 func TestApproveWaits(t *testing.T) {
