@@ -350,3 +350,14 @@ func TestDevApprovesItsOwnCommitOnly(t *testing.T) {
 		}
 	}
 }
+
+func TestReadyLineSetsApartWhatIsNotServed(t *testing.T) {
+	for digest, want := range map[string]string{"": "staging (not yet production)", "cd": "production, staging"} {
+		readiness := map[string]any{"environments": []any{
+			map[string]any{"name": "production", "servedDigest": digest}, map[string]any{"name": "staging", "servedDigest": "ab"},
+		}}
+		if got := servedText([]string{"production", "staging"}, readiness); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"text/tabwriter"
@@ -48,10 +49,33 @@ func (c *Cluster) welcome(ctx context.Context, took time.Duration) {
 	if token, err := c.layout.token(); err == nil { // the nodes could not have started otherwise
 		fmt.Fprintf(&text, "Token for private layers, as the password with any user name: %s\n\n", token)
 	}
-	fmt.Fprintf(&text, "ready: %d nodes serve %s after %s; Ctrl-C stops them\n", len(c.layout.nodes), strings.Join(c.layout.environments, ", "), seconds(took))
+	fmt.Fprintf(&text, "ready: %d nodes serve %s after %s; Ctrl-C stops them\n", len(c.layout.nodes), c.served(ctx), seconds(took))
 	c.saying.Lock()
 	defer c.saying.Unlock()
 	_, _ = text.WriteTo(c.config.Out)
+}
+
+// served names the environments. A node is ready with one of them, while another may wait for an approval.
+func (c *Cluster) served(ctx context.Context) string {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	body, _ := connection.GetHealth(ctx, nil, c.layout.nodes[0].http, "ready") // without an answer, none is known to wait
+	return servedText(c.layout.environments, body)
+}
+
+func servedText(environments []string, readiness map[string]any) string {
+	var waiting []string
+	list, _ := readiness["environments"].([]any)
+	for _, item := range list {
+		if e, _ := item.(map[string]any); e["servedDigest"] == "" {
+			waiting = append(waiting, fmt.Sprint(e["name"]))
+		}
+	}
+	text := strings.Join(slices.DeleteFunc(slices.Clone(environments), func(name string) bool { return slices.Contains(waiting, name) }), ", ")
+	if len(waiting) > 0 {
+		text += " (not yet " + strings.Join(waiting, ", ") + ")"
+	}
+	return text
 }
 
 // seconds formats a duration for progress messages.
