@@ -129,4 +129,9 @@ func TestRequestFromTheFuture(t *testing.T) {
 	if got := early(inThirdFormat(t)); !strings.Contains(got, "issued 120 minutes after the time that the nodes' clocks agree on") {
 		t.Errorf("the third format says: %s", got)
 	}
+	l := newLab(t)
+	l.raise(fsm.FourthFormat)
+	if got := early(l); !strings.Contains(got, "issued 120 minutes after the time of the cluster. If the nodes' clocks were just set") {
+		t.Errorf("the fourth format says: %s", got)
+	}
 }

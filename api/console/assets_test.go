@@ -3,6 +3,8 @@ package console
 import (
 	"io/fs"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -18,6 +20,38 @@ func TestAllModulesArePreloaded(t *testing.T) {
 		if path.Ext(name) == ".js" && name != "static/app.js" && name != "static/page.js" &&
 			!strings.Contains(string(page), `<link rel="modulepreload" href="/ui/`+name+`">`) {
 			t.Errorf("%s is not preloaded", name)
+		}
+		return err
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+func TestImportsFormNoCircle(t *testing.T) {
+	imports, done := regexp.MustCompile(`(?m)(?:^import|\bfrom) '(\.[^']+)'`), map[string]bool{}
+	var visit func(name string, importers []string)
+	visit = func(name string, importers []string) {
+		if at := slices.Index(importers, name); at >= 0 {
+			t.Errorf("a circle: %s", strings.Join(importers[at:], ", "))
+		}
+		if done[name] {
+			return
+		}
+		done[name] = true
+		source, err := static.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range imports.FindAllSubmatch(source, -1) {
+			visit(path.Join(path.Dir(name), string(match[1])), append(slices.Clip(importers), name))
+		}
+	}
+	visit("static/app.js", nil)
+	visit("static/page.js", nil)
+	err := fs.WalkDir(static, "static", func(name string, _ fs.DirEntry, err error) error {
+		if path.Ext(name) == ".js" && !done[name] {
+			t.Errorf("no page imports %s", name)
 		}
 		return err
 	})

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -101,6 +102,25 @@ func TestDownloadsAreBounded(t *testing.T) {
 		if left, err := os.ReadDir(filepath.Join(scratch, "new")); err != nil || len(left) > 0 {
 			t.Errorf("%v is left, %v", left, err)
 		}
+	}
+}
+
+// Downloads leave the last room of a disk to the Raft log. That is no fault of the request, so the client may try again.
+func TestDownloadsOnADiskWithLittleRoom(t *testing.T) {
+	var free atomic.Int64
+	b := newBench(t, func(c *Config) { c.FreeBytes = free.Load })
+	b.write("towns.geojson", towns(100, strings.Repeat("a", 20_000)))
+	b.activate("digest-1", townModel())
+	const all = "/ogc/collections/towns/items?f=csv"
+	if got := b.get(all); got.StatusCode != http.StatusServiceUnavailable || got.Header.Get("Retry-After") == "" || got.Header.Get("Content-Disposition") != "" {
+		t.Errorf("2 MB on a full disk: %s %v", got.Status, got.Header)
+	}
+	if got := b.get(all + "&limit=3"); got.StatusCode != http.StatusOK {
+		t.Errorf("60 KB on a full disk: %s", got.Status)
+	}
+	free.Store(1 << 40)
+	if got := b.get(all); got.StatusCode != http.StatusOK || len(got.body) < 2_000_000 {
+		t.Errorf("with room: %s, %d bytes", got.Status, len(got.body))
 	}
 }
 

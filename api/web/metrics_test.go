@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -279,4 +280,32 @@ honua_gitops_paused{environment="production"} 1
 	if err := testutil.CollectAndCompare(collector, strings.NewReader(want), "honua_gitops_holds", "honua_gitops_paused"); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestFifthScrapeIsToldToComeBack(t *testing.T) {
+	_, metrics := observed(t)
+	entered, release := make(chan struct{}), make(chan struct{})
+	if err := metrics.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "slow"}, func() float64 {
+		entered <- struct{}{}
+		<-release
+		return 0
+	})); err != nil {
+		t.Fatal(err)
+	}
+	handler := metrics.Handler()
+	scrape := func(status int, retryAfter string) {
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
+		if w.Code != status || w.Header().Get("Retry-After") != retryAfter {
+			t.Errorf("%d with %v, want %d", w.Code, w.Header(), status)
+		}
+	}
+	var scrapes sync.WaitGroup
+	for range 4 {
+		scrapes.Go(func() { scrape(http.StatusOK, "") })
+		<-entered
+	}
+	scrape(http.StatusServiceUnavailable, "2")
+	close(release)
+	scrapes.Wait()
 }

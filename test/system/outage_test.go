@@ -156,6 +156,26 @@ func TestDatabaseStopsDuringStaging(t *testing.T) {
 	}
 }
 
+// A database that is down does not stop the rollback of another layer.
+func TestRollbackWhileTheDatabaseIsDown(t *testing.T) {
+	g := newGate(t)
+	c := harness.Start(t, harness.Options{})
+	good := deployGated(c)
+	c.AwaitServed(development, good)
+	before := c.AwaitSettled(development)
+	c.Repo.Write("environments/development/metadata.json", strings.Replace(gatedMetadata, "World Cities", "A mistake", 1))
+	c.AwaitServed(development, c.Repo.Commit("a mistake"))
+	c.AwaitSettled(development)
+	must(t, g.server.Kill())
+	c.CLI("deployment", "rollback", "-e", development, "--reason", "a mistake").Expect(t, 0)
+	for _, node := range c.Nodes {
+		harness.Eventually(t, harness.DeployWithin, func() error { return node.Serves(development, before.GetActiveDigest()) })
+		if r, err := node.Get(t.Context(), "/ogc/collections/cities"); err != nil || !strings.Contains(string(r.Body), "World Cities") {
+			t.Errorf("%s: %s, %v", node.ID, r.Body, err)
+		}
+	}
+}
+
 // If the database stops during verification, layers fail that had passed at staging. The deployment is rolled back if
 // the policy says so. Otherwise it has failed, and its content stays active.
 func TestDatabaseStopsDuringVerification(t *testing.T) {
