@@ -136,6 +136,9 @@ var definitions = sync.OnceValue(func() string {
 // Definition returns the well-known text (OGC 01-009) of the geographic or projected system with an EPSG code, or false if
 // the code is not known.
 func Definition(code int) (string, bool) {
+	if code <= 0 { // most files name no system, and the table takes megabytes
+		return "", false
+	}
 	table := definitions()
 	for low, high := 0, len(table); low < high; {
 		begin := strings.LastIndexByte(table[:(low+high)/2], '\n') + 1
