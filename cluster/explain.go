@@ -98,6 +98,9 @@ func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) stri
 			emptied = append(emptied, id)
 		}
 	}
+	for _, ids := range [][]string{keepers, emptied, silent} {
+		slices.Sort(ids) // the configuration has them in the order in which they came
+	}
 	needed := (len(holders)+len(emptied)+len(silent))/2 + 1
 	switch {
 	case len(holders) >= needed || len(holders)+len(emptied)+len(silent) == 0:
