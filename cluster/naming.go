@@ -54,8 +54,23 @@ func registeredAs(who identity.Directory, disk *storage.Disk) (string, error) {
 	return "", nil
 }
 
-// admission is what the cluster recorded when it admitted a data directory.
-type admission struct{ node, incarnation, grpc string }
+// LastSettingsDigest returns the digest of the settings file with which this node ran before, or "". It reads the newest
+// snapshot and the whole log, and must be called before Run.
+func (n *Node) LastSettingsDigest() (string, error) {
+	if !n.disk.HasState {
+		return "", nil
+	}
+	admitted, err := admissions(n.disk)
+	for _, a := range slices.Backward(admitted) {
+		if a.incarnation == n.Incarnation() && a.settingsDigest != "" {
+			return a.settingsDigest, nil
+		}
+	}
+	return "", err
+}
+
+// admission is what the cluster recorded when it admitted a data directory, and the settings that it saw there last.
+type admission struct{ node, incarnation, grpc, settingsDigest string }
 
 // admissions returns the admissions in the newest snapshot and the log of a data directory, the oldest first.
 func admissions(disk *storage.Disk) ([]admission, error) {
@@ -76,9 +91,14 @@ func admissions(disk *storage.Disk) ([]admission, error) {
 		if err := disk.Log.GetLog(index, &entry); err != nil || entry.Type != raft.LogCommand {
 			continue // a gap that an installed snapshot left, or nothing of the state machine's
 		}
-		if _, payload, err := fsm.Peek(entry.Data); err == nil && payload.GetRegisterNode() != nil {
-			r := payload.GetRegisterNode()
-			admitted = append(admitted, admission{r.GetNodeId(), r.GetIncarnation(), r.GetGrpcAddress()})
+		_, payload, _ := fsm.Peek(entry.Data) // an entry that cannot be read has no payload
+		if r := payload.GetRegisterNode(); r != nil {
+			admitted = append(admitted, admission{node: r.GetNodeId(), incarnation: r.GetIncarnation(), grpc: r.GetGrpcAddress()})
+		}
+		for i, a := range admitted {
+			if seen := payload.GetObserveNode(); seen.GetAvailable() && seen.GetIncarnation() == a.incarnation {
+				admitted[i].settingsDigest = seen.GetSettingsDigest()
+			}
 		}
 	}
 	return admitted, nil
@@ -99,7 +119,7 @@ func snapshotAdmissions(snapshots raft.SnapshotStore) (admitted []admission, err
 		return nil, fmt.Errorf("%w: %w", ErrDataDirectory, err)
 	}
 	for record := range state.Nodes() {
-		admitted = append(admitted, admission{record.ID, record.Incarnation, record.GRPCAddress})
+		admitted = append(admitted, admission{record.ID, record.Incarnation, record.GRPCAddress, record.SettingsDigest})
 	}
 	return admitted, nil
 }

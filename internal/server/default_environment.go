@@ -9,7 +9,10 @@ import (
 	"path/filepath"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // Clients know the address /ogc, so it must not move to another environment when one is added. A node pins the environment
@@ -33,10 +36,7 @@ func (srv *Server) openDefaultEnvironment() {
 	case srv.defaultIsConfigured():
 		name = names[0]
 	case errors.Is(err, fs.ErrNotExist) && len(srv.node.Serves()) > 0:
-		// An earlier release ran here, and served the first by name of the environments that it knew.
-		name = names[max(0, slices.IndexFunc(names, srv.knewEnvironment))]
-		// It stored nothing that tells an environment that was added after its start from one that was deployed late.
-		srv.component("ogc").Warn("this environment is at /ogc from now on; if it was added since the last start, set Api.DefaultEnvironment", "environment", name)
+		name = srv.defaultOfEarlierRelease()
 	}
 	if name != stored || err != nil { // also an empty name, so that the next start is not taken for an upgrade
 		srv.storeDefaultEnvironment(name)
@@ -44,6 +44,42 @@ func (srv *Server) openDefaultEnvironment() {
 	if name != "" {
 		srv.pinned.Store(&name)
 	}
+}
+
+// defaultOfEarlierRelease returns what the release that ran here served at /ogc: the first by name of the environments that
+// its settings file had when it started. Of that file, only the digest is left.
+func (srv *Server) defaultOfEarlierRelease() string {
+	digest, err := srv.cluster.LastSettingsDigest()
+	if err != nil {
+		srv.component("ogc").Warn("the settings of the last start cannot be read", "error", err)
+	}
+	for _, form := range []*fileSettings{srv.thirdSettings, srv.secondSettings, srv.foundingSettings, srv.earlierSettings} {
+		if had := form.environmentsAt(digest); len(had) > 0 {
+			return had[0].GetName()
+		}
+	}
+	names := srv.environments()
+	name := names[max(0, slices.IndexFunc(names, srv.knewEnvironment))]
+	srv.component("ogc").Warn("this environment is at /ogc from now on; if it was added since the last start, set Api.DefaultEnvironment", "environment", name)
+	return name
+}
+
+// environmentsAt returns the environments that the settings had when they had a digest. It returns nil unless they have only
+// gained environments since, and those are among the first ten by name.
+func (f *fileSettings) environmentsAt(digest string) []*pb.EnvironmentValue {
+	all, earlier := f.value.GetEnvironments(), proto.CloneOf(f.value)
+	for added := range 1 << min(len(all), 10) { // one bit for each environment
+		earlier.Environments = nil
+		for i, e := range all {
+			if added>>i&1 == 0 {
+				earlier.Environments = append(earlier.Environments, e)
+			}
+		}
+		if tried, err := encodeSettings(earlier); err == nil && tried.digest == digest {
+			return earlier.GetEnvironments()
+		}
+	}
+	return nil
 }
 
 // knewEnvironment reports whether this node has served an environment or written its state file.
