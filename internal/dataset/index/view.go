@@ -27,6 +27,7 @@ func (x *Index) view(layer *catalog.Layer, crs registry.CRS) (view, error) {
 		return view{}, err
 	}
 	v := view{data: x, ids: x.IDs(layer.IDColumn), whole: len(layer.Properties) == 0, crs: coordinates}
+	v.names = slices.Grow(v.names, len(layer.Properties))
 	for _, p := range layer.Properties {
 		v.names = append(v.names, p.Name)
 	}
@@ -50,7 +51,8 @@ func (v *view) append(out []byte, index int) []byte {
 	if v.ids.column != "" || !v.ids.Unique() {
 		id = v.ids.At(index, scratch[:])
 	}
-	out = append(out, `{"type":"Feature"`...)
+	const frame = 64 // bytes of the names and brackets around the parts
+	out = append(slices.Grow(out, len(record)+frame), `{"type":"Feature"`...)
 	if len(id) > 0 {
 		out = append(out, `,"id":`...)
 		out = append(out, id...)

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+	"sync"
 
 	"github.com/paulmach/orb"
 
@@ -29,7 +30,7 @@ type Crowd struct {
 	limit  int
 	found  int
 	small  []Small
-	chosen map[uint64]struct{} // nil: all
+	chosen func() map[uint64]struct{} // nil: all
 }
 
 // Small is a feature that is smaller than a pixel.
@@ -81,10 +82,13 @@ func (c *Crowd) Choose() []Small {
 		return c.small
 	}
 	c.small = OnePerSpot(ByPlace(c.small), c.limit)
-	c.chosen = make(map[uint64]struct{}, len(c.small))
-	for _, one := range c.small {
-		c.chosen[one.Key] = struct{}{}
-	}
+	c.chosen = sync.OnceValue(func() map[uint64]struct{} { // not every caller needs it
+		keys := make(map[uint64]struct{}, len(c.small))
+		for _, one := range c.small {
+			keys[one.Key] = struct{}{}
+		}
+		return keys
+	})
 	return c.small
 }
 
@@ -93,7 +97,7 @@ func (c *Crowd) Has(key uint64, box orb.Bound) bool {
 	if c.chosen == nil || !c.isSmall(box) {
 		return true
 	}
-	_, has := c.chosen[key]
+	_, has := c.chosen()[key]
 	return has
 }
 

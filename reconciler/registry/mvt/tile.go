@@ -1,8 +1,10 @@
 package mvt
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"hash/maphash"
 	"math"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -63,7 +65,9 @@ type Tile struct {
 	north    float64
 	scale    float64 // units per metre
 	keys     map[string]uint64
-	values   map[any]uint64
+	values   map[uint32]uint32 // the number of each value, by a hash of its encoding, or by the next free key after that
+	offsets  []int             // where in heads each value is
+	seed     maphash.Seed
 	features []byte
 	heads    []byte // keys and values as fields of the layer
 	tags     []byte
@@ -76,7 +80,8 @@ type Tile struct {
 func New(t registry.Tile) *Tile {
 	box := t.Box(0)
 	return &Tile{
-		name: t.Name, west: box.MinX, north: box.MaxY, scale: Extent / (box.MaxX - box.MinX), keys: map[string]uint64{}, values: map[any]uint64{},
+		name: t.Name, west: box.MinX, north: box.MaxY, scale: Extent / (box.MaxX - box.MinX), keys: map[string]uint64{},
+		values: map[uint32]uint32{}, seed: maphash.MakeSeed(),
 	}
 }
 
@@ -84,7 +89,7 @@ func New(t registry.Tile) *Tile {
 func (t *Tile) Expect(count int) {
 	const typical = 32 // bytes of a point
 	t.features, t.heads = make([]byte, 0, count*typical), make([]byte, 0, count*typical)
-	t.values = make(map[any]uint64, 2*count)
+	t.values, t.offsets = make(map[uint32]uint32, 2*count), make([]int, 0, 2*count)
 }
 
 // Len returns the number of features in the tile.
@@ -96,27 +101,42 @@ func (t *Tile) Tag(name string, value any) {
 	if long, isLong := value.(json.Number); isLong {
 		value, _ = long.Float64() // it has been in range
 	}
-	if number, isFloat := value.(float64); isFloat && math.IsNaN(number) { // NaN would not be found in the map of values
+	if number, isFloat := value.(float64); isFloat && math.IsNaN(number) {
 		return
 	}
+	t.tag(name, appendValue(t.one[:0], value))
+}
+
+// TagText is Tag for a string, and makes no copy of it.
+func (t *Tile) TagText(name string, text []byte) {
+	t.tag(name, protowire.AppendBytes(protowire.AppendTag(t.one[:0], valueString, protowire.BytesType), text))
+}
+
+func (t *Tile) tag(name string, encoded []byte) {
 	key, known := t.keys[name]
 	if !known {
 		key = uint64(len(t.keys))
 		t.keys[name] = key
 		t.heads = protowire.AppendString(protowire.AppendTag(t.heads, layerKeys, protowire.BytesType), name)
 	}
-	at, known := t.values[value]
-	if !known {
-		encoded := appendValue(t.one[:0], value)
-		if len(encoded) == 0 {
-			return
-		}
-		at = uint64(len(t.values))
-		t.values[value] = at
-		t.heads = protowire.AppendBytes(protowire.AppendTag(t.heads, layerValues, protowire.BytesType), encoded)
-		t.one = encoded
+	if t.one = encoded; len(encoded) > 0 {
+		t.tags = protowire.AppendVarint(protowire.AppendVarint(t.tags, key), uint64(t.intern(encoded)))
 	}
-	t.tags = protowire.AppendVarint(protowire.AppendVarint(t.tags, key), at)
+}
+
+// intern returns the number of a value, which it adds if it is new. No encoded value is the beginning of another one.
+func (t *Tile) intern(encoded []byte) uint32 {
+	for hash := uint32(maphash.Bytes(t.seed, encoded)); ; hash++ {
+		number, taken := t.values[hash]
+		if !taken {
+			number = uint32(len(t.offsets))
+			t.heads = protowire.AppendBytes(protowire.AppendTag(t.heads, layerValues, protowire.BytesType), encoded)
+			t.values[hash], t.offsets = number, append(t.offsets, len(t.heads)-len(encoded))
+		}
+		if bytes.HasPrefix(t.heads[t.offsets[number]:], encoded) {
+			return number
+		}
+	}
 }
 
 func appendValue(out []byte, value any) []byte {
