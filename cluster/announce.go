@@ -79,6 +79,7 @@ func (n *Node) watchRemoval(ctx context.Context) error {
 	heard, inTouch := time.Now(), 0
 	for pause(ctx, lookInterval) {
 		if n.Status().HasQuorum {
+			n.unreached.Store(0)
 			if !n.removed.Load() && !n.yielded.Load() {
 				n.waitsFor("")
 			}
@@ -99,7 +100,13 @@ func (n *Node) watchRemoval(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if !dropped(n.leaderAmong(replies)) {
+		leader := n.leaderAmong(replies)
+		if leader.GetKnowsCaller() {
+			n.unreached.Add(1)
+		} else {
+			n.unreached.Store(0)
+		}
+		if !dropped(leader) {
 			continue
 		}
 		if !n.cfg.Voter && time.Since(heard) >= n.cfg.NonvoterExpiry*9/10 {
@@ -114,6 +121,13 @@ func (n *Node) watchRemoval(ctx context.Context) error {
 		n.waitsFor("this node was removed from the cluster; restart it to let it join again")
 	}
 	return nil
+}
+
+// cutOff reports whether there is a leader that does not reach this node, as while the DNS has a pod's earlier address.
+// One look is not enough, because it may have met the end of an election.
+func (n *Node) cutOff() bool {
+	id, _ := n.leader()
+	return id == "" && n.unreached.Load() > 1
 }
 
 // dropped reports whether a leader has answered that this node is not in its configuration.

@@ -84,6 +84,9 @@ func (n *Node) noLeader(cause error) error {
 	if n.cfg.Refused != nil {
 		why = n.cfg.Refused()
 	}
+	if why == "" && n.cutOff() {
+		why = "the others have one, which does not reach " + n.cfg.RaftAdvertise
+	}
 	return withoutLeader(reachable, others, why, cause)
 }
 

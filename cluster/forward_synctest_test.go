@@ -1,7 +1,12 @@
 package cluster
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"net"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -151,5 +156,56 @@ func TestI14CommandOnItsWayToADeadLeader(t *testing.T) {
 		if _, err := via.propose(5*time.Second, poll("meanwhile")); err != nil {
 			l.t.Error(err)
 		}
+	})
+}
+
+// staleDNS is a network in which one address leads nowhere.
+type staleDNS struct {
+	Network
+	lost *atomic.Value
+}
+
+func (s staleDNS) Dial(ctx context.Context, address string) (net.Conn, error) {
+	if address == s.lost.Load() {
+		return nil, errors.New("no route")
+	}
+	return s.Network.Dial(ctx, address)
+}
+
+// I14: a node that the leader does not reach sends its callers on at once. While no node has a leader, they wait for one.
+func TestI14NodeThatIsCutOffHoldsNoCaller(t *testing.T) {
+	bubble(t, func(l *lab) {
+		var lost atomic.Value
+		ms := []*machine{l.machine("a"), l.machine("b"), l.machine("c")}
+		for _, m := range ms {
+			m.cfg.Network = staleDNS{m.cfg.Network, &lost}
+			m.start()
+		}
+		l.settle(ms...)
+		leader, moved := l.awaitLeader(), l.followers()[0]
+		moved.kill()
+		lost.Store(moved.cfg.RaftAdvertise)
+		moved.start()
+		refusal := func() (time.Duration, string) {
+			time.Sleep(10 * time.Second)
+			begun := time.Now()
+			_, write := moved.propose(3*time.Second, poll("refused"))
+			if _, read := moved.linear(3 * time.Second); !errors.Is(write, ErrNoLeader) || !errors.Is(read, ErrNoLeader) {
+				l.t.Fatalf("a write: %v; a read: %v", write, read)
+			}
+			return time.Since(begun), write.Error()
+		}
+		if took, why := refusal(); took > time.Second || !strings.Contains(why, "does not reach "+moved.cfg.RaftAdvertise) {
+			l.t.Errorf("after %s: %s", took, why)
+		}
+		leader.mustPropose("ahead") // so that the node that moved cannot win an election
+		leader.kill()
+		if took, why := refusal(); took < 5*time.Second || strings.Contains(why, "does not reach") {
+			l.t.Errorf("without any leader, after %s: %s", took, why)
+		}
+		lost.Store("")
+		leader.start()
+		l.settle(ms...)
+		moved.mustPropose("back")
 	})
 }

@@ -73,6 +73,8 @@ type Node struct {
 	caughtUp atomic.Bool
 	removed  atomic.Bool
 	stopping atomic.Bool
+	// unreached counts the looks in a row at which the others had a leader, and this node had none.
+	unreached atomic.Int64
 	// tasks are goroutines that run longer than the call that started them. They end when raft ends.
 	tasks taskGroup
 }
