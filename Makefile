@@ -5,6 +5,7 @@ SHELL       := bash
 .DEFAULT_GOAL := help
 
 BIN     := bin/honua
+TEST_BIN := bin/test/honua
 TOOLS   := internal/tools
 BUF     := go tool -modfile=$(TOOLS)/buf/go.mod buf
 # Made by test/compat/record.
@@ -62,12 +63,19 @@ build: ## build the static binary bin/honua
 	@mkdir -p $(dir $(BIN))
 	CGO_ENABLED=0 bash $(TOOLS)/build.sh -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/honua
 
+# Without this, each package that starts the program links its own.
+test test-long test-system: export HONUA_TEST_BINARY = $(CURDIR)/$(TEST_BIN)
+
+.PHONY: $(TEST_BIN)
+$(TEST_BIN):
+	@CGO_ENABLED=0 go build -o $@ ./cmd/honua
+
 .PHONY: test
-test: ## the tests for every change: each package, 2,000 simulated clusters, 250 lost leaders, one real cluster
+test: $(TEST_BIN) ## the tests for every change: each package, 2,000 simulated clusters, 250 lost leaders, one real cluster
 	@bash $(TOOLS)/test.sh short
 
 .PHONY: test-long
-test-long: ## the other real clusters, and the released builds beside this one
+test-long: $(TEST_BIN) ## the other real clusters, and the released builds beside this one
 	@bash $(TOOLS)/test.sh long
 
 .PHONY: test-release
@@ -90,7 +98,7 @@ losses: ## clusters in one process that lose LOSSES leaders, and one that loses 
 	go test -count=1 -timeout=0 ./cluster -run '^TestMessagesOutliveLeaders$$' -message-losses=$(MESSAGE_LOSSES) -v | grep -v '^ *=== '
 
 .PHONY: test-system
-test-system: ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…; LEADERS=0: no long chaos)
+test-system: $(TEST_BIN) ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…; LEADERS=0: no long chaos)
 	go test -count=1 -vet=off -tags system ./test/system ./test/browser ./test/system/postgis ./test/faults -timeout 30m -p 3 -parallel 3 -skip '^TestChaos(Leaders|Partitions)'
 	go test -count=1 -tags system -run 'OnPostGIS|OfTheRegistry|RoundTrip' ./api/ogc -vet=off
 ifneq ($(LEADERS),0)
