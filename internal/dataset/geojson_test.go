@@ -98,6 +98,32 @@ func TestSystemOfAFile(t *testing.T) {
 	}
 }
 
+func TestFeatureWithoutItsTypeFollowsTheDialect(t *testing.T) {
+	point := shape("Point", "[7,51]")
+	parts := `"properties":{"n":1},"geometry":` + point
+	for _, test := range []struct {
+		element string
+		dialect catalog.Dialect
+		served  bool
+	}{
+		{`{` + parts + `}`, catalog.WithAccess, true},
+		{`{"type":"feature",` + parts + `}`, catalog.WithAccess, true},
+		{`{"properties":{"n":1}}`, catalog.WithAccess, false},
+		{`{` + parts + `}`, catalog.WithData, false},
+	} {
+		l := newLab(t)
+		spec := l.commit(`{"type":"FeatureCollection","features":[{"type":"Feature","id":1,` + parts + `},` + test.element + `]}`)
+		spec.Dialect = test.dialect
+		x := l.open(l.start(Config{}), spec)
+		if hasGeometry, hasValues := string(x.Geometry(1)) == point, string(x.Properties(1)) == `{"n":1}`; hasGeometry != test.served || hasValues != test.served {
+			t.Errorf("%+v: %s, %s", test, x.Geometry(1), x.Properties(1))
+		}
+		if found := verdict(x, &catalog.Layer{}); !strings.Contains(found, "features[1]: its type is") {
+			t.Errorf("%+v: %s", test, found)
+		}
+	}
+}
+
 func TestFindingsAboutAWholeFile(t *testing.T) {
 	with := func(member string) string { return strings.TrimSuffix(pointsFile(2), "}") + "," + member + "}" }
 	for file, want := range map[string]string{

@@ -5,9 +5,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// Split returns the parts of a GeoJSON Feature, which is valid JSON without spaces.
+// Split returns the parts of a GeoJSON Feature, which is valid JSON without spaces. If only its type is wrong, it
+// returns the parts with the error.
 func Split(feature []byte) (reader.Feature, error) {
 	var p reader.Feature
 	var kind []byte
@@ -34,7 +36,7 @@ func Split(feature []byte) (reader.Feature, error) {
 		*target = value
 	}
 	if string(kind) != `"Feature"` {
-		return reader.Feature{}, fmt.Errorf("its type is %s, not \"Feature\"", rawjson.Shorten(kind))
+		return p, fmt.Errorf("its type is %s, not \"Feature\"", rawjson.Shorten(kind))
 	}
 	return p, nil
 }
@@ -54,9 +56,13 @@ func kindOf(value []byte) string {
 
 // featureOf returns an element of a file without its faulty parts. Every element becomes a feature, so that positions are
 // the same as in the file.
-func featureOf(element []byte) reader.Feature {
+func featureOf(element []byte, dialect catalog.Dialect) reader.Feature {
 	f, err := Split(element)
 	if err != nil {
+		// People who edit by hand forget the type. What has a geometry is a feature all the same.
+		if f.GeoJSON == nil || dialect < catalog.WithAccess {
+			f = reader.Feature{}
+		}
 		f.Flaws = append(f.Flaws, err.Error())
 	}
 	for _, part := range []*[]byte{&f.ID, &f.GeoJSON, &f.Properties} {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // ErrFormat says that a file is not GeoJSON.
@@ -31,7 +32,7 @@ const crsMark = `crs"`
 // tells whether a crs can still come.
 func Read(_ context.Context, in reader.Input, out reader.Sink) error {
 	const maxWindow = 256 << 10
-	d := &document{file: in.File, sink: out, buffer: make([]byte, min(in.Size+64, maxWindow))}
+	d := &document{file: in.File, dialect: in.Dialect, sink: out, buffer: make([]byte, min(in.Size+64, maxWindow))}
 	marks, _, err := search(textOf(in.File), crsMark, d.buffer)
 	if err != nil {
 		return err
@@ -66,10 +67,11 @@ func textOf(file reader.File) io.Reader {
 type document struct {
 	scanner
 
-	file   reader.File
-	sink   reader.Sink
-	buffer []byte
-	marks  int // how often the file has crsMark
+	file    reader.File
+	dialect catalog.Dialect
+	sink    reader.Sink
+	buffer  []byte
+	marks   int // how often the file has crsMark
 
 	root    []byte // the outermost object without its features, once it was read to its end
 	crs     []byte // the member that counts for the features
@@ -208,7 +210,7 @@ func (d *document) begin() error {
 
 func (d *document) emit(element []byte) {
 	if d.stop(d.begin()); d.err == nil {
-		d.feature = featureOf(element)
+		d.feature = featureOf(element, d.dialect)
 		d.stop(d.sink.Add(&d.feature))
 	}
 }
