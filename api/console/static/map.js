@@ -595,11 +595,15 @@ export class HonuaMap {
     g.fillStyle = text;
     g.lineWidth = 1;
     g.font = '11px system-ui, sans-serif';
+    let labelEnd = -Infinity;
     for (let lon = Math.ceil(west / step) * step; lon <= east; lon += step) {
       const x = Math.round(this.screen(project([lon, 0]))[0]) + 0.5;
       path(g, [x, 0], [x, this.height]);
       const at = wrap(lon);
-      g.fillText(`${Math.abs(at).toFixed(digits)}°${Math.abs(at) > 180 - 1e-9 ? '' : at > 1e-9 ? 'E' : at < -1e-9 ? 'W' : ''}`, x + 4, 13);
+      const label = `${Math.abs(at).toFixed(digits)}°${Math.abs(at) > 180 - 1e-9 ? '' : at > 1e-9 ? 'E' : at < -1e-9 ? 'W' : ''}`;
+      if (x < labelEnd) continue;
+      g.fillText(label, x + 4, 13);
+      labelEnd = x + 4 + g.measureText(label).width;
     }
     for (let lat = Math.ceil(Math.max(south, -85) / step) * step; lat <= Math.min(north, 85); lat += step) {
       const y = Math.round(this.screen(project([0, lat]))[1]) + 0.5;
