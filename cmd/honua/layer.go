@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -134,21 +133,21 @@ func printLayers(w io.Writer, layers []layeredit.Result, updated bool) error {
 		}
 	}
 	for i, layer := range layers {
-		verb, count := "Added", strconv.Itoa(layer.Features)
+		verb, features := "Added", count(layer.Features, "feature")
 		if updated && len(layer.Changes) > 0 {
 			verb = "Updated"
 		} else if updated {
 			verb = "Nothing changes for"
 		}
 		if layer.Estimated {
-			count = "about " + count
+			features = "about " + features
 		}
 		if i > 0 {
 			out.WriteByte('\n')
 		}
 		fmt.Fprintf(&out, "%s %s in %s\n", verb, layer.ID, terminal.Safe(layer.File))
 		row("Changes", layer.Changes...)
-		row("Data", count+" features", layer.GeometryType)
+		row("Data", features, layer.GeometryType)
 		if box := layer.Extent; box != nil {
 			row("Extent", fmt.Sprintf("%.4f, %.4f, %.4f, %.4f", box[0], box[1], box[2], box[3]))
 		}

@@ -59,6 +59,9 @@ func Open(ctx context.Context, tree *checkout.Checkout, dir, environment string)
 	all = slices.DeleteFunc(all, func(name string) bool { return e.metadataFile(name) == "" })
 	switch {
 	case len(all) == 0:
+		if above := configurationAbove(dir); above != "" {
+			return nil, fmt.Errorf("%s is inside the configuration in %s; add --dir %s", dir, above, above)
+		}
 		return nil, fmt.Errorf("%s has no environments; run `honua init %s`, or name the folder of the configuration with --dir", dir, dir)
 	case environment == "":
 		e.environments = all
@@ -79,6 +82,18 @@ func Open(ctx context.Context, tree *checkout.Checkout, dir, environment string)
 	}
 	e.indexes = dataset.NewCache(dataset.Config{Directory: e.scratch, Locate: tree.Locate})
 	return e, nil
+}
+
+// configurationAbove returns the nearest folder above dir that has environments, within its Git working tree, or "".
+func configurationAbove(dir string) string {
+	_, inTree, err := gitsync.Locate(dir)
+	for ; err == nil && path.Clean(inTree) != "."; inTree = path.Dir(inTree) {
+		dir = filepath.Join(dir, "..")
+		if names, _ := gitsync.ListEnvironments(dir); len(names) > 0 {
+			return dir
+		}
+	}
+	return ""
 }
 
 // Close deletes the temporary files.

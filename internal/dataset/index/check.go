@@ -15,7 +15,8 @@ func (x *Index) Check(layer *catalog.Layer) []registry.Finding {
 	findings := x.check(layer)
 	if ids := x.IDs(layer.IDColumn); x.Len() > 0 && !ids.given && layer.IDColumn == "" {
 		findings = append(findings, registry.Finding{Field: "idColumn", Code: registry.CodeOrder, Warning: true,
-			Message: "the features have no ids of their own: their positions in the file are their ids, and the layer gets slower from page to page"})
+			Message: "the features have no ids of their own: their positions in the file are their ids, so their addresses change when others " +
+				"come or go, and the layer gets slower from page to page; set idColumn if a column is unique"})
 	}
 	return findings
 }
