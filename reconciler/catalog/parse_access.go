@@ -67,6 +67,11 @@ func (p *parser) inheritAccess() {
 	for i := range p.model.Services {
 		service := &p.model.Services[i]
 		service.Private = p.privateServices[fold(service.ID)]
+		if service.Private && len(service.Layers) == 0 { // its id may be a misspelling of another one
+			p.problems.add(Problem{
+				Position: service.Pos, Severity: Warning, Code: CodeNoEffect, Message: "service " + service.ID + " has no layers, so its access hides nothing",
+			})
+		}
 		for j := range service.Layers {
 			layer := &service.Layers[j]
 			layer.Private = layer.Private || service.Private || p.model.Settings.Ogc.Private

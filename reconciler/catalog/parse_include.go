@@ -118,6 +118,11 @@ func (p *parser) readInclude(root value) {
 	}
 }
 
+// hasInclude reports whether metadata.json can leave services and layers to other files.
+func (p *parser) hasInclude() bool {
+	return p.problems.dialect >= WithAccess && p.metadata.has("include")
+}
+
 // isIncluded reports whether a service or a layer stands in an included file.
 func (p *parser) isIncluded(v value) bool { return v.doc != p.metadata.doc }
 

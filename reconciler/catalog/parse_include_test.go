@@ -22,6 +22,8 @@ func TestInclude(t *testing.T) {
 		"replaced":                 {texts{"OWN/layers/x.yaml": layer("A", "x", "3")}, "[maps/own:1 maps/A:3 maps/b:2]"},
 		"replaced with its source": {texts{"OWN/layers/x.yaml": layer("a", "a", "3"), "COMMON/layers/a.yaml": layer("a", "a", "gone")}, "[maps/own:1 maps/a:3 maps/b:2]"},
 		"private in one file":      {texts{"COMMON/layers/z.yaml": "services: [{id: MAPS, access: private}]"}, "[maps/own:1! maps/a:1! maps/b:2!]"},
+		"private in metadata.json": {texts{"OWN/metadata.json": `{"include":["layers/*.yaml"],"services":[{"id":"maps","access":"private"}]}`}, "[] [maps/own:1! maps/a:1! maps/b:2!]"},
+		"private and misspelt":     {texts{"COMMON/layers/z.yaml": "services: [{id: mpas, access: private}]"}, "service mpas has no layers, so its access hides nothing"},
 		"hidden in one file":       {texts{"OWN/layers/a.yaml": "services: [{id: maps, enabled: false}]"}, "served] []"},
 		"own layer twice":          {texts{"OWN/layers/x.yaml": layer("own", "x", "3")}, `the layer id "own" is already used`},
 		"common layer twice":       {texts{"COMMON/layers/x.yaml": layer("a", "x", "3")}, `the layer id "a" is already used`},

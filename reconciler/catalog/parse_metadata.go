@@ -37,7 +37,7 @@ func (p *parser) readMetadata() {
 	if root.doc == nil {
 		return
 	}
-	if p.problems.dialect < WithAccess || !root.has("include") {
+	if !p.hasInclude() {
 		root.require("services")
 	}
 	var services, layers value
@@ -69,7 +69,7 @@ func (p *parser) readMetadata() {
 // service reads a service with the layers that stand in it, and adds it to the model as long as there is no error.
 func (p *parser) service(v value) {
 	s := Service{Pos: v.position(), Terms: p.terms(v)}
-	if p.flat || p.isIncluded(v) {
+	if p.flat || p.isIncluded(v) || p.hasInclude() {
 		v.require("id")
 	} else {
 		v.require("id", "title", "layers")
