@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
@@ -11,7 +12,7 @@ import (
 
 // fixedFilter returns the filter that the configuration applies to every request to a layer, or nil if there is none.
 // Without the filter, hidden rows would be public, so a filter that cannot be read makes the layer unavailable. The
-// filter can use the properties that features show.
+// filter can also use columns that features do not show.
 func (l *Layer) fixedFilter(ctx context.Context) (*cql.Filter, error) {
 	if l.definition.Filter == "" {
 		return nil, nil
@@ -35,14 +36,26 @@ func parseFilter(text string, properties []catalog.Property) (*cql.Filter, error
 	return cql.ParseText(text, cql.Schema{Properties: properties, EPSG: WGS84})
 }
 
-// CheckFilters checks the filters of layers without their data. It reports filters that are not valid CQL or that name a
-// property which the layer does not declare. Layers that declare no properties are skipped.
+// UnlistedInFilter returns the names in a layer's own filter that its list of properties lacks. A source lets the filter
+// use these columns, and never shows them. There are none if the layer has no list.
+func UnlistedInFilter(layer *catalog.Layer) []string {
+	if layer.Filter == "" || len(layer.Properties) == 0 {
+		return nil
+	}
+	names := slices.Compact(slices.Sorted(slices.Values(cql.PropertyNames(layer.Filter))))
+	return slices.DeleteFunc(names, func(name string) bool {
+		return slices.ContainsFunc(layer.Properties, func(p catalog.Property) bool { return p.Name == name })
+	})
+}
+
+// CheckFilters checks the filters of layers without their data. It reports filters that are not valid CQL. It skips
+// those with a column that the layer does not list, because only the data have its type.
 func CheckFilters(model *catalog.Model) []catalog.Problem {
 	var problems []catalog.Problem
 	for s := range model.Services {
 		for i := range model.Services[s].Layers {
 			definition := &model.Services[s].Layers[i]
-			if definition.Filter == "" || len(definition.Properties) == 0 {
+			if definition.Filter == "" || len(definition.Properties) == 0 || len(UnlistedInFilter(definition)) > 0 {
 				continue
 			}
 			if _, err := parseFilter(definition.Filter, definition.Properties); err != nil {

@@ -10,11 +10,12 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
-// Only the filters of layers that declare their properties can be checked without the data.
+// Only filters whose columns the layer lists can be checked without the data.
 func TestFiltersThatNeedTheData(t *testing.T) {
 	properties := []catalog.Property{{Name: "a", Type: "string"}}
 	model := &catalog.Model{Services: []catalog.Service{{Layers: []catalog.Layer{
-		{ID: "no filter", Properties: properties}, {ID: "no properties", Filter: "a = 'x'"}, {ID: "wrong", Filter: "b = 'x'", Properties: properties},
+		{ID: "no filter", Properties: properties}, {ID: "no properties", Filter: "a = 'x'"}, {ID: "wrong", Filter: "a = 1", Properties: properties},
+		{ID: "unlisted", Filter: "a = 'x' AND b = 'x'", Properties: properties},
 	}}}}
 	if problems := CheckFilters(model); len(problems) != 1 || !strings.Contains(problems[0].Error(), "services[0].layers[2]") {
 		t.Errorf("%v", problems)

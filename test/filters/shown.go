@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 	"github.com/honua-io/honua-gitops/reconciler/registry/instant"
+	"github.com/honua-io/honua-gitops/test/tiles"
 )
 
 // shown is a feature as clients get it.
@@ -132,6 +134,11 @@ func CheckShown(t *testing.T, name string, source registry.Source, layer *catalo
 				checkOne(t, name+": "+text, source, selector, layer, where, all)
 			}
 		}
+		for _, value := range []any{nil, all[0].Properties[p.Name]} {
+			for _, text := range conditions(p, value)[:2] {
+				checkUnlisted(t, name+": unlisted: "+text, source, layer, description.Properties, p, text)
+			}
+		}
 	}
 	return len(tried)
 }
@@ -153,5 +160,52 @@ func checkOne(t *testing.T, name string, source registry.Source, selector regist
 		} else if got := err == nil; got != want || got && !bytes.Equal(single, one.text) {
 			t.Errorf("%s: at its own address: %v, not %v: %s, not %s", name, got, want, single, one.text)
 		}
+	}
+}
+
+// checkUnlisted checks that a filter hides the same features if the layer does not list its column, and that nothing shows
+// this column then.
+func checkUnlisted(t *testing.T, name string, source registry.Source, whole *catalog.Layer, columns []catalog.Property, hidden catalog.Property, filter string) {
+	t.Helper()
+	layer := *whole
+	layer.Filter, layer.Properties = filter, slices.DeleteFunc(slices.Clone(columns), func(p catalog.Property) bool { return p.Name == hidden.Name })
+	all, ok := source.(interface {
+		registry.Describer
+		registry.Selector
+		registry.Tiler
+	})
+	if !ok {
+		t.Fatalf("%s: %T makes no tiles", name, source)
+	}
+	description, err := all.Describe(t.Context(), &layer)
+	if err != nil || !reflect.DeepEqual(description.Properties, layer.Properties) {
+		t.Fatalf("%s: the description is %+v, %v", name, description, err)
+	}
+	where, err := cql.ParseText(filter, cql.Schema{Properties: description.Filterable, EPSG: registry.WGS84})
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	_, want := page(t, source, whole, where)
+	_, got := page(t, source, &layer, where)
+	if !slices.EqualFunc(got, want, func(a, b shown) bool { return a.id() == b.id() && len(a.Properties) == len(layer.Properties) }) {
+		t.Errorf("%s: %v, not %v", name, got, want)
+	}
+	_, unfiltered := page(t, source, &layer, nil)
+	for _, one := range unfiltered {
+		_, err := all.Select(t.Context(), &layer, one.id(), where, registry.CRS{})
+		if (err == nil) != slices.ContainsFunc(want, func(s shown) bool { return s.id() == one.id() }) {
+			t.Errorf("%s: feature %s at its own address: %v", name, one.id(), err)
+		}
+	}
+	draw := func(layer *catalog.Layer) []tiles.Feature {
+		tile, err := all.Tile(t.Context(), layer, registry.Tile{Name: "t", Limit: registry.TileFeatures, Query: registry.Query{Where: where}})
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		return tiles.Decode(t, tile).Features
+	}
+	drawn := draw(&layer)
+	if want := len(draw(whole)); len(drawn) != want || slices.ContainsFunc(drawn, func(f tiles.Feature) bool { return f.Tags[hidden.Name] != nil }) {
+		t.Errorf("%s: the tile has %v, not %d features without the column", name, drawn, want)
 	}
 }

@@ -14,13 +14,15 @@ import (
 
 // plan says how a layer reads its table.
 type plan struct {
-	file       *file
-	table      *table
-	id         *column
+	file  *file
+	table *table
+	id    *column
+	// properties are the columns of a row. Features show the first ones; only the layer's own filter reads the others.
 	properties []property
+	shown      []property
 }
 
-// property is one column that features show.
+// property is one column that a layer reads.
 type property struct {
 	column   *column
 	name     string // as the layer spells it
@@ -38,9 +40,10 @@ func (t *table) planFor(layer *catalog.Layer) (*plan, error) {
 	if len(layer.Properties) == 0 {
 		for i := range t.columns {
 			if c := &t.columns[i]; c.shows != "" && c.name != t.geometry {
-				p.show(c, c.name, c.shows)
+				p.read(c, c.name, c.shows)
 			}
 		}
+		p.shown = p.properties
 		return p, nil
 	}
 	for _, declared := range layer.Properties {
@@ -48,12 +51,18 @@ func (t *table) planFor(layer *catalog.Layer) (*plan, error) {
 		if c == nil || !c.holds(declared.Type) {
 			return nil, fmt.Errorf("%w: table %q: column %q is gone or of another type", registry.ErrUnavailable, layer.Table, declared.Name)
 		}
-		p.show(c, declared.Name, declared.Type)
+		p.read(c, declared.Name, declared.Type)
+	}
+	p.shown = p.properties
+	for _, name := range registry.UnlistedInFilter(layer) {
+		if c := t.column(name); c != nil && c.name != t.geometry && c.shows != "" { // else the filter cannot be read
+			p.read(c, name, c.shows)
+		}
 	}
 	return p, nil
 }
 
-func (p *plan) show(c *column, name, declared string) {
+func (p *plan) read(c *column, name, declared string) {
 	// Marshalling a string cannot fail.
 	key, _ := json.Marshal(name)
 	p.properties = append(p.properties, property{column: c, name: name, declared: declared, key: append(key, ':')})
@@ -123,7 +132,7 @@ func (p *plan) append(out []byte, row []any, o wkb.Options, note func(row []any,
 		out = append(out[:begin], "null"...)
 	}
 	out = append(out, `,"properties":{`...)
-	for i, shown := range p.properties {
+	for i, shown := range p.shown {
 		if i > 0 {
 			out = append(out, ',')
 		}

@@ -181,7 +181,10 @@ func (s *source) Describe(ctx context.Context, layer *catalog.Layer) (*registry.
 	var description *registry.Description
 	err := s.withPlan(ctx, layer, func(_ *file, p *plan) error {
 		description = &registry.Description{Key: p.key(), TextIDs: p.id.shows != "integer"}
-		for _, shown := range p.properties {
+		for _, read := range p.properties {
+			description.Filterable = append(description.Filterable, catalog.Property{Name: read.name, Type: read.declared})
+		}
+		for _, shown := range p.shown {
 			description.Properties = append(description.Properties, catalog.Property{Name: shown.name, Type: shown.declared})
 			if shown.declared == "integer" && shown.column.narrow() {
 				description.NeedBits(shown.name, 32)

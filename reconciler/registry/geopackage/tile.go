@@ -150,7 +150,7 @@ func (c *conditions) within(p *plan, box registry.BBox, turns int) {
 // tag adds the properties of a row to a tile, as features show them.
 func (p *plan) tag(tile *mvt.Tile, row []any) {
 	shown := feature{plan: p, row: row}
-	for _, property := range p.properties {
+	for _, property := range p.shown {
 		switch value := shown.Value(property.name).(type) {
 		case nil:
 		case json.RawMessage:

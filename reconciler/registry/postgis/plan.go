@@ -19,6 +19,7 @@ type plan struct {
 	geometry   *column
 	srid       int // the geometries' own reference system
 	properties []property
+	unlisted   []*column               // only the layer's own filter reads them
 	formats    []int16                 // binary, for the columns of a row and one more
 	factKey    string                  // names table and geometry column
 	systems    atomic.Pointer[systems] // of the rows, if the column does not declare one
@@ -75,6 +76,11 @@ func (t *table) newPlan(layer *catalog.Layer) (*plan, error) {
 		}
 		p.show(c, declared.Type)
 	}
+	for _, name := range registry.UnlistedInFilter(layer) {
+		if c := t.column(name); c != nil && c != p.geometry && c.natural() != "" { // else the filter cannot be read
+			p.unlisted = append(p.unlisted, c)
+		}
+	}
 	return p, nil
 }
 
@@ -96,6 +102,16 @@ func (p *plan) column(name string) *column {
 		}
 	}
 	return nil
+}
+
+// filtered returns the column of a property in a filter.
+func (p *plan) filtered(name string) *column {
+	for _, c := range p.unlisted {
+		if c.name == name {
+			return c
+		}
+	}
+	return p.column(name)
 }
 
 // idColumn returns the column of feature ids: the one that the layer names, or else the primary key.

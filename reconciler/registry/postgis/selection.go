@@ -82,7 +82,7 @@ func (s *selection) add(node cql.Node) {
 
 // during compares a time with an interval. A date stands for its whole day in UTC.
 func (s *selection) during(n *cql.During) {
-	column := s.plan.column(n.Property)
+	column := s.plan.filtered(n.Property)
 	if column == nil || !column.isTime() {
 		s.statement.add("false")
 		return
@@ -120,7 +120,7 @@ func (s *selection) join(nodes []cql.Node, operator, none string) {
 const byCodePoint = ` COLLATE pg_catalog."C"`
 
 func (s *selection) compare(n *cql.Comparison) {
-	column := s.plan.column(n.Property)
+	column := s.plan.filtered(n.Property)
 	if column == nil {
 		s.statement.add("false")
 		return
@@ -206,7 +206,7 @@ func (c *column) shown(name string) string {
 }
 
 func (s *selection) match(n *cql.Match) {
-	column := s.plan.column(n.Property)
+	column := s.plan.filtered(n.Property)
 	if column == nil {
 		s.statement.add("false")
 		return
@@ -227,7 +227,7 @@ func (s *selection) match(n *cql.Match) {
 func (s *selection) present(n *cql.Presence) {
 	column := s.plan.geometry
 	if n.Property != "" {
-		column = s.plan.column(n.Property)
+		column = s.plan.filtered(n.Property)
 	}
 	if column == nil {
 		s.statement.add(strconv.FormatBool(!n.Not))
@@ -250,14 +250,14 @@ func (s *selection) present(n *cql.Presence) {
 	}
 }
 
-// declared returns the property type with which features show a column, or "" if they do not show it.
+// declared returns the property type with which features show a column, or would show it if it were listed.
 func (p *plan) declared(c *column) string {
 	for i := range p.properties {
 		if p.properties[i].column == c {
 			return p.properties[i].declared
 		}
 	}
-	return ""
+	return c.natural()
 }
 
 func (s *selection) meet(n *cql.Meeting) {

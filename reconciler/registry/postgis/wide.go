@@ -114,5 +114,9 @@ func (p *plan) describe(large []string) *registry.Description {
 			description.TextLists = append(description.TextLists, name)
 		}
 	}
+	description.Filterable = slices.Clip(description.Properties)
+	for _, c := range p.unlisted {
+		description.Filterable = append(description.Filterable, catalog.Property{Name: c.name, Type: c.natural()})
+	}
 	return description
 }
