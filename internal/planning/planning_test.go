@@ -69,6 +69,8 @@ func TestWhatAPlanNames(t *testing.T) {
 		"another database": {elsewhere, catalog.RiskMedium, []string{"publishes every column of the table", "pg needs the table parcels"}},
 		"another table":    {layers(all, `"table":"owners"`), catalog.RiskHigh, []string{"publishes every column of the table", "pg needs the table owners with the column geom"}},
 
+		"another id column": {layers(use+`],"idColumn":"id"`, use+`],"idColumn":"owner"`), catalog.RiskHigh, []string{"idColumn: id -> owner"}},
+
 		"a filter":    {layers(all+`,"filter":"open = TRUE"`, all+filter), catalog.RiskHigh, []string{"pg needs the columns land use, date, area in the table parcels"}},
 		"the catalog": {Request{Before: about(`"title":"Maps"`), After: about(`"title":"Atlas","contact":"hunter2"`)}, catalog.RiskMedium, []string{"catalog.title: Maps -> Atlas"}},
 
@@ -111,6 +113,34 @@ func TestUnknownColumnsAreARisk(t *testing.T) {
 		}})
 		if plan.Risk != want {
 			t.Errorf("%v, not %v", plan.Risk, want)
+		}
+	}
+}
+
+// I19: a new layer of data that are served already says what the earlier layers hid.
+func TestNewLayerNamesWhatWasHidden(t *testing.T) {
+	const parcels, open = `"table":"parcels"`, `,"filter":"open = TRUE"`
+	list := func(names ...string) string {
+		return `,"properties":[{"type":"string","name":"` + strings.Join(names, `"},{"type":"string","name":"`) + `"}]`
+	}
+	and := func(id string) string {
+		return `},{"id":"` + id + `","title":"T","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,`
+	}
+	for _, test := range []struct{ earlier, added, want string }{
+		{parcels + list("use"), parcels + list("use", "owner"), "publishes the column owner of"},
+		{parcels + list("use"), parcels + list("use") + `,"idColumn":"owner"`, "publishes the column owner of"},
+		{parcels + list("use") + open, parcels, "publishes every column and other rows of"},
+		{parcels + open, parcels + `,"filter":"open = FALSE"`, "publishes other rows of"},
+		{parcels + open, parcels + list("owner") + open, ""},
+		{parcels, parcels + open, ""},
+		{parcels + list("use") + `,"idColumn":"owner"`, parcels + list("owner"), ""},
+		{parcels + list("use") + and("owners") + parcels + list("owner"), parcels + list("use", "owner"), ""},
+		{parcels + and("uses") + parcels + list("use"), parcels, ""},
+		{parcels + list("use") + open, `"table":"roads"`, ""},
+	} {
+		plan, _ := Make(Request{Environment: "production", Before: version(t, test.earlier, ""), After: version(t, test.earlier+and("copy")+test.added, "")})
+		if len(plan.Added) != 1 || !strings.HasPrefix(plan.Added[0].Detail, test.want) || (test.want == "") != (plan.Added[0].Detail == "") {
+			t.Errorf("%s after %s: %+v", test.added, test.earlier, plan.Added)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"slices"
 )
 
@@ -37,6 +38,7 @@ func (d *differ) layers(before, after *Model) {
 	old, now := layersByID(before), layersByID(after)
 	pair := pairer(before, after)
 	disclosed := disclosures(before, after)
+	shown := uncovered(before, after, func(l *Layer) bool { return old[fold(l.ID)] == nil })
 	d.plan.Removal.LayersBefore = before.LayerCount()
 	for s := range after.Services {
 		for i := range after.Services[s].Layers {
@@ -47,6 +49,7 @@ func (d *differ) layers(before, after *Model) {
 				subject.detail = words
 				d.modified(subject, append(accessChanges(earlier, layer, disclosed[layer]), layerFields(earlier, layer, columns)...))
 			} else {
+				subject.detail = shown[layer]
 				d.addedLayer(subject, layer, disclosed[layer])
 			}
 		}
@@ -78,7 +81,9 @@ func layerFields(old, next *Layer, columns []fieldChange) []fieldChange {
 	fields.check("geometryColumn", old.GeometryColumn != next.GeometryColumn)
 	fields.check("geometryType", old.GeometryType != next.GeometryType)
 	fields.check("srid", old.SRID != next.SRID)
-	fields.check("idColumn", old.IDColumn != next.IDColumn)
+	if old.IDColumn != next.IDColumn { // readers get its values, also if properties does not list it
+		fields = append(fields, fieldChange{field: "idColumn", rule: "idColumn", before: cmp.Or(old.IDColumn, "none"), after: cmp.Or(next.IDColumn, "none")})
+	}
 	fields.check("filter", old.Filter != next.Filter)
 	fields = append(fields, columns...)
 	fields.check("bbox", !slices.Equal(old.BBox, next.BBox))
