@@ -146,7 +146,10 @@ func rollbackLines(head string, e *pb.Environment, operation uint64) []string {
 	if op.GetId() != operation || op.GetAwaitingApproval() {
 		return []string{head}
 	}
-	return append([]string{head + " / " + view.Name(op.GetPhase())}, nodeLines(view.NewDeployment(e.GetCurrentDeployment()).Nodes, 0)...)
+	if phase := view.Name(op.GetPhase()); phase != "" {
+		head += " / " + phase
+	}
+	return append([]string{head}, nodeLines(view.NewDeployment(e.GetCurrentDeployment()).Nodes, 0)...)
 }
 
 // rolledBack reports whether a rollback that the cluster accepted has ended,
