@@ -83,9 +83,11 @@ func TestFixedFilterHidesFeatures(t *testing.T) {
 					t.Errorf("%s: feature %s: %v", filter, id, err)
 				}
 			}
-			tile, err := layer.Tile(t.Context(), registry.Tile{Name: "wells"})
-			if err != nil || !bytes.Contains(tile, []byte("depth")) || bytes.Contains(tile, []byte("secret")) {
-				t.Errorf("%s: the tile is %q, %v", filter, tile, err)
+			for _, where := range []*cql.Filter{nil, everything} {
+				tile, err := layer.Tile(t.Context(), registry.Tile{Name: "wells", Query: registry.Query{Where: where}})
+				if err != nil || !bytes.Contains(tile, []byte("depth")) || bytes.Contains(tile, []byte("secret")) {
+					t.Errorf("%s: the tile is %q, %v", filter, tile, err)
+				}
 			}
 			description, err := layer.Describe(t.Context())
 			if err != nil || len(description.Properties) != 3 {
