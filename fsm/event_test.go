@@ -270,3 +270,18 @@ func TestNotificationsAreChecked(t *testing.T) {
 	twice.Notifications = []*pb.NotificationValue{hook("a"), hook("a")}
 	l.refused(l.ask("ann", &pb.SetSettings{Settings: twice}), fsm.ClassInvalid, "bad_notification")
 }
+
+func TestPausesAreToldWithTheirReasons(t *testing.T) {
+	for _, environment := range []string{"staging", ""} {
+		l := newMessageLab(t, []*pb.NotificationValue{hook("hook")})
+		l.ok(l.ask("ann", &pb.PauseCommand{Environment: environment, All: environment == "", Reason: "a census"}))
+		l.ok(l.ask("bob", &pb.ResumeCommand{Environment: environment, All: environment == "", Reason: "it is over"}))
+		var got []string
+		for _, e := range l.undelivered("hook") {
+			got = append(got, strings.Join([]string{e.Kind.String(), e.Environment, e.Actor, e.Reason}, "/"))
+		}
+		if want := []string{"paused/" + environment + "/ann/a census", "resumed/" + environment + "/bob/it is over"}; !slices.Equal(got, want) {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package fsm_test
 import (
 	"errors"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -73,6 +74,21 @@ func TestWhatANodeLacksAndWhatOnlyItHas(t *testing.T) {
 	for node, want := range map[string][2]string{"a": {"", "one"}, "b": {"one", ""}, "c": {"both one", ""}} {
 		if got := [2]string{pathsOf(l.state.DataMissingAt(node)), pathsOf(l.state.DataOnlyAt(node))}; got != want {
 			t.Errorf("%s: %q, want %q", node, got, want)
+		}
+	}
+}
+
+func TestFilesForWhichNoMajorityHasRoom(t *testing.T) {
+	for full, refused := range map[string]bool{"": false, "c": false, "c d": false, "c b": true} {
+		l := storeLab(t, 100)
+		l.ok(l.lead(&pb.RegisterNode{NodeId: "d", Incarnation: "d1"}))
+		l.ok(l.reserve("production", "x", "roads", "wells"))
+		for _, id := range strings.Fields(full) {
+			l.ok(l.lead(&pb.RecordData{NodeId: id, Incarnation: id + "1", Index: l.index, NoRoom: []string{l.dataFile("wells").SHA256}}))
+		}
+		refusal := l.state.NoRoomFor(referencesTo("unknown", "roads", "wells"), threeVoters())
+		if (refusal != nil) != refused || refused && (refusal.Reason != fsm.ReasonNoRoom || !strings.Contains(refusal.Message, "wells has 5 bytes, and there is no room for it on the disks of b, c")) {
+			t.Errorf("%q without room: %v", full, refusal)
 		}
 	}
 }

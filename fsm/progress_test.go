@@ -68,3 +68,24 @@ func TestNodesWithoutRoomAbstain(t *testing.T) {
 		}
 	}
 }
+
+// While the files of a commit are on their way, the reservation shows how far each node has come.
+func TestProgressOfATransfer(t *testing.T) {
+	l := storeLab(t, 100)
+	report := func(node string, done int64) fsm.Result {
+		l.advance(second)
+		return l.lead(&pb.RecordProgress{NodeId: node, Incarnation: node + "1", Environment: "production", Step: fsm.StepTransfer, Done: done, Total: 5})
+	}
+	l.refused(report("b", 1), fsm.ClassAborted, "stale_operation")
+	l.ok(l.reserve("production", "x", "roads"))
+	begun := l.now
+	l.ok(report("c", 1))
+	l.ok(report("b", 2))
+	l.ok(report("c", 3))
+	l.refused(report("d", 4), fsm.ClassAborted, "stale_incarnation")
+	if got := l.state.Reservation("production").Progress; !slices.Equal(got, []fsm.Progress{
+		{NodeID: "c", Step: fsm.StepTransfer, Done: 3, Total: 5, Since: begun + second}, {NodeID: "b", Step: fsm.StepTransfer, Done: 2, Total: 5, Since: begun + 2*second},
+	}) {
+		t.Errorf("%+v", got)
+	}
+}

@@ -1,8 +1,10 @@
 package node
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -79,5 +81,27 @@ func TestStormWritesWhatHasEnded(t *testing.T) {
 	}
 	if due, later = n.views.due(l.store.State()); len(due) != len(names) || later {
 		t.Errorf("%d files are due after %v", len(due), viewInterval)
+	}
+}
+
+func TestApprovalFileIsWhole(t *testing.T) {
+	text, err := renderApproval(&fsm.Deployment{
+		ID: "d1", Environment: "production", Commit: "c2", PreviousCommit: "c1", Rewritten: true, RewrittenAway: []string{"c1 lost"},
+		State: fsm.Failed, ReasonCode: "rejected", Error: "no", Required: 3, ApprovalReasons: []string{"force_push"}, AwaitingSince: 1000, Updated: 4000,
+		Approvals: []fsm.Approval{{Approver: "ann", At: 2000, Comment: "fine"}, {Approver: "bob", At: 3000}},
+	})
+	var got bytes.Buffer
+	if err != nil || json.Compact(&got, text) != nil {
+		t.Fatalf("%s: %v", text, err)
+	}
+	for _, want := range []string{
+		`{"deploymentId":"d1","environment":"production","commit":"c2","state":"Rejected","responder":"bob","respondedAt":"1970-01-01T00:00:04.000Z","reason":"no",`,
+		`"requestedAt":"1970-01-01T00:00:01.000Z",`,
+		`"requiredApprovers":3,"reasons":["force_push"],"previousCommit":"c1","rewritten":true,"rewrittenAway":["c1 lost"],`,
+		`"approvals":[{"approver":"ann","at":"1970-01-01T00:00:02.000Z","comment":"fine"},{"approver":"bob","at":"1970-01-01T00:00:03.000Z"}]}`,
+	} {
+		if !strings.Contains(got.String(), want) {
+			t.Errorf("%s\nlacks\n%s", &got, want)
+		}
 	}
 }

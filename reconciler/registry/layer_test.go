@@ -87,3 +87,13 @@ func TestSourcesSelect(t *testing.T) {
 		t.Errorf("%s, %v", feature, err)
 	}
 }
+
+func TestFindingsHaveNoSecrets(t *testing.T) {
+	driver := &fakeDriver{findings: map[string][]Finding{"roads": {{Message: "first hunter2-secret"}, {Message: "second hunter2-secret"}}}}
+	r, _ := newTestRegistry(t, driver, map[string]string{"PASSWORD": "hunter2-secret"})
+	defer mustClose(t, r)
+	_, problems := r.Build(t.Context(), BuildInput{Environment: "production", Model: testModel(fakeSourceOf("roads", "Password=${PASSWORD}")), Checks: Strict})
+	if len(problems) != 2 || strings.Contains(problems[0].Message+problems[1].Message, "hunter2") {
+		t.Errorf("%v", problems)
+	}
+}

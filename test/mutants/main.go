@@ -117,13 +117,13 @@ func (o choice) try(ctx context.Context, out io.Writer, p pkg) (int, error) {
 		return 0, err
 	}
 	missed := checks
-	for i, tester := range testers {
+	for i := 0; i < len(testers) && len(missed) > 0; i++ {
 		report := func(c check, reached int) {
 			if !o.known.has(c) && i == len(testers)-1 {
 				fmt.Fprintf(out, "  %s (reached by %d tests)\n", c, reached)
 			}
 		}
-		if missed, err = o.tryWith(ctx, out, tester, p, changed, len(all), missed, report); err != nil {
+		if missed, err = o.tryWith(ctx, out, testers[i], p, changed, len(all), missed, report); err != nil {
 			return 0, err
 		}
 	}

@@ -70,6 +70,14 @@ func testersOf(ctx context.Context, p pkg) ([]pkg, error) {
 	switch p.relative("") {
 	case "reconciler/registry/geojson", "reconciler/registry/geopackage":
 		others = []string{"./api/ogc", "./reconciler/registry"} // they ask every kind of file the same questions
+	case "fsm":
+		others = []string{"./api/admin", "./reconciler/leader", "./test/sim"}
+	case "reconciler/leader", "reconciler/node", "internal/replicator", "internal/blobstore":
+		others = []string{"./test/sim"}
+	case "reconciler/registry", "internal/dataset":
+		others = []string{"./reconciler/registry/geojson", "./api/ogc"}
+	case "api/admin":
+		others = []string{"./api/auth", "./api/console", "./cmd/honua"}
 	}
 	if len(others) == 0 {
 		return []pkg{p}, nil

@@ -58,7 +58,7 @@ func settings() *pb.SettingsValue {
 // Notify adds targets for notifications, and puts the second format into force.
 func (n *Node) Notify(targets ...*pb.NotificationValue) {
 	n.t.Helper()
-	n.raise(fsm.SecondFormat)
+	n.Raise(fsm.SecondFormat)
 	changed := settings()
 	changed.Notifications, changed.RepositoryUrl = targets, "https://github.com/example/config.git"
 	n.Call(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: changed}}})
@@ -67,7 +67,7 @@ func (n *Node) Notify(targets ...*pb.NotificationValue) {
 // Gate makes production wait until development, on a branch, has been healthy for a time. It puts the third format into force.
 func (n *Node) Gate(branch string, healthyFor time.Duration) {
 	n.t.Helper()
-	n.raise(fsm.ThirdFormat)
+	n.Raise(fsm.ThirdFormat)
 	changed := settings()
 	changed.Environments[0].Branch = branch
 	changed.Environments[1].Policy = &pb.PolicyValue{
@@ -90,8 +90,8 @@ func (n *Node) Push(word string) string {
 	return id
 }
 
-// raise puts a format into force, unless it is already.
-func (n *Node) raise(format uint32) {
+// Raise puts a format into force, unless it is already.
+func (n *Node) Raise(format uint32) {
 	n.t.Helper()
 	if n.store.State().FormatEnabled(format) {
 		return

@@ -1,0 +1,67 @@
+package admin
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"google.golang.org/protobuf/testing/protocmp"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// I19: the API shows all that a stored plan says.
+func TestPlanMessageIsWhole(t *testing.T) {
+	data := &catalog.DataChange{
+		Added: 1, Removed: 2, Moved: 3, Changed: 4, Edited: 5, Renumbered: 6, Rounded: 7, LostGeometry: 8, Displaced: 9, Replaced: 10, Distance: 11,
+		Before: new(12), After: new(13), Compared: true, Incomplete: true, Reason: "why", MatchedBy: catalog.MatchedByID, Risk: catalog.RiskHigh,
+		ExtentBefore: []float64{1, 2, 3, 4}, ExtentAfter: []float64{2, 3, 4, 5},
+		Columns: &catalog.ColumnChanges{
+			Added: []string{"phone"}, Removed: []string{"fax"}, Emptied: []string{"use"}, Unpublished: []string{"owner"}, Changed: map[string]int{"name": 2, "zip": 3},
+			Renamed: []catalog.RenamedColumn{{From: "depth", To: "DEPTH"}}, Retyped: []catalog.RetypedColumn{{Name: "zip", From: "string", To: "integer"}},
+		},
+	}
+	earlier := &catalog.DataChange{Added: 1, Removed: 2, Moved: 4, Changed: 8, Compared: true} // as releases without columns stored it
+	item := func(id string, data *catalog.DataChange) catalog.Item {
+		return catalog.Item{Kind: catalog.KindLayer, ID: id, Service: "gis", File: id + ".yaml", Line: 3, Column: 5, Detail: "about " + id, Data: data}
+	}
+	got := planMessage(&fsm.Deployment{Environment: "production", PreviousCommit: "c1", Commit: "c2", Risk: fsm.Critical, EstimatedMs: 1001}, catalog.Plan{
+		Warnings: []string{"a warning"}, Migrations: []string{"a table"}, RiskReasons: []string{"a reason"},
+		Added: []catalog.Item{item("roads", nil)}, Removed: []catalog.Item{item("parks", earlier)},
+		Modified: []catalog.Change{{
+			Item: item("wells", data), Fields: []string{"access"}, Breaking: true, Values: []catalog.FieldChange{{Field: "access", Before: "public", After: "private"}},
+		}},
+		Breaking: []catalog.Breaking{
+			{Kind: catalog.KindLayer, ID: "parks", Reason: "gone"}, {Kind: catalog.KindLayer, ID: "wells", Reason: "private"}, {Kind: catalog.KindService, ID: "roads", Reason: "gone"},
+		},
+	})
+
+	line := func(id string, data *pb.DataChange, reasons ...string) []*pb.PlanChange {
+		return []*pb.PlanChange{{
+			Kind: "Layer", Id: id, Service: "gis", File: id + ".yaml", Line: 3, Column: 5, Detail: "about " + id, Data: data, Breaking: len(reasons) > 0, Reasons: reasons,
+		}}
+	}
+	want := &pb.Plan{
+		Environment: "production", FromCommit: "c1", ToCommit: "c2", Risk: pb.RiskLevel_RISK_LEVEL_CRITICAL, EstimatedDurationSeconds: 2,
+		Warnings: []string{"a warning"}, Migrations: []string{"a table"}, RiskReasons: []string{"a reason"},
+		Breaking: []string{"Layer parks: gone", "Layer wells: private", "Service roads: gone"},
+		Added:    line("roads", nil),
+		Removed: line("parks", &pb.DataChange{
+			Added: 1, Removed: 2, Moved: 4, Changed: 8, Edited: 15, Compared: true, Summary: "1 added, 2 removed, 4 moved, 8 changed",
+		}, "gone"),
+		Modified: line("wells", &pb.DataChange{
+			Added: 1, Removed: 2, Moved: 3, Changed: 4, Edited: 5, Renumbered: 6, Rounded: 7, LostGeometry: 8, Displaced: 9, Replaced: 10, Distance: 11,
+			Before: new(uint64(12)), After: new(uint64(13)), Compared: true, Incomplete: true, Reason: "why", MatchedBy: "id", Risk: pb.RiskLevel_RISK_LEVEL_HIGH,
+			ExtentBefore: []float64{1, 2, 3, 4}, ExtentAfter: []float64{2, 3, 4, 5}, Summary: data.String(),
+			Columns: &pb.ColumnChanges{
+				Added: []string{"phone"}, Removed: []string{"fax"}, Emptied: []string{"use"}, Unpublished: []string{"owner"}, Changed: map[string]uint64{"name": 2, "zip": 3},
+				Renamed: []*pb.ColumnChanges_Renamed{{From: "depth", To: "DEPTH"}}, Retyped: []*pb.ColumnChanges_Retyped{{Name: "zip", From: "string", To: "integer"}},
+			},
+		}, "private"),
+	}
+	want.Modified[0].Fields, want.Modified[0].Values = []string{"access"}, []*pb.FieldChange{{Field: "access", Before: "public", After: "private"}}
+	if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -1,0 +1,69 @@
+package admin
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// titled returns the configuration of development with the titles of its two layers.
+func titled(roads, cadastre string) map[string]string {
+	all := files(roads, "roads.geojson")
+	all["environments/development/metadata.json"] = strings.Replace(all["environments/development/metadata.json"], `"Cadastre"`, `"`+cadastre+`"`, 1)
+	return all
+}
+
+func (a *api) rollBack(to string) {
+	a.node.Call(&pb.Payload{Command: &pb.Payload_Rollback{Rollback: &pb.RollbackCommand{Environment: "development", ToDeploymentId: to, Reason: "wrong"}}})
+	a.deploy("")
+}
+
+// I18: after a rollback, the page of what waits says that its plan is stale, and which of its changes were just undone.
+func TestWarningsAfterARollback(t *testing.T) {
+	for roads, bringsBack := range map[string]bool{"Wrong": true, "Roads": false} {
+		a := serve(t)
+		a.node.Raise(fsm.FourthFormat)
+		good := a.commit(t, admintest.Commit("1"), titled("Roads", "Cadastre"))
+		a.deploy(good)
+		faulty := a.commit(t, admintest.Commit("2"), titled("Wrong", "Cadastre"))
+		a.deploy(faulty)
+		waiting := a.commit(t, admintest.Commit("3"), titled(roads, "Parcels"))
+		if before := a.plan(t, &pb.PlanDeploymentRequest{Id: waiting}); len(before.GetPlan().GetWarnings()) > 0 || before.GetDeployment().GetPlanStale() {
+			t.Errorf("before the rollback: %v", before)
+		}
+		a.rollBack(good)
+		want := []string{"this plan is out of date, because another version became active: it is being computed again"}
+		if bringsBack {
+			want = append(want, "brings back what was rolled back with "+faulty+": roads")
+		}
+		if after := a.plan(t, &pb.PlanDeploymentRequest{Id: waiting}); !slices.Equal(after.GetPlan().GetWarnings(), want) || !after.GetDeployment().GetPlanStale() {
+			t.Errorf("with the title %s: %v", roads, after)
+		}
+		if warnings := a.plan(t, &pb.PlanDeploymentRequest{Id: faulty}).GetPlan().GetWarnings(); len(warnings) > 0 {
+			t.Errorf("what does not wait has the warnings %q", warnings)
+		}
+	}
+}
+
+// Whoever stops a deployment learns of another one that would bring the same change.
+func TestStoppingNamesWhatBringsTheSameChange(t *testing.T) {
+	for roads, same := range map[string]bool{"Wrong": true, "Roads": false} {
+		a := serve(t)
+		a.deploy(a.commit(t, admintest.Commit("1"), titled("Roads", "Cadastre")))
+		first := a.commit(t, admintest.Commit("2"), titled("Wrong", "Cadastre"))
+		a.node.Stage("development", first)
+		second := a.commit(t, admintest.Commit("3"), titled(roads, "Parcels"))
+		answer, err := a.deployments.CancelDeployment(t.Context(), &pb.CancelDeploymentRequest{Id: first, Reason: "wrong"})
+		var want []string
+		if same {
+			want = []string{second + " waits too, and brings the same change of roads; to stop it: honua deployment cancel " + second + " --reason WHY"}
+		}
+		if err != nil || !slices.Equal(answer.GetWarnings(), want) {
+			t.Errorf("with the title %s: %q, %v", roads, answer.GetWarnings(), err)
+		}
+	}
+}

@@ -1,0 +1,200 @@
+package leader
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/gitsync"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+// reviewRig is a rig in the fourth format, with the environments prod and stage and a repository in memory.
+type reviewRig struct {
+	*rig
+	watcher *BranchWatcher
+	// branch has the commits that lead to the head, and layers those of each commit that was ever made.
+	branch []string
+	layers map[string][]string
+}
+
+func newReviewRig(t *testing.T, gate *pb.GateValue) *reviewRig {
+	r := &reviewRig{rig: newDataRig(t, fsm.FourthFormat).rig, layers: map[string][]string{}}
+	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{Environments: []*pb.EnvironmentValue{
+		{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{After: gate}}, {Name: "stage", Branch: "main", Policy: &pb.PolicyValue{}},
+	}}}}})
+	r.watcher, r.in.heads = NewBranchWatcher(r.store.State().Settings(), "main"), map[string]string{}
+	return r
+}
+
+// read answers as Git would. The author of a commit has the commit's name.
+func (r *reviewRig) read(request gitsync.Request) (*gitsync.Reading, error) {
+	var layers []string
+	for _, layer := range r.layers[request.Commit] {
+		id, access, _ := strings.Cut(layer+":public", ":")
+		access, _, _ = strings.Cut(access, ":")
+		layers = append(layers, fmt.Sprintf(`{"id":%q,"title":"T","datasource":"d","geometryType":"Point","srid":4326,"access":%q}`, id, access))
+	}
+	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: request.Commit}, ChangedFiles: 3, RelevantFiles: 2, Files: []gitsync.File{
+		{Path: catalog.DataSourcesPath(request.Environment), Content: []byte(`{"datasources":[{"id":"d","type":"GeoJSON","connectionString":"d.geojson"}]}`)},
+		{Path: catalog.MetadataPath(request.Environment), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + strings.Join(layers, ",") + `]}]}`)},
+	}}
+	deployed := slices.Index(r.branch, request.Deployed)
+	if request.Deployed != "" && deployed < 0 {
+		reading.Relation = gitsync.Rewritten
+	}
+	for _, commit := range r.branch[deployed+1 : max(deployed, slices.Index(r.branch, request.Commit))+1] {
+		reading.Contributions = append(reading.Contributions, gitsync.Contribution{Contributor: gitsync.Contributor{Name: commit, Email: commit, Role: "author"}, Commit: commit})
+	}
+	return reading, nil
+}
+
+// push records a new head whose layers are written like "roads" or "wells:private". It returns the deployment to prod.
+func (r *reviewRig) push(commit string, layers ...string) (id string) {
+	r.in.Now += 1000
+	r.branch, r.layers[commit], r.in.heads["main"] = append(r.branch, commit), layers, commit
+	poll := &pb.ObservePoll{Branch: "main", Head: commit}
+	for _, name := range []string{"stage", "prod"} {
+		env := r.store.State().Environment(name)
+		c := r.watcher.Find(r.store.State(), env, commit, r.read).Candidate
+		r.upload(c)
+		id = r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: c.command(env.Sequence, r.in.Now)}}).DeploymentID
+		poll.Findings = append(poll.Findings, &pb.PollFinding{Environment: name, Commit: commit, Digest: c.Digest})
+	}
+	r.apply(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: poll}})
+	return id
+}
+
+// step carries out what one look decides about the environments, and reports whether there was anything.
+func (r *reviewRig) step() (busy bool) {
+	d := r.plan()
+	for _, p := range d.Proposals {
+		if strings.HasPrefix(p.Key, "env/") {
+			r.apply(p.Payload)
+			busy = true
+		}
+	}
+	for _, q := range d.Questions {
+		r.in.Answers[q], busy = Answer{Incarnation: q.Node + "1", Accepted: true}, true
+	}
+	return busy
+}
+
+func (r *reviewRig) deploy() {
+	for r.step() {
+	}
+}
+
+// review answers the reviews of one look, and returns their keys.
+func (r *reviewRig) review() (keys []string) {
+	for _, review := range r.plan().Reviews {
+		commands, err := r.watcher.fork().Review(r.store.State(), review, r.read)
+		if err != nil || review.Branch != "main" {
+			r.t.Fatalf("%+v: %v", review, err)
+		}
+		for _, command := range commands {
+			r.apply(command)
+		}
+		keys = append(keys, review.key())
+	}
+	return keys
+}
+
+func (r *reviewRig) deployment(id string) *fsm.Deployment { return r.store.State().Deployment(id) }
+
+// I18: a deployment that was planned while another one was applied gets plan, risk and contributors against that one.
+func TestI18PlanFollowsTheActiveVersion(t *testing.T) {
+	r := newReviewRig(t, nil)
+	r.push("c1", "roads", "parks")
+	r.deploy()
+	r.push("c2", "roads", "parks", "wells")
+	r.step()
+	id := r.push("c3", "roads", "parks", "trees")
+	if keys := r.review(); len(keys) > 0 || r.deployment(id).Risk != fsm.Low || len(r.deployment(id).Contributors) != 2 {
+		t.Fatalf("while c1 is active: %q, %+v", keys, r.deployment(id))
+	}
+	r.deploy()
+	if keys := r.review(); r.env().DeployedCommit() != "c2" || len(keys) != 2 || keys[0] != "plan/prod/"+id {
+		t.Fatalf("%s is deployed, and the reviews are %q", r.env().DeployedCommit(), keys)
+	}
+	d := r.deployment(id)
+	plan, err := content.DecodePlan(d.Plan)
+	if err != nil || len(plan.Removed) != 1 || plan.Removed[0].ID != "wells" || len(plan.Added) != 1 || d.Risk != fsm.High || len(d.Risks) != riskDigestSize {
+		t.Errorf("the risk is %v, and the plan %+v, %v", d.Risk, plan, err)
+	}
+	if d.PreviousCommit != "c2" || d.Rewritten || d.ChangedFiles != 3 || d.RelevantFiles != 2 || len(d.Contributors) != 1 || d.Contributors[0].Commit != "c3" {
+		t.Errorf("%+v", d)
+	}
+	if !slices.ContainsFunc(d.History, func(line fsm.Transition) bool { return strings.Contains(line.Message, "lacked: Layer wells") }) {
+		t.Errorf("nothing names the new risk: %+v", d.History)
+	}
+	if r.deploy(); r.env().DeployedCommit() != "c3" {
+		t.Errorf("%s is deployed", r.env().DeployedCommit())
+	}
+}
+
+// A gate gets the layers of both environments, and the time.
+func TestGateGetsManifestsAndTheTime(t *testing.T) {
+	for healthyFor, timed := range map[int64]bool{0: false, 3_600_000: true} {
+		r := newReviewRig(t, &pb.GateValue{Environment: "stage", HealthyForMs: healthyFor})
+		id := r.push("c1", "roads", "wells")
+		r.deploy()
+		stage := r.store.State().Environment("stage")
+		if keys := r.review(); !slices.Equal(keys, []string{"manifest/stage/" + stage.Active.Digest, "manifest/prod/" + r.deployment(id).Digest}) || len(r.review()) > 0 {
+			t.Fatalf("the reviews are %q", keys)
+		}
+		if e := r.deployment(id).Evidence; e == nil || !slices.Contains(e.Tried, "roads") || !slices.Contains(e.Tried, "wells") {
+			t.Errorf("the evidence is %+v", e)
+		}
+		observes := func() bool {
+			return slices.ContainsFunc(r.plan().Proposals, func(p Proposal) bool { return p.Payload.GetObserveGates().GetDueMs() == r.in.Now })
+		}
+		if r.in.Now += gateHeartbeat - 1; observes() || timed && r.plan().Wake != r.in.Now+1 {
+			t.Errorf("healthy for %d, too early: %s", healthyFor, r.show(r.plan()))
+		}
+		if r.in.Now++; observes() != timed {
+			t.Errorf("healthy for %d: %s", healthyFor, r.show(r.plan()))
+		}
+		if r.in.ClockTrusted = false; observes() {
+			t.Error("a clock that no majority confirms moves the gate")
+		}
+	}
+}
+
+// A deployment at a gate is superseded if its commit leaves the branch. That is asked once the new head is on record.
+func TestCommitAtAGateHasToStayOnTheBranch(t *testing.T) {
+	for amended, want := range map[bool]fsm.DeploymentState{false: fsm.Pending, true: fsm.Superseded} {
+		r := newReviewRig(t, &pb.GateValue{Environment: "stage", HealthyForMs: 3_600_000})
+		id := r.push("c1", "roads")
+		r.deploy()
+		r.review()
+		if amended {
+			r.branch = nil
+		}
+		r.push("c2", "roads", "wells")
+		r.in.heads["main"] = "c3"
+		if keys := r.review(); slices.Contains(keys, "ancestry/prod/"+id) {
+			t.Errorf("while a newer head is not on record: %q", keys)
+		}
+		r.in.heads["main"] = "c2"
+		if keys := r.review(); !slices.Equal(keys, []string{"ancestry/prod/" + id}) || r.deployment(id).State != want || len(r.review()) > 0 {
+			t.Errorf("amended %t: %q, %v", amended, keys, r.deployment(id).State)
+		}
+	}
+}
+
+// A deployment lifts the restrictions of the layers that it publishes, and not of those that it removes.
+func TestDeploymentLiftsOnlyWhatItPublishes(t *testing.T) {
+	r := newReviewRig(t, nil)
+	r.push("c1", "roads", "parks:private", "wells:private")
+	r.deploy()
+	r.push("c2", "roads", "parks")
+	r.deploy()
+	if got := r.store.State().Restrictions("prod"); r.env().DeployedCommit() != "c2" || !slices.Equal(got, []string{"layer wells s"}) {
+		t.Errorf("%s is deployed with the restrictions %q", r.env().DeployedCommit(), got)
+	}
+}
