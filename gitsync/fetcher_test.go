@@ -3,6 +3,7 @@ package gitsync
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"net/http"
@@ -69,6 +70,29 @@ func TestOldContentsAreNotFetched(t *testing.T) {
 		}
 		readsContent(t, m, first, old)
 	})
+}
+
+// A server that is asked for large files together compares each with the others, and is silent for longer than FetchTimeout.
+func TestDataFilesAreFetchedApart(t *testing.T) {
+	for count, want := range map[int]int{1: 1, 3: 3, 3 * dataRequests: dataRequests} {
+		s := newSite(t)
+		s.allowFilters()
+		requests := map[int]int{}
+		for _, count := range []int{0, count} {
+			files := map[string]string{productionList: "export/*"}
+			for i := range count {
+				files[fmt.Sprint("export/", i)] = fmt.Sprint("file ", i)
+			}
+			before, store := s.http.Requests(gitserver.Fetch), &memoryStore{}
+			read(t, s.open(s.httpURL()), dataRequest(s.repo.Commit(gitserver.Change{Files: sample(files)}), store))
+			if requests[count] = s.http.Requests(gitserver.Fetch) - before; count > 0 && !store.Has(sum(fmt.Sprint("file ", count-1))) {
+				t.Errorf("the last of %d files is missing", count)
+			}
+		}
+		if got := requests[count] - requests[0]; got != want {
+			t.Errorf("%d files took %d requests, want %d", count, got, want)
+		}
+	}
 }
 
 func TestMirrorDoesNotGrowWithEachVersion(t *testing.T) {
