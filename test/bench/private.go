@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"math/rand/v2"
 	"path/filepath"
 	"time"
 
@@ -52,7 +53,8 @@ func privateLayers(ctx context.Context, b *bench) error {
 	}
 	for _, load := range []asking{
 		{name: "private/collections", path: func() string { return collectionsPath }},
-		{name: "private/items-10", path: randomPage(itemsPath, area{120, 60, 500}, 10)},
+		// net/http needs a second write beyond 4 KiB. With one size of page, two more headers can decide on which side it lies.
+		{name: "private/items-5-to-15", path: func() string { return randomPage(itemsPath, area{120, 60, 500}, 5+rand.IntN(11))() }},
 	} {
 		var shares, publicCPU, privateCPU []float64
 		for range b.rounds {
