@@ -17,8 +17,8 @@ type obstacle struct {
 	reason string
 	since  time.Time
 	// logged is the reason that was logged last, and said the time of that.
-	logged string
-	said   time.Time
+	logged   string
+	loggedAt time.Time
 }
 
 // waitsFor records why this node does not take part, and what to do. The status shows this text, and the log has it
@@ -30,10 +30,10 @@ func (n *Node) waitsFor(format string, args ...any) {
 		return
 	}
 	if before := n.obstacle.Load(); before != nil {
-		next.since, next.logged, next.said = before.since, before.logged, before.said
+		next.since, next.logged, next.loggedAt = before.since, before.logged, before.loggedAt
 	}
-	if now.Sub(next.since) >= waitingGrace && (next.logged != next.reason || now.Sub(next.said) >= waitingNotice) {
-		next.logged, next.said = next.reason, now
+	if now.Sub(next.since) >= waitingGrace && (next.logged != next.reason || now.Sub(next.loggedAt) >= waitingNotice) {
+		next.logged, next.loggedAt = next.reason, now
 		n.log.Warn("this node waits", "reason", next.reason)
 	}
 	n.obstacle.Store(&next)

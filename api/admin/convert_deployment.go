@@ -72,14 +72,14 @@ func addNodes(m *pb.Deployment, state *fsm.State, d *fsm.Deployment) {
 	if env == nil {
 		return
 	}
-	said := d.Participants
+	recorded := d.Participants
 	if op := env.Operation; op != nil && (op.DeploymentID == d.ID || op.TargetID == d.ID) {
-		said = op.Participants
-	} else if len(said) == 0 && env.CurrentID != d.ID && (env.Active == nil || env.Active.DeploymentID != d.ID) {
+		recorded = op.Participants
+	} else if len(recorded) == 0 && env.CurrentID != d.ID && (env.Active == nil || env.Active.DeploymentID != d.ID) {
 		return
 	}
-	participants := make(map[string]fsm.Participant, len(said))
-	for _, p := range said {
+	participants := make(map[string]fsm.Participant, len(recorded))
+	for _, p := range recorded {
 		participants[p.NodeID] = p
 	}
 	for n := range state.Nodes() {

@@ -488,8 +488,8 @@ func TestPreviews(t *testing.T) {
 	for _, word := range []string{"rivers", "lakes"} {
 		s.ask("GET", "/ui/preview/"+s.cluster.Create("production", word), "", "Authorization", ada)
 	}
-	if len(s.handler.previews.shown) != previews {
-		t.Errorf("%d previews are kept", len(s.handler.previews.shown))
+	if len(s.handler.previews.entries) != previews {
+		t.Errorf("%d previews are kept", len(s.handler.previews.entries))
 	}
 	b.hangs, b.begun = s.cluster.Create("production", "swamps"), make(chan struct{})
 	slow, leave := context.WithCancel(t.Context())

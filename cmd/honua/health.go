@@ -80,14 +80,14 @@ func noticeLines(w io.Writer, body map[string]any) {
 			lists = append(lists, environment["stale"], environment["waiting"])
 		}
 	}
-	said := map[string]bool{}
+	seen := map[string]bool{}
 	for _, list := range lists {
 		notices, _ := list.([]any)
 		for _, n := range notices {
 			notice, _ := n.(map[string]any)
 			line := fmt.Sprintf("! %v: %v", notice["message"], notice["remedy"])
-			if !said[line] {
-				said[line] = true
+			if !seen[line] {
+				seen[line] = true
 				fmt.Fprintln(w, safe(line))
 			}
 		}

@@ -24,7 +24,7 @@ func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string) 
 		return err
 	}
 	defer cluster.Close()
-	approved, said := "", ""
+	approved, reported := "", ""
 	for {
 		err := connection.Each(cluster.WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: environment}), func(m *pb.WatchEnvironmentsResponse) error {
 			d := m.GetEnvironment().GetCurrentDeployment()
@@ -34,8 +34,8 @@ func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string) 
 			case d.GetId() == approved:
 				return nil
 			case !c.mayApprove(d):
-				if why := c.obstacle(d); why != "" && why != said {
-					said = why
+				if why := c.obstacle(d); why != "" && why != reported {
+					reported = why
 					c.say("%s", terminal.Safe(why))
 				}
 				return nil

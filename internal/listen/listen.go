@@ -28,11 +28,11 @@ type listener struct {
 	net.Listener
 	config Config
 
-	mu      sync.Mutex
-	total   int
-	hosts   map[string]int
-	refused int
-	said    time.Time
+	mu       sync.Mutex
+	total    int
+	hosts    map[string]int
+	refused  int
+	loggedAt time.Time
 }
 
 // New returns a listener with limits. Closing it closes l.
@@ -75,9 +75,9 @@ func (l *listener) take(host string) bool {
 		return true
 	}
 	l.refused++
-	if now := time.Now(); now.Sub(l.said) >= time.Second {
+	if now := time.Now(); now.Sub(l.loggedAt) >= time.Second {
 		l.config.Logger.Warn("too many connections", "remote", host, "from_it", l.hosts[host], "all", l.total, "refused", l.refused)
-		l.said, l.refused = now, 0
+		l.loggedAt, l.refused = now, 0
 	}
 	return false
 }

@@ -46,7 +46,7 @@ func (m *matcher) changingColumns() (best []int) {
 	for probe, i := range m.mostSimilar(sample) {
 		sets = append(sets, slices.Sorted(slices.Values(m.diffValues(i, sample[probe]))))
 	}
-	most := 0
+	bestCount := 0
 	for _, set := range sets {
 		count := 0
 		for _, other := range sets {
@@ -54,8 +54,8 @@ func (m *matcher) changingColumns() (best []int) {
 				count++
 			}
 		}
-		if len(set) > 0 && (best == nil || len(set) < len(best) || len(set) == len(best) && count > most) {
-			best, most = set, count
+		if len(set) > 0 && (best == nil || len(set) < len(best) || len(set) == len(best) && count > bestCount) {
+			best, bestCount = set, count
 		}
 	}
 	return best
@@ -71,15 +71,15 @@ func (m *matcher) mostSimilar(sample []int32) []int32 {
 		}
 	}
 	similar := slices.Repeat(m.old.unpaired[:1], len(sample))
-	var most [probes]int32
+	var maxEqual [probes]int32
 	for _, i := range m.old.unpaired {
 		var equal [probes]int32
 		r := m.old.values(i)
 		for _, column := range r.filled {
 			for rest := holders[m.hashCell(column, r.values[column])]; rest != 0; rest &= rest - 1 {
 				probe := bits.TrailingZeros64(rest)
-				if equal[probe]++; equal[probe] > most[probe] {
-					most[probe], similar[probe] = equal[probe], i
+				if equal[probe]++; equal[probe] > maxEqual[probe] {
+					maxEqual[probe], similar[probe] = equal[probe], i
 				}
 			}
 		}

@@ -91,7 +91,7 @@ func (s *supervisor) run(ctx context.Context) error {
 func (s *supervisor) next(ctx context.Context, srv *Server, done <-chan error) (*Server, error) {
 	look := time.NewTicker(roomInterval)
 	defer look.Stop()
-	said := ""
+	logged := ""
 	for {
 		select {
 		case err := <-done:
@@ -115,9 +115,9 @@ func (s *supervisor) next(ctx context.Context, srv *Server, done <-chan error) (
 			next.logger.InfoContext(ctx, "the disk can be written again: this node takes part in the cluster again")
 			return next, nil
 		}
-		if text := fmt.Sprint(err); text != said && ctx.Err() == nil {
+		if text := fmt.Sprint(err); text != logged && ctx.Err() == nil {
 			srv.logger.ErrorContext(ctx, "the disk can be written again, but this node cannot start", "error", err)
-			said = text
+			logged = text
 		}
 	}
 }

@@ -207,12 +207,12 @@ func (p *parser) pageLimit(v value) {
 // applyPageLimit uses the limit if appsettings.json has none.
 func (p *parser) applyPageLimit() {
 	s := &p.model.Settings
-	if said, given := s.Sources["Ogc.MaxLimit"]; p.limit == 0 || given && originOf(said) == FromEnvironment {
+	if source, given := s.Sources["Ogc.MaxLimit"]; p.limit == 0 || given && originOf(source) == FromEnvironment {
 		return
 	}
 	p.limited.need("a limit of pages")
 	s.Ogc.MaxLimit = min(p.limit, maxLimit)
-	p.said(p.limited, "Ogc.MaxLimit")
+	p.noteSource(p.limited, "Ogc.MaxLimit")
 }
 
 // serverSettings reads the settings that Honua.Server keeps in metadata.json. What appsettings.json says overrides them.

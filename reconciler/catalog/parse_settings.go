@@ -41,7 +41,7 @@ func (p *parser) settings(v value) {
 			}
 			p.unknownSection(section)
 			s.Extra = section.keep(s.Extra, p.known.settings)
-			p.said(section, written)
+			p.noteSource(section, written)
 		}
 	}
 }
@@ -54,8 +54,8 @@ func serverSection(name string) string {
 	return spelled(first, []string{"GitOps", "Cluster", "Api"})
 }
 
-// said records the place of a setting, and that of the weaker value which it replaces.
-func (p *parser) said(v value, name string) {
+// noteSource records the place of a setting, and that of the weaker value which it replaces.
+func (p *parser) noteSource(v value, name string) {
 	s := &p.model.Settings
 	if s.Sources == nil {
 		s.Sources = map[string]Position{}
@@ -72,7 +72,7 @@ func (p *parser) said(v value, name string) {
 func (p *parser) ogc(v value) {
 	s := &p.model.Settings.Ogc
 	for name, member := range v.fields(p.known.ogc) {
-		p.said(member, "Ogc."+cmp.Or(name, member.name()))
+		p.noteSource(member, "Ogc."+cmp.Or(name, member.name()))
 		switch name {
 		case "DefaultLimit":
 			s.DefaultLimit = bounded(member, 1, maxLimit, s.DefaultLimit)
@@ -89,7 +89,7 @@ func (p *parser) ogc(v value) {
 func (p *parser) cors(v value) {
 	s := &p.model.Settings.Cors
 	for name, member := range v.fields(p.known.cors) {
-		p.said(member, "Cors."+cmp.Or(name, member.name()))
+		p.noteSource(member, "Cors."+cmp.Or(name, member.name()))
 		switch name {
 		case "Enabled":
 			s.Enabled = member.boolean()
@@ -118,7 +118,7 @@ func (p *parser) cors(v value) {
 func (p *parser) caching(v value) {
 	s := &p.model.Settings.ResponseCaching
 	for name, member := range v.fields(p.known.caching) {
-		p.said(member, "ResponseCaching."+cmp.Or(name, member.name()))
+		p.noteSource(member, "ResponseCaching."+cmp.Or(name, member.name()))
 		switch name {
 		case "Enabled":
 			s.Enabled = member.boolean()

@@ -143,14 +143,14 @@ func canonicalGate(g Gate) any {
 	if g == (Gate{}) {
 		return nil
 	}
-	said := map[string]any{"environment": g.Environment}
+	fields := map[string]any{"environment": g.Environment}
 	if g.Feeds != "" {
-		said["feeds"] = strings.Fields(g.Feeds)
+		fields["feeds"] = strings.Fields(g.Feeds)
 	}
 	if g.HealthyFor > 0 {
-		said["healthyFor"] = duration.Format(g.HealthyFor)
+		fields["healthyFor"] = duration.Format(g.HealthyFor)
 	}
-	return said
+	return fields
 }
 
 func canonicalRemovedFeatures(r RemovedFeatures) any {

@@ -178,8 +178,8 @@ func single[T any](name string, read func(field) (T, bool), from func(*Override)
 		name: name,
 		read: func(o *Override) func(field) { return into(from(o), read) },
 		apply: func(o *Override, p *Policy) {
-			if said := *from(o); said != nil {
-				*to(p) = *said
+			if given := *from(o); given != nil {
+				*to(p) = *given
 			}
 		},
 		write: func(p *Policy) any { return *to(p) },

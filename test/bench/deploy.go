@@ -89,7 +89,7 @@ func deployLarge(ctx context.Context, b *bench) error {
 	}
 	defer end()
 	const layers = 9999
-	var times, peaks, rests, costs []float64
+	var times, peaks, afterwards, costs []float64
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	peak := make(chan []float64, 1)
@@ -121,12 +121,12 @@ func deployLarge(ctx context.Context, b *bench) error {
 	stop()
 	peaks = <-peak
 	for _, n := range d.cluster.nodes {
-		rests = append(rests, rssOf(n.PID))
+		afterwards = append(afterwards, rssOf(n.PID))
 	}
 	b.add("deploy/10000-layers/one-changed", "ms", atMost(3000), times...)
 	b.add("deploy/10000-layers/one-changed/cpu-of-each-node", "ms", atMost(100), costs...)
 	b.add("deploy/10000-layers/rss-peak-of-each-node", "MB", always(300), peaks...)
-	b.add("deploy/10000-layers/rss-after", "MB", always(300), rests...)
+	b.add("deploy/10000-layers/rss-after", "MB", always(300), afterwards...)
 	return nil
 }
 

@@ -208,11 +208,11 @@ func (t *transition) keptAtGate(was, is *fsm.Deployment) {
 }
 
 // pace returns the time until somebody acts again. People are slower in runs about gates, so that their time can pass.
-func (w *world) pace(least, most int64) int64 {
+func (w *world) pace(low, high int64) int64 {
 	if w.alwaysGated {
-		most *= 8
+		high *= 8
 	}
-	return w.between(least, most)
+	return w.between(low, high)
 }
 
 // isolate cuts every node off for longer than an outage.

@@ -234,12 +234,12 @@ func (t *tenure) deadline() int64 {
 
 // carryOut carries out an action of the planner.
 func (t *tenure) carryOut(action leader.Action) {
-	done := func(came bool, effect func()) {
+	done := func(ok bool, effect func()) {
 		if t.over {
 			return
 		}
-		t.planner.Finish(action.Key, t.uptime(), came)
-		if came {
+		t.planner.Finish(action.Key, t.uptime(), ok)
+		if ok {
 			effect()
 		}
 		t.kick(2)
@@ -258,9 +258,9 @@ func (t *tenure) carryOut(action leader.Action) {
 	}
 }
 
-// finish is called when an action ends. came tells whether it succeeded, and
+// finish is called when an action ends. ok tells whether it succeeded, and
 // effect tells the planner what it changed.
-type finish func(came bool, effect func())
+type finish func(ok bool, effect func())
 
 // propose puts a decision of this term into the log.
 func (t *tenure) propose(payload *pb.Payload, answer func(fsm.Result, error)) {
@@ -344,10 +344,10 @@ func (t *tenure) ask(q leader.Question, done finish) {
 		return
 	}
 	finished := false
-	once := func(came bool, effect func()) {
+	once := func(ok bool, effect func()) {
 		if !finished {
 			finished = true
-			done(came, effect)
+			done(ok, effect)
 		}
 	}
 	limit := int64(askTimeout)

@@ -52,7 +52,7 @@ type sshSession struct {
 	session *ssh.Session
 	in      io.WriteCloser
 	out     io.Reader
-	said    *limitedBuffer
+	stderr  *limitedBuffer
 	release func() bool
 }
 
@@ -71,7 +71,7 @@ func dialSSH(ctx context.Context, r Remote, login Login) (*sshSession, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 	}
-	s := &sshSession{conn: conn, said: &limitedBuffer{}}
+	s := &sshSession{conn: conn, stderr: &limitedBuffer{}}
 	s.release = context.AfterFunc(ctx, func() { conn.Close() })
 	if err := s.start(auth, r); err != nil {
 		s.close()
@@ -89,7 +89,7 @@ func (s *sshSession) start(auth *sshAuth, r Remote) error {
 	if s.session, err = s.client.NewSession(); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 	}
-	s.session.Stderr = s.said
+	s.session.Stderr = s.stderr
 	if s.in, err = s.session.StdinPipe(); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 	}
@@ -119,7 +119,7 @@ func (s *sshSession) explain(err error) error {
 	}
 	_ = s.in.Close()
 	_ = s.session.Wait() // until all of it has arrived, or the context ends
-	if text := s.said.String(); text != "" {
+	if text := s.stderr.String(); text != "" {
 		return serverError(text)
 	}
 	return err

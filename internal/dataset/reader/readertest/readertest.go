@@ -53,11 +53,11 @@ func Read(t testing.TB, read reader.Func, in reader.Input) *Result {
 // Says fails the test unless a warning, or the error after "error: ", contains the text. With "" there must be neither.
 func (r *Result) Says(text string) {
 	r.t.Helper()
-	said := r.Warnings
+	message := r.Warnings
 	if r.Err != nil {
-		said = r.Err.Error()
+		message = r.Err.Error()
 	}
-	if part, fails := strings.CutPrefix(text, "error: "); fails != (r.Err != nil) || !strings.Contains(said, part) || text == "" && said != "" {
+	if part, fails := strings.CutPrefix(text, "error: "); fails != (r.Err != nil) || !strings.Contains(message, part) || text == "" && message != "" {
 		r.t.Errorf("got the error %v and the warnings %q, want %q", r.Err, r.Warnings, text)
 	}
 }
