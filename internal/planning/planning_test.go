@@ -127,10 +127,10 @@ func TestNewLayerNamesWhatWasHidden(t *testing.T) {
 		return `},{"id":"` + id + `","title":"T","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,`
 	}
 	for _, test := range []struct{ earlier, added, want string }{
-		{parcels + list("use"), parcels + list("use", "owner"), "publishes the column owner of"},
-		{parcels + list("use"), parcels + list("use") + `,"idColumn":"owner"`, "publishes the column owner of"},
-		{parcels + list("use") + open, parcels, "publishes every column and other rows of"},
-		{parcels + open, parcels + `,"filter":"open = FALSE"`, "publishes other rows of"},
+		{parcels + list("use"), parcels + list("use", "owner"), "the column owner"},
+		{parcels + list("use"), parcels + list("use") + `,"idColumn":"owner"`, "the column owner"},
+		{parcels + list("use") + open, parcels, "every column; other rows"},
+		{parcels + open, parcels + `,"filter":"open = FALSE"`, "other rows"},
 		{parcels + open, parcels + list("owner") + open, ""},
 		{parcels, parcels + open, ""},
 		{parcels + list("use") + `,"idColumn":"owner"`, parcels + list("owner"), ""},
@@ -139,8 +139,8 @@ func TestNewLayerNamesWhatWasHidden(t *testing.T) {
 		{parcels + list("use") + open, `"table":"roads"`, ""},
 	} {
 		plan, _ := Make(Request{Environment: "production", Before: version(t, test.earlier, ""), After: version(t, test.earlier+and("copy")+test.added, "")})
-		if len(plan.Added) != 1 || !strings.HasPrefix(plan.Added[0].Detail, test.want) || (test.want == "") != (plan.Added[0].Detail == "") {
-			t.Errorf("%s after %s: %+v", test.added, test.earlier, plan.Added)
+		if got := strings.TrimPrefix(strings.Join(plan.Warnings, "\n"), "layer copy reads the same data as layer parcels, and can show more of them: "); got != test.want {
+			t.Errorf("%s after %s: %q", test.added, test.earlier, plan.Warnings)
 		}
 	}
 }

@@ -1,31 +1,38 @@
 package catalog
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // published is what all layers of one file or table show of it together.
 type published struct {
+	first      string // the id of one of them
 	columns    map[string]bool
 	allColumns bool
 	filters    map[string]bool // "" stands for all rows
 }
 
-// uncovered returns, in words, the columns and rows that new layers show of data that the earlier layers showed without them.
-// Without that, a second layer of a file would look as harmless as one of a new file.
-func uncovered(before, after *Model, isNew func(*Layer) bool) map[*Layer]string {
-	var earlier map[string]*published
-	found := map[*Layer]string{}
+// uncovered warns of new layers that can show columns or rows which the earlier layers of the same data leave out. Such a
+// layer would otherwise look as harmless as one of a new file.
+func uncovered(before, after *Model, isNew func(*Layer) bool) (warnings []string) {
+	earlier := sync.OnceValue(before.published)
 	for layer, keys := range after.keysWhere(isNew) {
-		if earlier == nil {
-			earlier = before.published()
+		i := slices.IndexFunc(keys, func(key string) bool { return earlier()[key] != nil })
+		if i < 0 {
+			continue
 		}
-		if i := slices.IndexFunc(keys, func(key string) bool { return earlier[key] != nil }); i >= 0 {
-			found[layer] = earlier[keys[i]].lacks(layer)
+		p := earlier()[keys[i]]
+		if more := p.lacks(layer); len(more) > 0 {
+			warnings = append(warnings, fmt.Sprintf("layer %s reads the same data as layer %s, and can show more of them: %s", layer.ID, p.first, strings.Join(more, "; ")))
 		}
 	}
-	return found
+	if more := len(warnings) - maxEnumerated; more > 0 {
+		return append(warnings[:maxEnumerated], grouped(more)+" more new layers can show more than the earlier layers of their data")
+	}
+	return warnings
 }
 
 // published returns what the model shows of each file and table, by their keys.
@@ -35,7 +42,7 @@ func (m *Model) published() map[string]*published {
 		for _, key := range slices.DeleteFunc(keys, func(key string) bool { return !isDataKey(key) }) {
 			p := all[key]
 			if p == nil {
-				p = &published{columns: map[string]bool{}, filters: map[string]bool{}}
+				p = &published{first: layer.ID, columns: map[string]bool{}, filters: map[string]bool{}}
 				all[key] = p
 			}
 			p.allColumns, p.filters[layer.Filter], p.columns[layer.IDColumn] = p.allColumns || len(layer.Properties) == 0, true, true
@@ -47,9 +54,8 @@ func (m *Model) published() map[string]*published {
 	return all
 }
 
-// lacks says what a layer of the same data shows beyond p, or returns "".
-func (p *published) lacks(layer *Layer) string {
-	var shows []string
+// lacks says in words what a layer of the same data can show beyond p.
+func (p *published) lacks(layer *Layer) (shows []string) {
 	names := slices.DeleteFunc(layer.columnNames(), func(name string) bool { return p.columns[name] })
 	switch {
 	case p.allColumns:
@@ -61,10 +67,7 @@ func (p *published) lacks(layer *Layer) string {
 	if !p.filters[""] && !p.filters[layer.Filter] {
 		shows = append(shows, "other rows")
 	}
-	if len(shows) == 0 {
-		return ""
-	}
-	return "publishes " + strings.Join(shows, " and ") + " of data that were partly hidden"
+	return shows
 }
 
 // columnNames returns the columns that a layer names for readers: its properties, and that of its ids.

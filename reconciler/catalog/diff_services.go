@@ -38,7 +38,7 @@ func (d *differ) layers(before, after *Model) {
 	old, now := layersByID(before), layersByID(after)
 	pair := pairer(before, after)
 	disclosed := disclosures(before, after)
-	shown := uncovered(before, after, func(l *Layer) bool { return old[fold(l.ID)] == nil })
+	d.plan.Warnings = uncovered(before, after, func(l *Layer) bool { return old[fold(l.ID)] == nil })
 	d.plan.Removal.LayersBefore = before.LayerCount()
 	for s := range after.Services {
 		for i := range after.Services[s].Layers {
@@ -49,7 +49,6 @@ func (d *differ) layers(before, after *Model) {
 				subject.detail = words
 				d.modified(subject, append(accessChanges(earlier, layer, disclosed[layer]), layerFields(earlier, layer, columns)...))
 			} else {
-				subject.detail = shown[layer]
 				d.addedLayer(subject, layer, disclosed[layer])
 			}
 		}
