@@ -33,6 +33,9 @@ const (
 	// pooledIdleTime is how long an idle connection to a pooler is kept. With session pooling it occupies one of few
 	// sessions, for which other clients wait, and a new connection to a pooler takes almost no time.
 	pooledIdleTime = 5 * time.Second
+	// cancelDelay is how long a statement that nobody waits for may run before it is cancelled. PostGIS 3.3 allocates memory in
+	// its signal handler during the statement that loads it. So a cancellation at that moment can crash the whole server.
+	cancelDelay = 500 * time.Millisecond
 	// cancelGrace is how long a cancelled statement may take to end before its connection is closed.
 	cancelGrace = 2 * time.Second
 )
@@ -116,7 +119,7 @@ func restrict(config *pgxpool.Config, bounded bool) {
 	c.DefaultQueryExecMode = pgx.QueryExecModeExec
 	// If a client goes away, only its statement is cancelled, and the connection stays open.
 	c.BuildContextWatcherHandler = func(conn *pgconn.PgConn) ctxwatch.Handler {
-		return &pgconn.CancelRequestContextWatcherHandler{Conn: conn, DeadlineDelay: cancelGrace}
+		return &pgconn.CancelRequestContextWatcherHandler{Conn: conn, CancelRequestDelay: cancelDelay, DeadlineDelay: cancelDelay + cancelGrace}
 	}
 }
 
