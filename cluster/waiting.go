@@ -16,7 +16,7 @@ const (
 type obstacle struct {
 	reason string
 	since  time.Time
-	// logged is the reason that was logged last, and said the time of that.
+	// logged is the reason that was logged last, and loggedAt the time of that.
 	logged   string
 	loggedAt time.Time
 }

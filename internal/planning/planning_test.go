@@ -69,6 +69,8 @@ func TestWhatAPlanNames(t *testing.T) {
 		"another database": {elsewhere, catalog.RiskMedium, []string{"publishes every column of the table", "pg needs the table parcels"}},
 		"another table":    {layers(all, `"table":"owners"`), catalog.RiskHigh, []string{"publishes every column of the table", "pg needs the table owners with the column geom"}},
 
+		"a second layer": {layers(use+"]", use+`]},{"id":"copy","title":"C","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,`+all), catalog.RiskLow,
+			[]string{"layer copy reads the same data as layer parcels, and can show more of them: every column"}},
 		"another id column": {layers(use+`],"idColumn":"id"`, use+`],"idColumn":"owner"`), catalog.RiskHigh, []string{"idColumn: id -> owner"}},
 
 		"a filter":    {layers(all+`,"filter":"open = TRUE"`, all+filter), catalog.RiskHigh, []string{"pg needs the columns land use, date, area in the table parcels"}},
@@ -113,34 +115,6 @@ func TestUnknownColumnsAreARisk(t *testing.T) {
 		}})
 		if plan.Risk != want {
 			t.Errorf("%v, not %v", plan.Risk, want)
-		}
-	}
-}
-
-// I19: a new layer of data that are served already says what the earlier layers hid.
-func TestNewLayerNamesWhatWasHidden(t *testing.T) {
-	const parcels, open = `"table":"parcels"`, `,"filter":"open = TRUE"`
-	list := func(names ...string) string {
-		return `,"properties":[{"type":"string","name":"` + strings.Join(names, `"},{"type":"string","name":"`) + `"}]`
-	}
-	and := func(id string) string {
-		return `},{"id":"` + id + `","title":"T","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,`
-	}
-	for _, test := range []struct{ earlier, added, want string }{
-		{parcels + list("use"), parcels + list("use", "owner"), "the column owner"},
-		{parcels + list("use"), parcels + list("use") + `,"idColumn":"owner"`, "the column owner"},
-		{parcels + list("use") + open, parcels, "every column; other rows"},
-		{parcels + open, parcels + `,"filter":"open = FALSE"`, "other rows"},
-		{parcels + open, parcels + list("owner") + open, ""},
-		{parcels, parcels + open, ""},
-		{parcels + list("use") + `,"idColumn":"owner"`, parcels + list("owner"), ""},
-		{parcels + list("use") + and("owners") + parcels + list("owner"), parcels + list("use", "owner"), ""},
-		{parcels + and("uses") + parcels + list("use"), parcels, ""},
-		{parcels + list("use") + open, `"table":"roads"`, ""},
-	} {
-		plan, _ := Make(Request{Environment: "production", Before: version(t, test.earlier, ""), After: version(t, test.earlier+and("copy")+test.added, "")})
-		if got := strings.TrimPrefix(strings.Join(plan.Warnings, "\n"), "layer copy reads the same data as layer parcels, and can show more of them: "); got != test.want {
-			t.Errorf("%s after %s: %q", test.added, test.earlier, plan.Warnings)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func (m *Model) published() map[string]*published {
 	return all
 }
 
-// lacks says in words what a layer of the same data can show beyond p.
+// lacks names the columns and rows that a layer of the same data can show, and that p does not have.
 func (p *published) lacks(layer *Layer) (shows []string) {
 	names := slices.DeleteFunc(layer.columnNames(), func(name string) bool { return p.columns[name] })
 	switch {

@@ -23,7 +23,8 @@ func TestInclude(t *testing.T) {
 		"replaced with its source": {texts{"OWN/layers/x.yaml": layer("a", "a", "3"), "COMMON/layers/a.yaml": layer("a", "a", "gone")}, "[maps/own:1 maps/a:3 maps/b:2]"},
 		"private in one file":      {texts{"COMMON/layers/z.yaml": "services: [{id: MAPS, access: private}]"}, "[maps/own:1! maps/a:1! maps/b:2!]"},
 		"private in metadata.json": {texts{"OWN/metadata.json": `{"include":["layers/*.yaml"],"services":[{"id":"maps","access":"private"}]}`}, "[] [maps/own:1! maps/a:1! maps/b:2!]"},
-		"private and misspelt":     {texts{"COMMON/layers/z.yaml": "services: [{id: mpas, access: private}]"}, "service mpas has no layers, so its access hides nothing"},
+		"private and misspelt":     {texts{"COMMON/layers/z.yaml": "services: [{id: mpas, access: private}]"}, "z.yaml:1:12: service mpas has no layers, so its access hides nothing"},
+		"public and empty":         {texts{"COMMON/layers/z.yaml": "services: [{id: later}]"}, "[] [maps/own:1 maps/a:1 maps/b:2]"},
 		"hidden in one file":       {texts{"OWN/layers/a.yaml": "services: [{id: maps, enabled: false}]"}, "served] []"},
 		"own layer twice":          {texts{"OWN/layers/x.yaml": layer("own", "x", "3")}, `the layer id "own" is already used`},
 		"common layer twice":       {texts{"COMMON/layers/x.yaml": layer("a", "x", "3")}, `the layer id "a" is already used`},
@@ -67,4 +68,16 @@ func layersWithFiles(model *catalog.Model) (list []string) {
 		}
 	}
 	return list
+}
+
+// Earlier dialects ignore include, so they still need the services and their layers in metadata.json.
+func TestIncludeExcusesNothingInEarlierDialects(t *testing.T) {
+	for _, text := range []string{`{"include":["*.yaml"]}`, `{"include":["*.yaml"],"services":[{"id":"maps","title":"Maps"}]}`} {
+		for dialect, valid := range map[catalog.Dialect]bool{catalog.WithData: false, catalog.WithAccess: true} {
+			parsed := catalog.ParseWith(dialect, "production", []catalog.File{{Path: catalog.MetadataPath("production"), Content: []byte(text)}}, nil)
+			if (parsed.Model != nil) != valid {
+				t.Errorf("%s in dialect %d: %v", text, dialect, parsed.Problems)
+			}
+		}
+	}
 }
