@@ -135,7 +135,7 @@ mutants: ## remove the checks in the lines changed SINCE=origin/main, or those o
 	@go run ./test/mutants $(if $(SINCE)$(PACKAGES),$(if $(SINCE),-since $(SINCE)),-since origin/main) $(if $(CHECKS),-run '$(CHECKS)') $(if $(TESTS),-tests '$(TESTS)') $(if $(SAMPLE),-sample $(SAMPLE) -seed $(FROM)) $(PACKAGES)
 
 .PHONY: test-docker
-test-docker: ## a cluster of containers, deployed to, killed and cut off; needs Docker, docker-compose and jq
+test-docker: ## a cluster of containers, deployed to, killed and cut off; needs Docker, docker-compose, curl and jq
 	deploy/docker/test.sh
 
 .PHONY: test-systemd

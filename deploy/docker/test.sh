@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Starts a cluster of three containers with the real docker-compose.gitops.yml and the last stage of the image, and a
 # Git server in a fourth container. Then it deploys, approves, kills and disconnects containers, and removes everything.
-# It needs Docker, docker-compose (1.29 or 2), Go, git and jq, but no registry: the images are built from scratch.
+# It needs Docker, docker-compose (1.29 or 2), Go, git, curl and jq, but no registry: the images are built from scratch.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -38,13 +38,19 @@ honua() {
     --address "$via.cluster:7700" --ca /run/operator/ca.pem --cert /run/operator/operator.pem --key /run/operator/operator.key
 }
 collections() { docker exec "$(container "$1")" /usr/local/bin/honua health ready -o json; }
-serves() { # serves NODE COMMIT: the node serves the content of the commit
+data=environments/common/data/cities.geojson
+serves() { # serves NODE COMMIT: the node serves the content of the commit, with its data
+  local address name
+  address=$(docker inspect -f "{{(index .NetworkSettings.Networks \"${project}_cluster\").IPAddress}}" "$(container "$1")")
+  name=$(git -C "$work/config" show "$2:$data" | jq -r '.features[0].properties.name')
   honua "$1" environment show production --stale -o json >"$work/env.json" &&
     [[ $(jq -r .deployedCommit "$work/env.json") == "$2" ]] &&
-    collections "$1" | jq -e '.environments[0] | .servedIndex > 0 and .servedIndex == .activeIndex' >/dev/null
+    collections "$1" | jq -e '.environments[0] | .servedIndex > 0 and .servedIndex == .activeIndex' >/dev/null &&
+    curl -fsS --noproxy '*' "http://$address:5000/ogc/collections/cities/items/1" | jq -e --arg name "$name" '.properties.name == $name'
 }
 leader() { honua "$1" cluster status -o json | jq -er .leaderId; }
-commit() { # commit TITLE: commits a changed title, and prints the commit
+commit() { # commit TITLE: commits a changed title and changed data, and prints the commit
+  sed -i "/\"id\": 1,/s/\"name\": \"[^\"]*\"/\"name\": \"$1\"/" "$work/config/$data"
   sed -i "s/\"title\": \"[^\"]*\"/\"title\": \"$1\"/" "$work/config/environments/production/metadata.json"
   git -C "$work/config" commit -qam "$1"
   git -C "$work/config" push -q origin HEAD:main

@@ -100,10 +100,13 @@ probe() {
 restarted() { # restarted HOST BEFORE: systemd has restarted the unit more often than BEFORE, and it is active
   (($(of "$1" NRestarts) > $2)) && is "$1" ActiveState active
 }
-serves() { # serves HOST COMMIT: the node serves the content of the commit
-  local address="10.0.0.${1#node}:7700"
+data=environments/common/data/cities.geojson
+serves() { # serves HOST COMMIT: the node serves the content of the commit, with its data
+  local address="10.0.0.${1#node}:7700" name
+  name=$(as git git "git -C ~/your-org/honua-config.git show $2:$data" | jq -r '.features[0].properties.name')
   operator "honua environment show production --stale -o json --address $address" | jq -e --arg c "$2" '.deployedCommit == $c' &&
-    root "$1" 'curl -fsS http://127.0.0.1:5000/health/ready' | jq -e '.environments[0] | .servedIndex > 0 and .servedIndex == .activeIndex'
+    root "$1" 'curl -fsS http://127.0.0.1:5000/health/ready' | jq -e '.environments[0] | .servedIndex > 0 and .servedIndex == .activeIndex' &&
+    root "$1" 'curl -fsS http://127.0.0.1:5000/ogc/collections/cities/items/1' | jq -e --arg name "$name" '.properties.name == $name'
 }
 approved() { # approved COMMIT [HOST…]: approves what waits, and succeeds when these nodes, or all, serve the commit
   local commit=$1 id node
@@ -117,9 +120,10 @@ approved() { # approved COMMIT [HOST…]: approves what waits, and succeeds when
 leader() { operator 'honua cluster status -o json' | jq -er .leaderId; }
 well() { operator 'honua cluster status -o json' | jq -e '.hasQuorum and (.servers | length == 3 and all(.healthy and .voter))'; }
 follower() { local lead node; lead=$(leader); for node in "${nodes[@]}"; do [[ $node == "$lead" ]] || { echo "$node"; return; }; done; }
-commit() { # commit TITLE: commits a changed title, and prints the commit
+commit() { # commit TITLE: commits a changed title and changed data, and prints the commit
   as git git "rm -rf /tmp/config && git clone -q /home/git/your-org/honua-config.git /tmp/config && cd /tmp/config &&
     sed -i 's/\"title\": \"[^\"]*\"/\"title\": \"$1\"/' environments/production/metadata.json &&
+    sed -i '/\"id\": 1,/s/\"name\": \"[^\"]*\"/\"name\": \"$1\"/' $data &&
     git -c user.name=Ada -c user.email=ada@example.com commit -qam '$1' && git push -q origin HEAD:main && git rev-parse HEAD"
 }
 
