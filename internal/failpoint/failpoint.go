@@ -8,6 +8,10 @@ type Window string
 
 // The windows, in the order of a deployment's steps.
 const (
+	// DuringTransfer is reached while only a part of a data file is written. AfterTransfer is reached when the file has its
+	// name, and before that name is synced.
+	DuringTransfer Window = "during-transfer"
+	AfterTransfer  Window = "after-transfer"
 	// BeforePropose is reached before a leader gives an entry to raft. AfterPropose is reached after the entry was
 	// applied, and before the caller gets an answer.
 	BeforePropose Window = "before-propose"
@@ -35,7 +39,7 @@ const (
 // Windows returns all windows.
 func Windows() []Window {
 	return []Window{
-		BeforePropose, AfterPropose, BeforeStageSync, AfterStageSync, BeforeIntent, AfterIntent, BeforeSwap, AfterSwap,
-		BeforeReport, AfterReport, BeforeSnapshotRename, AfterSnapshotRename, BeforeVote, AfterVote,
+		DuringTransfer, AfterTransfer, BeforePropose, AfterPropose, BeforeStageSync, AfterStageSync, BeforeIntent, AfterIntent,
+		BeforeSwap, AfterSwap, BeforeReport, AfterReport, BeforeSnapshotRename, AfterSnapshotRename, BeforeVote, AfterVote,
 	}
 }

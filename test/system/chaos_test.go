@@ -40,6 +40,10 @@ func TestChaosPartitionsPausesAndPower(t *testing.T) {
 		"--least", fmt.Sprintf("partition=%d,pause=%d,power=%d", *partitions, *partitions, *powerLosses))
 }
 
+func TestChaosPowerAndKillsDuringTransfers(t *testing.T) {
+	chaos(t, "--minutes", "1", "--faults", "transfer", "--least", "transfer=10")
+}
+
 func TestChaosEverything(t *testing.T) { chaos(t, "--minutes", "0.6") }
 
 // chaos runs the chaos program on real clusters, and expects that every promise held.

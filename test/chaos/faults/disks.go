@@ -31,7 +31,7 @@ type Disks map[string]*faults.Disk
 // NeedDisks reports whether some of the faults are done to file systems.
 func NeedDisks(kinds []plan.Kind) bool {
 	for _, kind := range kinds {
-		if kind == plan.Disk || kind == plan.Power {
+		if kind == plan.Disk || kind == plan.Power || kind == plan.Transfer {
 			return true
 		}
 	}
@@ -90,14 +90,20 @@ func (d *Doer) cut(ctx context.Context, a *history.Applied) error {
 	all.Wait()
 	lasting(ctx, a)
 	for _, i := range victims {
-		n := d.Cluster.Nodes[i]
-		err := harness.Await(context.WithoutCancel(ctx), restoreWithin, d.Disks[n.ID].Restore)
-		if err != nil {
-			return fmt.Errorf("the disk of %s: %w", n.ID, err)
+		if err := d.powerOn(ctx, d.Cluster.Nodes[i]); err != nil {
+			return err
 		}
-		n.Start()
 	}
 	return errors.Join(errs...)
+}
+
+// powerOn starts a node with what a loss of power has left on its disk.
+func (d *Doer) powerOn(ctx context.Context, n *harness.Node) error {
+	if err := harness.Await(context.WithoutCancel(ctx), restoreWithin, d.Disks[n.ID].Restore); err != nil {
+		return fmt.Errorf("the disk of %s: %w", n.ID, err)
+	}
+	n.Start()
+	return nil
 }
 
 // wear makes a node's disk slow, full, or fail. If the node ends because of that, it is started again.

@@ -111,6 +111,8 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 		return d.disturb(ctx, a)
 	case plan.Window:
 		return d.window(ctx, a)
+	case plan.Transfer:
+		return d.interruptTransfer(ctx, a)
 	case plan.Power:
 		return d.cut(ctx, a)
 	case plan.Disk:

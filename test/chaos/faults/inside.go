@@ -43,6 +43,43 @@ func (d *Doer) window(ctx context.Context, a *history.Applied) error {
 	if strings.HasSuffix(a.Variant, "-vote") {
 		defer d.unseat(ctx, i, a)()
 	}
+	if awaitWindow(ctx, n, a.Variant, a) {
+		lasting(ctx, a)
+		n.Start()
+	}
+	return nil
+}
+
+// interruptTransfer makes a node end itself while it receives a data file. With the variant power, its disk then loses
+// what was not flushed.
+func (d *Doer) interruptTransfer(ctx context.Context, a *history.Applied) error {
+	i, err := d.choose(a)
+	if err != nil {
+		return err
+	}
+	defer d.release(i)
+	n, window := d.Cluster.Nodes[i], string(failpoint.DuringTransfer)
+	if a.Seed%3 == 0 {
+		window = string(failpoint.AfterTransfer)
+	}
+	if err := replace(failpointFile(n), window); err != nil {
+		return err
+	}
+	if !awaitWindow(ctx, n, window, a) {
+		return nil
+	}
+	if a.Variant != "power" {
+		lasting(ctx, a)
+		n.Start()
+		return nil
+	}
+	err = d.Disks[n.ID].CutPower()
+	lasting(ctx, a)
+	return errors.Join(err, d.powerOn(ctx, n))
+}
+
+// awaitWindow reports whether a node has ended. Unless it did so in the window, the fault does not count as done.
+func awaitWindow(ctx context.Context, n *harness.Node, window string, a *history.Applied) (ended bool) {
 	reached := harness.Await(ctx, windowWithin, func() error {
 		if n.Running() {
 			return errors.New("it is still running")
@@ -51,18 +88,16 @@ func (d *Doer) window(ctx context.Context, a *history.Applied) error {
 	}) == nil
 	if !reached && os.Remove(failpointFile(n)) == nil {
 		a.Done, a.Note = false, "not reached"
-		return nil
+		return false
 	}
 	if !reached { // it took the file, so it is ending now
 		n.Kill()
 	}
 	content, err := os.ReadFile(failpointFile(n) + ".reached")
-	if lines := strings.Fields(string(content)); err != nil || lines[len(lines)-1] != a.Variant {
+	if lines := strings.Fields(string(content)); err != nil || lines[len(lines)-1] != window {
 		a.Done, a.Note = false, fmt.Sprintf("it ended in another way: %v", err)
 	}
-	lasting(ctx, a)
-	n.Start()
-	return nil
+	return true
 }
 
 // unseat kills the leader, unless it is the node but, so that there is an election. back starts the killed node

@@ -41,11 +41,13 @@ const (
 	Webhook Kind = "webhook"
 	// Window kills a node exactly in a named window of the code.
 	Window Kind = "window"
+	// Transfer kills a node, or cuts its power, while it receives a data file or just afterwards.
+	Transfer Kind = "transfer"
 )
 
 // Kinds are all kinds, in the order in which they are shown.
 func Kinds() []Kind {
-	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window}
+	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer}
 }
 
 // ParseKinds reads a comma-separated list; "all" is all of them.
@@ -199,7 +201,7 @@ func lasts(kind Kind) (least, limit time.Duration) {
 	switch kind {
 	case Kill, Window:
 		return 50 * time.Millisecond, 1500 * time.Millisecond
-	case Power:
+	case Power, Transfer:
 		return 200 * time.Millisecond, 1500 * time.Millisecond
 	case Restart, Leader:
 		return 100 * time.Millisecond, 500 * time.Millisecond
@@ -215,6 +217,8 @@ func variants(kind Kind) []string {
 		return []string{"one", "one", "one", "one", "all"}
 	case Power:
 		return []string{"one", "one", "all"}
+	case Transfer:
+		return []string{"kill", "power"}
 	case Restart:
 		return []string{"one", "rolling"}
 	case Partition:

@@ -51,7 +51,7 @@ func (s *Sum) Add(e *check.Evidence, v *check.Verdict) {
 		s.Done[string(fault.Kind)] += max(1, len(fault.Hit))
 		s.Ways[string(fault.Kind)+" "+fault.Variant]++
 		switch fault.Kind {
-		case plan.Kill, plan.Leader, plan.Window, plan.Power:
+		case plan.Kill, plan.Leader, plan.Window, plan.Power, plan.Transfer:
 			if fault.Term > 0 {
 				killed[fault.Term] = true
 			}
