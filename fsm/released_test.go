@@ -1,49 +1,111 @@
 package fsm_test
 
 import (
+	"bytes"
 	"compress/bzip2"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
-	"io"
+	"flag"
+	"fmt"
 	"os"
+	"os/exec"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// Up to format 3, every command has the result that the third release gave it, or nodes of the two builds would part
-// (I11). The file has the entries that this package's tests applied in that release. They form a tree: Parent is the
-// line whose state an entry was applied to, or 0 for the empty state.
-func TestI11ResultsOfTheThirdRelease(t *testing.T) {
-	file, err := os.Open("testdata/log/v3.jsonl.bz2")
+var record = flag.Bool("record", false, "write the results of the newest format again")
+
+// recorded is an entry, and what a build made of it. The entries of a file form a tree: Parent is the line whose state
+// the entry was applied to, or 0 for the empty state.
+type recorded struct {
+	fsm.Entry
+	Parent int
+	outcome
+}
+
+type outcome struct {
+	Hash, Refusal string
+	// Result is not in the file of the third release.
+	Result string `json:",omitempty"`
+}
+
+// replayRecorded applies the entries of a file, and gives each to compare, with its outcome in this build.
+func replayRecorded(t *testing.T, path string, compare func(line int, want recorded, got outcome)) {
+	t.Helper()
+	file, err := os.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	lines, states := json.NewDecoder(bzip2.NewReader(file)), []*fsm.State{fsm.New()}
-	for {
-		var want struct {
-			fsm.Entry
-			Parent        int
-			Hash, Refusal string
-		}
-		if err := lines.Decode(&want); errors.Is(err, io.EOF) && len(states) > 1000 {
-			return
-		} else if err != nil {
+	states := []*fsm.State{fsm.New()}
+	for lines := json.NewDecoder(bzip2.NewReader(file)); lines.More(); {
+		var want recorded
+		if err := lines.Decode(&want); err != nil {
 			t.Fatal(err)
 		}
 		state, result, err := fsm.Apply(states[want.Parent], want.Entry)
 		if err != nil {
 			t.Fatalf("line %d: %v", len(states), err)
 		}
-		refusal := ""
+		hash := state.Hash()
+		got := outcome{Hash: hex.EncodeToString(hash[:4]), Result: describeResult(result)}
 		if result.Refusal != nil {
-			refusal = result.Refusal.Reason + ": " + result.Refusal.Message
+			got.Refusal = result.Refusal.Reason + ": " + result.Refusal.Message
 		}
-		if hash := state.Hash(); hex.EncodeToString(hash[:4]) != want.Hash || refusal != want.Refusal {
-			t.Fatalf("line %d, %q: state %x and refusal %q, want %s and %q", len(states), want.Data, hash[:4], refusal, want.Hash, want.Refusal)
-		}
+		compare(len(states), want, got)
 		states = append(states, state)
+	}
+	if len(states) < 1000 {
+		t.Fatalf("%s has only %d entries", path, len(states)-1)
+	}
+}
+
+func describeResult(r fsm.Result) string {
+	if r.Refusal != nil {
+		return fmt.Sprintln(r.Index, r.Replayed, r.Refusal.Class)
+	}
+	return fmt.Sprintln(r.Index, r.Replayed, r.Environment, r.DeploymentID, r.Sequence, r.Value, r.Message)
+}
+
+// Up to format 3, every command has the result that the third release gave it, or nodes of the two builds would part
+// (I11). The file has the entries that this package's tests applied in that release.
+func TestI11ResultsOfTheThirdRelease(t *testing.T) {
+	t.Parallel()
+	replayRecorded(t, "testdata/log/v3.jsonl.bz2", func(line int, want recorded, got outcome) {
+		if got.Result = ""; got != want.outcome {
+			t.Fatalf("line %d, %q: %q, want %q", line, want.Data, got, want.outcome)
+		}
+	})
+}
+
+// The same holds for format 4, with entries from this package's tests and from the simulator. -record writes the
+// results again, with the program bzip2. That is right only as long as no release has the format.
+func TestI11ResultsOfTheFourthFormat(t *testing.T) {
+	t.Parallel()
+	const path = "testdata/log/v4.jsonl.bz2"
+	var again bytes.Buffer
+	replayRecorded(t, path, func(line int, want recorded, got outcome) {
+		if *record {
+			want.outcome = got
+			if err := json.NewEncoder(&again).Encode(want); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got != want.outcome {
+			t.Fatalf("line %d, %q: %q, want %q", line, want.Data, got, want.outcome)
+		}
+	})
+	if !*record {
+		return
+	}
+	compress := exec.CommandContext(t.Context(), "bzip2")
+	compress.Stdin = &again
+	compressed, err := compress.Output()
+	if err == nil {
+		err = os.WriteFile(path, compressed, 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 }
