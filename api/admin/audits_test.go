@@ -2,13 +2,17 @@ package admin
 
 import (
 	"errors"
+	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 func readAudit(t *testing.T, a *api, request *pb.ListAuditRecordsRequest) []uint64 {
@@ -93,5 +97,39 @@ func fillAudit(n *oneNode) {
 	for n.Store().State().FirstAudit() < 10 {
 		n.Apply(fsm.Header{RequestID: newRequestID(epoch), IssuedAt: epoch.UnixMilli()},
 			&pb.Payload{Command: &pb.Payload_RecordDenials{RecordDenials: &pb.RecordDenials{NodeId: "n1", Denials: denials}}})
+	}
+}
+
+func (a *api) lastAudited() *fsm.AuditRecord {
+	return slices.Collect(a.state().AuditBack(math.MaxUint64))[0]
+}
+
+func TestVerificationNamesTheAlteredRecord(t *testing.T) {
+	a := serve(t)
+	a.node.Deploy("roads")
+	last := a.lastAudited()
+	prototest.Has(t, must(a.audits.ListAuditRecords(t.Context(), &pb.ListAuditRecordsRequest{Environment: "development", PageSize: 1}))(t), `records { hash: "%x" }`, last.Hash)
+	last.Actor = "eve"
+	prototest.Has(t, must(a.audits.VerifyAuditChain(t.Context(), &pb.VerifyAuditChainRequest{}))(t), `broken_at: %d anchor_hash: %q`, last.Sequence, hash([32]byte{}))
+}
+
+func TestAuditOfAnEnvironmentEndsWithThePage(t *testing.T) {
+	records := []*fsm.AuditRecord{{Sequence: 1, Environment: "a"}, {Sequence: 2, Environment: "b"}, {Sequence: 3, Environment: "b"}}
+	for first := range auditOf(slices.Values(records), "b") {
+		if first.Sequence == 2 {
+			return
+		}
+	}
+	t.Error("the record is missing")
+}
+
+func TestAuditWithoutATokenBeginsAtWhatIsKept(t *testing.T) {
+	state := cutState(t)
+	records := must(auditFrom(state, 0, true))(t)
+	if first := slices.Collect(records)[0]; first.Sequence != state.FirstAudit() {
+		t.Errorf("it begins with %d", first.Sequence)
+	}
+	if _, err := auditFrom(state, 1, true); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("the records 2 to %d are not kept", state.FirstAudit()-1)) {
+		t.Error(err)
 	}
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"testing"
@@ -31,6 +32,7 @@ func (n *noted) Propose(_ context.Context, requestID string, _ int64, caller *pb
 func TestCommandsAreWhole(t *testing.T) {
 	proposed := &noted{}
 	a := serve(t, func(c *Config) { c.Proposer = proposed })
+	a.node.Raise(fsm.ThirdFormat)
 	id := a.node.Create("production", "roads")
 	const other = filled.Other
 	ofDeployment := filled.Names{"deployment_id": "Id"}
@@ -59,7 +61,8 @@ func TestCommandsAreWhole(t *testing.T) {
 			m.(*pb.CreateTokenRequest).Hash, m.(*pb.CreateTokenRequest).ExpiresAt = make([]byte, 32), timestamppb.New(epoch.AddDate(0, 0, 1))
 			m.(*pb.CreateTokenRequest).Grants = []*pb.Grant{{Role: pb.Role_ROLE_VIEWER}}
 		}, filled.Names{"expires_at_ms": other, "grants": other, "reads": other}},
-		pb.TokenService_RevokeToken_FullMethodName: {&pb.RevokeTokenRequest{}, nil, filled.Names{"token_id": "Id"}},
+		pb.DataService_RemoveDataFile_FullMethodName: {&pb.RemoveDataFileRequest{}, nil, filled.Names{"contents": other}},
+		pb.TokenService_RevokeToken_FullMethodName:   {&pb.RevokeTokenRequest{}, nil, filled.Names{"token_id": "Id"}},
 	} {
 		filled.Message(test.request)
 		fields, m := test.request.ProtoReflect().Descriptor().Fields(), test.request.ProtoReflect()
@@ -82,7 +85,7 @@ func TestCommandsAreWhole(t *testing.T) {
 		for _, difference := range filled.Differences(command, test.request, test.names) {
 			t.Errorf("%s: %s", method, difference)
 		}
-		if actor := fields.ByName("actor"); proposed.requestID != m.Get(fields.ByName("request_id")).String() || actor != nil && proposed.caller.GetIdentity() != m.Get(actor).String() {
+		if actor := cmp.Or(fields.ByName("actor"), fields.ByName("approver")); proposed.requestID != m.Get(fields.ByName("request_id")).String() || actor != nil && proposed.caller.GetIdentity() != m.Get(actor).String() {
 			t.Errorf("%s: request %q of %v", method, proposed.requestID, proposed.caller)
 		}
 	}
@@ -101,6 +104,7 @@ func TestMessagesAreWhole(t *testing.T) {
 	audited := record(&fsm.AuditRecord{}).(*fsm.AuditRecord)
 	activation := record(&fsm.Activation{}).(*fsm.Activation)
 	token := record(&fsm.Token{}).(*fsm.Token)
+	file, keys, progress := record(&fsm.DataFile{}).(*fsm.DataFile), record(&NodeKeys{}).(*NodeKeys), record(&fsm.Progress{}).(*fsm.Progress)
 	token.Reads = nil // they are further grants
 	const other = filled.Other
 	for name, test := range map[string]struct {
@@ -122,6 +126,9 @@ func TestMessagesAreWhole(t *testing.T) {
 		}},
 		"audit record": {auditMessage(audited), audited, filled.Names{"hash": other}},
 		"activation":   {activationMessage(activation), activation, filled.Names{"kind": other}},
+		"data file":    {dataFileMessage(state, file), file, filled.Names{"contents": "Refs", "nodes": other, "commit": other, "committed_at_ms": other, "environments": other}},
+		"node keys":    {nodeKeys([]NodeKeys{*keys})[0], keys, filled.Names{"error": "Problem"}},
+		"progress":     {progressMessage(*progress), progress, filled.Names{"done_bytes": "Done", "total_bytes": "Total"}},
 		"token":        {tokenMessage(token), token, filled.Names{"service": other}},
 	} {
 		for _, difference := range filled.Differences(test.message, test.record, test.names) {

@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // inspected has the answers of other nodes.
@@ -299,4 +301,59 @@ func TestUnknownNodesAreExplained(t *testing.T) {
 	if got := tell(t, err); got.code != codes.NotFound || strings.Contains(got.message, "nearest") {
 		t.Errorf("no name is near: %+v", got)
 	}
+}
+
+type twoMembers struct{ Membership }
+
+func (twoMembers) Members() []Member {
+	return []Member{{ID: "n1"}, {ID: "n2", Address: "g:2", Status: "failed", RaftAddress: "r:2", GRPCAddress: "a:2", HTTPAddress: "h:2", Voter: true, Version: "v2"}}
+}
+
+func TestMembersAreListedWhole(t *testing.T) {
+	a := serve(t, func(c *Config) { c.Membership = twoMembers{c.Membership} })
+	prototest.Equal(t, must(a.clusters.ListMembers(t.Context(), &pb.ListMembersRequest{}))(t), `members { id: "n1" }
+		members { id: "n2" address: "g:2" status: "failed" raft_address: "r:2" grpc_address: "a:2" http_address: "h:2" voter: true version: "v2" }`)
+}
+
+func TestStatusHasWhatTheNodeAndTheStateKnow(t *testing.T) {
+	a := serve(t, func(c *Config) { c.ConsoleURL = "https://gis.example.org/ui" })
+	a.node.Raise(fsm.ThirdFormat)
+	a.node.status.Term, a.node.status.WaitsFor = 7, "a leader"
+	a.node.status.Servers = append(a.node.status.Servers, RaftServer{ID: "n2", RaftAddress: "r:2"})
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "n2", Incarnation: "i2", Voter: true, Version: "v2"}}})
+	a.state().Node("n2").Format = 3
+	got := must(a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE}))(t)
+	prototest.Has(t, got, `term: 7 has_quorum: true format: 3 waits_for: "a leader" console_url: "https://gis.example.org/ui"
+		servers { id: "n1" raft_address: "127.0.0.1:7701" voter: true healthy: true }
+		servers { id: "n2" raft_address: "r:2" version: "v2" incarnation: "i2" format: 3 healthy: true }`)
+	if first, second := got.GetServers()[0].GetWarnings(), got.GetServers()[1].GetWarnings(); len(first) != 0 || len(second) != 1 || !strings.Contains(second[0], "has no vote") {
+		t.Errorf("the voter has the warnings %q, the new node %q", first, second)
+	}
+}
+
+func TestTransferToTheLeaderChangesNothing(t *testing.T) {
+	a := serve(t)
+	prototest.Equal(t, must(a.clusters.TransferLeadership(t.Context(), &pb.TransferLeadershipRequest{Id: "n1"}))(t), `leader_id: "n1" term: 1`)
+	a.node.status.LeaderID = ""
+	prototest.Equal(t, must(a.clusters.TransferLeadership(t.Context(), &pb.TransferLeadershipRequest{}))(t), `leader_id: "n2" term: 2`)
+}
+
+// election goes through these states, one for each call of Status.
+type election struct {
+	Membership
+	states []Status
+}
+
+func (e *election) Status() (s Status) {
+	s, e.states = e.states[0], e.states[1:]
+	return s
+}
+
+func TestTransferWaitsForALeaderOfALaterTerm(t *testing.T) {
+	s := &clusters{core: &core{Config: Config{Membership: &election{states: []Status{{Term: 1, LeaderID: "n1"}, {Term: 2}, {Term: 2, LeaderID: "n3"}}}}}}
+	synctest.Test(t, func(t *testing.T) {
+		if got := s.awaitLeader(t.Context(), 1); got.LeaderID != "n3" {
+			t.Errorf("%+v", got)
+		}
+	})
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -9,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // I19: the API shows all that a stored plan says.
@@ -64,4 +66,31 @@ func TestPlanMessageIsWhole(t *testing.T) {
 	if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" {
 		t.Error(diff)
 	}
+}
+
+func TestCommitsOfAPlan(t *testing.T) {
+	a := serve(t)
+	var all []*fsm.Deployment
+	for _, word := range []string{"a", "b", "c"} {
+		id := a.node.Create("production", word)
+		all = append(all, &fsm.Deployment{ID: id})
+	}
+	for i, d := range all {
+		all[i] = a.state().Deployment(d.ID)
+		all[i].PreviousCommit, all[i].Commit, all[i].Message = "base", fmt.Sprint("c", i), fmt.Sprintf("subject %d\n\nbody", i)
+	}
+	commits := func(plan catalog.Plan) *pb.PlanDeploymentResponse {
+		return &pb.PlanDeploymentResponse{Commits: commitMessages(a.state(), all[2], plan)}
+	}
+	prototest.Equal(t, commits(catalog.Plan{Commits: []catalog.PlannedCommit{{Commit: "c9", Author: "Grace", Message: "m"}}}), `commits { commit: "c9" author: "Grace" message: "m" }`)
+
+	// The plan of an earlier release has no commits: those of the deployments that it replaced are shown.
+	const c2, c1 = `commits { commit: "c2" author: "Ada" message: "subject 2" }`, `commits { commit: "c1" author: "Ada" message: "subject 1" }`
+	prototest.Equal(t, commits(catalog.Plan{}), c2+c1+`commits { commit: "c0" author: "Ada" message: "subject 0" }`)
+	all[0].PreviousCommit = "another"
+	prototest.Equal(t, commits(catalog.Plan{}), c2+c1)
+	all[1].SupersededBy = ""
+	prototest.Equal(t, commits(catalog.Plan{}), c2)
+	all[2].PreviousCommit = ""
+	prototest.Equal(t, commits(catalog.Plan{}), ``)
 }

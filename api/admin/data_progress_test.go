@@ -1,8 +1,11 @@
 package admin
 
 import (
+	"errors"
+	"slices"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -58,5 +61,41 @@ func TestWatchShowsProgressWithData(t *testing.T) {
 	}
 	if m := plain(); m.GetEvent() == nil {
 		t.Errorf("who did not ask gets %v", m)
+	}
+}
+
+func TestProgressIsShownUntilANodeHasStaged(t *testing.T) {
+	op := &fsm.Operation{
+		DeploymentID: "undone", TargetID: "target", Phase: fsm.Staging, Progress: []fsm.Progress{{NodeID: "n1", Done: 1}, {NodeID: "n2", Done: 2}},
+		Participants: []fsm.Participant{{NodeID: "n1", Staged: fsm.AnswerYes}, {NodeID: "n2"}},
+	}
+	for about, want := range map[[2]string]int64{{"undone", "n2"}: 2, {"target", "n2"}: 2, {"other", "n2"}: 0, {"target", "n1"}: 0} {
+		if got := stagingProgress(op, about[0], about[1]); got.GetDoneBytes() != want {
+			t.Errorf("%q: %v", about, got)
+		}
+	}
+	op.Phase = fsm.Verifying
+	if got := stagingProgress(op, "target", "n2"); got != nil {
+		t.Errorf("after the activation: %v", got)
+	}
+}
+
+func TestWatchOfOneDeploymentShowsOnlyItsProgress(t *testing.T) {
+	a := serve(t)
+	a.enableDataStore()
+	id := a.node.Create("development", "roads")
+	a.node.Lead(fsm.ReserveData("production", "digest", "commit", []bundle.Reference{dataReference("roads")})[0])
+	a.state().Reservation("production").Progress = []fsm.Progress{{NodeID: "n1"}}
+	a.node.Environment("development").Operation = &fsm.Operation{DeploymentID: id, TargetID: id, Progress: []fsm.Progress{{NodeID: "n1"}}}
+	staging := "development " + admintest.Commit("roads")
+	for watched, want := range map[string][]string{"": {staging, "production commit"}, id: {staging}, "another": nil} {
+		var got []string
+		w := &deploymentWatch{id: watched, progress: map[string]*pb.DataTransfer{}, send: func(m *pb.WatchDeploymentsResponse) error {
+			got = append(got, m.GetTransfer().GetEnvironment()+" "+m.GetTransfer().GetCommit())
+			return nil
+		}}
+		if err := errors.Join(w.sendProgress(a.state()), w.sendProgress(a.state())); err != nil || !slices.Equal(got, want) {
+			t.Errorf("a watch of %q: %q, %v", watched, got, err)
+		}
 	}
 }

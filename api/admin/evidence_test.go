@@ -4,10 +4,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // titled returns the configuration of development with the titles of its two layers.
@@ -65,5 +67,19 @@ func TestStoppingNamesWhatBringsTheSameChange(t *testing.T) {
 		if err != nil || !slices.Equal(answer.GetWarnings(), want) {
 			t.Errorf("with the title %s: %q, %v", roads, answer.GetWarnings(), err)
 		}
+	}
+}
+
+func TestGateShowsItsEvidence(t *testing.T) {
+	a := serve(t)
+	a.node.Gate("main", time.Hour)
+	id := a.node.Push("new")
+	d := a.state().Deployment(id)
+	d.State, d.AskedAgain = fsm.AwaitingApproval, "the plan changed"
+	d.Evidence = &fsm.Evidence{Tried: []string{"a"}, Untried: []string{"b"}, Rejected: []string{"c"}, Replaced: []fsm.Replacement{{Name: "d", By: "c1"}, {Name: "e", By: "c1"}, {Name: "f"}, {Name: "g", By: "c2"}}}
+	m := deploymentMessage(a.state(), d)
+	prototest.Has(t, m, `plan_id: %q asked_again: "the plan changed" gate { environment: "development" tried: "a" untried: "b" rejected: "c" replaced: ["d", "e", "f", "g"] replaced_by: ["c1", "c2"] }`, d.PlanID())
+	if words := m.GetGate().GetWaitingFor(); !strings.HasPrefix(words, "waits for development, which refused or rolled back this version of c: commit a correction") {
+		t.Error(words)
 	}
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 const layersFile = `{"services":[{"id":"gis","title":"GIS","layers":[
@@ -198,4 +200,43 @@ func TestCompareTwoEnvironments(t *testing.T) {
 	a.node.Advance(time.Second)
 	_, err := a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Id: a.node.Create("production", "other"), ConfigurationOf: "development"})
 	wantCode(t, err, codes.FailedPrecondition, "NO_CONTENT")
+}
+
+func TestFilesThatAreNotShownLineByLine(t *testing.T) {
+	large, binary := bytes.Repeat([]byte("a"), maxComparedBytes+1), []byte{0xff}
+	for _, pair := range [][2][]byte{{large, nil}, {nil, large}, {binary, nil}, {nil, binary}} {
+		prototest.Equal(t, fileDifference("a.txt", pair[0], pair[1], false), `path: "a.txt" truncated: true difference: "%d bytes before, %d bytes after"`, len(pair[0]), len(pair[1]))
+	}
+	prototest.Equal(t, fileDifference("a.txt", []byte("password=a\n"), []byte("password=b\n"), false), `path: "a.txt" difference: "Only a secret changed.\n"`)
+	long := fileDifference("a.txt", nil, bytes.Repeat([]byte("a line\n"), maxDifferenceBytes/4), false)
+	if text := long.GetDifference(); !long.GetTruncated() || len(text) > maxDifferenceBytes || !strings.HasSuffix(text, "+a line\n") {
+		t.Errorf("%d bytes, truncated: %t", len(text), long.GetTruncated())
+	}
+}
+
+func TestRemovedAndEmptyFilesDiffer(t *testing.T) {
+	var paths []string
+	for _, f := range fileDifferences(map[string][]byte{"gone": []byte("a"), "same": nil}, map[string][]byte{"empty": nil, "same": nil}, nil, nil) {
+		paths = append(paths, f.GetPath())
+	}
+	if !slices.Equal(paths, []string{"empty", "gone"}) {
+		t.Errorf("%q", paths)
+	}
+}
+
+func TestComparisonNamesBothVersions(t *testing.T) {
+	a := serve(t)
+	first := a.commit(t, admintest.Commit("aa"), files("Roads", "a.geojson"))
+	a.deploy(first)
+	changed := files("Streets", "a.geojson")
+	changed["environments/development/appsettings.json"] = `{"Cache": {"Password": "hunter2"}}`
+	second := a.commit(t, admintest.Commit("bb"), changed)
+	got := a.plan(t, &pb.PlanDeploymentRequest{Id: second, Against: first})
+	prototest.Has(t, got, `plan { environment: "development" from_commit: %q to_commit: %q risk: RISK_LEVEL_MEDIUM }
+		replaces { deployment_id: %q commit: %[1]q at { seconds: %[4]d } }
+		values { kind: "Layer" id: "roads" field: "title" before: "Roads" after: "Streets" } values { kind: "Setting" id: "Cache" }`,
+		admintest.Commit("aa"), admintest.Commit("bb"), first, epoch.Unix()+1)
+	if len(got.GetCommits()) != 0 || strings.Contains(got.String(), "hunter2") {
+		t.Errorf("%v", got)
+	}
 }

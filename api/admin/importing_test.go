@@ -2,11 +2,14 @@ package admin
 
 import (
 	"testing"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 func TestImport(t *testing.T) {
@@ -35,4 +38,12 @@ func TestImport(t *testing.T) {
 			t.Errorf("%v", err)
 		}
 	}
+}
+
+func TestImportedRecordsAreWhole(t *testing.T) {
+	prototest.Equal(t, importCommand(&pb.ImportEnvironmentRequest{Deployments: []*pb.Deployment{{Id: "d1"}, {
+		Id: "d2", Commit: "c2", Branch: "main", Author: "Ada", Message: "m", State: pb.DeploymentState_DEPLOYMENT_STATE_FAILED,
+		StartedAt: timestamppb.New(time.UnixMilli(1)), CompletedAt: timestamppb.New(time.UnixMilli(2)), InitiatedBy: "grace", ErrorMessage: "e",
+	}}}), `deployments { id: "d1" } deployments { id: "d2" commit: "c2" branch: "main" author: "Ada" message: "m" state: 5
+		started_ms: 1 completed_ms: 2 initiated_by: "grace" error: "e" }`)
 }

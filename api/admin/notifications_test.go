@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/filled"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // tester is a Notifier that keeps the requested tests.
@@ -107,4 +108,15 @@ func TestNotificationsOfUnknownTargets(t *testing.T) {
 	wantCode(t, test(), codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE")
 	a.node.Notify(&pb.NotificationValue{Name: "mail", Type: "webhook"})
 	wantCode(t, test(), codes.NotFound, "UNKNOWN_NOTIFICATION")
+}
+
+func TestNotificationShowsItsDelivery(t *testing.T) {
+	a := serve(t)
+	a.node.Notify(&pb.NotificationValue{Name: "chat", Type: "webhook", Environments: []string{"production"}, Events: []string{"failed"}})
+	prototest.Equal(t, notificationMessage(a.state(), &fsm.Delivery{
+		Target: "chat", LastDelivered: 1000, Problem: "503", ProblemSince: 2000, Delivered: 3, Refused: 4, Skipped: 5, Dropped: 6,
+		SetAside: []fsm.SetAside{{Problem: "400", Event: fsm.Event{ID: "e1", Kind: fsm.EventFailed, Environment: "production", DeploymentID: "d1", At: 7000}}},
+	}), `name: "chat" type: "webhook" environments: "production" events: "failed" last_delivered_at { seconds: 1 } problem: "503" problem_since { seconds: 2 }
+		delivered: 3 refused: 4 skipped: 5 dropped: 6
+		set_aside { id: "e1" event: "failed" environment: "production" deployment_id: "d1" at { seconds: 7 } problem: "400" }`)
 }

@@ -46,3 +46,20 @@ func TestWhatIsNoSecretStays(t *testing.T) {
 		}
 	}
 }
+
+func TestSecretsInUnusualPlaces(t *testing.T) {
+	for _, test := range [][2]string{
+		{"a.json", "{\"a\": 1 // password=hunter2\n}"}, {"a.json", "{\"a\": 1, // password=hunter2\n}"}, {"a.json", "[1, // password=hunter2\n]"},
+		{"a.yaml", "a: 1\n---\npassword: hunter2\n"}, {"a.yaml", "password: hunter2\n]"}, {"a.yaml", "secret:\n  inner: hunter2\n"},
+		{"a.yaml", "a:\n  password: hunter2\n  other: 1\nb: 2\n"}, {"a.yaml", "# password: hunter2\na: 1\n"}, {"a.yaml", "a: &x [hunter3]\nb: &y hunter2\nc: *x\ntoken: *y\n"},
+	} {
+		if shown := string(redactFile(test[0], []byte(test[1]))); strings.Contains(shown, "hunter2") || len(shown) <= len(redacted)+1 {
+			t.Errorf("%q is shown as %q", test[1], shown)
+		}
+	}
+	for value, want := range map[string]string{`{"inner": "hunter2"}`: `{"inner": "***"}`, "": ""} {
+		if got := publicValue("Password", value); got != want {
+			t.Errorf("%q is shown as %q", value, got)
+		}
+	}
+}

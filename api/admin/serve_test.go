@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -49,7 +50,7 @@ func serve(t *testing.T, alter ...func(*Config)) *api {
 	go func() { served <- server.Serve(listener) }()
 	conn, err := grpc.NewClient("passthrough:///admin",
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }),
-		grpc.WithTransportCredentials(insecure.NewCredentials()))
+		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithUnaryInterceptor(checkAppliedIndex(t, node)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,6 +69,32 @@ func serve(t *testing.T, alter ...func(*Config)) *api {
 		clusters: pb.NewClusterServiceClient(conn), audits: pb.NewAuditServiceClient(conn),
 	}
 }
+
+// checkAppliedIndex checks in every test that no answer names an older state than the one before its call (I9).
+func checkAppliedIndex(t *testing.T, node *oneNode) grpc.UnaryClientInterceptor {
+	return func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+		before := node.Store().State().Index()
+		err := invoke(ctx, method, request, reply, conn, options...)
+		if answer, ok := reply.(interface{ GetAppliedIndex() uint64 }); ok && err == nil && answer.GetAppliedIndex() < before {
+			t.Errorf("%s answers with index %d after index %d", method, answer.GetAppliedIndex(), before)
+		}
+		return err
+	}
+}
+
+// must returns an answer, and ends the test if there was an error.
+func must[T any](answer T, err error) func(*testing.T) T {
+	return func(t *testing.T) T {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return answer
+	}
+}
+
+// state returns the newest state. A test may change its records, to get to a situation without the commands that lead there.
+func (a *api) state() *fsm.State { return a.node.Store().State() }
 
 // told has the contents of an error that a client gets.
 type told struct {

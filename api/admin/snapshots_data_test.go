@@ -6,14 +6,18 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 func TestBackupsWithDataThatAreRefused(t *testing.T) {
@@ -114,4 +118,127 @@ func TestFilesOfAForeignBackupAreSpreadOnlyByForce(t *testing.T) {
 	}
 	wantCode(t, restore(false), codes.FailedPrecondition, "FOREIGN_BACKUP")
 	wantCode(t, restore(true), codes.ResourceExhausted, "OVERLOADED")
+}
+
+// ownBackups is a store that writes backups of its own files.
+type ownBackups struct{ ownDisk }
+
+func (ownBackups) WriteBackup(_ context.Context, w io.Writer, state *fsm.State) error {
+	return fsm.WriteBackup(w, state, func(w io.Writer, f *fsm.DataFile) error {
+		_, err := io.WriteString(w, strings.TrimSuffix(f.Path, ".geojson"))
+		return err
+	})
+}
+
+func serveWithData(t *testing.T, alter ...func(*Config)) *api {
+	t.Helper()
+	blobs := must(blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")}))(t)
+	a := serve(t, append(alter, func(c *Config) { c.Data = ownBackups{ownDisk{blobs: blobs}} })...)
+	a.enableDataStore()
+	return a
+}
+
+func (a *api) save(t *testing.T) (file []byte, err error) {
+	t.Helper()
+	stream := must(a.clusters.SaveSnapshot(t.Context(), &pb.SaveSnapshotRequest{}))(t)
+	for {
+		part, err := stream.Recv()
+		if errors.Is(err, io.EOF) {
+			return file, nil
+		} else if err != nil {
+			return nil, err
+		}
+		file = append(file, part.GetData()...)
+	}
+}
+
+// restore sends a backup in two messages.
+func (a *api) restore(t *testing.T, file []byte) (*pb.RestoreSnapshotResponse, error) {
+	t.Helper()
+	stream := must(a.clusters.RestoreSnapshot(t.Context()))(t)
+	header := &pb.RestoreSnapshotHeader{Digest: bundle.Digest(file), Size: uint64(len(file)), Reason: "a test", Actor: "grace", Force: true}
+	_ = stream.Send(&pb.RestoreSnapshotRequest{Header: header, Data: file[:9]}) // the answer says what is wrong
+	_ = stream.Send(&pb.RestoreSnapshotRequest{Data: file[9:]})
+	return stream.CloseAndRecv()
+}
+
+// afterReservation calls a function as soon as data files were reserved.
+type afterReservation struct {
+	Proposer
+	then func(reserved uint64, hashes []string)
+}
+
+func (p afterReservation) Propose(ctx context.Context, id string, issued int64, caller *pb.Caller, payload *pb.Payload) (fsm.Result, error) {
+	result, err := p.Proposer.Propose(ctx, id, issued, caller, payload)
+	var hashes []string
+	for _, f := range payload.GetReserveData().GetFiles() {
+		hashes = append(hashes, f.GetSha256())
+	}
+	if len(hashes) > 0 {
+		p.then(result.Index, hashes)
+	}
+	return result, err
+}
+
+// A backup is restored when a majority of the voters has its files, and only then (I20).
+func TestBackupWithDataIsRestored(t *testing.T) {
+	from := serveWithData(t)
+	from.deploy(from.commitData(t, "development", "first", "roads", "rivers"))
+	from.deploy(from.commitData(t, "development", "second", "roads"))
+	must(pb.NewDataServiceClient(from.conn).RemoveDataFile(t.Context(), &pb.RemoveDataFileRequest{Sha256: dataReference("rivers").SHA256, Reason: "private"}))(t)
+	file := must(from.save(t))(t)
+	for _, refusal := range []string{"", "NO_ROOM", "BACKUP_INCOMPLETE"} {
+		var a *api
+		a = serveWithData(t, func(c *Config) {
+			c.Proposer = afterReservation{c.Proposer, func(reserved uint64, hashes []string) {
+				if !slices.Equal(hashes, []string{dataReference("roads").SHA256}) {
+					t.Errorf("reserved: %q", hashes)
+				}
+				report := &pb.RecordData{NodeId: "n1", Incarnation: "i1", Index: reserved}
+				switch refusal {
+				case "":
+					report.Held = hashes
+				case "NO_ROOM":
+					report.NoRoom = hashes
+				default:
+					a.node.Call(fsm.ReserveData("", "another backup", "", []bundle.Reference{dataReference("lakes")})[0])
+				}
+				a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: report}})
+			}}
+		})
+		answer, err := a.restore(t, file)
+		if refusal != "" {
+			if got := tell(t, err); got.reason != refusal || got.message == "" || a.node.Environment("development").Active != nil {
+				t.Errorf("%+v, want %s", got, refusal)
+			}
+			continue
+		}
+		prototest.Has(t, must(answer, err)(t), `applied_index: %d epoch: %d environments: 1`, a.state().Index(), from.state().Meta().Epoch+1)
+		if missing := answer.GetMissingData(); len(missing) != 0 || a.lastAudited().Actor != "grace" {
+			t.Errorf("missing: %q, audited: %+v", missing, a.lastAudited())
+		}
+		if f := a.state().DataFile(dataReference("roads").SHA256); f.Path != "roads.geojson" || f.Size != 5 || len(f.Copies) != 1 {
+			t.Errorf("%+v", f)
+		}
+	}
+}
+
+func TestBackupWithoutItsDataIsRefused(t *testing.T) {
+	a := serve(t)
+	a.enableDataStore()
+	a.deploy(a.commitData(t, "development", "first", "roads"))
+	if _, err := a.save(t); err == nil {
+		t.Error("a server without a store saved it")
+	}
+}
+
+func TestRestoreNamesTheLayersThatItPublishes(t *testing.T) {
+	from := serve(t)
+	from.deploy(from.commit(t, admintest.Commit("aa"), files("Roads", "a.geojson")))
+	file, a := must(from.save(t))(t), serve(t)
+	for _, want := range [][]string{{"development/cadastre", "development/roads"}, nil} { // the second time, they are served already
+		if got := must(a.restore(t, file))(t).GetPublicLayers(); !slices.Equal(slices.Sorted(slices.Values(got)), want) {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
 }

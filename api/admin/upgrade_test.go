@@ -20,7 +20,7 @@ func (u upgrader) FinishUpgrade(context.Context, *pb.Caller) (fsm.Result, error)
 func TestFinishUpgrade(t *testing.T) {
 	var refusal *fsm.Refusal
 	a := serve(t, func(c *Config) {
-		c.Upgrades = upgrader(func() (fsm.Result, error) { return fsm.Result{Index: 1, Refusal: refusal}, nil })
+		c.Upgrades = upgrader(func() (fsm.Result, error) { return fsm.Result{Index: 2, Refusal: refusal}, nil })
 	})
 	for _, refusal = range []*fsm.Refusal{nil, {Class: fsm.ClassExists, Reason: "format_in_force"}} {
 		answer, err := a.clusters.FinishUpgrade(t.Context(), &pb.FinishUpgradeRequest{})

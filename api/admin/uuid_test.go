@@ -41,3 +41,11 @@ func TestTextsThatAreNoRequestIDs(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyVersion7HasATime(t *testing.T) {
+	for _, id := range []string{"0192d4e0-0000-4000-8000-000000000000", "0192d4e0-0000-7000-c000-000000000000"} {
+		if at, ok := issuedAt(id); ok {
+			t.Errorf("%s was issued at %v", id, at)
+		}
+	}
+}

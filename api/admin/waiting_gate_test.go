@@ -170,3 +170,30 @@ func (g gated) health(good bool) {
 		}},
 	}}})
 }
+
+func TestWhyAGateWithEvidenceIsClosed(t *testing.T) {
+	for _, test := range []struct {
+		name        string
+		change      func(d *fsm.Deployment, development, production *fsm.Environment)
+		code, words string
+	}{
+		{"time is left", func(*fsm.Deployment, *fsm.Environment, *fsm.Environment) {}, "gate", "waits for development: healthy for 0 of 2 hours"},
+		{"replaced", func(d *fsm.Deployment, _, _ *fsm.Environment) {
+			d.Evidence.Replaced = []fsm.Replacement{{Name: "roads"}}
+		}, closed, "which replaced roads before the time was over"},
+		{"rejected", func(d *fsm.Deployment, _, _ *fsm.Environment) { d.Evidence.Rejected = []string{"roads"} }, closed, "which refused or rolled back this version of roads"},
+	} {
+		g := gated{admintest.New(t)}
+		g.Raise(fsm.FourthFormat)
+		g.Gate("main", 2*time.Hour)
+		id := g.Push("new")
+		g.serve()
+		state := g.Store().State()
+		d := state.Deployment(id)
+		d.Evidence = &fsm.Evidence{Since: state.Now()}
+		test.change(d, state.Environment("development"), state.Environment("production"))
+		if w := gateOf(state, d); w.code != test.code || !strings.Contains(w.words, test.words) || test.code == "gate" && w.until != state.Now()+2*time.Hour.Milliseconds() {
+			t.Errorf("%s: %+v", test.name, w)
+		}
+	}
+}

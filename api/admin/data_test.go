@@ -1,0 +1,75 @@
+package admin
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
+)
+
+func dataReference(name string) bundle.Reference {
+	return bundle.Reference{Path: name + ".geojson", SHA256: bundle.Digest([]byte(name)), Size: int64(len(name))}
+}
+
+// commitData records a commit with data files that n1 holds, and returns the deployment.
+func (a *api) commitData(t *testing.T, environment, word string, names ...string) string {
+	t.Helper()
+	a.node.Advance(time.Second)
+	listed := []bundle.File{{Path: "metadata.json", Content: []byte(word)}}
+	var references []bundle.Reference
+	var hashes []string
+	for _, name := range names {
+		r := dataReference(name)
+		listed, references, hashes = append(listed, r.File()), append(references, r), append(hashes, r.SHA256)
+	}
+	encoded := must(bundle.Encode(listed))(t)
+	digest := bundle.Digest(encoded)
+	index := a.node.Lead(fsm.ReserveData(environment, digest, admintest.Commit(word), references)[0]).Index
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{NodeId: "n1", Incarnation: "i1", Index: index, Held: hashes}}})
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
+		UploadId: digest[:8], Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+	}}})
+	return a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
+		Environment: environment, ExpectedSequence: a.node.Environment(environment).Sequence, IdStem: environment + epoch.Add(time.Duration(len(word))*time.Second).Format("-20060102-150405"),
+		Commit: admintest.Commit(word), Digest: digest, Branch: "main", CommittedAtMs: int64(len(word)), Voters: []string{"n1"},
+	}}}).DeploymentID
+}
+
+func TestDataFilesAreListedWithTheirFirstCommit(t *testing.T) {
+	a := serve(t)
+	a.enableDataStore()
+	a.commitData(t, "production", "first", "roads")
+	second := a.commitData(t, "development", "second", "roads", "rivers")
+	a.deploy(second)
+	a.deploy(a.commitData(t, "development", "the third", "roads"))
+	client := pb.NewDataServiceClient(a.conn)
+	list := func() (*pb.ListDataFilesResponse, map[string]*pb.DataFile) {
+		answer, byPath := must(client.ListDataFiles(t.Context(), &pb.ListDataFilesRequest{}))(t), map[string]*pb.DataFile{}
+		for _, f := range answer.GetFiles() {
+			byPath[f.GetPath()] = f
+		}
+		return answer, byPath
+	}
+	answer, listed := list()
+	prototest.Has(t, answer, `bytes: 11 max_bytes: %d`, 512<<20)
+	prototest.Has(t, listed["roads.geojson"], `nodes: "n1" contents: 3 commit: %q committed_at_ms: 5 environments: ["development", "production"]`, admintest.Commit("first"))
+	prototest.Has(t, listed["rivers.geojson"], `nodes: "n1" contents: 1 commit: %q committed_at_ms: 6 environments: "development"`, admintest.Commit("second"))
+
+	for name, unknown := range map[string]bool{"rivers": false, "never committed": true} {
+		removed := must(client.RemoveDataFile(t.Context(), &pb.RemoveDataFileRequest{Sha256: dataReference(name).SHA256, Reason: "private"}))(t)
+		if removed.GetUnknown() != unknown {
+			t.Errorf("%s: %v", name, removed)
+		}
+	}
+	answer, _ = list()
+	prototest.Has(t, answer, `bytes: 5`)
+	warnings := environmentMessage(a.state(), a.node.Environment("development")).GetDataWarnings()
+	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "the previous version, "+second+", is not kept") {
+		t.Errorf("%q", warnings)
+	}
+}
