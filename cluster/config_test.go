@@ -71,3 +71,11 @@ func TestRaftTimes(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestRaftGetsTheSettings(t *testing.T) {
+	n := quiet()
+	n.cfg.SnapshotThreshold, n.cfg.SnapshotInterval, n.cfg.TrailingLogs = 1, 2, 3
+	if c := n.raftConfig(); c.SnapshotThreshold != 1 || c.SnapshotInterval != 2 || c.TrailingLogs != 3 || !c.NoLegacyTelemetry || c.Logger == nil || recoveryConfig("a", n.log).Logger == nil {
+		t.Errorf("%+v", c)
+	}
+}

@@ -100,3 +100,12 @@ func TestLaterSnapshotHalts(t *testing.T) {
 		t.Fatal("it did not halt")
 	}
 }
+
+func TestLeaderFinishesAnUpgradeItself(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		if result, err := l.leader().node.FinishUpgrade(l.t.Context(), nil); err != nil || result.Refusal == nil || result.Refusal.Reason != "format_in_force" {
+			l.t.Errorf("%+v, %v", result, err)
+		}
+	})
+}

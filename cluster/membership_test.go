@@ -469,3 +469,23 @@ func TestVotersWithoutAnAddress(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyTheLeaderRemovesRecordsOfAbsentNodes(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader := l.leader().node
+		number := leader.leading.Load().number
+		if err := leader.register(l.t.Context(), number, &pb.JoinRequest{NodeId: "gone", Incarnation: "1"}); err != nil {
+			l.t.Fatal(err)
+		}
+		for _, step := range []struct {
+			term  uint64
+			nodes int
+		}{{number - 1, 4}, {number, 3}} {
+			err := leader.reconcileOnce(l.t.Context(), Term{Number: step.term, Node: leader}, learners{})
+			if got := len(slices.Collect(leader.Store().State().Nodes())); err != nil || got != step.nodes {
+				l.t.Errorf("in term %d: %d nodes, %v", step.term, got, err)
+			}
+		}
+	})
+}

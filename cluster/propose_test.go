@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 func TestEveryNodeProposes(t *testing.T) {
@@ -336,6 +337,36 @@ func TestRequestsThatAreRepeated(t *testing.T) {
 			if calls != test.calls || !errors.Is(err, test.err) {
 				t.Errorf("%s: %d calls, %v", name, calls, err)
 			}
+		}
+	})
+}
+
+func TestEntryNamesCallerProposerAndFormat(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		follower := l.followers()[0]
+		var stored raft.Log
+		if err := l.leader().node.disk.Log.GetLog(follower.mustPropose("first").Index, &stored); err != nil {
+			l.t.Fatal(err)
+		}
+		var got pb.Envelope
+		if err := proto.Unmarshal(stored.Data, &got); err != nil {
+			l.t.Fatal(err)
+		}
+		prototest.Has(l.t, &got, `format: %d request_id: "first" proposer: %q caller { identity: "tester" }`, fsm.FormatVersion, follower.cfg.NodeID)
+	})
+}
+
+func TestProposalEndsInTimeForItsAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for given, want := range map[time.Duration]time.Duration{time.Second: 900 * time.Millisecond, 10 * time.Second: 9800 * time.Millisecond, time.Hour: 30 * time.Second} {
+			ctx, cancel := context.WithTimeout(t.Context(), given)
+			bounded, release := bound(ctx)
+			if deadline, _ := bounded.Deadline(); time.Until(deadline) != want {
+				t.Errorf("of %s it takes %s", given, time.Until(deadline))
+			}
+			release()
+			cancel()
 		}
 	})
 }

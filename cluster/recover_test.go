@@ -1,13 +1,17 @@
 package cluster
 
 import (
+	"bytes"
 	"errors"
 	"log/slog"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
 )
@@ -98,4 +102,29 @@ func TestRecoveryOfOneNode(t *testing.T) {
 			l.t.Errorf("%v", err)
 		}
 	})
+}
+
+func TestPlanOfARecovery(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		term, index := l.leader().node.leading.Load().number, ms[0].mustPropose("first").Index
+		time.Sleep(time.Second)
+		l.halt(ms[:]...)
+		plan, err := PlanRecovery("a", ms[0].cfg.DataDirectory, l.logger())
+		if err != nil || plan.LastTerm < term || plan.LastIndex < index || !slices.Contains(plan.Before, Server{"b", "10.0.0.2:7701", true}) {
+			l.t.Errorf("%+v, %v", plan, err)
+		}
+	})
+}
+
+func TestRejoinSetsADamagedLogAside(t *testing.T) {
+	directory := t.TempDir()
+	_, err := identity.Open(directory, false)
+	if err = errors.Join(err, os.WriteFile(filepath.Join(directory, storage.LogFile), bytes.Repeat([]byte("damage"), 1<<14), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	aside, err := Rejoin(directory, slog.New(slog.DiscardHandler))
+	if _, missing := os.Stat(filepath.Join(aside, storage.LogFile)); err != nil || missing != nil {
+		t.Errorf("%v, %v", err, missing)
+	}
 }

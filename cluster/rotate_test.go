@@ -50,3 +50,39 @@ func TestRotationNeedsEveryNode(t *testing.T) {
 		}
 	})
 }
+
+func TestWholeRotation(t *testing.T) {
+	bubble(t, func(l *lab) {
+		old, fresh := make([]byte, 32), bytes.Repeat([]byte{1}, 32)
+		var ms [3]*machine
+		for i, id := range []string{"a", "b", "c"} {
+			ms[i] = l.machine(id, func(c *Config) { c.GossipKey = old }).start()
+		}
+		l.settle(ms[:]...)
+		for _, step := range []struct {
+			change  KeyChange
+			primary []byte
+			keys    int
+		}{
+			{KeyChange{Operation: InstallKey, Key: fresh}, old, 2},
+			{KeyChange{Operation: UseKey, Key: fresh}, fresh, 2},
+			{KeyChange{Operation: UseKey, Fingerprint: KeyFingerprint(old)}, old, 2},
+			{KeyChange{Operation: RemoveKey, Fingerprint: KeyFingerprint(fresh)}, old, 1},
+		} {
+			if step.change.Operation == RemoveKey { // an earlier try reached one node
+				if _, err := ms[1].node.changeKeyring(step.change); err != nil {
+					l.t.Fatal(err)
+				}
+			}
+			nodes, err := ms[0].node.ChangeGossipKey(l.t.Context(), step.change)
+			if err != nil || len(nodes) != 3 {
+				l.t.Fatalf("%s: %+v, %v", step.change.Operation, nodes, err)
+			}
+			for _, node := range nodes {
+				if node.Primary != KeyFingerprint(step.primary) || len(node.All) != step.keys {
+					l.t.Errorf("%s: %+v", step.change.Operation, node)
+				}
+			}
+		}
+	})
+}

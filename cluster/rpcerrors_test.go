@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"testing"
 
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/protoadapt"
 
 	"github.com/honua-io/honua-gitops/fsm"
 )
@@ -67,5 +69,19 @@ func TestErrorWithoutALeader(t *testing.T) {
 	}
 	if _, err := n.readIndex(t.Context()); err != ErrNoLeader {
 		t.Errorf("a read: %v", err)
+	}
+}
+
+func TestOnlyOurOwnRefusalsMeanThatNothingWasExecuted(t *testing.T) {
+	none := map[string]string{outcomeKey: outcomeNone}
+	for _, detail := range []protoadapt.MessageV1{
+		&errdetails.ErrorInfo{Reason: "NOT_LEADER", Domain: "proxy.example.org", Metadata: none},
+		&errdetails.ErrorInfo{Reason: "NOT_LEADER", Domain: errorDomain},
+		&errdetails.RetryInfo{},
+	} {
+		s, err := status.New(codes.Unavailable, "no").WithDetails(detail)
+		if got := peerError(s.Err(), true); err != nil || !errors.Is(got, ErrUnknownOutcome) {
+			t.Errorf("%v: %v, %v", detail, got, err)
+		}
 	}
 }

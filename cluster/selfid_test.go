@@ -6,6 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/test/filled"
 )
 
 // A node of another cluster is refused, but not one that does not know its cluster yet.
@@ -30,5 +31,16 @@ func TestOrderOfCopies(t *testing.T) {
 				t.Errorf("%+v before %+v: want %v", one, other, i < j)
 			}
 		}
+	}
+}
+
+func TestIdentitySurvivesTheWire(t *testing.T) {
+	var sent selfID
+	filled.Record(&sent)
+	if got := identityOf(sent.message()); got != sent {
+		t.Errorf("got %+v, want %+v", got, sent)
+	}
+	if got, want := sent.start("a:1"), (identity.Start{Incarnation: sent.Incarnation, Start: sent.Start, StartID: sent.StartID, GRPC: "a:1"}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

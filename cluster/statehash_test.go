@@ -1,7 +1,10 @@
 package cluster
 
 import (
+	"errors"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -19,4 +22,30 @@ func TestRecordsThatDiffer(t *testing.T) {
 			t.Errorf("with another %q it is on record: %t", name, name != "")
 		}
 	}
+}
+
+func TestRememberedStatesEndWithASnapshot(t *testing.T) {
+	a := initialised(t)
+	before := a.store.State()
+	if index, hash, ok := a.hashes.last(); !ok || index != before.Index() || hash != before.Hash() {
+		t.Errorf("index %d, hash %x, %t", index, hash, ok)
+	}
+	a.hashes.reset(fsm.New())
+	if _, ok := a.hashes.at(before.Index()); ok {
+		t.Error("a state from before is compared")
+	}
+}
+
+func TestEqualStatesGetNoVerdict(t *testing.T) {
+	bubble(t, func(l *lab) {
+		m := l.three()[0]
+		time.Sleep(time.Second)
+		index, own, _ := m.node.adapter.hashes.last()
+		if err := m.node.verdict(l.t.Context(), index, own); err != nil {
+			l.t.Error(err)
+		}
+		if err := m.node.verdict(l.t.Context(), index, [32]byte{1}); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "2 of 3 voters") {
+			l.t.Error(err)
+		}
+	})
 }

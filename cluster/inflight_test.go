@@ -1,0 +1,35 @@
+package cluster
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestCommitTimesAreCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newProposals()
+		for _, took := range []time.Duration{time.Second, 2 * time.Millisecond} {
+			if err := p.enter(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			p.leave(time.Now().Add(-took))
+		}
+		var s Stats
+		p.stats(&s)
+		if s.Commits != 2 || s.CommitTime != 1002*time.Millisecond || s.LastCommit != 2*time.Millisecond ||
+			s.CommitBuckets[time.Millisecond] != 0 || s.CommitBuckets[500*time.Millisecond] != 1 || s.CommitBuckets[5*time.Second] != 2 {
+			t.Errorf("%+v", s)
+		}
+		p.alarm()
+		if len(p.kick) != 1 {
+			t.Error("the alarm is lost while the watchdog is busy")
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if p.drain(ctx); ctx.Err() != nil {
+			t.Error("it waited although nothing is in flight")
+		}
+	})
+}

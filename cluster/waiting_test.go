@@ -1,0 +1,31 @@
+package cluster
+
+import (
+	"bytes"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestWhenAnObstacleIsLogged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log bytes.Buffer
+		n := quiet()
+		n.log = slog.New(slog.NewTextHandler(&log, nil))
+		for i, step := range []struct {
+			after  time.Duration
+			reason string
+			logged bool
+		}{
+			{0, "no leader", false}, {4 * time.Second, "no leader", false}, {time.Second, "no leader", true}, {59 * time.Second, "no leader", false},
+			{time.Second, "no leader", true}, {0, "a copy", true}, {0, "", false}, {time.Hour, "a copy", false},
+		} {
+			time.Sleep(step.after)
+			log.Reset()
+			if n.waitsFor("%s", step.reason); (log.Len() > 0) != step.logged || n.waiting() != step.reason {
+				t.Errorf("step %d: it waits for %q, and logs %q", i, n.waiting(), log.String())
+			}
+		}
+	})
+}
