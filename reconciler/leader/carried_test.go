@@ -11,6 +11,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/test/filled"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // The command that records a commit has everything that the candidate says about it.
@@ -149,4 +150,13 @@ func TestMostProblemsOfARecord(t *testing.T) {
 	if got := bounded(make([]string, maxProblems+1)); len(got) != maxProblems+1 || got[maxProblems] != "and 1 more" {
 		t.Errorf("one more became %q", got[maxProblems:])
 	}
+}
+
+func TestCommandNamesTheCommitOfEachContributor(t *testing.T) {
+	var m pb.CreateDeployment
+	contributors(&m, &gitsync.Reading{
+		Contributions:        []gitsync.Contribution{{Contributor: gitsync.Contributor{Name: "Ann", Email: "ann@example.org", Role: gitsync.Author}, Commit: "c1"}},
+		ContributionsUnknown: true,
+	}, true)
+	prototest.Equal(t, &m, `contributors { name: "Ann" email: "ann@example.org" role: "author" commit: "c1" } contributors_unknown: true`)
 }

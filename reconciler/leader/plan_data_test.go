@@ -175,3 +175,19 @@ func TestAnswersAreRecordedWhileANodeMakesProgress(t *testing.T) {
 	r.carryOut()
 	r.decides("ask c to stage", "wake 2000")
 }
+
+func TestReservationEndsWithItsCandidate(t *testing.T) {
+	for name, change := range map[string]func(*dataRig){
+		"retired":      func(r *dataRig) { r.env().Retired = true },
+		"a new leader": func(r *dataRig) { delete(r.in.Candidates, "prod") },
+		"active":       func(r *dataRig) { r.env().Active = &fsm.Active{Digest: r.in.Candidates["prod"].Digest} },
+	} {
+		r := newDataRig(t, fsm.FourthFormat)
+		r.poll("c1", "roads")
+		r.carryOut()
+		change(r)
+		if r.carryOut(); r.store.State().Reservation("prod") != nil {
+			t.Errorf("%s: the reservation stays", name)
+		}
+	}
+}

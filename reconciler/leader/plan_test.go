@@ -7,6 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // The decisions of each look, from a new commit to the completed deployment. In
@@ -429,5 +430,37 @@ func TestSettledDuringARollback(t *testing.T) {
 		if Settled(r.store.State(), r.env(), "another", r.candidate("another", text).Digest) != want {
 			t.Errorf("%s is settled: %t", text, !want)
 		}
+	}
+}
+
+func TestNoDeadlinePassesByAClockThatIsNotTrusted(t *testing.T) {
+	r := newRig(t)
+	r.create("c1", "one")
+	r.carryOut()
+	r.answer(false, true, "a", "b", "c")
+	r.carryOut()
+	r.carryOut()
+	r.apply(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: "r", UntilMs: start + 500}}})
+	r.decides("ask a to verify", "ask b to verify", "ask c to verify", "wake 500")
+	r.in.Now, r.in.ClockTrusted = start+3_600_000, false
+	r.decides("ask a to verify", "ask b to verify", "ask c to verify", "wake 1000")
+	r.in.ClockTrusted = true
+	r.decides("ask a to verify", "ask b to verify", "ask c to verify", "propose env/prod finish deadline", "propose freeze ExpirePause", "wake 2000")
+}
+
+func TestWhatExpiresIsNamed(t *testing.T) {
+	r := newRig(t, &pb.PolicyValue{RequiresApproval: true, MinimumApprovers: 1, ApprovalTimeoutMs: 1000})
+	r.create("c1", "one")
+	r.apply(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: "prod", Reason: "r", UntilMs: start + 500}}})
+	r.in.Now += 1000
+	proposals := r.plan().Proposals
+	prototest.Equal(t, proposals[0].Payload, `expire_pause { environment: "prod" }`)
+	prototest.Equal(t, proposals[1].Payload, `expire_approval { environment: "prod" expected_sequence: %d deployment_id: %q }`, r.env().Sequence, r.env().CurrentID)
+}
+
+func TestNoTimeIsNoReasonToWake(t *testing.T) {
+	d := Decisions{now: start, Wake: start + 5000}
+	if d.wakeAt(0); d.Wake != start+5000 {
+		t.Errorf("it wakes after %d ms", d.Wake-start)
 	}
 }

@@ -198,3 +198,54 @@ func TestDeploymentLiftsOnlyWhatItPublishes(t *testing.T) {
 		t.Errorf("%s is deployed with the restrictions %q", r.env().DeployedCommit(), got)
 	}
 }
+
+func TestReviewThatIsNotNeededAnyMoreProposesNothing(t *testing.T) {
+	r := newReviewRig(t, nil)
+	id := r.push("c1", "roads")
+	for _, kind := range []reviewKind{reviewPlan, reviewAncestry} {
+		for _, object := range []string{id, "gone"} {
+			if commands, err := r.watcher.Review(r.store.State(), Review{kind: kind, environment: "prod", object: object}, r.read); commands != nil || err != nil {
+				t.Errorf("%s of %s: %v, %v", kind, object, commands, err)
+			}
+		}
+	}
+}
+
+// If the head's files are refused, the history says whether a commit is behind it.
+func TestAncestryBehindAHeadThatCannotBeRead(t *testing.T) {
+	r := newReviewRig(t, nil)
+	for name, test := range map[string]struct {
+		head, own       error
+		since           []gitsync.Contributor
+		onBranch, fails bool
+	}{
+		"behind it":   {head: gitsync.ErrRejectedTree, onBranch: true},
+		"beside it":   {head: gitsync.ErrRejectedTree, since: []gitsync.Contributor{{Name: "Ann"}}},
+		"gone":        {head: gitsync.ErrRejectedTree, own: gitsync.ErrCommitNotFound},
+		"Git is down": {head: gitsync.ErrUnavailable, fails: true},
+		"it went":     {head: gitsync.ErrRejectedTree, own: gitsync.ErrUnavailable, fails: true},
+	} {
+		got, err := r.watcher.onBranch(r.store.State(), &fsm.Environment{Name: "prod", LatestCommit: "c2"}, &fsm.Deployment{Commit: "c1"}, func(request gitsync.Request) (*gitsync.Reading, error) {
+			if request.Commit == "c2" {
+				return nil, test.head
+			}
+			return &gitsync.Reading{Contributors: test.since}, test.own
+		})
+		if got != test.onBranch || (err != nil) != test.fails {
+			t.Errorf("%s: %t, %v", name, got, err)
+		}
+	}
+}
+
+func TestAncestryIsAskedOnlyAtARecordedHead(t *testing.T) {
+	for _, test := range []struct {
+		recorded, polled string
+		found            *Candidate
+		want             bool
+	}{{"c1", "c1", nil, true}, {"c1", "c1", &Candidate{Commit: "c1"}, true}, {"c1", "c1", &Candidate{Commit: "c2"}, false}, {"c1", "c2", nil, false}, {"", "", nil, false}} {
+		in := Inputs{heads: map[string]string{"main": test.polled}, Candidates: map[string]*Candidate{"prod": test.found}}
+		if got := in.headRecorded(&fsm.Environment{Name: "prod", Branch: "main", LatestCommit: test.recorded}); got != test.want {
+			t.Errorf("%+v: %t", test, got)
+		}
+	}
+}

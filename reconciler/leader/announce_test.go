@@ -1,0 +1,58 @@
+package leader
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/gitsync"
+)
+
+func loggingPoller(r *rig) (*poller, *bytes.Buffer) {
+	var log bytes.Buffer
+	p := &poller{tenure: &tenure{}, watcher: NewBranchWatcher(r.store.State().Settings(), "main")}
+	p.Store, p.Logger = r.store, slog.New(slog.NewTextHandler(&log, nil))
+	return p, &log
+}
+
+func TestNewLeaderAnnouncesChangesFromTheRecordedHead(t *testing.T) {
+	r := newRig(t)
+	r.follow(map[string]string{"next": "other", "prod": "main"})
+	r.store.State().Environment("next").LatestCommit, r.env().LatestCommit = "c0", "c1"
+	p, log := loggingPoller(r)
+	for _, head := range []string{"c2", "c2", "c3"} {
+		p.announceHead(t.Context(), head)
+	}
+	if lines := strings.Split(log.String(), "\n"); len(lines) != 3 || !strings.Contains(lines[0], sprintf(msgDetected, "c1", "c2")) || !strings.Contains(lines[1], sprintf(msgDetected, "c2", "c3")) {
+		t.Error(log)
+	}
+}
+
+func TestWhatIsLoggedAboutAFinding(t *testing.T) {
+	signed := func(status gitsync.SignatureStatus) *gitsync.Reading {
+		return &gitsync.Reading{Signature: gitsync.Signature{Status: status}}
+	}
+	for name, test := range map[string]struct {
+		found Finding
+		want  string
+	}{
+		"unchecked":        {Finding{Candidate: &Candidate{}, Reading: signed(gitsync.SignatureUnchecked)}, ""},
+		"signed":           {Finding{Candidate: &Candidate{}, Reading: signed(gitsync.SignatureGood)}, ""},
+		"let in unsigned":  {Finding{Candidate: &Candidate{}, Reading: signed(gitsync.SignatureMissing)}, `WARN msg="the commit's signature is not good`},
+		"refused unsigned": {Finding{Candidate: &Candidate{Problems: []string{"no"}}, Reading: signed(gitsync.SignatureMissing)}, `ERROR msg="` + msgChecksFailed},
+		"no JSON":          {Finding{Candidate: &Candidate{Problems: []string{msgInvalidJSON}}, Reading: signed(gitsync.SignatureGood)}, `ERROR msg="` + msgInvalidJSON},
+		"refused by Git":   {Finding{Candidate: &Candidate{}, Err: errors.ErrUnsupported}, `ERROR msg="` + msgChecksFailed},
+		"not read":         {Finding{Candidate: &Candidate{Code: "unavailable"}, Err: errors.ErrUnsupported}, `WARN msg="` + msgReadFailed},
+		"known":            {Finding{Candidate: &Candidate{}}, ""},
+	} {
+		p, log := loggingPoller(newRig(t))
+		p.announceFinding(t.Context(), test.found)
+		lines := slices.DeleteFunc(slices.Collect(strings.Lines(log.String())), func(line string) bool { return strings.Contains(line, "level=INFO") })
+		if got := strings.Join(lines, ""); len(lines) != min(len(test.want), 1) || !strings.Contains(got, test.want) {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package leader
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/gitsync"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/test/prototest"
+)
+
+func TestWhichBranchesAreWatchedAndHinted(t *testing.T) {
+	settings := &fsm.Settings{Environments: []fsm.EnvironmentSettings{
+		{Name: "a", Branch: "main"}, {Name: "b", Branch: "next"}, {Name: "c", Branch: "main", Policy: &fsm.Policy{After: &fsm.Gate{Environment: "a"}}},
+	}}
+	if got, follower := Branches(settings), NewBranchWatcher(settings, "main").environments["c"]; !slices.Equal(got, []string{"main", "next"}) || follower != (policy.Follower{Branch: "main", After: "a"}) {
+		t.Errorf("%q, %+v", got, follower)
+	}
+	r := newRig(t)
+	r.follow(map[string]string{"next": "other", "prod": "main"})
+	w := NewBranchWatcher(r.store.State().Settings(), "main")
+	for i, environment := range []string{"next", "prod", "next"} {
+		w.Begin(r.store.State())
+		r.apply(&pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Environment: environment}}})
+		if got := w.Hinted(r.store.State()); got != (environment == "prod") {
+			t.Errorf("request %d, for %s: %t", i, environment, got)
+		}
+	}
+}
+
+func TestFailuresInARow(t *testing.T) {
+	var w BranchWatcher
+	for i, step := range []struct {
+		poll  string
+		found []*Candidate
+		want  int
+	}{{"unavailable", []*Candidate{{}}, 1}, {"", []*Candidate{{Code: "unavailable"}, {}}, 2}, {"", []*Candidate{{Code: codeFormat}}, 0}} {
+		if got := w.Failures(Poll{Code: step.poll}, step.found); got != step.want {
+			t.Errorf("step %d: %d", i, got)
+		}
+	}
+}
+
+func TestCandidateIsPlannedAgainstWhatIsActive(t *testing.T) {
+	r := newReviewRig(t, nil)
+	r.push("c1", "roads")
+	r.deploy()
+	r.env().Counters.Succeeded = fsm.Histogram{SumMs: 5000}
+	r.env().Counters.Succeeded.Buckets[0], r.env().Counters.Succeeded.Buckets[1] = 1, 1
+	r.branch, r.layers["c2"], r.watcher.tag = append(r.branch, "c2"), []string{"roads", "rivers"}, "v2"
+	for synced, from := range map[string]string{"": "c1", "c1 with another README": "c1 with another README"} {
+		r.env().SyncedCommit = synced
+		c := r.watcher.fork().Find(r.store.State(), r.env(), "c2", func(request gitsync.Request) (*gitsync.Reading, error) {
+			reading, err := r.read(request)
+			reading.Commits = []gitsync.CommitInfo{{SHA: "c2", Author: "Ada", Message: "Add rivers\n\nThey were missing."}}
+			return reading, err
+		}).Candidate
+		prototest.Has(t, c.command(1, start), `previous_commit: %q tag: "v2" estimated_ms: 3000`, from)
+		if want := []catalog.PlannedCommit{{Commit: "c2", Author: "Ada", Message: "Add rivers"}}; c.plan.Environment != "prod" || c.plan.ToCommit != "c2" || !slices.Equal(c.plan.Commits, want) {
+			t.Errorf("%+v", c.plan)
+		}
+	}
+}
+
+func TestCommitThatCannotBeReadKeepsItsBaseAndReason(t *testing.T) {
+	r := newReviewRig(t, nil)
+	r.push("c1", "roads")
+	r.deploy()
+	c := r.watcher.Find(r.store.State(), r.env(), "c2", func(gitsync.Request) (*gitsync.Reading, error) { return nil, gitsync.ErrUnavailable }).Candidate
+	if !c.Current(r.env()) || c.Err != gitsync.ErrUnavailable.Error() {
+		t.Errorf("%+v", c)
+	}
+	if c := refused("prod", "main", "c2", baseline{tag: "v2"}, errors.ErrUnsupported); c.tag != "v2" {
+		t.Errorf("%+v", c)
+	}
+	r.env().Active.Digest = "not kept"
+	if c := r.watcher.Find(r.store.State(), r.env(), "c3", r.read).Candidate; !c.Current(r.env()) || !strings.Contains(c.Err, "its bundle is missing") {
+		t.Errorf("%+v", c)
+	}
+}
+
+func TestPrivateLayersNeedSignIn(t *testing.T) {
+	r := newReviewRig(t, nil)
+	r.push("c1", "roads:private")
+	r.deploy()
+	r.watcher.withoutAuth = true
+	r.branch, r.layers["c2"], r.layers["c3"] = append(r.branch, "c2", "c3"), []string{"roads:private"}, []string{"roads:private", "rivers"}
+	for commit, want := range map[string]string{"c2": "", "c3": "validation_failed"} { // what is active stays
+		if c := r.watcher.Find(r.store.State(), r.env(), commit, r.read).Candidate; c.ReasonCode != want {
+			t.Errorf("%s: %q, %q", commit, c.ReasonCode, c.Problems)
+		}
+	}
+}

@@ -1,0 +1,22 @@
+package leader
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestPlanWarnsOfDataThatAnotherEnvironmentPublishes(t *testing.T) {
+	for _, test := range []struct {
+		active, next string
+		warns        bool
+	}{{"roads", "roads:private", true}, {"roads:private", "roads", true}, {"roads:private", "roads:private", false}} {
+		r := newReviewRig(t, nil)
+		r.push("c1", test.active)
+		r.deploy()
+		r.branch, r.layers["c2"] = append(r.branch, "c2"), []string{test.next}
+		warnings := r.watcher.Find(r.store.State(), r.env(), "c2", r.read).Candidate.plan.Warnings
+		if all := strings.Join(warnings, "\n"); strings.Contains(all, "stage") != test.warns || len(warnings) > 1 {
+			t.Errorf("%+v: %q", test, warnings)
+		}
+	}
+}
