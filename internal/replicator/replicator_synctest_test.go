@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -16,9 +17,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // lab has the replicators a and b, which run on one state. A byte takes a second from one to the other.
@@ -230,4 +236,163 @@ func TestOperatorMayCopyALostFileSlowly(t *testing.T) {
 		l.must(file.Close())
 		l.heldBy(parcels, "a", "b")
 	})
+}
+
+func TestConfigNeedsItsParts(t *testing.T) {
+	for name, spoil := range map[string]func(*Config){
+		"NodeID": func(c *Config) { c.NodeID = "" }, "Incarnation": func(c *Config) { c.Incarnation = "" }, "Directory": func(c *Config) { c.Directory = "" },
+		"Store": func(c *Config) { c.Store = nil }, "Served": func(c *Config) { c.Served = nil }, "Now": func(c *Config) { c.Now = nil }, "Logger": func(c *Config) { c.Logger = nil },
+	} {
+		c := Config{NodeID: "a", Incarnation: "a", Directory: t.TempDir(), Store: &fsm.Store{}, Served: func() map[string]bool { return nil }, Now: time.Now, Logger: slog.Default()}
+		spoil(&c)
+		if _, err := Open(c); !errors.Is(err, ErrConfig) {
+			t.Errorf("without %s: %v", name, err)
+		}
+	}
+}
+
+// third opens a replicator that does not run, on a disk of its own.
+func (l *lab) third(alter func(*Config)) *Replicator {
+	l.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "c", Incarnation: "c"}}})
+	config := l.nodes["a"].config
+	config.NodeID, config.Incarnation, config.Directory = "c", "c", filepath.Join(l.t.TempDir(), "data")
+	alter(&config)
+	r, err := Open(config)
+	l.must(err)
+	return r
+}
+
+func TestOnlyTheAdmittedDiskReports(t *testing.T) {
+	for name, alter := range map[string]func(*Config){
+		"admitted": func(*Config) {}, "another disk": func(c *Config) { c.Incarnation = "old" }, "unknown": func(c *Config) { c.NodeID = "d" }, "aside": func(c *Config) { c.Cluster = nil },
+	} {
+		inLab(t, func(l *lab) {
+			l.commit(parcels)
+			l.heldBy(parcels, "a", "b")
+			c := l.third(alter)
+			_, err := c.Blobs().Put(int64(len(parcels)), strings.NewReader(parcels))
+			l.must(errors.Join(err, c.Report(l.t.Context())))
+			state := l.store.State()
+			if holders := state.Holders(state.DataFile(hashOf(parcels))); slices.Contains(holders, "c") != (name == "admitted") {
+				t.Errorf("%s: %q", name, holders)
+			}
+			if l.must(c.Report(l.t.Context())); l.store.State() != state {
+				t.Errorf("%s: it reports the same again", name)
+			}
+		})
+	}
+}
+
+// flaky is a cluster whose first download breaks off after four bytes. It turns all bytes into wrong ones if lies is set.
+type flaky struct {
+	Cluster
+	asked []string
+	lies  bool
+}
+
+func (f *flaky) Download(_ context.Context, w io.Writer, node, _ string, offset int64) error {
+	text := parcels
+	if f.lies {
+		text = strings.ToUpper(text)
+	}
+	if f.asked = append(f.asked, fmt.Sprint(node, offset)); len(f.asked) == 1 {
+		_, _ = io.WriteString(w, text[:4])
+		return io.ErrUnexpectedEOF
+	}
+	_, err := io.WriteString(w, text[offset:])
+	return err
+}
+
+func TestAnotherHolderContinuesABrokenTransfer(t *testing.T) {
+	for _, room := range []int64{1 << 20, 0} { // without room, the file is only passed on
+		for _, lies := range []bool{false, true} {
+			inLab(t, func(l *lab) {
+				l.commit(parcels)
+				l.heldBy(parcels, "a", "b")
+				l.apply(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "a", Incarnation: "a"}}})
+				cluster := &flaky{Cluster: l, lies: lies}
+				c := l.third(func(c *Config) { c.Cluster, c.Room = cluster, func() int64 { return room } })
+				var got strings.Builder
+				err := c.Copy(l.t.Context(), &got, l.store.State().DataFile(hashOf(parcels)))
+				if lies != errors.Is(err, blobstore.ErrDamaged) || !lies && (got.String() != parcels || !slices.Equal(cluster.asked, []string{"b0", "a4"})) {
+					t.Errorf("room %d, lies %t: %q from %q, %v", room, lies, &got, cluster.asked, err)
+				}
+				if said := strings.Join(c.Warnings(), ""); room == 0 && !strings.Contains(said, "free space") || room > 0 && lies && !strings.Contains(said, "from node a") {
+					t.Error(said)
+				}
+			})
+		}
+	}
+}
+
+func TestEnsureFetchesWhatItCan(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.commit(served, parcels)
+		l.heldBy(parcels, "a", "b")
+		c := l.third(func(*Config) {})
+		task := c.Track("prod", 7)
+		err := c.Ensure(l.t.Context(), []string{hashOf("unknown"), hashOf(served), hashOf(parcels)}, task)
+		if !errors.Is(err, ErrNoHolder) || len(c.Blobs().Hashes()) != 2 || len(c.Warnings()) > 0 {
+			t.Errorf("%v; it has %q, and says %q", err, c.Blobs().Hashes(), c.Warnings())
+		}
+		c.Track("just begun", 8).Advance(fsm.StepImport, 1, 2)
+		if reports := c.dueReports(); len(reports) != 1 {
+			t.Fatal(reports)
+		} else {
+			prototest.Equal(t, reports[0], `node_id: "c" incarnation: "c" environment: "prod" operation: 7 step: "transfer" done: 16 total: 16`)
+		}
+		for _, step := range []struct {
+			name string
+			done int64
+			news bool
+		}{{fsm.StepTransfer, 16, false}, {fsm.StepImport, 16, true}, {fsm.StepImport, 17, true}} {
+			if task.Advance(step.name, step.done, 20); (len(c.dueReports()) > 0) != step.news {
+				t.Errorf("%+v", step)
+			}
+		}
+		task.Advance(fsm.StepImport, 20, 20)
+		if task.End(); len(c.dueReports()) > 0 {
+			t.Error("a task that ended is reported")
+		}
+		if c.File(l.t.Context(), hashOf("unknown")) != nil || c.File(l.t.Context(), hashOf(parcels)) == nil {
+			t.Error("it hands out a file that nobody has, or not one that it has")
+		}
+		l.apply(&pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: hashOf(parcels), Reason: "personal"}}})
+		if _, err := l.download(c, hashOf(parcels), 0); status.Code(err) != codes.NotFound || c.File(l.t.Context(), hashOf(parcels)) != nil || c.Check(l.t.Context(), []string{hashOf(parcels)}) {
+			t.Errorf("a removed file is handed out, or counts as damaged: %v", err)
+		}
+		l.must(os.WriteFile(c.Blobs().Path(hashOf(served)), []byte("SERVED"), 0o600))
+		if _, err := l.download(c, hashOf(served), 0); status.Code(err) != codes.NotFound || !c.Check(l.t.Context(), []string{hashOf(served)}) {
+			t.Errorf("a damaged file: %v", err)
+		}
+	})
+}
+
+func TestRetainedFilesAreFetchedApartFromReservedOnes(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.commit(parcels)
+		l.heldBy(parcels, "a", "b")
+		c := l.third(func(*Config) {})
+		if l.must(c.FetchRetained(l.t.Context())); c.Blobs().Has(hashOf(parcels)) {
+			t.Error("it is only reserved")
+		}
+		encoded, err := bundle.Encode([]bundle.File{bundle.Reference{Path: parcels, SHA256: hashOf(parcels), Size: int64(len(parcels))}.File()})
+		l.must(err)
+		l.apply(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}}})
+		l.commit()
+		if l.must(errors.Join(c.FetchRetained(l.t.Context()), c.prune(0))); !c.Blobs().Has(hashOf(parcels)) {
+			t.Error("a retained file is missing")
+		}
+	})
+}
+
+func TestSkippedBytesSpanWrites(t *testing.T) {
+	var got strings.Builder
+	w := &skipWriter{to: &got, skip: 3}
+	for _, part := range []string{"ab", "cd", "ef"} {
+		_, _ = io.WriteString(w, part)
+	}
+	if got.String() != "def" {
+		t.Error(got.String())
+	}
 }

@@ -1,15 +1,20 @@
 package node
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/durable"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // counting is a disk that counts the syncs of the journal, and fails the one whose number is refused.
@@ -168,5 +173,52 @@ func TestActivationOnAFullDisk(t *testing.T) {
 	disk.full = true
 	if _, err := n.CatchUp(t.Context(), l.store.State()); !errors.Is(err, ErrDisk) || !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("it goes on: %v", err)
+	}
+}
+
+func TestJournalSaysWhatWasActivatedAndWhen(t *testing.T) {
+	l := newLab(t)
+	l.alter = func(c *Config) { c.Now = func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) } }
+	n := l.open()
+	defer n.Close()
+	l.begin("points.geojson", "cities")
+	l.activate()
+	l.catchUp(n)
+	active := l.environment().Active
+	journal, err := os.ReadFile(filepath.Join(l.dir, "node", "journal.jsonl"))
+	if err != nil || len(journal) == 0 {
+		t.Fatal(err)
+	}
+	for line := range bytes.Lines(journal) {
+		e, err := ParseEntry(line)
+		if err != nil || !strings.HasPrefix(e.Time, "2026-01-02T03:04:05") || e.Term != 1 || e.Deployment != active.DeploymentID || e.Commit != "b" {
+			t.Errorf("%+v, %v", e, err)
+		}
+	}
+	want := Serving{Environment: labEnvironment, ActivationIndex: 1, DeploymentID: active.DeploymentID, Commit: "b", Digest: active.Digest, Epoch: active.Epoch}
+	if got := n.Serves(); !slices.Equal(got, []Serving{want}) {
+		t.Errorf("%+v", got)
+	}
+}
+
+func TestVersionThatCannotBeBuiltLeavesTheNodeBehind(t *testing.T) {
+	l := newLab(t)
+	n := l.open()
+	defer n.Close()
+	for i, served := range []int{0, 1} {
+		l.beginRecorded(l.recordFiles("{}", fmt.Sprint("no JSON ", i)))
+		l.activate()
+		l.finish()
+		if behind, err := n.CatchUp(t.Context(), l.store.State()); !behind || err != nil || len(n.Serves()) != served || served > 0 && n.Serves()[0].Problem == "" {
+			t.Fatalf("behind: %t, %v, %+v", behind, err, n.Serves())
+		}
+		if served > 0 {
+			got, _ := n.InspectDrift(t.Context(), &pb.InspectDriftRequest{Environment: labEnvironment})
+			prototest.Has(t, got, `findings { kind: "catalog" object: %q message: %q }`, labEnvironment, n.Serves()[0].Problem)
+		}
+		l.begin("points.geojson", fmt.Sprint("cities", i))
+		l.activate()
+		l.finish()
+		l.catchUp(n)
 	}
 }

@@ -36,3 +36,16 @@ func TestFilesThatLayersRead(t *testing.T) {
 		t.Errorf("%q", files)
 	}
 }
+
+func TestIndexesAreKeptForVersionsWithData(t *testing.T) {
+	l := newDataLab(t)
+	l.begin("points.geojson", "cities")
+	l.activate()
+	l.finish()
+	l.beginWithFile("roads")
+	var versions indexedVersions
+	first := versions.models(l.store.State())
+	if len(first) != 1 || first[0].DataFiles()[0].Size != 5 || !slices.Equal(versions.models(l.store.State()), first) {
+		t.Errorf("%v, then %v", first, versions.models(l.store.State()))
+	}
+}

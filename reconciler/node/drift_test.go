@@ -301,3 +301,29 @@ func TestDriftIsToldOnce(t *testing.T) {
 		t.Error("it is not told, or not that it is over")
 	}
 }
+
+func TestCatalogIsRebuiltOnlyForTheActivationThatWasInspected(t *testing.T) {
+	l := newLab(t)
+	n := l.open()
+	defer n.Close()
+	l.begin("points.geojson", "cities")
+	l.activate()
+	l.catchUp(n)
+	s := n.Serves()[0]
+	model, _, _ := n.modelFromDisk(labEnvironment, s.Digest)
+	fingerprint, _ := model.Fingerprint()
+	otherEpoch, otherIndex := s, s
+	otherEpoch.Epoch++
+	otherIndex.ActivationIndex++
+	for name, test := range map[string]struct {
+		inspected   Serving
+		fingerprint string
+	}{"drift": {s, "other"}, "none": {s, fingerprint}, "another epoch": {otherEpoch, "other"}, "another index": {otherIndex, "other"}} {
+		if rebuilt, err := n.rebuild(t.Context(), test.inspected, model, test.fingerprint); rebuilt != (name == "drift") || err != nil {
+			t.Errorf("%s: %t, %v", name, rebuilt, err)
+		}
+	}
+	if drift := n.inspectCatalog(t.Context(), s, []byte("no bundle")); len(drift) != 1 || drift[0].Object != s.Digest || drift[0].Message == "" {
+		t.Errorf("%+v", drift)
+	}
+}

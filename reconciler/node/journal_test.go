@@ -241,3 +241,12 @@ func TestJournalLinesWithoutADigest(t *testing.T) {
 		}
 	}
 }
+
+func TestOrderOfActivationsAcrossEpochs(t *testing.T) {
+	e := Entry{Epoch: 2, ActivationIndex: 5}
+	for other, want := range map[[2]uint64]bool{{3, 1}: true, {2, 6}: true, {2, 5}: false, {1, 9}: false} {
+		if got := e.after(other[0], other[1]); got != want {
+			t.Errorf("epoch and index %v: %t", other, got)
+		}
+	}
+}

@@ -38,6 +38,8 @@ type lab struct {
 	caughtUp atomic.Bool
 	// dialect is that of the next bundles.
 	dialect catalog.Dialect
+	// alter changes the configuration of the node, or is nil.
+	alter func(*Config)
 }
 
 func newLab(t *testing.T) *lab {
@@ -213,12 +215,16 @@ func (l *lab) tryOpen() (*Node, error) {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	return Open(l.t.Context(), Config{
+	config := Config{
 		NodeID: "n1", Incarnation: "i1", DataDirectory: filepath.Join(l.dir, "node"),
 		StateDirectory: filepath.Join(l.dir, "state"), ApprovalDirectory: filepath.Join(l.dir, "approvals"),
 		Files: l.disk, Store: l.store, Registry: l.registry, CaughtUp: l.caughtUp.Load,
 		Settings: func() (string, []byte) { return "settings", nil }, Now: time.Now, Logger: logger,
-	})
+	}
+	if l.alter != nil {
+		l.alter(&config)
+	}
+	return Open(l.t.Context(), config)
 }
 
 // run lets the node follow until stop is called.
@@ -264,4 +270,12 @@ func (l *lab) phases() []string {
 		l.t.Fatal(err)
 	}
 	return journalPhases(l.t, content)
+}
+
+// catchUp lets a node that does not run apply the newest state.
+func (l *lab) catchUp(n *Node) {
+	l.t.Helper()
+	if behind, err := n.CatchUp(l.t.Context(), l.store.State()); behind || err != nil {
+		l.t.Fatalf("behind: %t, %v", behind, err)
+	}
 }

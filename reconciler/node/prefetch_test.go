@@ -1,11 +1,14 @@
 package node
 
 import (
+	"fmt"
+	"io"
 	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/replicator"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -83,5 +86,45 @@ func TestNodeThatLacksAFileServesWhatItHas(t *testing.T) {
 	put(text)
 	if catchUp(false, newest); blobs.Has(oldFile) {
 		t.Error("the old file stays")
+	}
+}
+
+// A node that serves nothing does not wait for a file that nobody has: the other layers are better than none.
+func TestWhenAnActivationWaitsForAFile(t *testing.T) {
+	l := newDataLab(t)
+	n := l.open()
+	defer n.Close()
+	for _, serves := range []bool{false, true} {
+		l.beginWithFile(fmt.Sprint(serves))
+		l.activate()
+		l.finish()
+		for cause, waits := range map[error]bool{io.ErrUnexpectedEOF: true, replicator.ErrNoHolder: serves} {
+			if err := n.loadActive(t.Context(), l.store.State(), l.environment(), failingFetch(cause)); (err != nil) != waits {
+				t.Errorf("it serves something: %t, %v: %v", serves, cause, err)
+			}
+		}
+		if !serves {
+			l.catchUp(n)
+		}
+	}
+}
+
+func TestPrefetchBeginsAgainForAnotherActivation(t *testing.T) {
+	l := newDataLab(t)
+	n := l.open()
+	defer n.Close()
+	l.beginWithFile("roads")
+	l.activate()
+	p := newPrefetcher(n)
+	for _, active := range []fsm.Active{{Epoch: 1, Index: 1}, {Epoch: 1, Index: 2}, {Epoch: 2, Index: 2}} {
+		env := *l.environment()
+		active.Digest, env.Active = env.Active.Digest, &active
+		if p.ready(t.Context(), l.store.State(), &env) {
+			t.Fatalf("%+v is ready by the work for another activation", active)
+		}
+		p.workers.Wait()
+		if active.Epoch == 2 && (len(p.succeeded) != 1 || !p.ready(t.Context(), l.store.State(), &env)) {
+			t.Error("the end of the work is not told")
+		}
 	}
 }

@@ -111,3 +111,31 @@ func TestDeletedRestrictionsAreNoticed(t *testing.T) {
 		start(fsm.NewStore(fsm.New()), true)
 	}
 }
+
+// Until a node has caught up, only a later state of the same cluster replaces the restrictions on its disk.
+func TestRestrictionsOnDiskOutlastAnOlderState(t *testing.T) {
+	l := newAccessLab(t)
+	n := l.open()
+	defer n.Close()
+	l.caughtUp.Store(false)
+	for name, test := range map[string]struct {
+		saved    restrictionSet
+		replaced bool
+	}{
+		"none":            {restrictionSet{}, true},
+		"as old":          {restrictionSet{ClusterID: "c", Index: l.index}, true},
+		"newer":           {restrictionSet{ClusterID: "c", Index: l.index + 1}, false},
+		"another cluster": {restrictionSet{ClusterID: "other"}, false},
+		"unreadable":      {restrictionSet{unknown: true}, false},
+	} {
+		n.restrictions.current.Store(&test.saved)
+		if got := n.currentRestrictions(); (got != &test.saved) != test.replaced || test.replaced && (got.ClusterID != "c" || got.Index != l.index) {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+	for _, other := range []restrictions{{Digest: "d"}, {Active: []string{"a"}}, {Other: []string{"a"}}} {
+		if other.equal(restrictions{}) {
+			t.Errorf("%+v would not be saved", other)
+		}
+	}
+}

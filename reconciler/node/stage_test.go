@@ -1,17 +1,27 @@
 package node
 
 import (
+	"context"
 	"errors"
+	"io"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/durable"
+	"github.com/honua-io/honua-gitops/internal/replicator"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // The reason for a refusal is the first error, whatever warnings come before it.
@@ -81,5 +91,77 @@ func TestWantOfDescriptorsNeitherRejectsNorEndsTheNode(t *testing.T) {
 	disk.crowded = false
 	if answer, err := n.Stage(t.Context(), l.question()); !answer.GetAccepted() {
 		t.Errorf("asked again: %v, %v", answer, err)
+	}
+}
+
+func TestAnswerOfStagingNamesTheNode(t *testing.T) {
+	l := newLab(t)
+	var now atomic.Int64
+	l.alter = func(c *Config) { c.Now = func() time.Time { return time.UnixMilli(now.Add(1)) } }
+	n := l.open()
+	defer n.Close()
+	l.begin("points.geojson", "cities")
+	answer, err := n.Stage(t.Context(), l.question())
+	if prototest.Has(t, answer, `node_id: "n1" incarnation: "i1" accepted: true services: 1`); err != nil || answer.GetDurationMs() == 0 {
+		t.Errorf("%v, %v", answer, err)
+	}
+	digest := l.environment().Operation.Digest
+	if n.stages.has(labEnvironment, "other") || n.stages.take(labEnvironment, "other") != nil || !n.stages.has(labEnvironment, digest) {
+		t.Error("the staged catalog is found by another digest, or not by its own")
+	}
+	if n.stages.take(labEnvironment, digest).Release(); n.stages.has(labEnvironment, digest) {
+		t.Error("it is there although it was taken")
+	}
+}
+
+func TestStagingEndsWithItsOperationOrItsNode(t *testing.T) {
+	for name, end := range map[string]func(*stages){
+		"another operation": func(s *stages) { s.begin("production", 2, "d2") },
+		"the node":          (*stages).close,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			running, late := newStages(), newStages()
+			st, _ := running.begin("production", 1, "d1")
+			running.start(t.Context(), st, func(ctx context.Context) { <-ctx.Done() })
+			end(running)
+			running.workers.Wait()
+
+			st, _ = late.begin("production", 1, "d1")
+			if end(late); late.closed {
+				st, _ = late.begin("production", 3, "d3")
+			}
+			late.start(t.Context(), st, func(context.Context) { t.Errorf("it begins after the end of %s", name) })
+			late.workers.Wait()
+		})
+	}
+}
+
+// failingFetch answers every request for data files with one error.
+func failingFetch(err error) fetchFunc {
+	return func(context.Context, []string, *replicator.Task) error { return err }
+}
+
+func newDataLab(t *testing.T) *lab {
+	l := newAccessLab(t)
+	l.lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "n2", Incarnation: "i2"}}})
+	return l
+}
+
+func TestWhatAMissingFileMeansForStaging(t *testing.T) {
+	for cause, want := range map[error]string{blobstore.ErrNoRoom: "abstains", dataset.ErrNoRoom: "is asked again", replicator.ErrNoHolder: "rejects", io.ErrUnexpectedEOF: "is asked again"} {
+		l := newDataLab(t)
+		n := l.open()
+		l.beginWithFile("roads")
+		state := l.store.State()
+		staging, err := n.beginStaging(state, l.question(), func(env *fsm.Environment, st *staged) { n.stage(t.Context(), state, env, st, failingFetch(cause)) })
+		got := "is asked again"
+		if answer, _ := staging.Answer(); answer.GetAbstained() {
+			got = "abstains"
+		} else if strings.Contains(strings.Join(answer.GetProblems(), ""), cause.Error()) {
+			got = "rejects"
+		}
+		if err = errors.Join(err, n.Close()); got != want || err != nil {
+			t.Errorf("%v: it %s, %v", cause, got, err)
+		}
 	}
 }

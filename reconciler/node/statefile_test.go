@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -102,6 +103,37 @@ func TestApprovalFileIsWhole(t *testing.T) {
 	} {
 		if !strings.Contains(got.String(), want) {
 			t.Errorf("%s\nlacks\n%s", &got, want)
+		}
+	}
+}
+
+func TestStateFileOfAnEnvironment(t *testing.T) {
+	l := newLab(t)
+	l.begin("points.geojson", "cities")
+	l.activate()
+	l.finish()
+	env := l.environment()
+	env.LatestCommit, env.HealthMessage, env.LastPoll = "c2", "slow", 1000
+	content, err := renderState(l.store.State(), env)
+	var got struct {
+		LatestCommit, HealthMessage, SyncStatus, LastUpdated string
+		LastSuccessfulDeployment                             struct{ ID string }
+	}
+	if err = errors.Join(err, json.Unmarshal(content, &got)); err != nil || got.LatestCommit != "c2" || got.HealthMessage != "slow" || got.SyncStatus != "OutOfSync" ||
+		!strings.HasPrefix(got.LastUpdated, "1970-01-01T00:00:01") || got.LastSuccessfulDeployment.ID != env.Active.DeploymentID {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
+
+func TestFirstOfTheFilesThatCannotBeWrittenIsReported(t *testing.T) {
+	v := &views{node: &Node{}, failed: map[string]string{}}
+	for i, step := range [][3]string{{"b", "2", "2"}, {"a", "1", "1"}, {"c", "3", "1"}, {"a", "4", "2"}, {"b", "", "3"}, {"c", "", "4"}, {"a", "", ""}} {
+		var err error
+		if step[1] != "" {
+			err = errors.New(step[1])
+		}
+		if v.note(step[0], err); v.node.Unwritten() != step[2] {
+			t.Errorf("step %d: %q", i, v.node.Unwritten())
 		}
 	}
 }

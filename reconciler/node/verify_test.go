@@ -3,9 +3,11 @@ package node
 import (
 	"slices"
 	"testing"
+	"time"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 func TestJudge(t *testing.T) {
@@ -34,6 +36,56 @@ func TestJudge(t *testing.T) {
 		answered := response.GetServed() || response.GetFailed()
 		if answered != test.answered || response.GetFailed() != test.failed || !slices.Equal(response.GetProblems(), test.problems) {
 			t.Errorf("%s: %v", name, response)
+		}
+	}
+}
+
+func TestStatusHasAllThatTheNodeKnows(t *testing.T) {
+	l := newLab(t)
+	l.alter = func(c *Config) {
+		c.Version, c.Addresses, c.Now = "v1", Addresses{"raft", "grpc", "http", "gossip"}, func() time.Time { return time.UnixMilli(5) }
+		c.Settings = func() (string, []byte) { return "digest", []byte("file") }
+		c.OwnSettings = func() map[string]string { return map[string]string{"key": "value"} }
+		c.Backup = func() *pb.BackupStatus { return &pb.BackupStatus{} }
+		c.Warnings, c.RemovedData, c.FreeBytes = func() []string { return []string{"warning"} }, func() []string { return []string{"the log"} }, func() int64 { return 7 }
+	}
+	n := l.open()
+	defer n.Close()
+	l.begin("points.geojson", "cities")
+	l.activate()
+	l.catchUp(n)
+	digest := l.environment().Active.Digest
+	for _, problem := range []string{"", "it is broken"} {
+		n.note(labEnvironment, serving{Entry: Entry{Epoch: 2, ActivationIndex: 3, Digest: digest}, problem: problem})
+		got, err := n.GetNodeStatus(t.Context(), &pb.GetNodeStatusRequest{})
+		prototest.Has(t, got, `node_id: "n1" incarnation: "i1" version: "v1" applied_index: %d state_hash_index: %[1]d now_ms: 5 started_ms: 5
+			raft_address: "raft" grpc_address: "grpc" http_address: "http" gossip_address: "gossip" settings_digest: "digest" settings: "file"
+			own_settings { key: "key" value: "value" } backup {} warnings: "warning" removed_data: "the log" free_bytes: 7 serves {}`, l.index)
+		prototest.Equal(t, got.GetServes()[0], `environment: %q epoch: 2 activation_index: 3 digest: %q healthy: %t message: %q`, labEnvironment, digest, problem == "", problem)
+		if err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestNodeVerifiesOnlyWhatItServes(t *testing.T) {
+	l := newLab(t)
+	n := l.open()
+	defer n.Close()
+	l.begin("points.geojson", "cities")
+	l.activate()
+	l.catchUp(n)
+	s, _, _ := n.served(labEnvironment)
+	for name, test := range map[string]struct {
+		index           uint64
+		digest, problem string
+	}{"served": {1, s.Digest, ""}, "a later activation": {2, s.Digest, ""}, "other content": {1, "other", ""}, "a problem": {1, s.Digest, "it is broken"}} {
+		s.problem = test.problem
+		n.note(labEnvironment, s)
+		request := &pb.VerifyRequest{Environment: labEnvironment, ActivationIndex: test.index, Digest: test.digest}
+		got, err := n.Probe(t.Context(), request)
+		if prototest.Equal(t, got, `node_id: "n1" incarnation: "i1" served: %t`, name == "served"); err != nil || n.Reached(request) != (test.index == 1) {
+			t.Errorf("%s: reached: %t, %v", name, n.Reached(request), err)
 		}
 	}
 }

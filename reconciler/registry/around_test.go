@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"slices"
 	"testing"
 )
 
@@ -47,5 +48,13 @@ func TestBeyondTheAntimeridian(t *testing.T) {
 		if box.IsBeyond() != want {
 			t.Errorf("%+v is beyond: %t", box, !want)
 		}
+	}
+}
+
+func TestBoxesAroundTheWorld(t *testing.T) {
+	box, metres := BBox{MinX: 10, MaxX: 20}, BBox{MinX: 10, MaxX: 20, SRID: 25832}
+	want := []BBox{box, metres, {MinX: -350, MaxX: -340}, {MinX: 370, MaxX: 380}}
+	if got := Around([]BBox{box, metres}, 1); !slices.Equal(got, want) {
+		t.Errorf("%v", got)
 	}
 }

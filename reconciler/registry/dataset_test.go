@@ -3,7 +3,11 @@ package registry
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // failingImporter fails every import, after it has called before.
@@ -35,5 +39,64 @@ func TestPrepareContinuesUnlessCancelled(t *testing.T) {
 			t.Errorf("%d imports and %v, want %d and %v", imports, err, wantImports, want)
 		}
 		cancel()
+	}
+}
+
+// notingImporter notes the sources that it imports or keeps. Each has ten bytes, and those whose id begins with "bad" fail.
+type notingImporter struct {
+	Driver
+	imported, kept []string
+}
+
+func (*notingImporter) Identify(d Dataset) (string, int64) { return d.Source.ID, 10 }
+
+func (n *notingImporter) Import(_ context.Context, d Dataset, _ func(int64)) error {
+	if n.imported = append(n.imported, d.Source.ID); strings.HasPrefix(d.Source.ID, "bad") {
+		return errors.New(d.Source.ID)
+	}
+	return nil
+}
+
+func (n *notingImporter) Prune(keep []Dataset, _ func(string) bool) error {
+	for _, d := range keep {
+		n.kept = append(n.kept, d.Source.ID)
+	}
+	return nil
+}
+
+func modelWithFiles(sources ...string) *catalog.Model {
+	m := &catalog.Model{Services: []catalog.Service{{}}}
+	for _, id := range sources {
+		m.DataSources = append(m.DataSources, catalog.DataSource{ID: id, Data: catalog.DataFile{SHA256: id}})
+		m.Services[0].Layers = append(m.Services[0].Layers, catalog.Layer{ID: id, DataSource: id})
+	}
+	return m
+}
+
+func TestEachDatasetIsImportedOnce(t *testing.T) {
+	importer := &notingImporter{}
+	r := &Registry{config: Config{Importer: importer}}
+	var steps []int64
+	err := r.Prepare(t.Context(), modelWithFiles("a", "a", "bad1", "bad2"), func(done, _ int64) { steps = append(steps, done) })
+	if err == nil || !strings.HasSuffix(err.Error(), ": bad1") || !slices.Equal(importer.imported, []string{"a", "bad1", "bad2"}) || !slices.Equal(steps, []int64{10, 20, 30}) {
+		t.Errorf("%q in the steps %v: %v", importer.imported, steps, err)
+	}
+}
+
+func TestDatasetsOfLiveCatalogsAreKept(t *testing.T) {
+	importer := &notingImporter{}
+	r := &Registry{config: Config{Importer: importer}, live: map[*Catalog]struct{}{{model: modelWithFiles("served")}: {}}}
+	if err := r.Prune([]*catalog.Model{modelWithFiles("retained")}, nil); err != nil || !slices.Equal(importer.kept, []string{"retained", "served"}) {
+		t.Errorf("%q, %v", importer.kept, err)
+	}
+}
+
+func TestConnectionThatNamesAStoredFile(t *testing.T) {
+	stored, other := strings.Repeat("ab", 32), strings.Repeat("cd", 32)
+	r := &Registry{config: Config{Stored: func(hash string) bool { return hash != other }}}
+	for connection, want := range map[string]bool{"../data/" + strings.ToUpper(stored): true, other: false, "ab.geojson": false} {
+		if r.namesStoredFile(connection) != want || (&Registry{}).namesStoredFile(connection) {
+			t.Errorf("%s: %t", connection, !want)
+		}
 	}
 }

@@ -150,3 +150,11 @@ func TestRedactsOnlySecrets(t *testing.T) {
 		t.Errorf("without secrets: %v", got)
 	}
 }
+
+func TestNamesOfVariables(t *testing.T) {
+	for name, want := range map[string]bool{"_": true, "db_Z9": true, "9a": false, "a{": false, "a[": false, "a:": false, "a-": false} {
+		if isVariableName(name) != want {
+			t.Errorf("%q: %t", name, !want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -47,5 +48,15 @@ func TestOnlySourcesInUseAreOpened(t *testing.T) {
 		if test.withheld > 0 && withheld[0].New != test.added {
 			t.Errorf("%s: %+v", name, withheld[0])
 		}
+	}
+}
+
+func TestWithheldSourceNamesItsLayers(t *testing.T) {
+	next := &catalog.Model{
+		DataSources: []catalog.DataSource{{ID: "db", Type: catalog.TypePostgreSQL, ConnectionString: "Host=db"}},
+		Services:    []catalog.Service{{Layers: []catalog.Layer{{ID: "roads", DataSource: "db"}, {ID: "rivers", DataSource: "db"}}}},
+	}
+	if _, got := InUse(next, nil, nil); !reflect.DeepEqual(got, []Withheld{{DataSource: "db", Type: catalog.TypePostgreSQL, Layers: []string{"roads", "rivers"}, New: true}}) {
+		t.Errorf("%+v", got)
 	}
 }

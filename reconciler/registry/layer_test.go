@@ -97,3 +97,20 @@ func TestFindingsHaveNoSecrets(t *testing.T) {
 		t.Errorf("%v", problems)
 	}
 }
+
+func TestWhereALayerComesFrom(t *testing.T) {
+	for want, test := range map[string]struct {
+		source   catalog.DataSource
+		table    string
+		inMemory bool
+	}{
+		"a (GeoJSON)":             {catalog.DataSource{ID: "a", Type: catalog.TypeGeoJSON}, "", true},
+		"roads in a (PostgreSQL)": {catalog.DataSource{ID: "a", Type: catalog.TypePostgreSQL}, "roads", false},
+		"a (CSV)":                 {catalog.DataSource{ID: "a", Type: "CSV", Data: catalog.DataFile{SHA256: "ab"}}, "", true},
+	} {
+		l := &Layer{definition: &catalog.Layer{Table: test.table}, binding: &binding{spec: test.source, registry: &Registry{}}}
+		if l.Origin() != want || l.InMemory() != test.inMemory {
+			t.Errorf("%s, in memory: %t", l.Origin(), l.InMemory())
+		}
+	}
+}
