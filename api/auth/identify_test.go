@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"reflect"
 	"testing"
 	"time"
 
@@ -319,5 +320,12 @@ func TestFilesWithoutCertificates(t *testing.T) {
 	}
 	if pool, err := Authorities(path); err == nil || pool != nil {
 		t.Errorf("%v, %v", pool, err)
+	}
+}
+
+func TestLeaderKeepsWhatTheCallerCameWith(t *testing.T) {
+	got, err := (&Authenticator{}).Again(&pb.Caller{Identity: "job", Authentication: ByWorkload, Source: "192.0.2.1:9", TokenId: "t1", Groups: []string{"gis"}})
+	if got.Roles = nil; err != nil || !reflect.DeepEqual(got, admin.Identity{Name: "job", Authentication: ByWorkload, Source: "192.0.2.1:9", TokenID: "t1", Groups: []string{"gis"}}) {
+		t.Errorf("%+v, %v", got, err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/rsa"
+	"crypto/sha256"
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
@@ -17,6 +18,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -25,6 +27,8 @@ import (
 	jose "github.com/go-jose/go-jose/v4"
 
 	"github.com/honua-io/honua-gitops/api/admin"
+	"github.com/honua-io/honua-gitops/internal/login"
+	"github.com/honua-io/honua-gitops/internal/lru"
 )
 
 // provider is a local OpenID Connect provider.
@@ -515,5 +519,68 @@ func TestDocumentsOfAFailingIssuer(t *testing.T) {
 	o.keys, o.about.Revocation = &keySet{}, server.URL
 	if err := s.revoke(t.Context(), "token"); err == nil || !strings.Contains(err.Error(), "502") {
 		t.Errorf("revoking: %v", err)
+	}
+}
+
+func TestEitherClaimCanCallAnEmailUnverified(t *testing.T) {
+	if emailVerified(claimSet{"email_verified": json.RawMessage("true"), "xms_edov": json.RawMessage("false")}) {
+		t.Error("only the first claim counts")
+	}
+}
+
+func TestTokenOfTheCommandLineIsForUs(t *testing.T) {
+	if o := (&OIDC{config: OIDCConfig{ClientID: "console", CLIClientID: "cli"}}); !o.forUs([]string{"other", "cli"}) || o.forUs([]string{"other", ""}) {
+		t.Error("the client of the command line is not accepted, or another one is")
+	}
+}
+
+func TestWhatTheUserInfoEndpointMayAnswer(t *testing.T) {
+	const asked, unavailable, refused = "asked", "unavailable", "refused"
+	for name, test := range map[string]struct {
+		access, subject string
+		status          int
+		want            string
+	}{
+		"all is well": {"token", "ada", http.StatusOK, asked}, "no access token": {"", "ada", http.StatusOK, ""}, "no subject": {"token", "", http.StatusOK, refused},
+		"down": {"token", "ada", http.StatusBadGateway, unavailable}, "busy": {"token", "ada", http.StatusTooManyRequests, unavailable},
+		"forbidden": {"token", "ada", http.StatusForbidden, refused},
+	} {
+		calls, now := 0, time.Unix(0, 0)
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			calls++
+			w.WriteHeader(test.status)
+			fmt.Fprintf(w, `{"sub": %q, "groups": ["gis"]}`, test.subject)
+		}))
+		o := &OIDC{
+			config: OIDCConfig{IdentityClaim: "sub", GroupsClaim: "groups", Now: func() time.Time { return now }, Logger: slog.New(slog.DiscardHandler)},
+			client: server.Client(), about: login.Document{UserInfo: server.URL}, userInfo: lru.New[[sha256.Size]byte, cachedUserInfo](1, 1<<10),
+		}
+		got := ""
+		for _, after := range []time.Duration{0, time.Minute - 1, 1} {
+			now = now.Add(after)
+			claims := claimSet{"sub": json.RawMessage(strconv.Quote(test.subject))}
+			switch err := o.askUserInfo(t.Context(), claims, test.access, time.Minute); {
+			case errors.Is(err, ErrIssuerUnavailable):
+				got = unavailable
+			case err != nil:
+				got = refused
+			case claims["groups"] != nil:
+				got = asked
+			}
+		}
+		if server.Close(); got != test.want || got == asked && calls != 2 {
+			t.Errorf("%s: %q, after %d calls", name, got, calls)
+		}
+	}
+}
+
+func TestUserInfoIsNotAskedWithoutTLSOrForOmittedGroups(t *testing.T) {
+	o := &OIDC{config: OIDCConfig{IdentityClaim: "sub", GroupsClaim: "groups"}, about: login.Document{UserInfo: "http://issuer.invalid/userinfo"}}
+	claims := claimSet{"sub": json.RawMessage(`"ada"`), "hasgroups": json.RawMessage("true"), "email_verified": json.RawMessage("false")}
+	if err := o.askUserInfo(t.Context(), claims, "token", 0); err != nil || o.lacksGroups(claims) {
+		t.Errorf("the groups are lacking: %t, %v", o.lacksGroups(claims), err)
+	}
+	if got, err := o.claims(claims); err != nil || !got.GroupsOmitted {
+		t.Errorf("an email that names nobody need not be verified: %+v, %v", got, err)
 	}
 }

@@ -2,7 +2,9 @@ package auth
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
+	"net/http"
 	"testing"
 	"time"
 
@@ -95,5 +97,19 @@ func TestUnavailableIssuerIsNoWrongToken(t *testing.T) {
 		p.down = true
 		p.mu.Unlock()
 		now = now.Add(issuerPause)
+	}
+}
+
+func TestTokenInTheHeaderOfAReader(t *testing.T) {
+	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("qgis: t1\n"))
+	for want, headers := range map[string][][]string{
+		"t1": {{basic}, {"Bearer t1"}},
+		"":   {{basic, "Bearer t2"}, {"Bearer t{"}, {"Bearer t["}, {"Bearer t:"}},
+	} {
+		for _, values := range headers {
+			if got, err := TokenOf(&http.Request{Header: http.Header{"Authorization": values}}); got != want || (err != nil) != (want == "") {
+				t.Errorf("%q: %q, %v", values, got, err)
+			}
+		}
 	}
 }

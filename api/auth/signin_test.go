@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/oauth2"
+
+	"github.com/honua-io/honua-gitops/internal/login"
 )
 
 const redirect = "https://honua.example.org/ui/login/callback"
@@ -115,5 +117,24 @@ func TestRefusedCode(t *testing.T) {
 	s := o.SignIn("console", func() (string, error) { return "", nil })
 	if _, err := s.Token(t.Context(), "https://honua.example.org/ui/login/callback", "code", Proof{}); err == nil || !strings.Contains(err.Error(), "invalid_grant") {
 		t.Errorf("it says %v", err)
+	}
+}
+
+func TestHowTheClientsSecretIsSentFirst(t *testing.T) {
+	for methods, want := range map[string]oauth2.AuthStyle{
+		"": oauth2.AuthStyleInHeader, "client_secret_post client_secret_basic": oauth2.AuthStyleInHeader, "client_secret_post": oauth2.AuthStyleInParams,
+	} {
+		if got := (&OIDC{about: login.Document{AuthMethods: strings.Fields(methods)}}).secretStyles("secret")[0]; got != want {
+			t.Errorf("%q: %v", methods, got)
+		}
+	}
+}
+
+func TestOnlyASessionThatCanBeRenewedNeedsACheck(t *testing.T) {
+	day := 24 * time.Hour.Milliseconds()
+	for s, want := range map[*session]int64{{Until: day}: day, {Until: day, Refresh: "r"}: checkedFor.Milliseconds(), {Until: 1, Refresh: "r"}: 1} {
+		if got := s.limit().UnixMilli(); got != want {
+			t.Errorf("%+v: %d", s, got)
+		}
 	}
 }

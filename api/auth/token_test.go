@@ -122,3 +122,15 @@ func TestNoSecretIsNoAdminToken(t *testing.T) {
 		t.Error("an empty secret makes everybody an admin")
 	}
 }
+
+func TestTokenHasOneSpelling(t *testing.T) {
+	token := TokenPrefix + tokenEncoding.EncodeToString(make([]byte, tokenBytes))
+	if _, err := HashToken(token); err != nil {
+		t.Fatal(err)
+	}
+	for _, other := range []string{token + "\n", token[:len(token)-1] + tokenEncoding.EncodeToString([]byte{0xff})[:1]} {
+		if _, err := HashToken(other); !errors.Is(err, ErrToken) {
+			t.Errorf("%q: %v", other, err)
+		}
+	}
+}

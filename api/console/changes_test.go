@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // The differences of a layer have its own filter and columns, and the rules of the preview: only those see them who may see
@@ -89,5 +90,15 @@ func TestChangesAgainstAnotherEnvironment(t *testing.T) {
 				t.Errorf("%s at %q: %d %s", who, path, status, answer)
 			}
 		}
+	}
+}
+
+func TestCollectionHasAllOfTheDifferences(t *testing.T) {
+	got, err := json.Marshal(collectionOf(compare.Differences{
+		Rewritten: []string{"fid"}, NameColumn: "name",
+		Features: []compare.Difference{{Change: "moved", Feature: []byte(`{"id":1}`), Before: []byte("no JSON")}},
+	}))
+	if string(got) != `{"type":"FeatureCollection","features":[{"id":1,"change":"moved"}],"rewritten":["fid"],"nameColumn":"name"}` || err != nil {
+		t.Errorf("%s, %v", got, err)
 	}
 }

@@ -2,10 +2,15 @@ package console
 
 import (
 	"context"
+	"crypto/tls"
+	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/api/admin"
 )
 
 // renewals remembers which sessions were renewed.
@@ -44,5 +49,68 @@ func TestAnswersOfTheIssuerThatSignNobodyIn(t *testing.T) {
 		if to := header.Get("Location"); status != http.StatusFound || !strings.Contains(to, test.says) {
 			t.Errorf("%s: %d to %q", name, status, to)
 		}
+	}
+}
+
+func TestWhatTheSessionTellsThePages(t *testing.T) {
+	const all = `"signIn":false,"named":true,"issuer":false,"preview":%t,"commitPage":"https://git.example.org/gis/commit/{commit}","baseMap":{"url":"https://tiles.example.org/{z}"`
+	for _, test := range []struct {
+		roles   map[string]admin.Role
+		builder Preview
+		want    string
+	}{
+		{map[string]admin.Role{"*": admin.Approver}, newBuilder(t), `"roles":{"*":"approver"},` + fmt.Sprintf(all, true)},
+		{map[string]admin.Role{"*": admin.Approver}, nil, fmt.Sprintf(all, false)},
+		{map[string]admin.Role{admin.ReaderPrefix + "production": 0}, newBuilder(t), `"reader":true,` + fmt.Sprintf(all, false)},
+	} {
+		s := newSite(t, func(c *Config) {
+			c.Version, c.BaseMap.URL, c.Preview, c.PreviewRole = "v1", "https://tiles.example.org/{z}", test.builder, admin.Approver
+			c.Identify = func(context.Context, admin.Caller) (admin.Identity, error) {
+				return admin.Identity{Roles: test.roles}, nil
+			}
+		})
+		_, got, header := s.ask(http.MethodGet, "/ui/api/session", "", "Authorization", "Bearer t")
+		if !strings.Contains(got, test.want) || !strings.Contains(got, `"node":"n1","version":"v1"`) || !strings.Contains(header.Get("Content-Security-Policy"), "blob: https://tiles.example.org;") {
+			t.Errorf("%s\n%v", got, header)
+		}
+	}
+}
+
+func TestWhyATokenSignsNobodyIn(t *testing.T) {
+	s := newSite(t)
+	for token, want := range map[string]string{"": "Paste a token.", "wrong": errWho.Error()} {
+		w := httptest.NewRecorder()
+		s.handler.signIn(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(`{"token": "`+token+`"}`)))
+		if w.Code != http.StatusUnauthorized || !strings.Contains(w.Body.String(), want) {
+			t.Errorf("%q: %d %s", token, w.Code, w.Body)
+		}
+	}
+}
+
+func TestCookiesAndCallbackOfASecureRequest(t *testing.T) {
+	h := newSite(t).handler
+	for name, change := range map[string]func(*http.Request){
+		"":         func(*http.Request) {},
+		"TLS":      func(r *http.Request) { r.TLS = &tls.ConnectionState{} },
+		"by proxy": func(r *http.Request) { r.Header.Set("X-Forwarded-Proto", "HTTPS") },
+	} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://honua.example.org/ui/", nil)
+		change(r)
+		if secure := name != ""; h.signInCookie(r, "", 1).Secure != secure || !strings.HasSuffix(h.callback(r), "//honua.example.org/ui/login/callback") || strings.HasPrefix(h.callback(r), "https:") != secure {
+			t.Errorf("%q: %s", name, h.callback(r))
+		}
+	}
+}
+
+func TestPagesOfLayersGetTheSessionOfTheCookie(t *testing.T) {
+	h := newSite(t).handler
+	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ogc", nil)
+	r.Header.Set("Cookie", h.cookieName(r, 0)+"=t1")
+	r.Header.Set("Authorization", "Basic dDI6")
+	if got := h.Session(httptest.NewRecorder(), r); got != "t1" {
+		t.Error(got)
+	}
+	if got := localPath("/ui/../other"); got != "/ui/" {
+		t.Error(got)
 	}
 }

@@ -2,11 +2,18 @@ package console
 
 import (
 	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -51,5 +58,46 @@ func TestWaitingEventsAreSentTogether(t *testing.T) {
 	}
 	if err := s.pass(t.Context(), events); err != nil || strings.Count(out.Body.String(), "event: ") != 3 || out.n != 1 {
 		t.Errorf("%v: sent on %d times: %s", err, out.n, out.Body)
+	}
+}
+
+func TestWhyAStreamEnds(t *testing.T) {
+	for code, want := range map[codes.Code]string{codes.OutOfRange: eventReload, codes.Unauthenticated: eventSignedOut, codes.PermissionDenied: eventSignedOut, codes.Unavailable: ""} {
+		if e := ending(status.Error(code, "")); e.name != want || string(e.data) != "{}" {
+			t.Errorf("%s: %+v", code, e)
+		}
+	}
+}
+
+func TestEventIdIsThatOfTheSlowestWatch(t *testing.T) {
+	h, w := newSite(t).handler, &strings.Builder{}
+	s := &stream{h: h, out: bufio.NewWriter(w), places: []uint64{0, 0}, awaited: 1}
+	for _, e := range []event{{source: 0, index: 9}, {name: "a", source: 1, index: 7}, {name: "b", source: 1, index: 3, present: true}, {source: 0, present: true}} {
+		if err := errors.Join(s.send(e), s.out.Flush()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, id := w.String(), "id: c1.1/7\n"; got != id+"event: a\ndata: \n\n"+id+"event: b\ndata: \n\n"+id+"event: "+eventReady+"\ndata: {}\n\n" {
+		t.Error(got)
+	}
+	if _, ok := h.resumed(&http.Request{Header: http.Header{"Last-Event-Id": {"c1.1/x"}}}); ok {
+		t.Error("an id without an index is resumed")
+	}
+}
+
+func TestStatusIsSharedForAMoment(t *testing.T) {
+	s := newSite(t)
+	s.cluster.Deploy("first")
+	var token string
+	for name, identity := range people {
+		if identity.Roles["*"] >= admin.Viewer {
+			token = name
+		}
+	}
+	ctx := admin.Caller{Token: token}.Context(t.Context())
+	first := s.handler.status(ctx, people[token])
+	cached, _ := s.handler.statuses.byRoles.Load(fmt.Sprint(people[token].Roles))
+	if !bytes.Contains(first, []byte("n1")) || bytes.Contains(first, []byte("serves\"")) || !bytes.Equal(cached.(*cachedStatus).data, first) {
+		t.Errorf("%s", first)
 	}
 }

@@ -1,9 +1,11 @@
 package ogc
 
 import (
+	"bytes"
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -131,5 +133,48 @@ func TestFilterOfATileOnlyNarrows(t *testing.T) {
 	tile := string(b.get("/ogc/collections/towns/tiles/WebMercatorQuad/0/0/0?filter=size+IN+(400,600)").body)
 	if !strings.Contains(tile, "town 40") || strings.Contains(tile, "town 60") || strings.Contains(tile, "town 30") {
 		t.Errorf("%q", tile)
+	}
+}
+
+func TestLoginParameterAsksForCredentials(t *testing.T) {
+	b := privateBench(t)
+	for _, test := range []struct {
+		path, credentials string
+		status            int
+	}{
+		{"/ogc?login", "", 401}, {"/ogc?login=1", "", 400}, {"/ogc/collections/towns?login", "unverifiable", 503}, {"/ogc/collections/towns", "unverifiable", 200},
+	} {
+		if got := b.get(test.path, "Authorization", test.credentials); got.StatusCode != test.status {
+			t.Errorf("%+v: %d", test, got.StatusCode)
+		}
+	}
+	for path, want := range map[string][]string{"/ogc": nil, "/ogc?login": {"data", "service-desc"}} {
+		var marked []string
+		for _, l := range decode[struct{ Links []link }](t, b.get(path, "Authorization", "water")).Links {
+			if strings.HasSuffix(l.Href, "?login") {
+				marked = append(marked, l.Rel)
+			}
+		}
+		if slices.Sort(marked); !slices.Equal(marked, want) {
+			t.Errorf("%s: %q", path, marked)
+		}
+	}
+	if got := b.get("/ogc/collections/towns?login", "Authorization", "water").Header.Get("Cache-Control"); got != noStore {
+		t.Errorf("a cache may keep the answer to a sign-in: %s", got)
+	}
+	if got := townBench(t, nil).get("/ogc?login"); got.StatusCode != http.StatusUnauthorized {
+		t.Errorf("without private layers: %d", got.StatusCode)
+	}
+}
+
+func TestPagesOfferToSignIn(t *testing.T) {
+	b := privateBench(t)
+	b.handler.config.Pages.SignIn = "/ui/login"
+	page := b.get("/ogc/collections/towns?f=html")
+	if !bytes.Contains(page.body, []byte(`"/ui/login?next=%2Fogc%2Fcollections%2Ftowns%3Ff%3Dhtml"`)) || !strings.HasSuffix(page.Header.Get("Vary"), "Authorization, Cookie") {
+		t.Errorf("%v\n%s", page.Header, page.body)
+	}
+	if page := b.get("/ogc/collections/pipes?f=html", "Authorization", "water"); !bytes.Contains(page.body, []byte("HONUA_TOKEN")) {
+		t.Errorf("the commands for a private layer have no token:\n%s", page.body)
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // manyLayers returns a model with count layers, all of the same file.
@@ -87,5 +89,31 @@ func TestManyCollections(t *testing.T) {
 	}
 	if document := decode[collections](t, b.get("/ogc/collections?offset=99999&f=json")); len(document.Collections) != 0 {
 		t.Errorf("%d collections after the last one", len(document.Collections))
+	}
+}
+
+func TestCollectionHasAllOfItsDefinition(t *testing.T) {
+	b, model := townBench(t, nil), townModel()
+	layer := &model.Services[0].Layers[0]
+	layer.Title, layer.Description = "Towns", "All of them"
+	layer.Terms.License = catalog.License{Name: "CC0", URL: "https://example.org/cc0"}
+	b.activate("digest-2", model)
+	got := decode[collection](t, b.get("/ogc/collections/"+layer.ID))
+	if got.ID != layer.ID || got.Title != "Towns" || got.Description != "All of them" || got.License != "CC0" || got.StorageCRS != crs84 || got.Extent == nil {
+		t.Errorf("%+v", got)
+	}
+	for rel, title := range map[string]string{"items": "Towns", "license": "CC0"} {
+		if !slices.ContainsFunc(got.Links, func(l link) bool { return l.Rel == rel && l.Title == title }) {
+			t.Errorf("no link %s with the title %s: %+v", rel, title, got.Links)
+		}
+	}
+}
+
+func TestSystemsOfALayer(t *testing.T) {
+	usual := len(systems(&catalog.Layer{}))
+	for srid, added := range map[int]int{registry.WebMercator: 0, 25832: 1} {
+		if got := systems(&catalog.Layer{SRID: srid}); len(got) != usual+added {
+			t.Errorf("%d: %q", srid, got)
+		}
 	}
 }

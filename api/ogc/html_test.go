@@ -6,8 +6,11 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // testPagesForBrowsers checks which requests get an HTML page and which a JSON document, and that each links to the
@@ -213,5 +216,92 @@ func TestWhatPagesSayIsWrong(t *testing.T) {
 	}
 	if page := b.get(items + "f=html"); page.StatusCode != http.StatusOK || strings.Contains(string(page.body), `id="wrong-value"`) {
 		t.Errorf("a page has a problem with a form that nobody has sent:\n%s", page.body)
+	}
+}
+
+func TestWhoGetsAPage(t *testing.T) {
+	h := &Handler{config: Config{Pages: &Pages{}}}
+	for accept, want := range map[string]bool{"*/*": false, "*/*\ntext/html": true, "text/html, application/json": true, "*/*;q=0.5": false, "text/html;q=0.5, application/json": false} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ogc", nil)
+		if r.Header["Accept"] = strings.Split(accept, "\n"); h.wantsPage(r) != want {
+			t.Errorf("%q: %t", accept, !want)
+		}
+	}
+}
+
+func TestDocumentsLinkToTheirPages(t *testing.T) {
+	b := townBench(t, func(c *Config) { c.Pages = &Pages{BaseMap: "https://tiles.example.org/{z}/{x}/{y}.png"} })
+	for path, mark := range map[string]string{"/ogc": "?", "/ogc/collections": "?", "/ogc/collections/towns": "?", "/ogc/collections?offset=1": "&"} {
+		links := decode[struct{ Links []link }](t, b.get(path)).Links
+		if !slices.ContainsFunc(links, func(l link) bool { return l.Type == typeHTML && l.Href == b.server.URL+path+mark+"f=html" }) {
+			t.Errorf("%s: %+v", path, links)
+		}
+	}
+	if policy := b.get("/ogc?f=html").Header.Get("Content-Security-Policy"); !strings.Contains(policy, "img-src 'self' data: https://tiles.example.org;") {
+		t.Error(policy)
+	}
+}
+
+func TestTitlesAndCrumbsOfPages(t *testing.T) {
+	for _, test := range []struct {
+		route, title, crumbs string
+		status               int
+	}{
+		{routeLanding, "its title", "", 200}, {routeConformance, "Conformance", "GIS", 200}, {routeAPI, "API definition", "GIS", 200}, {routeCollections, "Layers", "GIS", 200},
+		{routeMatrixSets, "Tile matrix sets", "GIS", 200}, {routeMatrixSet, "WebMercatorQuad", "GIS", 200}, {routeCollection, "its title", "GIS Layers", 200},
+		{routeItems, "Roads", "GIS Layers Roads", 400}, {routeItem, "Honua", "GIS Layers Roads Features", 200}, {routeItem, "its title", "GIS Layers Roads Features", 404},
+	} {
+		d := pageData{Route: test.route, Status: test.status, Catalog: "GIS", Layer: "Roads", Document: map[string]any{"title": "its title", "id": ""}}
+		d.complete(url.Values{}, nil)
+		var crumbs []string
+		for _, c := range d.Crumbs {
+			crumbs = append(crumbs, c.Title)
+		}
+		if d.Title != test.title || strings.Join(crumbs, " ") != test.crumbs {
+			t.Errorf("%s: %q below %q", test.route, d.Title, crumbs)
+		}
+	}
+}
+
+func TestFormKeepsTheAddressWithoutPositionAndFault(t *testing.T) {
+	properties := []catalog.Property{{Name: "width"}, {Name: "kind"}, {Name: "limit"}, {Name: "id"}}
+	query := url.Values{"width": {"wide"}, "kind": {"road"}, "limit": {"5"}, "offset": {"9"}, cursorParameter: {"c"}, fieldValue: {"v"}}
+	for status, want := range map[int][]field{200: {{"kind", "road"}, {"limit", "5"}, {"width", "wide"}}, 400: {{"kind", "road"}, {"limit", "5"}}} {
+		d := pageData{Route: routeItems, Status: status, Document: map[string]any{"detail": "width has no limit"}}
+		if d.complete(query, properties); !slices.Equal(d.Form.Kept, want) || len(d.Form.Comparisons) == 0 {
+			t.Errorf("status %d: %+v", status, d.Form)
+		}
+	}
+}
+
+func TestColumnsOfAFeature(t *testing.T) {
+	properties := []catalog.Property{{Name: "day", Type: "date"}, {Name: "blank", Type: "string"}, {Name: "long", Type: "string"}, {Name: "name", Type: "string"}}
+	feature := map[string]any{"geometry": nil, "properties": map[string]any{"day": "2026-01-02", "blank": " ", "long": strings.Repeat("x", 101), "name": "Aosta", "added": 1}}
+	for _, document := range []map[string]any{feature, {"features": []any{feature, feature}}} {
+		if names := propertyNames(document, properties); !slices.Equal(names, []string{"day", "blank", "long", "name", "added"}) {
+			t.Errorf("%q", names)
+		}
+	}
+	if title := featureTitle(feature, properties); title != "Aosta" {
+		t.Error(title)
+	}
+	for sorted, want := range map[string]column{
+		"": {Name: "n", Path: "?sortby=%2Bn"}, "+n": {Name: "n", Sorted: "ascending", Path: "?sortby=-n"}, "-n": {Name: "n", Sorted: "descending", Path: "?sortby=%2Bn"},
+	} {
+		if got := (&pageData{}).column("n", url.Values{sortParameter: {sorted}, "offset": {"9"}}); got != want {
+			t.Errorf("%q: %+v", sorted, got)
+		}
+	}
+}
+
+func TestTextsForTheirPlaces(t *testing.T) {
+	for want, got := range map[string]string{
+		"1,234,567": groupDigits("1234567"), "/ogc?f=json": localPath("https://ada@gis.example.org/ogc?f=json"), "a b c": headerText("a\nbéc"), "a-b-c": fileName("a\nb/c"),
+		`"a\n"`: string(appendText(nil, "a\n")), `"a\""`: string(appendText(nil, `a"`)), `"a\\"`: string(appendText(nil, `a\`)), `"a\ufffd"`: string(appendText(nil, "a\xff")),
+		"CC0": creditOf(catalog.Terms{License: catalog.License{Name: "CC0"}}), "the town": creditOf(catalog.Terms{Attribution: "the town"}),
+	} {
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
