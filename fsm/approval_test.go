@@ -451,3 +451,11 @@ func TestRepeatedApprovalOfWhatWasRolledBack(t *testing.T) {
 	l.run("production", "")
 	l.refused(l.approve("bea", id), fsm.ClassPrecondition, "wrong_state")
 }
+
+func TestOnlyAnOpenQuestionExpires(t *testing.T) {
+	for _, d := range []fsm.Deployment{{State: fsm.Pending, AwaitingSince: start}, {State: fsm.AwaitingApproval}} {
+		if d.ApprovalExpires() != 0 || d.ReminderDue() != 0 {
+			t.Errorf("%+v", d)
+		}
+	}
+}

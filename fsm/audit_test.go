@@ -2,6 +2,8 @@ package fsm_test
 
 import (
 	"fmt"
+	"math"
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -80,5 +82,14 @@ func TestI16RetentionKeepsTheChainVerifiable(t *testing.T) {
 	check := fsm.VerifyAudit(l.state)
 	if !check.Intact || check.Records != 20_000 || check.First < 100 || check.Anchor == [32]byte{} {
 		t.Fatalf("the chain is %+v", check)
+	}
+}
+
+func TestDenialIsRecordedWhole(t *testing.T) {
+	l := newLab(t)
+	l.ok(l.lead(&pb.RecordDenials{NodeId: "a", Denials: []*pb.DenialValue{{Identity: "eve", Authentication: "token", Source: "192.0.2.1", Method: "Approve", Reason: "no role", Count: 2}}}))
+	r := slices.Collect(l.state.AuditBack(math.MaxUint64))[0]
+	if got := []string{r.Actor, r.Authentication, r.Source, r.Object, r.Reason, r.Detail}; !slices.Equal(got, []string{"eve", "token", "192.0.2.1", "Approve", "no role", "attempts=2 node=a"}) {
+		t.Errorf("%q", got)
 	}
 }

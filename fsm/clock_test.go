@@ -135,3 +135,20 @@ func TestRequestFromTheFuture(t *testing.T) {
 		t.Errorf("the fourth format says: %s", got)
 	}
 }
+
+func TestCorrectionReachesPausesAndOperations(t *testing.T) {
+	l := storeLab(t, 100)
+	right := l.now
+	l.advance(1000 * hour)
+	l.bring("production", l.commit("production", "c1"))
+	l.env("production").Operation.Approvals = []fsm.Approval{{At: l.now}}
+	l.ok(l.ask("ada", &pb.PauseCommand{Environment: "production", Reason: "r"}))
+	l.ok(l.ask("ada", &pb.PauseCommand{All: true, Reason: "r"}))
+	left := l.env("production").Operation.Deadline - l.now
+	l.now = right
+	l.ok(l.lead(&pb.CorrectTime{TimeMs: right}))
+	env := l.env("production")
+	if env.Pause.Since != right || l.state.Meta().Freeze.Since != right || env.Operation.Approvals[0].At != right || env.Operation.Deadline != right+left {
+		t.Errorf("%+v, %+v, %+v", env.Pause, l.state.Meta().Freeze, env.Operation)
+	}
+}

@@ -285,3 +285,24 @@ func TestPausesAreToldWithTheirReasons(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichEventsATargetWants(t *testing.T) {
+	status := func(events ...string) fsm.Notification {
+		return fsm.Notification{Type: fsm.NotificationCommitStatus, Events: events}
+	}
+	for i, test := range []struct {
+		target fsm.Notification
+		event  fsm.Event
+		want   bool
+	}{
+		{fsm.Notification{Environments: []string{"staging"}}, fsm.Event{Kind: fsm.EventFailed, Environment: "production"}, false},
+		{status("failed"), fsm.Event{Kind: fsm.EventFailed, Commit: "c1"}, true},
+		{status("completed"), fsm.Event{Kind: fsm.EventFailed, Commit: "c1"}, false},
+		{status(), fsm.Event{Kind: fsm.EventFailed}, false},
+		{fsm.Notification{Type: fsm.NotificationSlack}, fsm.Event{Kind: fsm.EventSuperseded}, false},
+	} {
+		if test.target.Wants(&test.event) != test.want {
+			t.Errorf("case %d: %t", i, !test.want)
+		}
+	}
+}

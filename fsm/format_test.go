@@ -177,3 +177,14 @@ func TestNewerBackupIsRefusedAlike(t *testing.T) {
 		t.Errorf("they differ: %q", messages)
 	}
 }
+
+func TestNewClusterKeepsItsOwnLimitOfData(t *testing.T) {
+	for own, want := range map[int64]int64{0: fsm.InitialMaxDataBytes, 7: 7} {
+		l := empty(t)
+		l.ok(l.lead(&pb.InitCluster{ClusterId: "id", Settings: settings(environment("production", plainPolicy()))}))
+		l.state.Settings().MaxDataBytes = own
+		if l.ok(l.lead(&pb.RaiseFormat{Format: fsm.FourthFormat})); l.state.MaxDataBytes() != want {
+			t.Errorf("%d became %d", own, l.state.MaxDataBytes())
+		}
+	}
+}

@@ -92,3 +92,36 @@ func TestFilesForWhichNoMajorityHasRoom(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatCountsAsReplicatedAndAsLost(t *testing.T) {
+	l := storeLab(t, 100)
+	l.ok(l.reserve("production", "digest", "roads"))
+	f, full := l.dataFile("roads"), []fsm.DataCopy{{NodeID: "a", Incarnation: "a1", NoRoom: true}}
+	for name, test := range map[string]struct {
+		file                     fsm.DataFile
+		replicated, lost, noRoom bool
+	}{
+		"in the log":           {file: fsm.DataFile{Size: 5, Received: 5, Refs: 1, Copies: full}, replicated: true},
+		"partly in the log":    {file: fsm.DataFile{Size: 5, Received: 2}},
+		"only reserved":        {file: fsm.DataFile{Detached: true}},
+		"retained":             {file: fsm.DataFile{Detached: true, Refs: 1}, lost: true},
+		"reserved and no room": {file: fsm.DataFile{Detached: true, Copies: full}, noRoom: true},
+	} {
+		hash := f.SHA256
+		*f = test.file
+		f.SHA256 = hash
+		if l.state.DataReplicated(hash, []string{"a"}) != test.replicated || l.state.DataLost(f) != test.lost || (l.state.NoRoomFor(referencesTo("roads"), []string{"a"}) != nil) != test.noRoom {
+			t.Errorf("%s", name)
+		}
+	}
+	f.Detached, f.Refs, f.Copies = false, 1, []fsm.DataCopy{{NodeID: "a", Incarnation: "a1"}}
+	if l.state.DataReplicated("unknown", nil) || l.state.DataLost(nil) || len(l.state.DataOnlyAt("a")) > 0 {
+		t.Error("an unknown file is replicated or lost, or one of the log depends on a node")
+	}
+}
+
+func TestEveryFileOfADetachmentNeedsAMajority(t *testing.T) {
+	l := storeLab(t, 100)
+	l.deployFiles("production", "roads")
+	l.refused(l.lead(&pb.DetachData{Sha256: []string{l.dataFile("roads").SHA256, "unknown"}, Voters: threeVoters()}), fsm.ClassPrecondition, "data_missing")
+}

@@ -2,6 +2,7 @@ package fsm_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -342,5 +343,27 @@ func TestApprovalEventLeavesOutWhatWaitsAtAClosedGate(t *testing.T) {
 				t.Errorf("%+v", events)
 			}
 		})
+	}
+}
+
+func TestWhoseAncestryIsUnknown(t *testing.T) {
+	gate := &fsm.Policy{After: &fsm.Gate{}}
+	for name, d := range map[string]fsm.Deployment{
+		"unknown": {Policy: gate}, "first, with a gate of its own": {First: true, NextPolicy: gate},
+		"no gate": {First: true, Policy: &fsm.Policy{}}, "overridden": {Policy: gate, Overridden: true}, "known": {Policy: gate, Head: "c2"},
+	} {
+		d.State = fsm.Pending
+		if got := d.AncestryUnknown(&fsm.Environment{LatestCommit: "c2"}); got != (name == "unknown" || d.NextPolicy != nil) || len(d.Policies()) > 1 != (d.NextPolicy != nil) {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
+
+func TestGateOfTheActivePolicyCounts(t *testing.T) {
+	l := newLab(t, environment("production", nil), environment("staging", plainPolicy()))
+	l.deploy("staging", "c1")
+	l.env("staging").Active.Policy = &fsm.Policy{After: &fsm.Gate{Environment: "production"}}
+	if gates := maps.Collect(l.state.Gates()); len(gates) != 1 || gates[l.env("staging")].Environment != "production" || len(maps.Collect(fsm.New().Gates())) > 0 {
+		t.Errorf("%v", gates)
 	}
 }

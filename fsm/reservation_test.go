@@ -188,3 +188,53 @@ func TestOnlyNewClustersGetTheLargerLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestLongReservationComesInParts(t *testing.T) {
+	l := storeLab(t, 1<<30)
+	files := referencesTo("roads", "rivers", "lakes")
+	for i := range files {
+		files[i].Path = strings.Repeat("p", fsm.MaxChunk/2)
+	}
+	parts := fsm.ReserveData("production", "digest", "commit", files)
+	l.ok(l.lead(parts[0].GetReserveData()))
+	for _, change := range []func(*pb.ReserveData){
+		func(m *pb.ReserveData) { m.Digest = "another" }, func(m *pb.ReserveData) { m.Total++ }, func(m *pb.ReserveData) { m.Offset++ },
+	} {
+		wrong := proto.CloneOf(parts[1].GetReserveData())
+		change(wrong)
+		l.refused(l.lead(wrong), fsm.ClassAborted, "chunk_out_of_order")
+	}
+	for _, part := range parts[1:] {
+		if l.state.Reservation("production").Granted() || l.dataFile("roads") != nil {
+			t.Fatal("it is granted before its last part")
+		}
+		l.ok(l.lead(part.GetReserveData()))
+	}
+	if r := l.state.Reservation("production"); len(parts) != 3 || !r.Granted() || !slices.Equal(r.Files, files) {
+		t.Errorf("%d parts gave %d files", len(parts), len(r.Files))
+	}
+}
+
+func TestReservationsThatAreWrong(t *testing.T) {
+	l := storeLab(t, 100)
+	l.ok(l.reserve("production", "digest", "roads"))
+	known, other := hashOf([]byte("roads")), hashOf(nil)
+	for _, files := range [][]*pb.DataReference{
+		{{Sha256: "no hash"}}, {{Sha256: other, Size: -1}}, {{Sha256: other, Size: 1 << 62}}, {{Sha256: known, Size: 6}}, {{Sha256: other}, {Sha256: known, Size: 5}},
+	} {
+		l.refused(l.lead(&pb.ReserveData{Environment: "development", Digest: "another", Total: 1, Files: files}), fsm.ClassInvalid, "bad_reservation")
+	}
+}
+
+func TestVersionsAtHandAreTheActiveAndThePreviousOne(t *testing.T) {
+	l := storeLab(t, 100)
+	l.deployFiles("production", "oldest")
+	want := []string{l.deployment(l.deployFiles("production", "previous")).Digest, l.deployment(l.deployFiles("production", "active")).Digest}
+	var got []string
+	for _, b := range l.state.BundlesAtHand(l.env("production")) {
+		got = append(got, b.Digest)
+	}
+	if slices.Sort(want); !slices.Equal(slices.Compact(slices.Sorted(slices.Values(got))), want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

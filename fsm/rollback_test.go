@@ -400,3 +400,22 @@ func TestRollbackNeverProposesWhatWasRolledBack(t *testing.T) {
 	l.refused(l.rollback("production", ""), fsm.ClassPrecondition, "no_target")
 	l.ok(l.rollback("production", passedOver))
 }
+
+func TestWhenThereIsNothingToUndo(t *testing.T) {
+	active, failed := &fsm.Active{DeploymentID: "d1"}, &fsm.Deployment{ID: "d2", State: fsm.Failed, ReasonCode: "no_majority"}
+	for name, test := range map[string]struct {
+		env     fsm.Environment
+		current *fsm.Deployment
+	}{
+		"refused":              {fsm.Environment{Active: active}, failed},
+		"nothing is active":    {fsm.Environment{}, failed},
+		"no record":            {fsm.Environment{Active: active}, nil},
+		"a rollback goes on":   {fsm.Environment{Active: active, Operation: &fsm.Operation{Kind: fsm.Rollback}}, failed},
+		"it is tried again":    {fsm.Environment{Active: active}, &fsm.Deployment{ID: "d2", State: fsm.Pending, ReasonCode: "no_majority"}},
+		"it was active before": {fsm.Environment{Active: &fsm.Active{DeploymentID: "d2"}}, failed},
+	} {
+		if refusal := fsm.NotActiveYet(&test.env, test.current, ""); (refusal != nil) != (name == "refused") {
+			t.Errorf("%s: %v", name, refusal)
+		}
+	}
+}

@@ -64,3 +64,14 @@ func TestEndedSessions(t *testing.T) {
 	}
 	l.refused(l.lead(&pb.EndSessionCommand{}), fsm.ClassInvalid, "bad_session")
 }
+
+func TestWhenANewSessionKeyIsNeeded(t *testing.T) {
+	l := newLab(t)
+	before := l.state.NeedsSessionKey(l.now)
+	l.raise(fsm.ThirdFormat)
+	without := l.state.NeedsSessionKey(l.now)
+	l.ok(l.lead(&pb.AddSessionKey{Key: make([]byte, fsm.SessionKeyBytes)}))
+	if got := []bool{before, without, l.state.NeedsSessionKey(l.now + fsm.SessionKeyLife - 1), l.state.NeedsSessionKey(l.now + fsm.SessionKeyLife)}; !slices.Equal(got, []bool{false, true, false, true}) {
+		t.Errorf("before the format, without a key, with a young one, with an old one: %v", got)
+	}
+}

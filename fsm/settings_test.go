@@ -2,6 +2,7 @@ package fsm_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -141,5 +142,16 @@ func TestHoldsAreBounded(t *testing.T) {
 	}
 	if holds != 1000 || l.state.Hold("production", digestOf("text 1009")) == nil || l.state.Hold("production", digestOf("text 0")) != nil {
 		t.Fatalf("%d holds are kept", holds)
+	}
+}
+
+func TestSettingsKeepEveryLimit(t *testing.T) {
+	got := fsm.SettingsOf(&pb.SettingsValue{
+		MaxFileBytes: 1, MaxFiles: 2, FetchTimeoutMs: 3, FetchMemoryBytes: 4, MaxDataFileBytes: 5, MaxMirrorBytes: 6, MaxHistoryBytes: 7, Directory: "gis",
+		Environments: []*pb.EnvironmentValue{{Name: "production", Verification: &pb.VerificationValue{Mode: "required", EveryCommit: true}}},
+	})
+	limits := []int64{got.MaxFileBytes, int64(got.MaxFiles), got.FetchTimeout, got.FetchMemoryBytes, got.MaxDataFileBytes, got.MaxMirrorBytes, got.MaxHistoryBytes}
+	if !slices.Equal(limits, []int64{1, 2, 3, 4, 5, 6, 7}) || got.Directory != "gis" || !got.Environments[0].Verification.EveryCommit {
+		t.Errorf("%+v", got)
 	}
 }
