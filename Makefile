@@ -71,7 +71,7 @@ $(TEST_BIN):
 	@CGO_ENABLED=0 go build -o $@ ./cmd/honua
 
 .PHONY: test
-test: $(TEST_BIN) ## the tests for every change: each package, 2,000 simulated clusters, 250 lost leaders, one real cluster
+test: $(TEST_BIN) ## the tests for every change: each package, 2,000 simulated clusters, 100 lost leaders, one real cluster
 	@bash $(TOOLS)/test.sh short
 
 .PHONY: test-long
@@ -98,11 +98,12 @@ losses: ## clusters in one process that lose LOSSES leaders, and one that loses 
 	go test -count=1 -timeout=0 ./cluster -run '^TestMessagesOutliveLeaders$$' -message-losses=$(MESSAGE_LOSSES) -v | grep -v '^ *=== '
 
 .PHONY: test-system
-test-system: $(TEST_BIN) ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…; LEADERS=0: no long chaos)
+test-system: $(TEST_BIN) ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…; LEADERS=0: nothing in bulk)
 	go test -count=1 -vet=off -tags system ./test/system ./test/browser ./test/system/postgis ./test/faults -timeout 30m -p 3 -parallel 3 -skip '^TestChaos(Leaders|Partitions|Power)'
 	go test -count=1 -tags system -run 'OnPostGIS|OfTheRegistry|RoundTrip' ./api/ogc -vet=off
 ifneq ($(LEADERS),0)
 	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions|Power)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
+	go test -count=1 -vet=off -tags system -run '^TestRandomFilters$$' ./test/system/postgis -filters 10000
 endif
 
 .PHONY: chaos

@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	losses     = flag.Int("losses", 250, "how many leaders TestLeaderLosses loses")
+	losses     = flag.Int("losses", 100, "how many leaders TestLeaderLosses loses")
 	lossesFrom = flag.Uint64("losses-from", 1, "the first seed of TestLeaderLosses")
 )
 

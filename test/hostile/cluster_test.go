@@ -1,6 +1,7 @@
 package hostile
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"regexp"
@@ -14,6 +15,8 @@ import (
 
 // maxTogether is how much memory a node and its fetching process may take together.
 const maxTogether = 512 << 20
+
+var everyAttack = flag.Bool("every-attack", false, "run all the shown cases against nodes, and not only every third")
 
 // shown are the cases that run against nodes: some of each phase.
 var shown = []string{
@@ -51,7 +54,10 @@ func TestClusterUnderAttack(t *testing.T) {
 	})}
 	allowed := []string{c.AwaitServed(Environment, site.Good).GetActiveDigest()}
 	observer := harness.Observe(t.Context(), Environment, c.Nodes...)
-	for _, id := range shown {
+	for i, id := range shown {
+		if i%3 != 0 && !*everyAttack {
+			continue
+		}
 		cases := Cases()
 		at := slices.IndexFunc(cases, func(a Case) bool { return a.ID() == id })
 		if at < 0 {

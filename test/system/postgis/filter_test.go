@@ -5,6 +5,7 @@ package postgis
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -57,7 +58,9 @@ func TestPostGISFilters(t *testing.T) {
 	}
 }
 
-// Ten thousand random filters on random features select the same features from files, through PostGIS, and in
+var randomFilters = flag.Int("filters", 2000, "how many filters TestRandomFilters makes")
+
+// Random filters on random features select the same features from files, through PostGIS, and in
 // PostgreSQL without any of this project's SQL.
 func TestRandomFilters(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "random", "")
@@ -66,7 +69,8 @@ func TestRandomFilters(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close(t.Context())
-	const rounds, filtersEach = 20, 500
+	const filtersEach = 500
+	rounds := max(1, *randomFilters/filtersEach)
 	r := rand.New(rand.NewPCG(21, 65))
 	asked, some := 0, 0
 	for round := range rounds {
@@ -103,7 +107,7 @@ func TestRandomFilters(t *testing.T) {
 			}
 		}
 	}
-	if asked != 10_000 || some < asked/2 {
+	if asked != rounds*filtersEach || some < asked/2 {
 		t.Errorf("%d of %d filters select anything", some, asked)
 	}
 }
