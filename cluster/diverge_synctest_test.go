@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -106,6 +107,20 @@ func TestNoVerdictWithoutMajority(t *testing.T) {
 		case err := <-odd.done:
 			t.Fatalf("it ended: %v", err)
 		default:
+		}
+	})
+}
+
+func TestEqualStatesGetNoVerdict(t *testing.T) {
+	bubble(t, func(l *lab) {
+		m := l.three()[0]
+		time.Sleep(time.Second)
+		index, own, _ := m.node.adapter.hashes.last()
+		if err := m.node.verdict(l.t.Context(), index, own); err != nil {
+			l.t.Error(err)
+		}
+		if err := m.node.verdict(l.t.Context(), index, [32]byte{1}); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "2 of 3 voters") {
+			l.t.Error(err)
 		}
 	})
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,8 +13,10 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/memnet"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // Calls to a node that moved, and to all other nodes, do not wait until the connection to the old address is closed.
@@ -78,6 +82,52 @@ func TestQuestionsAtTwoAddresses(t *testing.T) {
 			})
 		}
 		if err := callers.Wait(); err != nil {
+			l.t.Error(err)
+		}
+	})
+}
+
+func TestPeersLearnAllAboutEachOther(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader, follower := l.leader(), l.followers()[0]
+		reader := l.machine("d", joiner, func(c *Config) { c.Voter, c.Version = false, "1.1" }).start()
+		l.settle(reader)
+		time.Sleep(2 * compareInterval)
+		ask := func(from, to *machine) *pb.GetPeerStateResponse {
+			reply, err := from.node.askPeer(l.t.Context(), Member{ID: to.cfg.NodeID, GRPC: to.cfg.GRPCAdvertise})
+			if err != nil {
+				l.t.Fatal(err)
+			}
+			return reply
+		}
+		self, term := leader.node.self(), leader.node.leading.Load().number
+		reply := ask(reader, leader)
+		prototest.Has(l.t, reply, `identity { node_id: %q incarnation: %q start: 1 start_id: %q } first_format: %d voters_in_contact: 3 takes_part: true
+			last_log_term: %d caller_term: %[5]d knows_caller: true caller_learns: true caller_incarnation: %q bootstrap_ids: ["a", "b", "c"]`,
+			leader.cfg.NodeID, self.Incarnation, self.StartID, fsm.FormatVersion, term, reader.node.Incarnation())
+		if ask(follower, leader).GetCallerLearns() || ask(reader, follower).GetCallerLearns() || len(ask(leader, reader).GetBootstrapIds()) > 0 {
+			l.t.Error("only the leader calls a node a learner, only one without a vote, and that one founds nothing")
+		}
+		prototest.Has(l.t, ask(reader, follower), `caller_term: %d`, term) // from the comparison of states
+
+		record := *leader.node.Store().State().Node("d")
+		want := fsm.Node{
+			ID: "d", Incarnation: reader.node.Incarnation(), Available: true, Version: "1.1", Since: record.Since,
+			RaftAddress: "10.0.0.4:7701", GRPCAddress: "10.0.0.4:7700", HTTPAddress: "10.0.0.4:5000", GossipAddress: "10.0.0.4:7702",
+		}
+		if !reflect.DeepEqual(record, want) {
+			l.t.Errorf("got  %+v\nwant %+v", record, want)
+		}
+		if m, _ := leader.node.gossip.Get("d"); m.ClusterName != "test" || m.Version != "1.1" || m.HTTP != "10.0.0.4:5000" {
+			l.t.Errorf("%+v", m)
+		}
+		if known := leader.node.knownGossip(); !slices.Contains(known, "10.0.0.4:7702") || leader.node.Store().State().Meta().ClusterName != "test" {
+			l.t.Errorf("gossip would look at %q", known)
+		}
+		service := &peerService{n: leader.node}
+		joined, err := service.Join(l.t.Context(), reader.node.joinRequest())
+		if prototest.Equal(l.t, joined, `cluster_id: %q leader_id: %q`, self.Cluster, leader.cfg.NodeID); err != nil {
 			l.t.Error(err)
 		}
 	})

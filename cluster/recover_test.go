@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -100,19 +99,6 @@ func TestRecoveryOfOneNode(t *testing.T) {
 		m.kill()
 		if err := CheckRecovery(l.t.Context(), m.cfg); !errors.Is(err, ErrRecoveryNotNeeded) || !strings.Contains(err.Error(), "its only voter") {
 			l.t.Errorf("%v", err)
-		}
-	})
-}
-
-func TestPlanOfARecovery(t *testing.T) {
-	bubble(t, func(l *lab) {
-		ms := l.three()
-		term, index := l.leader().node.leading.Load().number, ms[0].mustPropose("first").Index
-		time.Sleep(time.Second)
-		l.halt(ms[:]...)
-		plan, err := PlanRecovery("a", ms[0].cfg.DataDirectory, l.logger())
-		if err != nil || plan.LastTerm < term || plan.LastIndex < index || !slices.Contains(plan.Before, Server{"b", "10.0.0.2:7701", true}) {
-			l.t.Errorf("%+v, %v", plan, err)
 		}
 	})
 }

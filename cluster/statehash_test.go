@@ -1,10 +1,7 @@
 package cluster
 
 import (
-	"errors"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -34,18 +31,4 @@ func TestRememberedStatesEndWithASnapshot(t *testing.T) {
 	if _, ok := a.hashes.at(before.Index()); ok {
 		t.Error("a state from before is compared")
 	}
-}
-
-func TestEqualStatesGetNoVerdict(t *testing.T) {
-	bubble(t, func(l *lab) {
-		m := l.three()[0]
-		time.Sleep(time.Second)
-		index, own, _ := m.node.adapter.hashes.last()
-		if err := m.node.verdict(l.t.Context(), index, own); err != nil {
-			l.t.Error(err)
-		}
-		if err := m.node.verdict(l.t.Context(), index, [32]byte{1}); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "2 of 3 voters") {
-			l.t.Error(err)
-		}
-	})
 }

@@ -2,7 +2,7 @@ package cluster
 
 import (
 	"errors"
-	"reflect"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -33,7 +33,7 @@ func TestStatusAndStatsOfEachNode(t *testing.T) {
 			} else if time.Since(got.LastContact) > time.Second || stats.LastContact != time.Since(got.LastContact) {
 				l.t.Errorf("%s heard its leader at %s, %s ago", m.cfg.NodeID, got.LastContact, stats.LastContact)
 			}
-			if !reflect.DeepEqual(got, want) {
+			if fmt.Sprint(got) != fmt.Sprint(want) {
 				l.t.Errorf("got  %+v\nwant %+v", got, want)
 			}
 			if stats.Term != term || stats.AppliedIndex != result.Index || stats.LastLogIndex < result.Index || !stats.HasLeader || stats.Leader != (m == leader) || len(stats.PeerContact) != peers {
