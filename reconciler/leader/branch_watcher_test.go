@@ -96,3 +96,48 @@ func TestPrivateLayersNeedSignIn(t *testing.T) {
 		}
 	}
 }
+
+func TestPolicyIsComparedWithThatOfTheActiveVersion(t *testing.T) {
+	r := newReviewRig(t, nil)
+	find := func(commit, policy string) *Candidate {
+		r.branch, r.layers[commit] = append(r.branch, commit), []string{"roads"}
+		return r.watcher.Find(r.store.State(), r.env(), commit, func(request gitsync.Request) (*gitsync.Reading, error) {
+			reading, err := r.read(request)
+			reading.Policy = []byte("environments: {prod: {" + policy + "}}")
+			return reading, err
+		}).Candidate
+	}
+	first := find("c1", "minimumApprovers: 2")
+	r.upload(first)
+	r.env().Active = &fsm.Active{Commit: "c1", Digest: first.Digest}
+	plan := find("c2", "minimumApprovers: 3").plan
+	if len(plan.Modified) != 1 || !slices.Equal(plan.Modified[0].Fields, []string{"minimumApprovers"}) {
+		t.Errorf("%+v", plan)
+	}
+	if c := find("c3", "after: {environment: nowhere}"); c.ReasonCode != "policy_invalid" {
+		t.Errorf("a gate at an unknown environment: %q, %q", c.ReasonCode, c.Problems)
+	}
+}
+
+func TestFirstReasonOfACandidateStays(t *testing.T) {
+	var c Candidate
+	for _, failure := range []struct {
+		code     string
+		problems int
+	}{{"none", 0}, {"first", 1}, {"second", 1}} {
+		c.fail(failure.code, make([]catalog.Problem, failure.problems))
+	}
+	if c.ReasonCode != "first" {
+		t.Error(c.ReasonCode)
+	}
+}
+
+func TestTagThatWaitsForTheFormatIsNamed(t *testing.T) {
+	r := newRig(t)
+	r.activate(r.candidate("c1", "one"))
+	w := NewBranchWatcher(r.store.State().Settings(), "main")
+	w.foundTag("v2")
+	if c := w.refuseTag(r.store.State(), r.env(), "c2"); c.Branch != "main" || !c.Current(r.env()) || !strings.Contains(c.Err, "GitOps.Environments.prod.Tag") || !strings.Contains(c.Err, "v2") {
+		t.Errorf("%+v", c)
+	}
+}

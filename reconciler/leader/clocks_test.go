@@ -159,3 +159,28 @@ func TestClockBeforeAMajorityAgrees(t *testing.T) {
 		t.Errorf("the clock is wrong by %s, and nothing is known of the others", skew)
 	}
 }
+
+func TestJumpOfAllClocksHasToLastWithoutABreak(t *testing.T) {
+	const hour = 3_600_000
+	c := clocks{voters: map[string]int64{}}
+	for i, step := range []struct {
+		uptime      time.Duration
+		clock       int64 // 0: no voter was heard
+		wait, since time.Duration
+	}{
+		{time.Second, start, 0, time.Second}, {2 * time.Second, start + hour, jumpPause, time.Second}, {3 * time.Second, start + 2*hour, jumpPause, time.Second},
+		{4 * time.Second, 0, 0, time.Second}, {5 * time.Second, start + 2*hour, jumpPause, time.Second}, {5*time.Second + jumpPause, start + 2*hour, 0, 5 * time.Second},
+	} {
+		if clear(c.voters); step.clock != 0 {
+			c.voters["a"] = step.clock
+		}
+		if wait := c.judge([]string{"a"}, step.uptime); wait != step.wait || c.since != step.since {
+			t.Errorf("step %d: it waits %s, and is steady since %s", i, wait, c.since)
+		}
+	}
+	for i, own := range []int64{start + 2*hour, start, start} {
+		if _, lost := c.compare(own); lost != (i == 1) {
+			t.Errorf("comparison %d: %t", i, lost)
+		}
+	}
+}

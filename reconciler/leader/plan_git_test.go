@@ -65,3 +65,15 @@ func TestNewDeploymentSaysWhenTheEarlierOneBeginsAndWhatItRisks(t *testing.T) {
 		t.Errorf("%v", m)
 	}
 }
+
+func TestHoldThatABuildMayHaveMadeByMistakeIsReviewed(t *testing.T) {
+	r := newRig(t)
+	c := r.candidate("c1", "one")
+	c.Problems, c.ReasonCode = []string{"wrong"}, "validation_failed"
+	r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: c.command(r.env().Sequence, start)}})
+	before := settledAs(r.store.State(), r.env(), "c1", c.Digest, true)
+	r.raiseToThird()
+	if valid, invalid := settledAs(r.store.State(), r.env(), "c1", c.Digest, true), settledAs(r.store.State(), r.env(), "c1", c.Digest, false); !before || valid || !invalid {
+		t.Errorf("settled before the format: %t, if valid: %t, if still invalid: %t", before, valid, invalid)
+	}
+}

@@ -1,8 +1,15 @@
 package leader
 
 import (
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
 )
 
 // A failed action rests for a moment, and none is under way twice.
@@ -24,4 +31,59 @@ func TestActionsRest(t *testing.T) {
 	if p.Begin("k", retryPause-1) || !p.Begin("k", retryPause) {
 		t.Error("it begins too early, or too late")
 	}
+}
+
+// look lets a planner look at the rig's state, a while after the start. The clocks of all nodes are right.
+func (r *rig) look(p *Planner, uptime time.Duration, silence time.Duration) (keys []string, actions Actions) {
+	now := start + uptime.Milliseconds()
+	for _, id := range r.in.Voters {
+		p.Heard(id, &pb.GetNodeStatusResponse{NodeId: id, Incarnation: id + "1", NowMs: now}, now)
+	}
+	actions = p.Look(Observation{State: r.store.State(), Now: now, Uptime: uptime, Voters: r.in.Voters, Members: r.in.Members, Silence: func(string) time.Duration { return silence }})
+	for _, a := range actions.Begin {
+		keys = append(keys, a.Key)
+	}
+	return keys, actions
+}
+
+func TestPlannerBeginsEachActionOnce(t *testing.T) {
+	r, p := newRig(t), NewPlanner()
+	r.create("c1", "one")
+	op := r.store.State().Index() + 1
+	for i, want := range []string{"env/prod", "", fmt.Sprintf("ask/prod/%d/a/false ask/prod/%[1]d/b/false ask/prod/%[1]d/c/false", op), ""} {
+		keys, actions := r.look(p, 0, 500*time.Millisecond)
+		if strings.Join(keys, " ") != want || actions.Wake != 1500*time.Millisecond || actions.Time != start {
+			t.Fatalf("look %d: %q, %+v", i, keys, actions)
+		}
+		switch i {
+		case 0:
+			r.apply(actions.Begin[0].Proposal)
+		case 1: // nothing is decided about an environment until the result of its last decision is known
+			p.Finish("env/prod", 0, true)
+		}
+	}
+}
+
+func TestPlannerFollowsItsCandidates(t *testing.T) {
+	r, p := newRig(t), NewPlanner()
+	outdated := r.candidate("c1", "one")
+	outdated.BasedOn = "another version"
+	p.Polled(Poll{Branch: "main", Head: "c1"}, []*Candidate{outdated})
+	if _, actions := r.look(p, 0, 0); !slices.Equal(actions.Reread, []string{"main"}) || p.inputs(Observation{State: r.store.State()}).heads["main"] != "c1" {
+		t.Errorf("%+v", actions)
+	}
+	compared := r.candidate("c1", "one")
+	comparing := *compared
+	comparing.comparison = &comparison{}
+	p.Found([]*Candidate{&comparing})
+	if keys, _ := r.look(p, 0, 0); len(keys) > 0 {
+		t.Errorf("before its features are compared: %q", keys)
+	}
+	comparing.comparison.result.Store(compared)
+	if keys, _ := r.look(p, 0, 0); !slices.Equal(keys, []string{"upload/" + compared.Digest}) {
+		t.Errorf("afterwards: %q", keys)
+	}
+	p.Refused(compared, &fsm.Refusal{Reason: "too_large", Message: "it is too large"})
+	_, actions := r.look(p, 0, 0)
+	prototest.Has(t, actions.Begin[0].Proposal, `create_deployment { reason_code: "too_large" problems: "it is too large" }`)
 }

@@ -1,12 +1,21 @@
 package node
 
 import (
+	"context"
+	"errors"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"syscall"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/replicator"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -47,5 +56,88 @@ func TestIndexesAreKeptForVersionsWithData(t *testing.T) {
 	first := versions.models(l.store.State())
 	if len(first) != 1 || first[0].DataFiles()[0].Size != 5 || !slices.Equal(versions.models(l.store.State()), first) {
 		t.Errorf("%v, then %v", first, versions.models(l.store.State()))
+	}
+}
+
+// indexing is a registry whose imports fail with these errors, one after the other.
+type indexing struct {
+	Registry
+	errs []error
+}
+
+func (r *indexing) Prepare(context.Context, *catalog.Model, func(_, _ int64)) (err error) {
+	err, r.errs = r.errs[0], r.errs[1:]
+	return err
+}
+
+func (*indexing) Prune([]*catalog.Model, func(string) bool) error { return syscall.EIO }
+
+func TestWhatAFailedImportMeans(t *testing.T) {
+	l, imports := newDataLab(t), &indexing{}
+	l.alter = func(c *Config) { imports.Registry, c.Registry = c.Registry, imports }
+	n := l.open()
+	defer n.Close()
+	l.beginWithFile("roads")
+	hash, err := n.Data().Blobs().Put(5, strings.NewReader("roads"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	imports.errs = []error{dataset.ErrNoRoom}
+	if answer, err := n.Stage(t.Context(), l.question()); err != nil || !answer.GetAbstained() {
+		t.Errorf("without room for the index: %v, %v", answer, err)
+	}
+	l.activate()
+	load := func(errs ...error) error {
+		imports.errs = errs
+		return n.loadActive(t.Context(), l.store.State(), l.environment(), failingFetch(nil))
+	}
+	if err := load(dataset.ErrNoRoom); err != nil {
+		t.Errorf("a node that serves nothing waits for room: %v", err)
+	}
+	imports.errs = []error{nil}
+	l.catchUp(n)
+	if room, invalid := load(dataset.ErrNoRoom), load(dataset.ErrInvalid); room == nil || invalid != nil {
+		t.Errorf("a node that serves something waits for room only: %v, %v", room, invalid)
+	}
+	if err := errors.Join(os.WriteFile(n.Data().Blobs().Path(hash), []byte("toads"), 0o600), load(dataset.ErrInvalid, nil)); err != nil || len(imports.errs) > 0 {
+		t.Errorf("after damage on the disk it does not try again: %v", err)
+	}
+	if err := n.Prune(); !errors.Is(err, syscall.EIO) {
+		t.Errorf("the indexes are not pruned: %v", err)
+	}
+}
+
+// holder is a cluster in which another node has the file "roads".
+type holder struct{ replicator.Cluster }
+
+func (holder) Download(_ context.Context, w io.Writer, _, _ string, _ int64) error {
+	_, err := io.WriteString(w, "roads")
+	return err
+}
+
+func TestInspectionRepairsADataFile(t *testing.T) {
+	l, room := newDataLab(t), int64(0)
+	l.alter = func(c *Config) { c.Cluster, c.Room = holder{}, func() int64 { return room } }
+	n := l.open()
+	defer n.Close()
+	l.beginWithFile("roads")
+	l.activate()
+	_, _ = n.CatchUp(t.Context(), l.store.State())
+	if status, _ := n.GetNodeStatus(t.Context(), &pb.GetNodeStatusRequest{}); len(status.GetWarnings()) != 1 || !strings.Contains(status.GetWarnings()[0], "no room") {
+		t.Errorf("%v", status)
+	}
+	room = 5
+	l.catchUp(n)
+	path := n.Data().Blobs().Path(bundle.Digest([]byte("roads")))
+	if err := os.WriteFile(path, []byte("toads"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	go func() { (<-n.fileQuestions).answer <- nil }() // in the place of the writer of state files
+	for _, files := range []bool{false, true} {
+		found := n.inspect(t.Context(), n.Serves()[0], files)
+		content, _ := os.ReadFile(path)
+		if repaired := len(found.drift) == 1 && found.drift[0].Corrected && found.drift[0].Object == labEnvironment && string(content) == "roads"; repaired != files || !found.complete {
+			t.Errorf("with files: %t: %+v, %q", files, found, content)
+		}
 	}
 }

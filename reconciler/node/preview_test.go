@@ -119,3 +119,19 @@ func TestPreviewsThatThereAreNot(t *testing.T) {
 		t.Errorf("an unknown deployment: %v", err)
 	}
 }
+
+func TestPreviewIsOfItsDeployment(t *testing.T) {
+	l := newDataLab(t)
+	n := l.open()
+	defer n.Close()
+	id := l.record("points.geojson", "cities")
+	built, _, err := n.Preview(t.Context(), id)
+	if err != nil || built.Environment() != labEnvironment || built.Digest() != l.store.State().Deployment(id).Digest {
+		t.Fatal(built, err)
+	}
+	built.Release()
+	l.beginWithFile("nobody sends it")
+	if _, _, err := n.Preview(t.Context(), l.environment().CurrentID); !errors.Is(err, ErrNoPreview) {
+		t.Errorf("without its data: %v", err)
+	}
+}
