@@ -11,15 +11,10 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func (a *api) enableDataStore() {
-	a.node.Lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.FourthFormat}}})
-	a.node.Lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
-}
-
 // A watch shows transfers and imports of its own environment, and only to those who ask for them.
 func TestWatchShowsProgressWithData(t *testing.T) {
 	a := serve(t)
-	a.enableDataStore()
+	a.node.Raise(fsm.FourthFormat)
 	report := func(environment string, operation uint64, step string, done int64) {
 		a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordProgress{RecordProgress: &pb.RecordProgress{
 			NodeId: "n1", Incarnation: "i1", Environment: environment, Operation: operation, Step: step, Done: done, Total: 9,
@@ -82,7 +77,7 @@ func TestProgressIsShownUntilANodeHasStaged(t *testing.T) {
 
 func TestWatchOfOneDeploymentShowsOnlyItsProgress(t *testing.T) {
 	a := serve(t)
-	a.enableDataStore()
+	a.node.Raise(fsm.FourthFormat)
 	id := a.node.Create("development", "roads")
 	a.node.Lead(fsm.ReserveData("production", "digest", "commit", []bundle.Reference{dataReference("roads")})[0])
 	a.state().Reservation("production").Progress = []fsm.Progress{{NodeID: "n1"}}

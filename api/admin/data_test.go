@@ -42,7 +42,7 @@ func (a *api) commitData(t *testing.T, environment, word string, names ...string
 
 func TestDataFilesAreListedWithTheirFirstCommit(t *testing.T) {
 	a := serve(t)
-	a.enableDataStore()
+	a.node.Raise(fsm.FourthFormat)
 	a.commitData(t, "production", "first", "roads")
 	second := a.commitData(t, "development", "second", "roads", "rivers")
 	a.deploy(second)

@@ -104,7 +104,7 @@ func TestFilesOfAForeignBackupAreSpreadOnlyByForce(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := serve(t, func(c *Config) { c.Data, c.Proposer = ownDisk{blobs: blobs}, noReservations{c.Proposer} })
-	a.enableDataStore()
+	a.node.Raise(fsm.FourthFormat)
 	file := foreignBackup(t, "roads")
 	restore := func(force bool) error {
 		stream, err := a.clusters.RestoreSnapshot(t.Context())
@@ -134,7 +134,7 @@ func serveWithData(t *testing.T, alter ...func(*Config)) *api {
 	t.Helper()
 	blobs := must(blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")}))(t)
 	a := serve(t, append(alter, func(c *Config) { c.Data = ownBackups{ownDisk{blobs: blobs}} })...)
-	a.enableDataStore()
+	a.node.Raise(fsm.FourthFormat)
 	return a
 }
 
@@ -225,7 +225,7 @@ func TestBackupWithDataIsRestored(t *testing.T) {
 
 func TestBackupWithoutItsDataIsRefused(t *testing.T) {
 	a := serve(t)
-	a.enableDataStore()
+	a.node.Raise(fsm.FourthFormat)
 	a.deploy(a.commitData(t, "development", "first", "roads"))
 	if _, err := a.save(t); err == nil {
 		t.Error("a server without a store saved it")
