@@ -110,9 +110,9 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 	case plan.Partition, plan.Loss, plan.Delay:
 		return d.disturb(ctx, a)
 	case plan.Window:
-		return d.window(ctx, a)
+		return d.endInWindow(ctx, a, a.Variant)
 	case plan.Transfer:
-		return d.interruptTransfer(ctx, a)
+		return d.endInWindow(ctx, a, transferWindow(a.Seed))
 	case plan.Power:
 		return d.cut(ctx, a)
 	case plan.Disk:

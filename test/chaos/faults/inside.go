@@ -28,58 +28,30 @@ func clockFile(n *harness.Node) string     { return filepath.Join(n.Dir, "clock"
 // windowWithin is how long a node may take to reach a window of its code. Only a leader reaches some of them.
 const windowWithin = 6 * time.Second
 
-// window makes a node end itself in a window of its code, and starts it again.
-func (d *Doer) window(ctx context.Context, a *history.Applied) error {
-	a.Leader = a.Leader || strings.HasSuffix(a.Variant, "-propose") // only a leader proposes
+// transferWindow returns the window of a transfer fault: twice as often in the middle of a file as after it.
+func transferWindow(seed uint64) string {
+	if seed%3 == 0 {
+		return string(failpoint.AfterTransfer)
+	}
+	return string(failpoint.DuringTransfer)
+}
+
+// endInWindow makes a node end itself in a window of its code, and starts it again. With the variant power, its disk loses
+// what was not flushed in between.
+func (d *Doer) endInWindow(ctx context.Context, a *history.Applied, window string) error {
+	a.Leader = a.Leader || strings.HasSuffix(window, "-propose") // only a leader proposes
 	i, err := d.choose(a)
 	if err != nil {
 		return err
 	}
 	defer d.release(i)
 	n := d.Cluster.Nodes[i]
-	if err := replace(failpointFile(n), a.Variant); err != nil {
-		return err
-	}
-	if strings.HasSuffix(a.Variant, "-vote") {
-		defer d.unseat(ctx, i, a)()
-	}
-	if awaitWindow(ctx, n, a.Variant, a) {
-		lasting(ctx, a)
-		n.Start()
-	}
-	return nil
-}
-
-// interruptTransfer makes a node end itself while it receives a data file. With the variant power, its disk then loses
-// what was not flushed.
-func (d *Doer) interruptTransfer(ctx context.Context, a *history.Applied) error {
-	i, err := d.choose(a)
-	if err != nil {
-		return err
-	}
-	defer d.release(i)
-	n, window := d.Cluster.Nodes[i], string(failpoint.DuringTransfer)
-	if a.Seed%3 == 0 {
-		window = string(failpoint.AfterTransfer)
-	}
 	if err := replace(failpointFile(n), window); err != nil {
 		return err
 	}
-	if !awaitWindow(ctx, n, window, a) {
-		return nil
+	if strings.HasSuffix(window, "-vote") {
+		defer d.unseat(ctx, i, a)()
 	}
-	if a.Variant != "power" {
-		lasting(ctx, a)
-		n.Start()
-		return nil
-	}
-	err = d.Disks[n.ID].CutPower()
-	lasting(ctx, a)
-	return errors.Join(err, d.powerOn(ctx, n))
-}
-
-// awaitWindow reports whether a node has ended. Unless it did so in the window, the fault does not count as done.
-func awaitWindow(ctx context.Context, n *harness.Node, window string, a *history.Applied) (ended bool) {
 	reached := harness.Await(ctx, windowWithin, func() error {
 		if n.Running() {
 			return errors.New("it is still running")
@@ -88,7 +60,7 @@ func awaitWindow(ctx context.Context, n *harness.Node, window string, a *history
 	}) == nil
 	if !reached && os.Remove(failpointFile(n)) == nil {
 		a.Done, a.Note = false, "not reached"
-		return false
+		return nil
 	}
 	if !reached { // it took the file, so it is ending now
 		n.Kill()
@@ -97,7 +69,14 @@ func awaitWindow(ctx context.Context, n *harness.Node, window string, a *history
 	if lines := strings.Fields(string(content)); err != nil || lines[len(lines)-1] != window {
 		a.Done, a.Note = false, fmt.Sprintf("it ended in another way: %v", err)
 	}
-	return true
+	if a.Variant == "power" {
+		err := d.Disks[n.ID].CutPower()
+		lasting(ctx, a)
+		return errors.Join(err, d.powerOn(ctx, n))
+	}
+	lasting(ctx, a)
+	n.Start()
+	return nil
 }
 
 // unseat kills the leader, unless it is the node but, so that there is an election. back starts the killed node
