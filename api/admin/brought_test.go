@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A pipeline that waits for a commit learns with which deployment it came, but only while the environment serves it.
+// The API names the deployment that brought a commit, but only while the environment serves that commit.
 func TestWhichDeploymentBroughtACommit(t *testing.T) {
 	a := serve(t)
 	a.node.Raise(fsm.FourthFormat)

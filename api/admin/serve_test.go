@@ -70,7 +70,7 @@ func serve(t *testing.T, alter ...func(*Config)) *api {
 	}
 }
 
-// checkAppliedIndex checks in every test that no answer names an older state than the one before its call (I9).
+// checkAppliedIndex fails a test if the index in an answer is lower than the index before the call (I9).
 func checkAppliedIndex(t *testing.T, node *oneNode) grpc.UnaryClientInterceptor {
 	return func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
 		before := node.Store().State().Index()

@@ -283,7 +283,7 @@ func TestOnlyTheAdmittedDiskReports(t *testing.T) {
 	}
 }
 
-// flaky is a cluster whose first download breaks off after four bytes. It turns all bytes into wrong ones if lies is set.
+// flaky is a cluster whose first download breaks off after four bytes. If lies is set, it sends wrong content.
 type flaky struct {
 	Cluster
 	asked []string

@@ -53,7 +53,8 @@ func (r *reviewRig) read(request gitsync.Request) (*gitsync.Reading, error) {
 	return reading, nil
 }
 
-// push records a new head whose layers are written like "roads" or "wells:private". It returns the deployment to prod.
+// push records a new commit, and returns the id of its deployment in prod. A layer is an id, such as "roads", or an id
+// and its access, such as "wells:private".
 func (r *reviewRig) push(commit string, layers ...string) (id string) {
 	r.in.Now += 1000
 	r.branch, r.layers[commit], r.in.heads["main"] = append(r.branch, commit), layers, commit
@@ -165,7 +166,8 @@ func TestGateGetsManifestsAndTheTime(t *testing.T) {
 	}
 }
 
-// A deployment at a gate is superseded if its commit leaves the branch. That is asked once the new head is on record.
+// A deployment at a gate is superseded if its commit leaves the branch. The leader checks this after it has
+// recorded the new head.
 func TestCommitAtAGateHasToStayOnTheBranch(t *testing.T) {
 	for amended, want := range map[bool]fsm.DeploymentState{false: fsm.Pending, true: fsm.Superseded} {
 		r := newReviewRig(t, &pb.GateValue{Environment: "stage", HealthyForMs: 3_600_000})

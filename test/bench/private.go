@@ -53,7 +53,7 @@ func privateLayers(ctx context.Context, b *bench) error {
 	}
 	for _, load := range []asking{
 		{name: "private/collections", path: func() string { return collectionsPath }},
-		// net/http needs a second write beyond 4 KiB. With one size of page, two more headers can decide on which side it lies.
+		// net/http needs a second write beyond 4 KiB. With one page size, the two extra headers of a private layer could cause it.
 		{name: "private/items-5-to-15", path: func() string { return randomPage(itemsPath, area{120, 60, 500}, 5+rand.IntN(11))() }},
 	} {
 		var shares, publicCPU, privateCPU []float64

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// Equal fails the test unless a message is the one that the text describes. The text is a format for fmt.Sprintf.
+// Equal fails the test if got differs from the expected message. fmt.Sprintf makes its text from format and args.
 func Equal(t testing.TB, got proto.Message, format string, args ...any) {
 	t.Helper()
 	if want := parse(t, got, format, args); !proto.Equal(got, want) {
@@ -18,7 +18,7 @@ func Equal(t testing.TB, got proto.Message, format string, args ...any) {
 	}
 }
 
-// Has is Equal for the fields that the text gives a value other than zero. Lists must have the same length.
+// Has is like Equal, but compares only the fields that are set in the expected message. Lists must have the same length.
 func Has(t testing.TB, got proto.Message, format string, args ...any) {
 	t.Helper()
 	if want := parse(t, got, format, args); !contains(got.ProtoReflect(), want.ProtoReflect()) {
