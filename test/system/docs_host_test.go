@@ -21,7 +21,7 @@ import (
 
 // host is like a separate machine, with its own files and network. It sees /etc, /var, /usr/local/bin and the
 // module's folder of this machine, but what it writes there is deleted after the test. All hosts of a test share
-// /srv.
+// /srv. A host does not see the state that make run or make dev-postgis has left in the module's folder.
 type host struct {
 	t   *testing.T
 	pid int
@@ -38,6 +38,7 @@ for place in /etc /var /usr/local/bin "$2"; do
   mount -t overlay overlay -o "lowerdir=$place,upperdir=$1/upper$number,workdir=$1/work$number" "$place"
   number=$((number + 1))
 done
+rm -rf "$2/.honua-dev" "$2/.honua-postgis"
 mkdir -p /srv
 mount --bind "$3" /srv
 mkdir -p /etc/honua /var/honua
