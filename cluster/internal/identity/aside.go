@@ -76,13 +76,21 @@ func quarantine(directory string) error {
 }
 
 // SetAside moves the log and its files into a folder of their own, which it returns. It moves the incarnation last,
-// because that names the folder.
+// because that names the folder. A log that has lost its incarnation gets a new one.
 func SetAside(directory string) (aside string, err error) {
 	path := filepath.Join(directory, directoryFile)
 	d, found, intact, err := read[Directory](path)
 	switch {
-	case err != nil || !found:
+	case err != nil:
 		return "", err
+	case !found:
+		if _, err := os.Stat(filepath.Join(directory, storage.LogFile)); errors.Is(err, fs.ErrNotExist) {
+			return "", nil // it was moved before a crash
+		}
+		d = Directory{Incarnation: NewID(), Started: true}
+		if err := write(path, d); err != nil {
+			return "", err
+		}
 	case !intact:
 		return "", damaged(path)
 	}

@@ -75,6 +75,21 @@ func TestFilesWithoutChecksums(t *testing.T) {
 	}
 }
 
+func TestALogWithoutIncarnationIsSetAsideOnce(t *testing.T) {
+	dir := t.TempDir()
+	put(t, filepath.Join(dir, storage.LogFile), "decisions")
+	aside, err := SetAside(dir)
+	if content, _ := os.ReadFile(filepath.Join(aside, storage.LogFile)); err != nil || string(content) != "decisions" {
+		t.Fatalf("%q has %q: %v", aside, content, err)
+	}
+	if again, err := SetAside(dir); again != "" || err != nil {
+		t.Errorf("the second time: %q, %v", again, err)
+	}
+	if left, err := filepath.Glob(filepath.Join(dir, "*")); err != nil || !slices.Equal(left, []string{aside}) {
+		t.Errorf("%q, %v", left, err)
+	}
+}
+
 func TestFoldersWithLogsThatWereSetAside(t *testing.T) {
 	dir := t.TempDir()
 	for _, folder := range []string{"bundles", QuarantineFolder, RejoinFolder + "a1"} {
