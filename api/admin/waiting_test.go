@@ -1,9 +1,11 @@
 package admin
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -87,6 +89,26 @@ func TestPlanOfTheHead(t *testing.T) {
 	answer, err = a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Id: id})
 	if err != nil || answer.GetDeployment().GetId() != id {
 		t.Errorf("the plan of a deployment: %v, %v", answer, err)
+	}
+}
+
+func TestPlanSaysThatItsCommitFailedTheChecks(t *testing.T) {
+	a := serve(t)
+	for word, test := range map[string]struct {
+		plan   string
+		warned bool
+	}{"unreadable": {"", true}, "planned": {`{"environment":"development","risk":"Low"}`, false}} {
+		id := a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
+			Environment: "development", ExpectedSequence: a.node.Environment("development").Sequence, IdStem: "development-20260101-000000",
+			Commit: admintest.Commit(word), Branch: "main", Problems: []string{"no title"}, ReasonCode: "invalid", Plan: []byte(test.plan),
+		}}}).DeploymentID
+		var want []string
+		if test.warned {
+			want = []string{id + " failed before it had a plan: its changes and its risk are not known"}
+		}
+		if got := a.plan(t, &pb.PlanDeploymentRequest{Id: id}).GetPlan().GetWarnings(); !slices.Equal(got, want) {
+			t.Errorf("%s: %q", word, got)
+		}
 	}
 }
 
