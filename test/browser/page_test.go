@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -18,7 +17,25 @@ import (
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
-func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }
+// chromium is the browser that all tests share, because a start takes longer than many of them.
+var chromium context.Context
+
+func TestMain(m *testing.M) { os.Exit(withChromium(m)) }
+
+// withChromium runs the tests beside a Chromium without a window, and returns their exit code. It accepts any
+// certificate, because the tests make their own.
+func withChromium(m *testing.M) int {
+	allocator, end := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.NoSandbox, chromedp.DisableGPU, chromedp.IgnoreCertErrors, chromedp.WSURLReadTimeout(patience))...)
+	defer end()
+	chromium, end = chromedp.NewContext(allocator)
+	defer end()
+	if err := chromedp.Do(chromium); err != nil {
+		fmt.Fprintln(os.Stderr, "start Chromium:", err)
+		return 1
+	}
+	return harness.Main(m)
+}
 
 // patience is how long a page may take to show something. It is long, because the machine may have other work.
 const patience = time.Minute
@@ -29,22 +46,19 @@ type page struct {
 	ctx context.Context
 }
 
-// openBrowser starts a Chromium without a window. It ends with the test.
-func openBrowser(t testing.TB, options ...chromedp.ExecAllocatorOption) *page {
+// openBrowser opens a tab that shares no cookies, storage or cache with those of other calls. It ends with the test.
+func openBrowser(t testing.TB) *page {
 	t.Helper()
-	browser, end := chromedp.NewExecAllocator(t.Context(), slices.Concat(chromedp.DefaultExecAllocatorOptions[:],
-		[]chromedp.ExecAllocatorOption{chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WSURLReadTimeout(patience)}, options)...)
-	t.Cleanup(end)
-	return newPage(browser, t)
+	return newPage(chromium, t, chromedp.WithNewBrowserContext())
 }
 
 // tab opens another tab of the same browser.
 func (p *page) tab() *page { return newPage(p.ctx, p.t) }
 
 // newPage opens a tab. An uncaught exception on a page fails the test.
-func newPage(parent context.Context, t testing.TB) *page {
+func newPage(parent context.Context, t testing.TB, options ...chromedp.ContextOption) *page {
 	t.Helper()
-	ctx, closeTab := chromedp.NewContext(parent)
+	ctx, closeTab := chromedp.NewContext(parent, options...)
 	t.Cleanup(closeTab)
 	p := &page{t, ctx}
 	p.do(chromedp.EmulateViewport(1400, 900))

@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/chromedp"
 	"gopkg.in/yaml.v3"
 
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
@@ -129,7 +128,7 @@ func (p *proxied) run(name string, args ...string) string {
 // the manual describes both.
 func TestBehindAProxy(t *testing.T) {
 	p := newProxied(t)
-	browser := openBrowser(t, chromedp.IgnoreCertErrors)
+	browser := openBrowser(t)
 	for name, address := range map[string]string{"nginx": p.documented, "Ingress": p.ingress} {
 		t.Run(name, func(t *testing.T) {
 			harness.Eventually(t, harness.StartWithin, func() error {

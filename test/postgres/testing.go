@@ -11,7 +11,11 @@ import (
 // ForTest starts a server, and stops it after the test. If the test fails, its output contains the server's log.
 func ForTest(t testing.TB) *Server {
 	t.Helper()
-	server, err := New(t.Context(), TempDir(t), 0)
+	dir := TempDir(t)
+	if err := unpackData(t.Context(), dir); err != nil {
+		t.Fatal(err)
+	}
+	server, err := New(t.Context(), dir, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

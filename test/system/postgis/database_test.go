@@ -34,8 +34,7 @@ func newDatabase(t testing.TB, server *postgres.Server, name, schema string) *da
 	d := &database{t: t, server: server, name: name}
 	for _, step := range []struct{ database, sql string }{
 		{"postgres", fmt.Sprintf(`DO $$ BEGIN CREATE ROLE %s LOGIN PASSWORD '%s'; EXCEPTION WHEN duplicate_object THEN NULL; END $$`, reader, password)},
-		{"postgres", "CREATE DATABASE " + name},
-		{name, "CREATE EXTENSION postgis"},
+		{"postgres", "CREATE DATABASE " + name + " TEMPLATE " + postgres.Template},
 		{name, schema},
 		{name, "GRANT SELECT ON ALL TABLES IN SCHEMA public TO " + reader},
 	} {
