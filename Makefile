@@ -99,8 +99,7 @@ losses: ## clusters in one process that lose LOSSES leaders, and one that loses 
 
 .PHONY: test-system
 test-system: $(TEST_BIN) ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…; LEADERS=0: nothing in bulk)
-	go test -count=1 -vet=off -tags system ./test/system ./test/browser ./test/system/postgis ./test/faults -timeout 30m -p 3 -parallel 3 -skip '^TestChaos(Leaders|Partitions|Power)'
-	go test -count=1 -tags system -run 'OnPostGIS|OfTheRegistry|RoundTrip' ./api/ogc -vet=off
+	@bash $(TOOLS)/test.sh system
 ifneq ($(LEADERS),0)
 	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions|Power)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
 	go test -count=1 -vet=off -tags system -run '^TestRandomFilters$$' ./test/system/postgis -filters 10000

@@ -11,7 +11,7 @@ import (
 
 var (
 	systemTag = regexp.MustCompile(`(?m)^//go:build .*\bsystem\b`)
-	systemRun = regexp.MustCompile(`(?m)^\tgo test .*-tags system(?: -run '([^']+)')? (\./.*)$`)
+	systemRun = regexp.MustCompile(`(?m)^\s+(?:go test|without) .*-tags system(?: -run '([^']+)')? (\./.*)$`)
 	testName  = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
 )
 
@@ -41,7 +41,7 @@ func systemTests(t *testing.T) map[string][]string {
 	return found
 }
 
-// runsSystemTest reports whether a line of the target test-system runs a test.
+// runsSystemTest reports whether a line of the target test-system, or of its script, runs a test.
 func runsSystemTest(line []string, folder, name string) bool {
 	if line[1] != "" && !regexp.MustCompile(line[1]).MatchString(name) {
 		return false
@@ -62,6 +62,9 @@ func TestSystemTestsAreRun(t *testing.T) {
 		t.Fatal("there is no target test-system")
 	}
 	target, _, _ = strings.Cut(target, "\n\n")
+	if strings.Contains(target, "/test.sh system\n") {
+		target += "\n" + source(t, "../internal/tools/test.sh")
+	}
 	lines := systemRun.FindAllStringSubmatch(target, -1)
 	for folder, names := range systemTests(t) {
 		for _, name := range names {
