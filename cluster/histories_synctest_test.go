@@ -177,6 +177,23 @@ func TestRecoveryIsRefusedWhereNoneIsNeeded(t *testing.T) {
 	})
 }
 
+// A learner has the state too, but it cannot elect anybody.
+func TestALearnerDoesNotStandInTheWayOfARecovery(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		learner := l.machine("d", joiner, func(c *Config) { c.Voter = false }).start()
+		l.settle(ms[0], ms[1], ms[2], learner)
+		l.eventually(10*time.Second, "a knows the learner", func() bool { return ms[0].suffrage("d") == "nonvoter" })
+		for _, m := range ms {
+			m.kill()
+		}
+		time.Sleep(5 * time.Second)
+		if err := CheckRecovery(l.t.Context(), ms[0].cfg); err != nil {
+			l.t.Error(err)
+		}
+	})
+}
+
 // Of the leaders of two histories, one yields even if both reach as many voters.
 func TestWhichHistoryYields(t *testing.T) {
 	bubble(t, func(l *lab) {
