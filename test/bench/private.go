@@ -53,7 +53,8 @@ func privateLayers(ctx context.Context, b *bench) error {
 	}
 	for _, load := range []asking{
 		{name: "private/collections", path: func() string { return collectionsPath }},
-		// net/http needs a second write beyond 4 KiB. With one page size, the two extra headers of a private layer could cause it.
+		// net/http needs a second write for an answer above 4 KiB. The page size varies, so that the two extra headers of a
+		// private layer do not push every answer over that limit.
 		{name: "private/items-5-to-15", path: func() string { return randomPage(itemsPath, area{120, 60, 500}, 5+rand.IntN(11))() }},
 	} {
 		var shares, publicCPU, privateCPU []float64

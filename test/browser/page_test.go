@@ -17,7 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
-// chromium is the browser that all tests share, because a start takes longer than many of them.
+// chromium is the browser that all tests share, because starting one for each test is slow.
 var chromium context.Context
 
 func TestMain(m *testing.M) { os.Exit(withChromium(m)) }

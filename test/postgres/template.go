@@ -13,11 +13,11 @@ import (
 	"sync"
 )
 
-// Template is a database with PostGIS that each server of [ForTest] has, for CREATE DATABASE … TEMPLATE.
+// Template is the name of a template database with PostGIS. Every server that [ForTest] starts has it.
 const Template = "template_postgis"
 
-// archivedData returns a tar file with the data folder of a new server. A process makes it once, because initdb and
-// CREATE EXTENSION take longer than most tests. The file has no name, so it goes away with the process.
+// archivedData returns a tar file with the data folder of a new server. Each process builds it once, because initdb and
+// CREATE EXTENSION are slow. The file is unlinked, so it disappears when the process exits.
 var archivedData = sync.OnceValues(func() (*os.File, error) {
 	ctx := context.Background()
 	dir, err := os.MkdirTemp("", "postgres")

@@ -76,7 +76,7 @@ func quarantine(directory string) error {
 }
 
 // SetAside moves the log and its files into a folder of their own, which it returns. It moves the incarnation last,
-// because that names the folder. A log that has lost its incarnation gets a new one.
+// because that names the folder. If the incarnation file is missing, it writes a new one first.
 func SetAside(directory string) (aside string, err error) {
 	path := filepath.Join(directory, directoryFile)
 	d, found, intact, err := read[Directory](path)

@@ -28,7 +28,7 @@ func clockFile(n *harness.Node) string     { return filepath.Join(n.Dir, "clock"
 // windowWithin is how long a node may take to reach a window of its code. Only a leader reaches some of them.
 const windowWithin = 6 * time.Second
 
-// transferWindow returns the window of a transfer fault: twice as often in the middle of a file as after it.
+// transferWindow returns the window for a transfer fault. Two of three seeds give the one in the middle of a file.
 func transferWindow(seed uint64) string {
 	if seed%3 == 0 {
 		return string(failpoint.AfterTransfer)
@@ -36,8 +36,8 @@ func transferWindow(seed uint64) string {
 	return string(failpoint.DuringTransfer)
 }
 
-// endInWindow makes a node end itself in a window of its code, and starts it again. With the variant power, its disk loses
-// what was not flushed in between.
+// endInWindow makes a node kill itself in the given window, and restarts it. With the variant "power", its disk also loses all
+// writes that were not flushed.
 func (d *Doer) endInWindow(ctx context.Context, a *history.Applied, window string) error {
 	a.Leader = a.Leader || strings.HasSuffix(window, "-propose") // only a leader proposes
 	i, err := d.choose(a)
