@@ -1,16 +1,14 @@
 //go:build unix
 
-// Package names compares the Go names that this module offers outside internal with those of the newest release.
 package names
 
 import (
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
+	"strconv"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
@@ -18,60 +16,117 @@ import (
 
 const module = "github.com/honua-io/honua-gitops"
 
-// unpromised are the folders without promised names: they are tools for tests, or not part of the program.
-var unpromised = []string{"test", "deploy", "internal"}
-
 // harmless are differences that keep no program from working, each with the reason.
 var harmless = map[string]string{
-	"./fsm.FormatVersion: value changed":                "it is the number of the newest format",
-	"./reconciler/catalog.NewestDialect: value changed": "it is the number of the newest dialect",
-	"./api/web.Config: old is comparable":               "it is filled in and passed on, and has always held functions behind its interfaces",
+	"fsm.FormatVersion: value":                "it is the number of the newest format",
+	"reconciler/catalog.NewestDialect: value": "it is the number of the newest dialect",
+	"api/web.Config: comparable":              "it is filled in and passed on, and has always held functions behind its interfaces",
 }
 
-// A program that was written for the packages of the newest release can be built with the current ones. If a name
-// moved, keep the old one as an alias that is marked Deprecated.
+// extendedInSecondRelease are the interfaces of 0.1.0 that gained methods in 0.2.0. Programs written against later
+// releases call these methods, so they cannot be removed again.
+var extendedInSecondRelease = []string{
+	"proto/honua/gitops/v1.ClusterServiceClient: implementations",
+	"proto/honua/gitops/v1.DeploymentServiceClient: implementations",
+	"proto/honua/gitops/v1.PeerServiceClient: implementations",
+	"reconciler/node.Registry: implementations",
+}
+
+// A program that was written for the packages of any release can be built with the current ones. If a name moved, keep
+// the old one as an alias that is marked Deprecated.
 func TestReleasedNamesStay(t *testing.T) {
 	top, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	compare := filepath.Join(t.TempDir(), "apidiff")
-	run(t, top, "go", "build", "-modfile=internal/tools/go.mod", "-o", compare, "golang.org/x/exp/cmd/apidiff")
-	before := filepath.Join(t.TempDir(), "released")
-	run(t, released.Source(t, released.Newest), compare, "-m", "-w", before, module)
-	for _, lost := range broken(run(t, top, compare, "-m", "-incompatible", before, module)) {
-		t.Error(lost)
+	for _, commit := range released.Commits() {
+		t.Run(commit[:7], func(t *testing.T) {
+			uses := generate(publicPackages(t, released.Source(t, commit)))
+			if len(uses.uses) < 5000 {
+				t.Fatalf("the program has only %d uses of released names", len(uses.uses))
+			}
+			for subject, message := range compile(t, uses, top) {
+				extended := commit == released.First && slices.Contains(extendedInSecondRelease, subject)
+				if harmless[subject] == "" && !extended {
+					t.Errorf("%s: %s", subject, message)
+				}
+			}
+		})
 	}
 }
 
-func run(t *testing.T, dir, name string, args ...string) string {
+// Each kind of incompatible change is reported, and a type that moved behind an alias is not.
+func TestIncompatibleChangesAreReported(t *testing.T) {
+	before := fixture(t, "before")
+	uses := generate(publicPackages(t, before))
+	if failures := compile(t, uses, before); len(failures) > 0 {
+		t.Fatalf("the program does not compile with the module that it was generated from: %v", failures)
+	}
+	want := []string{
+		"lib.Changed.Field: type",
+		"lib.Changed.Method: value receiver",
+		"lib.Changed.Promoted: type",
+		"lib.Changed: comparable",
+		"lib.ChangedBesideInternal: type",
+		"lib.ChangedFunction: type",
+		"lib.ChangedGeneric: type",
+		"lib.ChangedUnderlying: underlying type",
+		"lib.ChangedValue: value",
+		"lib.ChangedVariable: type",
+		"lib.Extended: implementations",
+		"lib.NowTyped: type",
+		"lib.Removed: type",
+	}
+	got := slices.Sorted(maps.Keys(compile(t, uses, fixture(t, "after"))))
+	if !slices.Equal(got, want) {
+		t.Errorf("reported:\n%q\nwant:\n%q", got, want)
+	}
+}
+
+// fixture returns a copy of a folder of testdata as a module.
+func fixture(t *testing.T, name string) string {
 	t.Helper()
-	command := exec.CommandContext(t.Context(), name, args...)
-	command.Dir, command.Env = dir, append(os.Environ(), "GOWORK=off")
-	var problems strings.Builder
-	command.Stderr = &problems
-	out, err := command.Output()
-	if err != nil {
-		t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, problems.String())
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join("testdata", name))); err != nil {
+		t.Fatal(err)
 	}
-	return string(out)
+	writeFile(t, filepath.Join(dir, "go.mod"), "module "+module+"\n\ngo 1.26.0\n")
+	writeFile(t, filepath.Join(dir, "go.sum"), "")
+	return dir
 }
 
-// place is the package in a line such as "- ./cluster.Node.Join: removed" or "- package MODULE/cluster: removed".
-var place = regexp.MustCompile(`^- (?:package ` + module + `/|\./)([a-z0-9]+)`)
+var compilerError = regexp.MustCompile(`(?m)\buses:(\d+): (.*)$`)
 
-// broken returns the lines of a report that are about promised packages.
-func broken(report string) []string {
-	var found []string
-	for line := range strings.Lines(report) {
-		at := place.FindStringSubmatch(line)
-		if at == nil || slices.Contains(unpromised, at[1]) {
-			continue
+// compile builds the program in a module of its own, which requires the module in source. It returns the compiler's
+// messages by the subject of the use that failed.
+func compile(t *testing.T, p *program, source string) map[string]string {
+	t.Helper()
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "uses.go"), p.source())
+	// With the same requirements, the go command does not look for other versions.
+	for _, name := range []string{"go.mod", "go.sum"} {
+		content, err := os.ReadFile(filepath.Join(source, name))
+		if err != nil {
+			t.Fatal(err)
 		}
-		known := func(difference string) bool { return strings.HasPrefix(line, "- "+difference) }
-		if !slices.ContainsFunc(slices.Collect(maps.Keys(harmless)), known) {
-			found = append(found, strings.TrimSpace(line))
-		}
+		writeFile(t, filepath.Join(dir, name), string(content))
 	}
-	return found
+	goOutput(t, dir, "mod", "edit", "-module=example.com/uses", "-require="+module+"@v0.0.0", "-replace="+module+"="+source)
+	out, err := goCommand(t, dir, "build", "-trimpath", "-gcflags=-e", ".").CombinedOutput()
+	failures := map[string]string{}
+	for _, match := range compilerError.FindAllStringSubmatch(string(out), -1) {
+		line, _ := strconv.Atoi(match[1])
+		failures[p.uses[line-1].subject] = match[2]
+	}
+	if err != nil && len(failures) == 0 {
+		t.Fatalf("go build: %v\n%s", err, out)
+	}
+	return failures
+}
+
+func writeFile(t *testing.T, path, content string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
 }

@@ -1,0 +1,7 @@
+package moved
+
+type Handle struct{}
+
+type Box struct{ Width int }
+
+func (Box) Area() int { return 0 }

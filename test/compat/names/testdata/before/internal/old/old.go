@@ -1,0 +1,3 @@
+package old
+
+type Handle struct{}
