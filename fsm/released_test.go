@@ -1,20 +1,15 @@
 package fsm_test
 
 import (
-	"bytes"
 	"compress/bzip2"
 	"encoding/hex"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
 )
-
-var record = flag.Bool("record", false, "write the results of the newest format again")
 
 // recorded is an entry, and what a build made of it. The entries of a file form a tree: Parent is the line whose state
 // the entry was applied to, or 0 for the empty state.
@@ -79,33 +74,13 @@ func TestI11ResultsOfTheThirdRelease(t *testing.T) {
 	})
 }
 
-// The same holds for format 4, with entries from this package's tests and from the simulator. -record writes the
-// results again, with the program bzip2. That is right only as long as no release has the format.
+// The same holds for format 4 and 0.4.0, with entries from this package's tests and from the simulator. The format is
+// released, so the file must never be recorded again.
 func TestI11ResultsOfTheFourthFormat(t *testing.T) {
 	t.Parallel()
-	const path = "testdata/log/v4.jsonl.bz2"
-	var again bytes.Buffer
-	replayRecorded(t, path, func(line int, want recorded, got outcome) {
-		if *record {
-			want.outcome = got
-			if err := json.NewEncoder(&again).Encode(want); err != nil {
-				t.Fatal(err)
-			}
-		}
+	replayRecorded(t, "testdata/log/v4.jsonl.bz2", func(line int, want recorded, got outcome) {
 		if got != want.outcome {
 			t.Fatalf("line %d, %q: %q, want %q", line, want.Data, got, want.outcome)
 		}
 	})
-	if !*record {
-		return
-	}
-	compress := exec.CommandContext(t.Context(), "bzip2")
-	compress.Stdin = &again
-	compressed, err := compress.Output()
-	if err == nil {
-		err = os.WriteFile(path, compressed, 0o644)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -27,6 +27,9 @@ var update = flag.Bool("update", false, "write the newest golden files")
 // when records get a new field.
 const newestGolden = "v4.snap"
 
+// newestReleasedFormat is the newest format whose golden snapshot -update must leave alone.
+const newestReleasedFormat = FourthFormat
+
 // populated returns a state in which every field of every record is set.
 func populated(records int) *State {
 	from := &counted{}
@@ -148,7 +151,7 @@ func TestSnapshotSharesRecords(t *testing.T) {
 // and the same meaning as then.
 func TestGoldenSnapshots(t *testing.T) {
 	folder := filepath.Join("testdata", "snapshot")
-	if *update {
+	if *update && newestFormat > newestReleasedFormat {
 		if err := os.WriteFile(filepath.Join(folder, newestGolden), written(t, populated(2)), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -19,7 +19,7 @@ import (
 )
 
 // Clusters returns the names of all recorded clusters.
-func Clusters() []string { return []string{Single, Three, Informed, Gated} }
+func Clusters() []string { return []string{Single, Three, Informed, Gated, Tagged} }
 
 // These are the recorded clusters.
 const (
@@ -31,6 +31,8 @@ const (
 	Informed = "informed"
 	// Gated has one node of the third release, with data files in its log, a removed one, and a deployment at a gate.
 	Gated = "gated"
+	// Tagged has one node of 0.4.0, with data files beside the log, a layer with a filter, and an environment that follows tags.
+	Tagged = "tagged"
 )
 
 // Placeholder is in the nodes' settings in place of the cluster's folder.
@@ -52,7 +54,7 @@ func File(t testing.TB, cluster, name string) []byte {
 
 // Host returns the addresses of a cluster's nodes. They cannot change, because they are in the nodes' directories.
 func Host(cluster string) func(i int) string {
-	third := map[string]int{Single: 1, Informed: 2, Three: 3, Gated: 4}[cluster]
+	third := map[string]int{Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
 

@@ -5,6 +5,7 @@ package data_test
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -63,7 +64,7 @@ func TestDataDirectoriesHoldTheSameState(t *testing.T) {
 	})
 }
 
-// Snapshots of the released build are read completely. If they are written again, the bytes are the same.
+// Backups of the released builds are read completely, with their data files. If they are written again, the bytes are the same.
 func TestSnapshotsAreReadWhole(t *testing.T) {
 	for _, name := range data.Clusters() {
 		saved := data.File(t, name, "backup.snap")
@@ -71,14 +72,33 @@ func TestSnapshotsAreReadWhole(t *testing.T) {
 		if err != nil {
 			t.Fatal(name, err)
 		}
+		files := dataFilesOf(t, saved)
 		var again bytes.Buffer
-		if err := fsm.WriteSnapshot(&again, state); err != nil {
+		err = fsm.WriteBackup(&again, state, func(w io.Writer, file *fsm.DataFile) error {
+			_, err := w.Write(files[file.SHA256])
+			return err
+		})
+		if err != nil {
 			t.Fatal(name, err)
 		}
 		if !bytes.Equal(again.Bytes(), saved) {
 			t.Errorf("%s: something of the snapshot is lost or changed", name)
 		}
 	}
+}
+
+// dataFilesOf returns the data files in a backup, by their hashes.
+func dataFilesOf(t *testing.T, backup []byte) map[string][]byte {
+	t.Helper()
+	files := map[string][]byte{}
+	_, err := fsm.ReadBackup(bytes.NewReader(backup), func(hash string, _ int64, content io.Reader) (err error) {
+		files[hash], err = io.ReadAll(content)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
 }
 
 // Each line of the released build's journals is read with all its fields.

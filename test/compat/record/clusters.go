@@ -36,6 +36,7 @@ func clusters() map[string]recorded {
 		data.Three:    {released.First, three},
 		data.Informed: {released.Second, informed},
 		data.Gated:    {released.Third, gated},
+		data.Tagged:   {released.Fourth, tagged},
 	}
 }
 
@@ -149,6 +150,43 @@ func gated(t testing.TB) *harness.Cluster {
 	awaiting(t, c, publish("Domodossola")) // the removal wrote a snapshot, and this file is in the log after it
 	return c
 }
+
+// tagged starts a cluster of one node that uses what format 4 brought: data files beside the log, a pattern that joins
+// CSV files, a filter on a column that is not published, and an environment that follows tags.
+func tagged(t testing.TB) *harness.Cluster {
+	c := harness.Start(t, harness.Options{
+		Nodes: 1, Host: data.Host(data.Tagged), Environments: []string{development, production}, PollSeconds: hourly, Unready: true,
+		Policies: map[string]harness.Section{production: {"RequiresApproval": true, "ApprovalTimeout": late, "MinimumApprovers": 1}},
+		Adjust: func(_ *harness.Node, settings harness.Section) {
+			environments := settings["GitOps"].(harness.Section)["Environments"].(harness.Section)
+			environments[production] = harness.Section{"Tag": ">=1.0.0"}
+		},
+	})
+	c.AwaitServed(development, c.Repo.Commits()[0])
+	c.Repo.Write("environments/production/layers/wells.yaml", wellsLayer)
+	c.Repo.Write("environments/production/metadata.json", `{"include":["layers/*.yaml"],"services":[]}`)
+	release := func(tag, district string) string {
+		c.Repo.Write("data/wells/"+district+".csv", "name,status,lon,lat\n"+district+" 1,open,7.3,45.7\n"+district+" 2,closed,7.4,45.8\n")
+		changed := c.Repo.Commit("Publish the wells of " + district)
+		c.Repo.Git("tag", tag)
+		c.CLI("environment", "sync", production).Expect(t, 0)
+		return changed
+	}
+	approve(t, c, release("v1.0.0", "Aosta"))
+	approve(t, c, release("v1.1.0", "Biella"))
+	c.CLI("deployment", "rollback", "-e", production, "--approver", "grace", "--reason", "the wells are wrong").Expect(t, 0)
+	awaiting(t, c, release("v1.2.0", "Cuneo"))
+	return c
+}
+
+// wellsLayer hides rows by a column that it does not publish.
+const wellsLayer = `datasources:
+  - { id: wells, type: CSV, path: "/data/wells/*.csv" }
+services:
+  - id: data
+    layers:
+      - { id: wells, title: Wells, datasource: wells, filter: "status = 'open'", properties: [{ name: name, type: string }] }
+`
 
 // commit adds a layer, and requests a sync.
 func commit(t testing.TB, c *harness.Cluster, environment, layer string) string {

@@ -22,12 +22,14 @@ const (
 	Second = "fff651a534cfd3d7efbad4a741e07aacb2a99bd9"
 	// Third brought format 3.
 	Third = "1bf313d7066b7e062faec3ce9391648d583cf745"
+	// Fourth brought format 4.
+	Fourth = "65d1e3b1e6f6fa6486ed1a33aa622ff34eada9a9"
 	// Newest is the newest release.
-	Newest = Third
+	Newest = Fourth
 )
 
 // Commits returns the released builds, the oldest first.
-func Commits() []string { return []string{First, Second, Third} }
+func Commits() []string { return []string{First, Second, Third, Fourth} }
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
 
