@@ -11,7 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/failpoint"
+	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 )
 
 // applied is the result of an entry on this node.

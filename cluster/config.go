@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/failpoint"
+	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/clock"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"os"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/untrusted"
-	"github.com/honua-io/honua-gitops/internal/confined"
+	"github.com/honua-io/honua-gitops/internal/platform/confined"
 )
 
 // startChild starts a process that fetches and reads, and waits for its job.

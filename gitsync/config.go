@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
 	"github.com/honua-io/honua-gitops/gitsync/internal/untrusted"
-	"github.com/honua-io/honua-gitops/internal/tagrange"
+	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 )
 
 // Config describes one repository and branch.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-git/go-git/v5/plumbing/filemode"
 
-	"github.com/honua-io/honua-gitops/internal/glob"
+	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
 const (

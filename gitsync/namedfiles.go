@@ -10,7 +10,7 @@ import (
 	"github.com/go-git/go-git/v5/plumbing/filemode"
 	"github.com/go-git/go-git/v5/plumbing/object"
 
-	"github.com/honua-io/honua-gitops/internal/glob"
+	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
 // namedFiles follows through the history the data files that lie outside the folders of environments.

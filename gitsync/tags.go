@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
 	"github.com/honua-io/honua-gitops/gitsync/internal/untrusted"
-	"github.com/honua-io/honua-gitops/internal/tagrange"
+	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 )
 
 // highestTag returns the highest tag of Config.Tag, and its commit.

@@ -7,7 +7,7 @@ import (
 	"io"
 	"log/slog"
 
-	"github.com/honua-io/honua-gitops/internal/confined"
+	"github.com/honua-io/honua-gitops/internal/platform/confined"
 )
 
 // WorkerCommand is the argument with which the parent starts its own binary again; the binary

@@ -195,7 +195,7 @@ func TestImportRulesBite(t *testing.T) {
 	}{
 		{"fsm", module + "proto/honua/gitops/v1", false},
 		{"fsm", module + "fsm/bundle", false},
-		{"fsm", module + "internal/duration", true},
+		{"fsm", module + "internal/syntax/duration", true},
 		{"fsm", "time", true},
 		{"fsm/bundle", "math/rand/v2", true},
 		{"fsm", "net/http", true},

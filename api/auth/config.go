@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/lru"
+	"github.com/honua-io/honua-gitops/internal/platform/lru"
 )
 
 // The ways in which a caller can prove an identity, as the audit spells them.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/login"
+	"github.com/honua-io/honua-gitops/internal/network/login"
 )
 
 // Authorities reads the certificates in a PEM file. The result is nil for no file, which means those of the system.

@@ -21,7 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

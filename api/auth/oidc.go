@@ -19,8 +19,8 @@ import (
 	jose "github.com/go-jose/go-jose/v4"
 	"golang.org/x/oauth2"
 
-	"github.com/honua-io/honua-gitops/internal/login"
-	"github.com/honua-io/honua-gitops/internal/lru"
+	"github.com/honua-io/honua-gitops/internal/network/login"
+	"github.com/honua-io/honua-gitops/internal/platform/lru"
 )
 
 // ErrJWT is wrapped by errors of Verify. The text says which check failed, and never quotes the token.

@@ -27,8 +27,8 @@ import (
 	jose "github.com/go-jose/go-jose/v4"
 
 	"github.com/honua-io/honua-gitops/api/admin"
-	"github.com/honua-io/honua-gitops/internal/login"
-	"github.com/honua-io/honua-gitops/internal/lru"
+	"github.com/honua-io/honua-gitops/internal/network/login"
+	"github.com/honua-io/honua-gitops/internal/platform/lru"
 )
 
 // provider is a local OpenID Connect provider.

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"github.com/honua-io/honua-gitops/internal/login"
+	"github.com/honua-io/honua-gitops/internal/network/login"
 )
 
 const redirect = "https://honua.example.org/ui/login/callback"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/login"
+	"github.com/honua-io/honua-gitops/internal/network/login"
 )
 
 // claimSet has the claims of a token by name.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/api/admin"
-	"github.com/honua-io/honua-gitops/internal/login"
+	"github.com/honua-io/honua-gitops/internal/network/login"
 )
 
 // workloadPrefix begins the name of every job. The rest comes from the settings, so that no claim can make a job a person.

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
-	"github.com/honua-io/honua-gitops/internal/connection"
-	"github.com/honua-io/honua-gitops/internal/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/api/admin"
-	"github.com/honua-io/honua-gitops/internal/origin"
+	"github.com/honua-io/honua-gitops/internal/network/origin"
 )
 
 func TestLocalConsoleRefusesProxies(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
-	"github.com/honua-io/honua-gitops/internal/origin"
+	"github.com/honua-io/honua-gitops/internal/network/origin"
 )
 
 //go:embed static

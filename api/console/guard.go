@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/origin"
+	"github.com/honua-io/honua-gitops/internal/network/origin"
 )
 
 // addressed reports whether the Host header of a request belongs to this node. An IP address is always accepted. A name

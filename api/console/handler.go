@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/api/admin"
-	"github.com/honua-io/honua-gitops/internal/origin"
+	"github.com/honua-io/honua-gitops/internal/network/origin"
 )
 
 // Handler answers everything under /ui/.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/lru"
+	"github.com/honua-io/honua-gitops/internal/platform/lru"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )

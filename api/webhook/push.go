@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/tagrange"
+	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 )
 
 // push has the branches and tags in a payload. Addresses, commits and files in it are

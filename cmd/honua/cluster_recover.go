@@ -15,8 +15,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/logging"
-	"github.com/honua-io/honua-gitops/internal/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/platform/logging"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 )
 

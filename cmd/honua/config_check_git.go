@@ -11,7 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/tagrange"
+	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 )
 
 // checkGit asks for the head of each watched branch with the node's own

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/honua-io/honua-gitops/api/client"
-	"github.com/honua-io/honua-gitops/internal/connection"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 )
 
 // session has the streams and environment variables of one command line, and the flags that all commands share.

@@ -17,7 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/server"
-	"github.com/honua-io/honua-gitops/internal/tagrange"
+	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

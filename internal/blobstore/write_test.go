@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/durable"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 // countingDisk counts the syncs of files and directories. Its writes fail with failure.

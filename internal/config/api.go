@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/origin"
+	"github.com/honua-io/honua-gitops/internal/network/origin"
 )
 
 // API has the addresses and the certificate of the node's servers.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/duration"
+	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 )
 
 // DeploymentPolicy is the policy in a node's file. Its keys are those of a repository's policy file, such as

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/tagrange"
+	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 )
 
 // check finds settings that are valid by themselves but contradict each other.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/duration"
+	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 )
 
 // Value is one key with the value that the program uses. Secrets are redacted.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/login"
+	"github.com/honua-io/honua-gitops/internal/network/login"
 )
 
 // Workload gives roles to CI jobs and pods whose own token has certain claims.

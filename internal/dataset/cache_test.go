@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/confined"
+	"github.com/honua-io/honua-gitops/internal/platform/confined"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )

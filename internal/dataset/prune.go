@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/durable"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 // errRemoved ends the import of a file that must not be kept.

@@ -10,7 +10,7 @@ import (
 	"runtime"
 	"runtime/debug"
 
-	"github.com/honua-io/honua-gitops/internal/confined"
+	"github.com/honua-io/honua-gitops/internal/platform/confined"
 )
 
 // WorkerCommand is the argument with which a Cache starts its Executable; the program must then call WorkerMain.

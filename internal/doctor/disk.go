@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"github.com/honua-io/honua-gitops/internal/diskspace"
+	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 )
 
 // defaultLimit is what a new cluster has for MaxDataBytes and for MaxMirrorBytes.

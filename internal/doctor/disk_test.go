@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/diskspace"
+	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 )
 
 func TestLimitsAreComparedWithTheDisk(t *testing.T) {

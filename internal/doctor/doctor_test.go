@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 )
 
 // patient is a correct configuration, and a folder in which tests break

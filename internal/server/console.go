@@ -12,8 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/api/ogc"
 	"github.com/honua-io/honua-gitops/api/web"
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
-	"github.com/honua-io/honua-gitops/internal/githost"
-	"github.com/honua-io/honua-gitops/internal/origin"
+	"github.com/honua-io/honua-gitops/internal/network/origin"
+	"github.com/honua-io/honua-gitops/internal/syntax/githost"
 )
 
 // consolePath is the path of the console.

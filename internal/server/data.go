@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"github.com/honua-io/honua-gitops/cluster"
-	"github.com/honua-io/honua-gitops/internal/clock"
-	"github.com/honua-io/honua-gitops/internal/diskspace"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	"github.com/honua-io/honua-gitops/internal/replicator"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/honua-io/honua-gitops/api/web"
-	"github.com/honua-io/honua-gitops/internal/diskspace"
+	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 )
 
 // freeBytes returns the free space on the disk of the data directory. Space that cannot be measured counts as unlimited.

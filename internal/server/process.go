@@ -11,7 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/logging"
+	"github.com/honua-io/honua-gitops/internal/platform/logging"
 )
 
 // Process has what a server gets from the process in which it runs.

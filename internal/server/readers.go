@@ -11,8 +11,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/api/ogc"
-	"github.com/honua-io/honua-gitops/internal/clock"
-	"github.com/honua-io/honua-gitops/internal/durable"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 // files returns the disk of this node. A server that only serves writes nothing.

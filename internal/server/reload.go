@@ -8,7 +8,7 @@ import (
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/logging"
+	"github.com/honua-io/honua-gitops/internal/platform/logging"
 )
 
 // reloading reads a node's configuration again on SIGHUP and takes the log

@@ -11,7 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 )
 
 // openSecurity opens the certificates: those that nodes show each other, and

@@ -18,7 +18,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/listen"
-	"github.com/honua-io/honua-gitops/internal/logging"
+	"github.com/honua-io/honua-gitops/internal/platform/logging"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/test/harness"
 )

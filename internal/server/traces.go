@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
-	"github.com/honua-io/honua-gitops/internal/tracing"
+	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 )
 
 // openTraces begins to send traces if GitOps.EnableTracing is set.

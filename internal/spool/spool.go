@@ -9,7 +9,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/honua-io/honua-gitops/internal/admission"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
 // ErrFull means that neither memory nor disk has room for more of a response.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/admission"
+	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
 const mib = 1 << 20

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/charset"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // FileOptions say how the files of a data source are read. What is empty is detected.

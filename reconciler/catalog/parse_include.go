@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/glob"
+	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
 // includePatterns reads the property include, and returns its patterns from the root of the configuration.

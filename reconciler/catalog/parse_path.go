@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/glob"
+	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/glob"
+	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/honua-io/honua-gitops/internal/tracing"
+	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/prototest"
 )

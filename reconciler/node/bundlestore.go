@@ -13,8 +13,8 @@ import (
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/durable"
-	"github.com/honua-io/honua-gitops/internal/failpoint"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
+	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 )
 
 // ErrBundle means that a stored bundle cannot be read or written, or is damaged.

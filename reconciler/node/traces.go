@@ -8,7 +8,7 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/honua-io/honua-gitops/internal/tracing"
+	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 )
 
 // The spans of the node half.

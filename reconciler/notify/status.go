@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/githost"
+	"github.com/honua-io/honua-gitops/internal/syntax/githost"
 )
 
 // The statuses of commits, as each Git host has them:

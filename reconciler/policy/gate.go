@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/duration"
-	"github.com/honua-io/honua-gitops/internal/tagrange"
+	"github.com/honua-io/honua-gitops/internal/syntax/duration"
+	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
-	"github.com/honua-io/honua-gitops/internal/connection"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 

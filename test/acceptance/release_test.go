@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/failpoint"
+	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/connection"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 )
 
 // binaryVariable is the environment variable with the program to test. If it is not set, Main

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/honua-io/honua-gitops/internal/durable"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 var _ durable.FS = (*disk)(nil)

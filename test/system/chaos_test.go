@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/failpoint"
+	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
-	"github.com/honua-io/honua-gitops/internal/durable"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 // Mark is a file in a data directory that makes the next start set its log and snapshots aside. The node then joins as a

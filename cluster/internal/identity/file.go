@@ -14,7 +14,7 @@ import (
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
-	"github.com/honua-io/honua-gitops/internal/durable"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 // content is what a checksummed file holds.

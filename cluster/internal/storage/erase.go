@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
-	"github.com/honua-io/honua-gitops/internal/durable"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 // errNotCovered means that the log still has entries that have to go.

@@ -3,7 +3,7 @@ package storage
 import (
 	"github.com/hashicorp/raft"
 
-	"github.com/honua-io/honua-gitops/internal/failpoint"
+	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 )
 
 // withWindows returns the store as it is. In builds for the chaos tests it puts windows around the vote.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/duration"
+	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/lru"
+	"github.com/honua-io/honua-gitops/internal/platform/lru"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )

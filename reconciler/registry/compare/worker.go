@@ -9,8 +9,8 @@ import (
 	"io"
 	"runtime/debug"
 
-	"github.com/honua-io/honua-gitops/internal/confined"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/platform/confined"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

@@ -8,7 +8,7 @@ import (
 	"io"
 	"unicode/utf8"
 
-	"github.com/honua-io/honua-gitops/internal/charset"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // findEncoding sets the encoding and where the text begins. A byte order mark wins over the option, because the program that

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/honua-io/honua-gitops/internal/charset"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // tally counts rows, and remembers the line of the first.

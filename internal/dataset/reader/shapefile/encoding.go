@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/text/transform"
 
-	"github.com/honua-io/honua-gitops/internal/charset"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // nameWidth is the number of bytes after which programs cut off the name of a column.

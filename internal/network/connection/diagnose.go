@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 )
 
 // ErrTrust means that somebody accepts connections at an address, but that the two ends do not agree about TLS or about a

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
-	"github.com/honua-io/honua-gitops/internal/login"
+	"github.com/honua-io/honua-gitops/internal/network/login"
 )
 
 // browse opens a page, after a tab of an earlier sign-in has come back.

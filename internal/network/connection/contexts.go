@@ -17,8 +17,8 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/honua-io/honua-gitops/internal/durable"
-	"github.com/honua-io/honua-gitops/internal/login"
+	"github.com/honua-io/honua-gitops/internal/network/login"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 // EnvContextsFile names the file of the contexts, instead of honua/contexts.json in the user's folder for settings.
