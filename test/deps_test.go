@@ -51,13 +51,13 @@ func folderRules() []folderRule {
 		{"api/client", []string{"proto"}, "programs that call a cluster do not link its server"},
 		{"internal", []string{"proto", "api/client"}, "what everybody may import can import nothing of the server"},
 		{"internal/dataset", []string{"reconciler/catalog", "reconciler/registry"}, "data files are read and indexed without a cluster"},
-		{"internal/replicator", []string{"fsm", "proto"}, "it compares a disk with the state, and knows nothing of what the files mean"},
+		{"internal/blobstore/replicator", []string{"fsm", "proto"}, "it compares a disk with the state, and knows nothing of what the files mean"},
 		{"internal/checkout", []string{"gitsync", "reconciler/catalog"}, "which files belong to a version can be asked offline, without a cluster"},
 		{"internal/scaffold", []string{"gitsync"}, "it makes a repository, and knows nothing of clusters"},
-		{"internal/devcluster", []string{"api/client", "gitsync", "proto"}, "it runs nodes as processes, on the branch of a working tree"},
-		{"internal/layeredit", []string{"gitsync", "reconciler/catalog", "reconciler/registry"}, "layers are written offline, with the code that nodes read them with"},
+		{"cmd/honua/internal/devcluster", []string{"api/client", "cmd/honua/internal/terminal", "gitsync", "proto"}, "it runs nodes as processes, on the branch of a working tree"},
+		{"cmd/honua/internal/layeredit", []string{"gitsync", "reconciler/catalog", "reconciler/registry"}, "layers are written offline, with the code that nodes read them with"},
 		{"internal/planning", []string{"fsm", "reconciler/catalog", "reconciler/content", "reconciler/policy", "reconciler/registry/cql"}, "a plan follows from two versions, with or without a cluster"},
-		{"internal/pairing", []string{"reconciler/catalog"}, "features are paired by what they hold, wherever they come from"},
+		{"internal/dataset/pairing", []string{"reconciler/catalog"}, "features are paired by what they hold, wherever they come from"},
 		{"internal/server", []string{anything}, "the parts of a node are wired here, and only here"},
 		{"cmd", []string{anything}, "commands drive all of it"},
 		{"deploy", []string{anything}, "checks of what is deployed look at all of it"},
@@ -159,7 +159,7 @@ func checkFolder(name string, imports []string) (problems []string) {
 
 func checkOwners(name string, imports []string) (problems []string) {
 	for _, rule := range ownerRules() {
-		if inFolder(name, rule.owner) || inFolder(name, "test") {
+		if inFolder(name, rule.owner) || inFolder(name, "test") || strings.HasPrefix(module+name, rule.library) {
 			continue
 		}
 		for _, path := range imports {

@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
-	"github.com/honua-io/honua-gitops/internal/spool"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 

@@ -16,8 +16,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
-	"github.com/honua-io/honua-gitops/internal/spool"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
-	"github.com/honua-io/honua-gitops/internal/spool"
 )
 
 // responseBuffer collects a JSON response instead of sending it, so that an HTML page can be made from it.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
+	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
-	"github.com/honua-io/honua-gitops/internal/spool"
 )
 
 // streamBytes is the size up to which a response needs no spool.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/internal/devcluster"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/devcluster"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/honua-io/honua-gitops/internal/layeredit"
-	"github.com/honua-io/honua-gitops/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

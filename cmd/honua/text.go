@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/terminal"
 )
 
 // safe returns a text from elsewhere so that it cannot control the terminal.

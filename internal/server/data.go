@@ -6,9 +6,9 @@ import (
 	"math"
 
 	"github.com/honua-io/honua-gitops/cluster"
+	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
-	"github.com/honua-io/honua-gitops/internal/replicator"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 

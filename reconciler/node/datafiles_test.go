@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/replicator"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/replicator"
 )
 
 // dataReady reports whether a node has the data of an environment's active version, so that it may activate it.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/replicator"
+	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"

@@ -72,7 +72,7 @@ func testersOf(ctx context.Context, p pkg) ([]pkg, error) {
 		others = []string{"./api/ogc", "./reconciler/registry"} // they ask every kind of file the same questions
 	case "fsm":
 		others = []string{"./api/admin", "./reconciler/leader", "./test/sim"}
-	case "reconciler/leader", "reconciler/node", "internal/replicator", "internal/blobstore":
+	case "reconciler/leader", "reconciler/node", "internal/blobstore/replicator", "internal/blobstore":
 		others = []string{"./test/sim"}
 	case "reconciler/registry", "internal/dataset":
 		others = []string{"./reconciler/registry/geojson", "./api/ogc"}

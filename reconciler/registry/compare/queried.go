@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
-	"github.com/honua-io/honua-gitops/internal/pairing"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 

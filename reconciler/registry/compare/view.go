@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
-	"github.com/honua-io/honua-gitops/internal/pairing"
+	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 )
 
 // stopWithin is how long a node may take to stop before it is killed.

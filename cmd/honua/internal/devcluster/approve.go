@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
-	"github.com/honua-io/honua-gitops/internal/terminal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
