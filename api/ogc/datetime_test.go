@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
 
 func TestIntervals(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // errParameter is returned for a parameter with an invalid value; the text names the parameter and says what it must

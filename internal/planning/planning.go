@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // Version is one side of a plan. The zero value is an environment that serves nothing.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
 
 func testExpander(values map[string]string) expander {

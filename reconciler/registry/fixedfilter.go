@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // fixedFilter returns the filter that the configuration applies to every request to a layer, or nil if there is none.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // Layer is one layer of a catalog with its data source. It is valid as long as the caller holds the catalog.

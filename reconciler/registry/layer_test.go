@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // Only filters whose columns the layer lists can be checked without the data.

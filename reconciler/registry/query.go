@@ -3,7 +3,7 @@ package registry
 import (
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
 
 // Query selects a page of a layer's features. The conditions are joined by AND.

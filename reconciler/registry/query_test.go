@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
 
 // Queries with the conditions of the first release select the same as those with Where.

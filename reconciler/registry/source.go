@@ -3,8 +3,8 @@ package registry
 import (
 	"context"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // Driver opens the data sources of one type.

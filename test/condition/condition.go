@@ -4,7 +4,7 @@ package condition
 import (
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
 
 // Where returns a filter that is true if all of the conditions are.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/paulmach/orb/encoding/wkt"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // Row is one feature. A nil value means null.

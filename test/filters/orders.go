@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // Order is a way to sort the features, with their ids in that order.

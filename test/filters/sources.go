@@ -11,10 +11,10 @@ import (
 
 	"github.com/paulmach/orb/encoding/wkt"
 
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // Sources returns data sources with the same features in files of each kind, by

@@ -9,7 +9,7 @@ import (
 	"github.com/paulmach/orb"
 	"github.com/paulmach/orb/planar"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
 // maxCompared is the number of rings of a polygon that are compared with each other, which takes quadratic time. In a

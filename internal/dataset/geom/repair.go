@@ -7,7 +7,7 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
 // Repair closes open rings, and drops rings and lines that have too few positions. It returns the geometry and what was

@@ -3,7 +3,7 @@ package geom
 import (
 	"bytes"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
 // IsTidy reports whether a geometry has only the members that are served, and no height that is null.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
 // IDs are the ids of the features for all layers that name the same column, or none. Ids from the file are always kept.

@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 

@@ -7,10 +7,10 @@ import (
 	"sort"
 	"sync"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // keptOrders is the largest number of orders that are kept for a file. Each needs four bytes for each feature.

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/instant"
 )
 
 // summary is what is known about the properties of some features.

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // system is the reference system of some files, with what their positions tell about it.

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/geom"
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )

@@ -7,7 +7,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
 // record holds the values of one feature at a time. A null and a missing value are the same. Its cost grows with the values

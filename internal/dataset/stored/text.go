@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
 // parseText reads a geometry that is written as GeoJSON, as WKT, or as WKB in hexadecimal digits.

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/instant"
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
 )
 
 // SQLite stores any value in any column. This file decides what features show for a value, and everything else follows

@@ -8,7 +8,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 

@@ -19,10 +19,10 @@ import (
 	"modernc.org/sqlite" // the driver "sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/instant"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // ErrTooLarge says that a file would exceed its limit.

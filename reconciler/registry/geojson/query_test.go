@@ -14,10 +14,10 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/geom"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
-	"github.com/honua-io/honua-gitops/reconciler/registry/planar"
 	"github.com/honua-io/honua-gitops/test/condition"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // source serves one index, which is replaced if it is damaged, or if its file in the data directory changes.

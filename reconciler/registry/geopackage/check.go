@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // check compares a layer with the file's description of the table.

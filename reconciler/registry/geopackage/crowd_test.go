@@ -6,9 +6,9 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 	"github.com/honua-io/honua-gitops/test/tiles"
 )
 

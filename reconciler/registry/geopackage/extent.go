@@ -9,10 +9,10 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // bounded is the extent of a table in one state of the file.

@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // plan says how a layer reads its table.

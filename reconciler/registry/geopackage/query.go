@@ -5,10 +5,10 @@ import (
 	"database/sql"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // countAhead is the number of rows after a page that are read at most to find out how many match in all.

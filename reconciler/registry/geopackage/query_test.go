@@ -17,10 +17,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
-	"github.com/honua-io/honua-gitops/reconciler/registry/planar"
 	"github.com/honua-io/honua-gitops/test/condition"
 )
 

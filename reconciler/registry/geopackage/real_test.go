@@ -14,9 +14,9 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 	"github.com/honua-io/honua-gitops/test/condition"
 )
 

@@ -6,11 +6,11 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
-	"github.com/honua-io/honua-gitops/reconciler/registry/planar"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // selected adds a filter. SQL covers the parts that SQLite evaluates in the same way as the filter. If there are others,

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // source is one path in the data directory, with the file that is there now.

@@ -10,12 +10,12 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
-	"github.com/honua-io/honua-gitops/reconciler/registry/planar"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // Tile makes a vector tile from the features in its area.

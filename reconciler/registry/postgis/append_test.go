@@ -6,9 +6,9 @@ import (
 	"math"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // cityPlan returns the plan for a table with the common column types, and cityRow one of its rows in binary format.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 )
 
 // In each case of these tests, one check alone decides. None of them needs a database.

@@ -10,9 +10,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // maxCounted is the number of rows that Discover counts.

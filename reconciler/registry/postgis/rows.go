@@ -7,9 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // featureBytes is the initial size of a feature's buffer. Buffers of up to keptBytes are used again.

@@ -10,10 +10,10 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // selected adds a filter. Its statement is only prepared if the filter consists of parameters of a request, because few

@@ -3,7 +3,7 @@ package projection
 import (
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
 
 // Filter converts the areas of a filter to another system, if the axes of both have the same directions everywhere.

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 	"github.com/honua-io/honua-gitops/test/filters"
 	"github.com/honua-io/honua-gitops/test/postgres"
 	"github.com/honua-io/honua-gitops/test/tiles"

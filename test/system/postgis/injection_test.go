@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 	"github.com/honua-io/honua-gitops/test/condition"
 )
 

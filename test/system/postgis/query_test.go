@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/cql"
 	"github.com/honua-io/honua-gitops/test/condition"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/instant"
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
 )
 
 // Append adds a text in UTF-8 as a JSON value of one of catalog.PropertyTypes. mark is the decimal mark of numbers. If the

@@ -3,8 +3,8 @@ package jsonfile
 import (
 	"fmt"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 

@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/rawjson"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 

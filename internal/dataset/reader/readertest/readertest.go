@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
 )
 
 // Result is what a reader handed over.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/wkb"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
 // ParseJSON reads a filter in CQL2 JSON. Its errors are of type *Error.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/instant"
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
 )
 
 // Feature is a feature in memory for which a filter is evaluated.
