@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/ogc"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
@@ -24,7 +25,7 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 	if found == nil {
 		return
 	}
-	var box *registry.BBox
+	var box *geo.BBox
 	if text := r.URL.Query().Get("bbox"); text != "" {
 		var err error
 		if box, err = ogc.ParseBBox(text); err != nil {

@@ -5,16 +5,16 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // ParseBBox reads the parameter bbox in longitude and latitude.
-func ParseBBox(text string) (*registry.BBox, error) { return parseBBox(text, system{}) }
+func ParseBBox(text string) (*geo.BBox, error) { return parseBBox(text, system{}) }
 
 // parseBBox reads four numbers, or six, of which the third and the last are heights. Heights are checked but select
 // nothing. The numbers are in the order of the axes of their system. A box in degrees whose first longitude is greater
 // than its second crosses the antimeridian.
-func parseBBox(text string, in system) (*registry.BBox, error) {
+func parseBBox(text string, in system) (*geo.BBox, error) {
 	numbers := finiteNumbers(text)
 	if len(numbers) != 4 && len(numbers) != 6 {
 		return nil, badParameter("bbox", "four or six numbers in the order of the reference system's axes: "+
@@ -29,7 +29,7 @@ func parseBBox(text string, in system) (*registry.BBox, error) {
 	if in.crs.NorthFirst {
 		x, y = 1, 0
 	}
-	box := registry.BBox{MinX: lower[x], MinY: lower[y], MaxX: upper[x], MaxY: upper[y], SRID: in.crs.SRID}
+	box := geo.BBox{MinX: lower[x], MinY: lower[y], MaxX: upper[x], MaxY: upper[y], SRID: in.crs.SRID}
 	if box.MinY > box.MaxY {
 		return nil, badParameter("bbox", "a box whose lower latitude is not above its upper one")
 	}

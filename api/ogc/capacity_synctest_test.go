@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -39,28 +40,28 @@ func border() []byte {
 
 func (b *borders) Open(context.Context, registry.Spec) (registry.Source, error) { return b, nil }
 
-func (b *borders) Query(ctx context.Context, _ *catalog.Layer, _ registry.Query, emit func([]byte) error) (registry.Page, error) {
+func (b *borders) Query(ctx context.Context, _ *catalog.Layer, _ geo.Query, emit func([]byte) error) (geo.Page, error) {
 	b.working.Add(1)
 	defer b.working.Add(-1)
 	if b.hang != nil {
 		<-ctx.Done()
-		return registry.Page{}, b.hang
+		return geo.Page{}, b.hang
 	}
 	for range 3 {
 		if err := emit(border()); err != nil {
-			return registry.Page{}, err
+			return geo.Page{}, err
 		}
 	}
-	return registry.Page{Matched: 3, Returned: 3}, nil
+	return geo.Page{Matched: 3, Returned: 3}, nil
 }
 
-func (b *borders) Get(ctx context.Context, l *catalog.Layer, _ string, _ registry.CRS) ([]byte, error) {
-	_, err := b.Query(ctx, l, registry.Query{}, func([]byte) error { return nil })
+func (b *borders) Get(ctx context.Context, l *catalog.Layer, _ string, _ geo.CRS) ([]byte, error) {
+	_, err := b.Query(ctx, l, geo.Query{}, func([]byte) error { return nil })
 	return border(), err
 }
 
-func (b *borders) Tile(ctx context.Context, l *catalog.Layer, _ registry.Tile) ([]byte, error) {
-	return b.Get(ctx, l, "", registry.CRS{})
+func (b *borders) Tile(ctx context.Context, l *catalog.Layer, _ geo.Tile) ([]byte, error) {
+	return b.Get(ctx, l, "", geo.CRS{})
 }
 
 // crowdHandler serves a source with one slot for each of two clients.
@@ -170,7 +171,7 @@ func TestSlotsAreForLocalSources(t *testing.T) {
 
 // Zooming in does not help a request that spent its time waiting for a connection.
 func TestBusyDatabaseIsNoBadRequest(t *testing.T) {
-	for cause, want := range map[error]int{registry.ErrBusy: http.StatusServiceUnavailable, registry.ErrUnavailable: http.StatusBadRequest} {
+	for cause, want := range map[error]int{registry.ErrBusy: http.StatusServiceUnavailable, geo.ErrUnavailable: http.StatusBadRequest} {
 		for _, path := range []string{"/towns/items?sortby=name", "/towns/tiles/WebMercatorQuad/0/0/0"} {
 			synctest.Test(t, func(t *testing.T) {
 				v := visit(t, crowdHandler(t, catalog.TypePostgreSQL, &borders{hang: cause}), 1, path)

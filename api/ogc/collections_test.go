@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // manyLayers returns a model with count layers, all of the same file.
@@ -111,7 +111,7 @@ func TestCollectionHasAllOfItsDefinition(t *testing.T) {
 
 func TestSystemsOfALayer(t *testing.T) {
 	usual := len(systems(&catalog.Layer{}))
-	for srid, added := range map[int]int{registry.WebMercator: 0, 25832: 1} {
+	for srid, added := range map[int]int{geo.WebMercator: 0, 25832: 1} {
 		if got := systems(&catalog.Layer{SRID: srid}); len(got) != usual+added {
 			t.Errorf("%d: %q", srid, got)
 		}

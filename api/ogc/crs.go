@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // crs84 is WGS 84 with longitude before latitude: the default of OGC API - Features, and the system of GeoJSON.
@@ -18,7 +18,7 @@ const epsgPrefix = "http://www.opengis.net/def/crs/EPSG/0/"
 // systems returns the identifiers of the reference systems in which a layer can be read: the default, the two that
 // every source knows, and the layer's own.
 func systems(layer *catalog.Layer) []string {
-	codes := []int{registry.WGS84, registry.WebMercator}
+	codes := []int{geo.WGS84, geo.WebMercator}
 	if layer.SRID > 0 && !slices.Contains(codes, layer.SRID) {
 		codes = append(codes, layer.SRID)
 	}
@@ -32,7 +32,7 @@ func systems(layer *catalog.Layer) []string {
 // storageSystem returns the system in which a layer can be read without a transformation. For a layer in WGS 84 that is
 // CRS84, because the longitude is stored first.
 func storageSystem(layer *catalog.Layer) string {
-	if layer.SRID <= 0 || layer.SRID == registry.WGS84 {
+	if layer.SRID <= 0 || layer.SRID == geo.WGS84 {
 		return crs84
 	}
 	return epsgPrefix + strconv.Itoa(layer.SRID)
@@ -41,7 +41,7 @@ func storageSystem(layer *catalog.Layer) string {
 // system is a reference system that a request names.
 type system struct {
 	uri string
-	crs registry.CRS
+	crs geo.CRS
 }
 
 // systemParameter reads crs, bbox-crs or filter-crs: one of the layer's systems, or CRS84 if the parameter is missing
@@ -58,7 +58,7 @@ func systemParameter(p params, name string, layer *catalog.Layer) (system, error
 	if err != nil {
 		return system{}, badParameter(name, "one of the identifiers in the collection's list crs")
 	}
-	return system{uri: uri, crs: registry.CRS{SRID: code, NorthFirst: northFirst(code)}}, nil
+	return system{uri: uri, crs: geo.CRS{SRID: code, NorthFirst: northFirst(code)}}, nil
 }
 
 // contentCRS sets the header that names the reference system of the body (/req/crs/ogc-crs-header).

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // A link to a page no longer works once the layer's order has changed. The error links to the first page with the other
@@ -38,7 +38,7 @@ func TestOutdatedCursor(t *testing.T) {
 	if page := decode[featurePage](t, b.get("/ogc/collections/towns/items?offset=5&limit=2")); len(page.Features) != 2 {
 		t.Errorf("%d features at an offset", len(page.Features))
 	}
-	if got := b.get("/ogc/collections/towns/items?page-cursor=" + registry.Cursor{Key: "id"}.String()); got.StatusCode != http.StatusBadRequest {
+	if got := b.get("/ogc/collections/towns/items?page-cursor=" + geo.Cursor{Key: "id"}.String()); got.StatusCode != http.StatusBadRequest {
 		t.Error(got.Status)
 	}
 }

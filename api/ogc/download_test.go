@@ -17,8 +17,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // A CSV file has all selected features in the requested order, not only those of one page.
@@ -239,7 +239,7 @@ func TestDownloadsThatCannotBeWritten(t *testing.T) {
 	}
 	defer release()
 	layer, _ := current.Layer("towns")
-	if err := everything(t.Context(), layer, registry.Query{Limit: 10}, failing{}); !errors.Is(err, errWriting) || !errors.Is(err, errFull) {
+	if err := everything(t.Context(), layer, geo.Query{Limit: 10}, failing{}); !errors.Is(err, errWriting) || !errors.Is(err, errFull) {
 		t.Error(err)
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // errParameter is returned for a parameter with an invalid value; the text names the parameter and says what it must
@@ -58,8 +58,8 @@ func isReserved(name string) bool {
 }
 
 // itemQuery reads the parameters of an items request. Its errors wrap errParameter.
-func itemQuery(p params, layer *catalog.Layer, settings catalog.OgcSettings) (registry.Query, error) {
-	q := registry.Query{Limit: settings.DefaultLimit}
+func itemQuery(p params, layer *catalog.Layer, settings catalog.OgcSettings) (geo.Query, error) {
+	q := geo.Query{Limit: settings.DefaultLimit}
 	if len(p.values) == 0 {
 		return q, nil
 	}
@@ -79,7 +79,7 @@ func itemQuery(p params, layer *catalog.Layer, settings catalog.OgcSettings) (re
 		if q.Offset > 0 {
 			return q, badParameter(cursorParameter, "without an offset")
 		}
-		if q.From, err = registry.ParseCursor(text); err != nil {
+		if q.From, err = geo.ParseCursor(text); err != nil {
 			return q, err
 		}
 	}
@@ -107,25 +107,25 @@ func itemQuery(p params, layer *catalog.Layer, settings catalog.OgcSettings) (re
 }
 
 // also adds conditions without areas to a query.
-func also(q *registry.Query, conditions ...cql.Node) {
+func also(q *geo.Query, conditions ...cql.Node) {
 	switch {
 	case len(conditions) == 0:
 	case q.Where == nil:
-		q.Where = &cql.Filter{Root: cql.All(conditions), EPSG: registry.WGS84}
+		q.Where = &cql.Filter{Root: cql.All(conditions), EPSG: geo.WGS84}
 	default:
 		q.Where = &cql.Filter{Root: append(cql.All{q.Where.Root}, conditions...), EPSG: q.Where.EPSG}
 	}
 }
 
 // place reads the reference system of the response, and the box to search in, which may be in another system.
-func place(p params, layer *catalog.Layer) (registry.CRS, *registry.BBox, error) {
+func place(p params, layer *catalog.Layer) (geo.CRS, *geo.BBox, error) {
 	answer, err := systemParameter(p, "crs", layer)
 	if err != nil {
-		return registry.CRS{}, nil, err
+		return geo.CRS{}, nil, err
 	}
 	in, err := systemParameter(p, "bbox-crs", layer)
 	if err != nil {
-		return registry.CRS{}, nil, err
+		return geo.CRS{}, nil, err
 	}
 	text, given := p.lookup("bbox")
 	if !given {

@@ -4,8 +4,8 @@ import (
 	"net/url"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // link is a link object of the standard.
@@ -89,7 +89,7 @@ func (l *linkList) representations(offers []format, chosen format) {
 
 // appendPageLinks adds the links of a page of features: to itself, to the next and previous page, and to its
 // collection.
-func (x *exchange) appendPageLinks(out []byte, layer *catalog.Layer, chosen format, q registry.Query, page registry.Page) []byte {
+func (x *exchange) appendPageLinks(out []byte, layer *catalog.Layer, chosen format, q geo.Query, page geo.Page) []byte {
 	collection := collectionURL(x.base, layer.ID)
 	l := x.beginLinks(out, collection+"/items")
 	l.representations(x.h.offers.items, chosen)
@@ -111,7 +111,7 @@ func (x *exchange) appendPageLinks(out []byte, layer *catalog.Layer, chosen form
 }
 
 // continued adds a link to the page that begins or ends at a cursor. Without a cursor it adds nothing.
-func (l *linkList) continued(at *registry.Cursor, rel, mediaType, title string) {
+func (l *linkList) continued(at *geo.Cursor, rel, mediaType, title string) {
 	if at == nil {
 		return
 	}

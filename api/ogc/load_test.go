@@ -15,6 +15,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -120,23 +121,23 @@ type scripted struct {
 	failAfter int // -1: never
 }
 
-var errScripted = fmt.Errorf("%w: connection reset", registry.ErrUnavailable)
+var errScripted = fmt.Errorf("%w: connection reset", geo.ErrUnavailable)
 
 func (s scripted) Open(context.Context, registry.Spec) (registry.Source, error) { return s, nil }
 func (s scripted) Version(context.Context) (string, error)                      { return "", nil }
 func (s scripted) Close() error                                                 { return nil }
 
-func (s scripted) Query(_ context.Context, _ *catalog.Layer, q registry.Query, emit func([]byte) error) (registry.Page, error) {
+func (s scripted) Query(_ context.Context, _ *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	feature := []byte(`{"type":"Feature","geometry":null,"properties":{"padding":"` + strings.Repeat("x", 400) + `"}}`)
 	for i := range q.Limit {
 		if i == s.failAfter {
-			return registry.Page{}, errScripted
+			return geo.Page{}, errScripted
 		}
 		if err := emit(feature); err != nil {
-			return registry.Page{}, err
+			return geo.Page{}, err
 		}
 	}
-	return registry.Page{Matched: -1, Returned: q.Limit}, nil
+	return geo.Page{Matched: -1, Returned: q.Limit}, nil
 }
 
 func scriptedHandler(t testing.TB, source scripted) *Handler {

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 func TestRefusedParameters(t *testing.T) {
@@ -43,7 +43,7 @@ func TestSortingByManyProperties(t *testing.T) {
 func TestParametersNamedLikeProperties(t *testing.T) {
 	for kind, want := range map[string]bool{"string": true, "json": false} {
 		layer := &catalog.Layer{Properties: []catalog.Property{{Name: "filter", Type: kind}}}
-		if got := byValue(&registry.Query{}, "filter", "x", layer); got != want {
+		if got := byValue(&geo.Query{}, "filter", "x", layer); got != want {
 			t.Errorf("a property of the type %s: %t", kind, got)
 		}
 	}

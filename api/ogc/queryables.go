@@ -74,7 +74,7 @@ func geometryName(layer *catalog.Layer) string {
 }
 
 // geometryFormat returns the last part of the name of a geometry format, such as point, multipolygon or any. Layers of lines
-// or polygons may also contain multi-geometries (see registry.FitsType).
+// or polygons may also contain multi-geometries (see geo.FitsType).
 func geometryFormat(geometryType string) string {
 	switch name := strings.ToLower(geometryType); name {
 	case "", "geometry":

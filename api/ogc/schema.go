@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -70,7 +71,7 @@ func (x *exchange) schema(ctx context.Context, layer *registry.Layer) {
 
 // schemaDocument returns the logical schema of a collection's features: properties and geometry side by side, with their
 // roles.
-func schemaDocument(base string, layer *catalog.Layer, description *registry.Description) members {
+func schemaDocument(base string, layer *catalog.Layer, description *geo.Description) members {
 	shown := *layer
 	shown.Properties = description.Properties
 	instant, spatial := temporalProperty(&shown), geometryName(layer)
@@ -113,7 +114,7 @@ func schemaDocument(base string, layer *catalog.Layer, description *registry.Des
 }
 
 // featureSchema returns the schema of one feature in GeoJSON, for programs that make the columns of a table from it.
-func featureSchema(base string, layer *catalog.Layer, description *registry.Description) members {
+func featureSchema(base string, layer *catalog.Layer, description *geo.Description) members {
 	var properties members
 	for _, p := range description.Properties {
 		properties = append(properties, member{p.Name, columnSchema(p, description)})
@@ -134,7 +135,7 @@ func featureSchema(base string, layer *catalog.Layer, description *registry.Desc
 }
 
 // shapeSchema returns the schema of a geometry in GeoJSON. Layers of lines or polygons may also contain multi-geometries
-// (see registry.FitsType).
+// (see geo.FitsType).
 func shapeSchema(layer *catalog.Layer) object {
 	names := map[string][]string{
 		"point": {"Point"}, "linestring": {"LineString", "MultiLineString"}, "polygon": {"Polygon", "MultiPolygon"},
@@ -150,7 +151,7 @@ func shapeSchema(layer *catalog.Layer) object {
 // columnSchema returns the schema of a property's values in such a form that GDAL makes a column that can hold all of them.
 // GDAL reads "integer" as 32 bits and "number" as a floating-point number, and makes a text column if there are several types
 // (ogroapifdriver.cpp, BuildExampleRecursively).
-func columnSchema(p catalog.Property, description *registry.Description) object {
+func columnSchema(p catalog.Property, description *geo.Description) object {
 	bits := description.Bits[p.Name]
 	switch {
 	case p.Type == "json" && slices.Contains(description.TextLists, p.Name):

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // shownParameter is the parameter with the properties that features are to have. ldproxy and pg_featureserv call it the same.
@@ -15,7 +15,7 @@ const shownParameter = "properties"
 // shown reads the names of the properties that features are to have. An empty text stands for none of them, and without the
 // parameter the result is nil, for all. A name that is no property is refused, unless it is a value of the layer's own property
 // with the name of the parameter: then it selects features, as it did before the parameter had its own meaning.
-func shown(p params, layer *catalog.Layer, q *registry.Query) (map[string]bool, error) {
+func shown(p params, layer *catalog.Layer, q *geo.Query) (map[string]bool, error) {
 	text, given := p.lookup(shownParameter)
 	if !given {
 		return nil, nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -29,13 +30,13 @@ func sortable(layer *catalog.Layer) []catalog.Property {
 
 // parseSort reads property names, separated by commas. A - before a name means descending; + or no sign means ascending. A
 // plus that is not escaped in the URL arrives as a space.
-func parseSort(text string, layer *catalog.Layer) ([]registry.Sort, error) {
-	var keys []registry.Sort
+func parseSort(text string, layer *catalog.Layer) ([]geo.Sort, error) {
+	var keys []geo.Sort
 	properties := sortable(layer)
 	for name := range strings.SplitSeq(text, ",") {
-		key := registry.Sort{Property: name}
+		key := geo.Sort{Property: name}
 		if name != "" && strings.ContainsAny(name[:1], "+- ") {
-			key = registry.Sort{Property: name[1:], Descending: name[0] == '-'}
+			key = geo.Sort{Property: name[1:], Descending: name[0] == '-'}
 		}
 		if !slices.ContainsFunc(properties, func(p catalog.Property) bool { return p.Name == key.Property }) {
 			var names []string
@@ -45,7 +46,7 @@ func parseSort(text string, layer *catalog.Layer) ([]registry.Sort, error) {
 			return nil, fmt.Errorf("%w: %s names %q, which is not one of the collection's sortables%s", errParameter, sortParameter, key.Property,
 				catalog.Suggest(key.Property, names))
 		}
-		if slices.ContainsFunc(keys, func(k registry.Sort) bool { return k.Property == key.Property }) {
+		if slices.ContainsFunc(keys, func(k geo.Sort) bool { return k.Property == key.Property }) {
 			return nil, badParameter(sortParameter, "different properties")
 		}
 		if keys = append(keys, key); len(keys) > maxSortKeys {
@@ -56,7 +57,7 @@ func parseSort(text string, layer *catalog.Layer) ([]registry.Sort, error) {
 }
 
 // sorted reads the parameter sortby into a query.
-func sorted(p params, layer *catalog.Layer, q *registry.Query) error {
+func sorted(p params, layer *catalog.Layer, q *geo.Query) error {
 	text, given := p.lookup(sortParameter)
 	if !given {
 		return nil

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -23,7 +24,7 @@ func tileParams() []string { return []string{"datetime", "filter", "filter-lang"
 
 // tile answers with a vector tile, or 204 if the tile is empty.
 func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
-	t := registry.Tile{Name: layer.Definition().ID, Limit: registry.TileFeatures}
+	t := geo.Tile{Name: layer.Definition().ID, Limit: geo.TileFeatures}
 	for i, into := range []*int{&t.Matrix, &t.Row, &t.Column} {
 		number, err := count(x.at.tile[i])
 		if err != nil || strconv.Itoa(number) != x.at.tile[i] {
@@ -36,7 +37,7 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 		return
 	}
 	if !t.Exists() {
-		x.problem(http.StatusNotFound, fmt.Sprintf("There is no such tile: a matrix from 0 to %d has 2^matrix rows and columns.", registry.TileMatrices-1))
+		x.problem(http.StatusNotFound, fmt.Sprintf("There is no such tile: a matrix from 0 to %d has 2^matrix rows and columns.", geo.TileMatrices-1))
 		return
 	}
 	definition, err := x.described(ctx, layer)

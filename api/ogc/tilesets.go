@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -40,7 +41,7 @@ func matrixSetDocument() object {
 		edge  = 20037508.3427892
 		pixel = 0.00028 // metres, by definition
 	)
-	matrices := make([]object, registry.TileMatrices)
+	matrices := make([]object, geo.TileMatrices)
 	for i := range matrices {
 		width := 1 << i
 		cell := 2 * math.Pi * 6378137 / 256 / float64(width)
@@ -98,7 +99,7 @@ type templated struct {
 	Templated bool `json:"templated"`
 }
 
-func tilesetDocument(base string, served *registry.Layer, description *registry.Description) object {
+func tilesetDocument(base string, served *registry.Layer, description *geo.Description) object {
 	layer := served.Definition()
 	collection := collectionURL(base, layer.ID)
 	at := collection + "/tiles/" + webMercatorQuad
@@ -139,7 +140,7 @@ func tilesetDocument(base string, served *registry.Layer, description *registry.
 
 // tileJSON returns the description of tiles that MapLibre, Leaflet and others read
 // (https://github.com/mapbox/tilejson-spec, version 3.0.0).
-func tileJSON(base string, served *registry.Layer, description *registry.Description) object {
+func tileJSON(base string, served *registry.Layer, description *geo.Description) object {
 	layer := served.Definition()
 	fields := object{}
 	for _, p := range description.Properties {
@@ -149,10 +150,10 @@ func tileJSON(base string, served *registry.Layer, description *registry.Descrip
 		}
 	}
 	document := object{
-		"tilejson": "3.0.0", "name": titleOf(layer), "scheme": "xyz", "minzoom": 0, "maxzoom": registry.TileMatrices - 1,
+		"tilejson": "3.0.0", "name": titleOf(layer), "scheme": "xyz", "minzoom": 0, "maxzoom": geo.TileMatrices - 1,
 		"tiles": []string{collectionURL(base, layer.ID) + "/tiles/" + webMercatorQuad + "/{z}/{y}/{x}"},
 		"vector_layers": []object{{
-			"id": layer.ID, "description": layer.Description, "fields": fields, "minzoom": 0, "maxzoom": registry.TileMatrices - 1,
+			"id": layer.ID, "description": layer.Description, "fields": fields, "minzoom": 0, "maxzoom": geo.TileMatrices - 1,
 		}},
 	}
 	setText(document, "description", layer.Description)

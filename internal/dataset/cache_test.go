@@ -11,9 +11,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 func TestChildBuildsTheSameIndex(t *testing.T) {
@@ -27,7 +27,7 @@ func TestChildBuildsTheSameIndex(t *testing.T) {
 			t.Errorf("progress in %d bytes: %v", spec.Size(), steps)
 		}
 		x := l.open(c, spec)
-		if got, err := x.Get(t.Context(), &catalog.Layer{}, "9000", nil, registry.CRS{}); err != nil || !bytes.HasSuffix(got, []byte(`{"n":9000}}`)) {
+		if got, err := x.Get(t.Context(), &catalog.Layer{}, "9000", nil, geo.CRS{}); err != nil || !bytes.HasSuffix(got, []byte(`{"n":9000}}`)) {
 			t.Errorf("%s, %v", got, err)
 		}
 		content, err := os.ReadFile(x.Path())

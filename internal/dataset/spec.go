@@ -14,8 +14,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // Spec is all that the content of an index depends on.
@@ -39,7 +39,7 @@ func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
 	}
 	if source.Type == catalog.TypeGeoJSON {
 		spec.Dialect = max(source.Dialect, catalog.WithData)
-		if spec.Dialect >= catalog.WithAccess && layer.SRID != registry.WGS84 {
+		if spec.Dialect >= catalog.WithAccess && layer.SRID != geo.WGS84 {
 			spec.SRID = layer.SRID
 		}
 		return spec

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -25,7 +26,7 @@ func (d *databases) Open(_ context.Context, spec registry.Spec) (registry.Source
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.opened = append(d.opened, spec.ConnectionString)
-	return nil, registry.ErrUnavailable
+	return nil, geo.ErrUnavailable
 }
 
 func (*databases) Place(string) string { return "db.example.org:5432" }
@@ -46,7 +47,7 @@ func TestSecretsStayUntilASourceIsOpened(t *testing.T) {
 			read = append(read, name)
 			return "the-password", true
 		},
-		ReadFile: func(string) ([]byte, error) { return nil, registry.ErrUnavailable },
+		ReadFile: func(string) ([]byte, error) { return nil, geo.ErrUnavailable },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +64,7 @@ func TestSecretsStayUntilASourceIsOpened(t *testing.T) {
 		}
 		defer built.Release()
 		for _, layer := range built.Layers() {
-			if _, err := layer.Query(t.Context(), registry.Query{Limit: 1}, func([]byte) error { return nil }); err == nil {
+			if _, err := layer.Query(t.Context(), geo.Query{Limit: 1}, func([]byte) error { return nil }); err == nil {
 				t.Error("there is no server, and it answers")
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -50,14 +51,14 @@ func (a *Altered) Reset() {
 }
 
 // Findings returns a warning for each property of a layer that is known to have such values.
-func (a *Altered) Findings(layer *catalog.Layer) []Finding {
+func (a *Altered) Findings(layer *catalog.Layer) []geo.Finding {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	properties := a.byLayer[damagedKey(layer)]
-	var findings []Finding
+	var findings []geo.Finding
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		found := properties[name]
-		findings = append(findings, Finding{Field: "properties", Code: CodeFeature, Warning: true, Message: fmt.Sprintf(
+		findings = append(findings, geo.Finding{Field: "properties", Code: geo.CodeFeature, Warning: true, Message: fmt.Sprintf(
 			"property %q has values that are not shown as they are stored, first in feature %s: %s", name, found.feature, found.reason)})
 	}
 	return findings

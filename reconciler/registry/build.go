@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -64,8 +65,8 @@ func (c *Catalog) addLayers(bindings *binder) []catalog.Problem {
 			layer := &Layer{definition: &service.Layers[l], index: layerIndex{s, l}}
 			layer.binding = bindings.bind(layer.definition)
 			if layer.binding == nil {
-				problems = append(problems, layer.problem(Finding{
-					Field: "datasource", Code: CodeSourceUnavailable,
+				problems = append(problems, layer.problem(geo.Finding{
+					Field: "datasource", Code: geo.CodeSourceUnavailable,
 					Message: fmt.Sprintf("data source %q is not defined", layer.definition.DataSource),
 				}))
 				continue

@@ -4,12 +4,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func TestStrictBuildNamesLayerSourceAndPlace(t *testing.T) {
-	driver := &fakeDriver{findings: map[string][]Finding{
-		"roads": {{Field: "properties[1].type", Message: "found string; expected integer", Code: CodeProperty}},
+	driver := &fakeDriver{findings: map[string][]geo.Finding{
+		"roads": {{Field: "properties[1].type", Message: "found string; expected integer", Code: geo.CodeProperty}},
 		"warns": {{Field: "idColumn", Message: "ids are not unique", Warning: true}},
 	}}
 	down := &fakeDriver{}
@@ -78,7 +79,7 @@ func TestManyLayersOfOneBrokenSourceMakeOneProblem(t *testing.T) {
 // A probe says for each layer whether it passed at staging, because only then a failure is
 // new.
 func TestProbe(t *testing.T) {
-	driver := &fakeDriver{findings: map[string][]Finding{}}
+	driver := &fakeDriver{findings: map[string][]geo.Finding{}}
 	r, _ := newTestRegistry(t, driver, map[string]string{"SECRET": "s3cr3t"})
 	if _, ok := r.Probe(t.Context(), "production"); ok {
 		t.Fatal("probed nothing")
@@ -97,7 +98,7 @@ func TestProbe(t *testing.T) {
 		t.Errorf("down: %+v", results)
 	}
 	driver.down.Store(false)
-	driver.findings["roads"] = []Finding{{Message: "table is gone"}}
+	driver.findings["roads"] = []geo.Finding{{Message: "table is gone"}}
 	results, _ = r.Probe(t.Context(), "production")
 	if !results[0].OK || results[1].OK || results[1].Source != "roads" {
 		t.Errorf("finding: %+v", results)

@@ -9,13 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // layerCheck is the result of comparing one layer with its source.
 type layerCheck struct {
 	layer    *Layer
-	findings []Finding
+	findings []geo.Finding
 	err      error // why the source could not be read
 	cut      bool  // the context ended before the source answered
 }
@@ -75,12 +76,12 @@ func (r *Registry) checkSources(ctx context.Context, c *Catalog, layers []*Layer
 // problem reports that the source cannot be read, at the place where the source is defined.
 func (b *binding) problem(checks []layerCheck) catalog.Problem {
 	err := checks[0].err
-	code, field := CodeSourceUnavailable, "connectionString"
+	code, field := geo.CodeSourceUnavailable, "connectionString"
 	switch {
 	case errors.Is(err, ErrUnknownType):
-		code, field = CodeSourceType, "type"
+		code, field = geo.CodeSourceType, "type"
 	case errors.Is(err, ErrConnectionString):
-		code = CodeConnectionString
+		code = geo.CodeConnectionString
 	case isCommitted(&b.spec):
 		field = "path"
 	}
@@ -113,21 +114,14 @@ func layerNames(checks []layerCheck) string {
 	return "layers " + strings.Join(names, ", ")
 }
 
-// problem reports a finding at the place where the layer is defined.
-func (l *Layer) problem(f Finding) catalog.Problem {
-	field := l.definition.Field
-	if field == "" {
-		field = fmt.Sprintf("services[%d].layers[%d]", l.index.service, l.index.layer)
+// problem reports a finding at the position of the layer's definition.
+func (l *Layer) problem(f geo.Finding) catalog.Problem {
+	return geo.ProblemAt(f, l.definition, l.index.service, l.index.layer)
+}
+
+func redactFindings(findings []geo.Finding, layer *catalog.Layer) (shown []geo.Finding) {
+	for _, f := range findings {
+		shown = append(shown, geo.Redact(f, layer))
 	}
-	if f.Field != "" {
-		field += "." + f.Field
-	}
-	severity := catalog.Error
-	if f.Warning {
-		severity = catalog.Warning
-	}
-	return catalog.Problem{
-		Position: l.definition.Pos, Field: field, Code: f.Code, Severity: severity,
-		Message: fmt.Sprintf("layer %q, data source %q: %s", l.definition.ID, l.definition.DataSource, f.Message),
-	}
+	return shown
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -94,7 +95,7 @@ func (d *Damaged) Reset() {
 }
 
 // Findings returns a warning that names a layer's damaged features, or nothing if none is known.
-func (d *Damaged) Findings(layer *catalog.Layer) []Finding {
+func (d *Damaged) Findings(layer *catalog.Layer) []geo.Finding {
 	ids := d.Features(layer)
 	if len(ids) == 0 {
 		return nil
@@ -102,7 +103,7 @@ func (d *Damaged) Findings(layer *catalog.Layer) []Finding {
 	d.mu.Lock()
 	reason := d.byLayer[damagedKey(layer)][ids[0]]
 	d.mu.Unlock()
-	return []Finding{{Field: "geometryColumn", Code: CodeFeature, Warning: true, Message: fmt.Sprintf(
+	return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeFeature, Warning: true, Message: fmt.Sprintf(
 		"%s served without a geometry, because theirs cannot be shown: %s (%s: %s)",
 		countOf(len(ids)), listOf(ids), ids[0], reason)}}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -20,14 +21,14 @@ func (failingImporter) Identify(d Dataset) (string, int64) { return d.Source.ID,
 
 func (f failingImporter) Import(context.Context, Dataset, func(int64)) error {
 	f.before()
-	return ErrUnavailable
+	return geo.ErrUnavailable
 }
 
 // An import that was cancelled says nothing about its file.
 func TestPrepareContinuesUnlessCancelled(t *testing.T) {
 	model := testModel(fakeSourceOf("cities", ""), fakeSourceOf("roads", ""))
 	model.DataSources[0].Data.SHA256, model.DataSources[1].Data.SHA256 = "a", "b"
-	for want, wantImports := range map[error]int{ErrUnavailable: 2, context.Canceled: 1} {
+	for want, wantImports := range map[error]int{geo.ErrUnavailable: 2, context.Canceled: 1} {
 		ctx, cancel := context.WithCancel(t.Context())
 		imports := 0
 		r := &Registry{config: Config{Importer: failingImporter{before: func() {

@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -10,50 +11,18 @@ import (
 // sources the registry knows only the properties that the layer declares.
 type Describer interface {
 	// Describe returns what the features of a layer look like now. The result is shared, so do not change it.
-	Describe(ctx context.Context, layer *catalog.Layer) (*Description, error)
-}
-
-// Description is what the features of a layer look like.
-type Description struct {
-	// Properties are the properties of the features, in their order: those that the layer declares, or else all that the
-	// source has.
-	Properties []catalog.Property
-	// Filterable are the properties that the layer's own filter can use, also those that only hidden features have, and
-	// those of UnlistedInFilter. If it is empty, they are the same as Properties.
-	Filterable []catalog.Property
-	// Key names the unique key, such as a column, from whose values pages continue. It is empty if the layer has no
-	// unique key without nulls; pages then continue from offsets.
-	Key string
-	// OwnIDs says that the ids are members of the features beside their properties, and no property, even if one is named
-	// like Key.
-	OwnIDs bool
-	// TextIDs says that the ids of features are texts. Programs show such ids beside the properties, but not whole
-	// numbers.
-	TextIDs bool
-	// Bits has the number of bits that the values of an integer property need at most: 32, 53 if a floating-point number
-	// can hold them exactly, or 64. Properties without an entry are not known.
-	Bits map[string]int
-	// TextLists are the properties whose values are all lists of texts.
-	TextLists []string
-}
-
-// NeedBits records how many bits the values of an integer property need.
-func (d *Description) NeedBits(property string, bits int) {
-	if d.Bits == nil {
-		d.Bits = make(map[string]int)
-	}
-	d.Bits[property] = bits
+	Describe(ctx context.Context, layer *catalog.Layer) (*geo.Description, error)
 }
 
 // Describe returns what the layer's features look like. It fails like Query.
-func (l *Layer) Describe(ctx context.Context) (*Description, error) {
+func (l *Layer) Describe(ctx context.Context) (*geo.Description, error) {
 	open, err := l.binding.source(ctx)
 	if err != nil {
 		return nil, err
 	}
 	describer, ok := open.entry.source.(Describer)
 	if !ok {
-		return &Description{Properties: l.definition.Properties}, nil
+		return &geo.Description{Properties: l.definition.Properties}, nil
 	}
 	description, err := describer.Describe(ctx, l.definition)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -23,9 +24,9 @@ type Discovery struct {
 	// Count is the number of rows, or for a large table the source's estimate.
 	Count     int
 	Estimated bool
-	Extent    *BBox // nil if it is not known
+	Extent    *geo.BBox // nil if it is not known
 	// Findings are those of Check for the completed layer.
-	Findings []Finding
+	Findings []geo.Finding
 }
 
 // Discover completes the definition of the layer from its table. The error wraps errors.ErrUnsupported if its source cannot.

@@ -8,6 +8,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // maxSecretBytes limits the size of the file of a ${file:PATH}.
@@ -134,7 +136,7 @@ func (x expansion) redactError(err error) error {
 		return err
 	}
 	var kind error
-	sentinels := []error{context.Canceled, ErrBusy, ErrUnavailable, ErrConnectionString, ErrFeatureNotFound, ErrCRS, ErrCursor, context.DeadlineExceeded}
+	sentinels := []error{context.Canceled, ErrBusy, geo.ErrUnavailable, ErrConnectionString, geo.ErrFeatureNotFound, geo.ErrCRS, geo.ErrCursor, context.DeadlineExceeded}
 	for _, sentinel := range sentinels {
 		if errors.Is(err, sentinel) {
 			kind = sentinel

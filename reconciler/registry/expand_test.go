@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
 
@@ -80,8 +81,8 @@ func TestRedact(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, shown := range []string{password, "p%40ss%2Fw%22ord+%C3%A4", "p@ss%2Fw%22ord%20%C3%A4", `"p@ss/w\"ord ä"`} {
-		hidden := x.redactError(fmt.Errorf("%w: dial %s failed", ErrUnavailable, shown))
-		if strings.Contains(hidden.Error(), "ord") || !errors.Is(hidden, ErrUnavailable) {
+		hidden := x.redactError(fmt.Errorf("%w: dial %s failed", geo.ErrUnavailable, shown))
+		if strings.Contains(hidden.Error(), "ord") || !errors.Is(hidden, geo.ErrUnavailable) {
 			t.Errorf("redacted %q to %q", shown, hidden)
 		}
 		for inner := errors.Unwrap(hidden); inner != nil; inner = errors.Unwrap(inner) {

@@ -7,13 +7,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // placedDriver opens sources that know the extents of their layers.
 type placedDriver struct {
 	fakeDriver
-	extent func(ctx context.Context, layer *catalog.Layer) (*BBox, error)
+	extent func(ctx context.Context, layer *catalog.Layer) (*geo.BBox, error)
 	asked  atomic.Int64
 }
 
@@ -27,7 +28,7 @@ func (d *placedDriver) Open(ctx context.Context, spec Spec) (Source, error) {
 	return &placedSource{source, d}, err
 }
 
-func (s *placedSource) Extent(ctx context.Context, layer *catalog.Layer) (*BBox, error) {
+func (s *placedSource) Extent(ctx context.Context, layer *catalog.Layer) (*geo.BBox, error) {
 	s.driver.asked.Add(1)
 	return s.driver.extent(ctx, layer)
 }
@@ -42,8 +43,8 @@ func mustClose(t *testing.T, r *Registry) {
 // An extent follows the data, but right after a search there is no new one.
 func TestExtentFollowsTheData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var now atomic.Pointer[BBox]
-		driver := &placedDriver{extent: func(context.Context, *catalog.Layer) (*BBox, error) { return now.Load(), nil }}
+		var now atomic.Pointer[geo.BBox]
+		driver := &placedDriver{extent: func(context.Context, *catalog.Layer) (*geo.BBox, error) { return now.Load(), nil }}
 		r, _ := newTestRegistry(t, driver, nil)
 		defer mustClose(t, r)
 		model := testModel(fakeSourceOf("a", "one"), fakeSourceOf("written", "two"))
@@ -54,7 +55,7 @@ func TestExtentFollowsTheData(t *testing.T) {
 		if version := c.Locate(t.Context(), c.Layers()...); version != 0 || layer.Extent() != nil || driver.asked.Load() != 1 {
 			t.Fatalf("version %d, %v, asked %d times", version, layer.Extent(), driver.asked.Load())
 		}
-		now.Store(&BBox{MinX: 1, MaxX: 2})
+		now.Store(&geo.BBox{MinX: 1, MaxX: 2})
 		if c.Locate(t.Context(), c.Layers()...); layer.Extent() != nil || driver.asked.Load() != 1 {
 			t.Error("looked again at once")
 		}
@@ -63,7 +64,7 @@ func TestExtentFollowsTheData(t *testing.T) {
 			t.Errorf("version %d, %v", version, layer.Extent())
 		}
 		// If a source does not answer, the last extent stays.
-		driver.extent = func(context.Context, *catalog.Layer) (*BBox, error) { return nil, ErrUnavailable }
+		driver.extent = func(context.Context, *catalog.Layer) (*geo.BBox, error) { return nil, geo.ErrUnavailable }
 		time.Sleep(extentRest)
 		if version := c.Locate(t.Context(), c.Layers()...); version != 1 || layer.Extent() == nil || driver.asked.Load() != 3 {
 			t.Errorf("version %d, %v, asked %d times", version, layer.Extent(), driver.asked.Load())
@@ -75,12 +76,12 @@ func TestExtentFollowsTheData(t *testing.T) {
 // or the replacement of the catalog.
 func TestExtentsOfASourceThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		driver := &placedDriver{extent: func(ctx context.Context, layer *catalog.Layer) (*BBox, error) {
+		driver := &placedDriver{extent: func(ctx context.Context, layer *catalog.Layer) (*geo.BBox, error) {
 			if layer.DataSource == "hangs" {
 				<-ctx.Done()
 				return nil, ctx.Err()
 			}
-			return &BBox{MaxX: 1}, nil
+			return &geo.BBox{MaxX: 1}, nil
 		}}
 		r, _ := newTestRegistry(t, driver, nil)
 		model := testModel(fakeSourceOf("hangs", "one"), fakeSourceOf("answers", "two"))

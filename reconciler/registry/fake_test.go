@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -21,12 +22,12 @@ type fakeDriver struct {
 	mu       sync.Mutex
 	opened   []string
 	closed   []string
-	findings map[string][]Finding // by layer
+	findings map[string][]geo.Finding // by layer
 }
 
 func (d *fakeDriver) Open(_ context.Context, spec Spec) (Source, error) {
 	if d.down.Load() {
-		return nil, fmt.Errorf("%w: cannot dial %s", ErrUnavailable, spec.ConnectionString)
+		return nil, fmt.Errorf("%w: cannot dial %s", geo.ErrUnavailable, spec.ConnectionString)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -52,25 +53,25 @@ type fakeSource struct {
 	shut       atomic.Bool
 }
 
-func (s *fakeSource) Check(_ context.Context, layer *catalog.Layer) ([]Finding, error) {
+func (s *fakeSource) Check(_ context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
 	if s.driver.down.Load() {
-		return nil, fmt.Errorf("%w: lost %s", ErrUnavailable, s.connection)
+		return nil, fmt.Errorf("%w: lost %s", geo.ErrUnavailable, s.connection)
 	}
 	return s.driver.findings[layer.ID], nil
 }
 
-func (s *fakeSource) Query(_ context.Context, layer *catalog.Layer, q Query, emit func([]byte) error) (Page, error) {
+func (s *fakeSource) Query(_ context.Context, layer *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	if s.shut.Load() {
-		return Page{}, errors.New("queried after Close")
+		return geo.Page{}, errors.New("queried after Close")
 	}
 	if s.driver.down.Load() {
-		return Page{}, fmt.Errorf("%w: lost %s", ErrUnavailable, s.connection)
+		return geo.Page{}, fmt.Errorf("%w: lost %s", geo.ErrUnavailable, s.connection)
 	}
-	return Page{Matched: 1, Returned: 1}, emit([]byte(`{"id":"` + layer.ID + `"}`))
+	return geo.Page{Matched: 1, Returned: 1}, emit([]byte(`{"id":"` + layer.ID + `"}`))
 }
 
-func (s *fakeSource) Get(context.Context, *catalog.Layer, string, CRS) ([]byte, error) {
-	return nil, ErrFeatureNotFound
+func (s *fakeSource) Get(context.Context, *catalog.Layer, string, geo.CRS) ([]byte, error) {
+	return nil, geo.ErrFeatureNotFound
 }
 
 func (s *fakeSource) Version(context.Context) (string, error) { return "", nil }
@@ -135,7 +136,7 @@ func ask(t *testing.T, c *Catalog, layer string) (string, error) {
 		t.Fatalf("no layer %q", layer)
 	}
 	var got strings.Builder
-	_, err := found.Query(t.Context(), Query{Limit: 1}, func(feature []byte) error {
+	_, err := found.Query(t.Context(), geo.Query{Limit: 1}, func(feature []byte) error {
 		got.Write(feature)
 		return nil
 	})

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -41,7 +42,7 @@ func TestFeaturesAreReadBeforeTheFirstTile(t *testing.T) {
 					t.Error("a layer was read again")
 				}
 				s.state.Store("second")
-				if got := tileOf(t, c, "layer0", Tile{}); s.drawn.Load() != 0 || got != fmt.Sprint("load ", want+1) {
+				if got := tileOf(t, c, "layer0", geo.Tile{}); s.drawn.Load() != 0 || got != fmt.Sprint("load ", want+1) {
 					t.Errorf("after a change, the first tile is %q", got)
 				}
 			}

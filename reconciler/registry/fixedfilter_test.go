@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -58,8 +59,8 @@ func TestFixedFilterHidesFeatures(t *testing.T) {
 			defer c.Release()
 			layer, _ := c.Layer("wells")
 			var seen strings.Builder
-			ask := func(where *cql.Filter) registry.Page {
-				page, err := layer.Query(t.Context(), registry.Query{Limit: 10, Where: where}, func(feature []byte) error {
+			ask := func(where *cql.Filter) geo.Page {
+				page, err := layer.Query(t.Context(), geo.Query{Limit: 10, Where: where}, func(feature []byte) error {
 					seen.Write(feature)
 					return nil
 				})
@@ -79,12 +80,12 @@ func TestFixedFilterHidesFeatures(t *testing.T) {
 				t.Errorf("%s: a request gets around it: %+v", filter, page)
 			}
 			for id, hidden := range map[string]bool{"1": false, "2": true, "3": false} {
-				if _, err := layer.Get(t.Context(), id, registry.CRS{}); errors.Is(err, registry.ErrFeatureNotFound) != hidden {
+				if _, err := layer.Get(t.Context(), id, geo.CRS{}); errors.Is(err, geo.ErrFeatureNotFound) != hidden {
 					t.Errorf("%s: feature %s: %v", filter, id, err)
 				}
 			}
 			for _, where := range []*cql.Filter{nil, everything} {
-				tile, err := layer.Tile(t.Context(), registry.Tile{Name: "wells", Query: registry.Query{Where: where}})
+				tile, err := layer.Tile(t.Context(), geo.Tile{Name: "wells", Query: geo.Query{Where: where}})
 				if err != nil || !bytes.Contains(tile, []byte("depth")) || bytes.Contains(tile, []byte("secret")) {
 					t.Errorf("%s: the tile is %q, %v", filter, tile, err)
 				}

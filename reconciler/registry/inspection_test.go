@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -16,10 +17,10 @@ type inspected struct {
 
 func (s *inspected) Open(context.Context, Spec) (Source, error) { return s, nil }
 
-func (s *inspected) Inspect(context.Context) (func(*catalog.Layer) []Finding, error) {
+func (s *inspected) Inspect(context.Context) (func(*catalog.Layer) []geo.Finding, error) {
 	s.looks++
-	return func(layer *catalog.Layer) []Finding {
-		return []Finding{{Code: CodeFeature, Warning: true, Message: fmt.Sprint("look ", s.looks, " for ", layer.ID)}}
+	return func(layer *catalog.Layer) []geo.Finding {
+		return []geo.Finding{{Code: geo.CodeFeature, Warning: true, Message: fmt.Sprint("look ", s.looks, " for ", layer.ID)}}
 	}, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -63,16 +64,16 @@ func (l *Layer) Origin() string {
 // Query passes each feature of a page to emit; see Source. An error that wraps ErrUnavailable or ErrConnectionString
 // means that the source cannot answer now. Features that the layer's own filter hides are treated as if they did not
 // exist.
-func (l *Layer) Query(ctx context.Context, q Query, emit func(feature []byte) error) (Page, error) {
+func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte) error) (geo.Page, error) {
 	open, err := l.binding.source(ctx)
 	if err != nil {
-		return Page{}, err
+		return geo.Page{}, err
 	}
 	fixed, err := l.fixedFilter(ctx)
 	if err != nil {
-		return Page{}, err
+		return geo.Page{}, err
 	}
-	q.Where = restrict(fixed, q.Where)
+	q.Where = geo.Restrict(fixed, q.Where)
 	var emitErr error
 	page, err := open.entry.source.Query(ctx, l.definition, q, func(feature []byte) error {
 		emitErr = emit(feature)
@@ -85,7 +86,7 @@ func (l *Layer) Query(ctx context.Context, q Query, emit func(feature []byte) er
 }
 
 // Get returns the feature with the id and its geometry in crs, or an error that wraps ErrFeatureNotFound.
-func (l *Layer) Get(ctx context.Context, id string, crs CRS) ([]byte, error) {
+func (l *Layer) Get(ctx context.Context, id string, crs geo.CRS) ([]byte, error) {
 	open, err := l.binding.source(ctx)
 	if err != nil {
 		return nil, err
@@ -103,7 +104,7 @@ func (l *Layer) Get(ctx context.Context, id string, crs CRS) ([]byte, error) {
 
 // selectFeature returns a feature if the filter selects it. The source decides that, as it does for pages. A source that
 // cannot do it for a single feature is asked for its pages.
-func selectFeature(ctx context.Context, source Source, layer *catalog.Layer, id string, where *cql.Filter, crs CRS) ([]byte, error) {
+func selectFeature(ctx context.Context, source Source, layer *catalog.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error) {
 	if selector, ok := source.(Selector); ok {
 		return selector.Select(ctx, layer, id, where, crs)
 	}
@@ -112,7 +113,7 @@ func selectFeature(ctx context.Context, source Source, layer *catalog.Layer, id 
 		return wanted, err
 	}
 	errFound := errors.New("found")
-	_, err = source.Query(ctx, layer, Query{Limit: math.MaxInt32, Where: where, CRS: crs}, func(feature []byte) error {
+	_, err = source.Query(ctx, layer, geo.Query{Limit: math.MaxInt32, Where: where, CRS: crs}, func(feature []byte) error {
 		if bytes.Equal(feature, wanted) {
 			return errFound
 		}
@@ -124,7 +125,7 @@ func selectFeature(ctx context.Context, source Source, layer *catalog.Layer, id 
 	case err != nil:
 		return nil, err
 	}
-	return nil, ErrFeatureNotFound
+	return nil, geo.ErrFeatureNotFound
 }
 
 // Version names the present state of the layer's data. It is empty if the source does not know it.
@@ -141,7 +142,7 @@ func (l *Layer) Version(ctx context.Context) (string, error) {
 }
 
 // checkWithin is check with its own time limit; 0 means none.
-func (l *Layer) checkWithin(ctx context.Context, patience time.Duration, round *inspection) ([]Finding, error) {
+func (l *Layer) checkWithin(ctx context.Context, patience time.Duration, round *inspection) ([]geo.Finding, error) {
 	if patience == 0 {
 		return l.check(ctx, round)
 	}
@@ -149,13 +150,13 @@ func (l *Layer) checkWithin(ctx context.Context, patience time.Duration, round *
 	defer cancel()
 	findings, err := l.check(bounded, round)
 	if err != nil && ctx.Err() == nil && bounded.Err() != nil {
-		return findings, fmt.Errorf("data source %q: %w: it does not answer within %v", l.definition.DataSource, ErrUnavailable, patience)
+		return findings, fmt.Errorf("data source %q: %w: it does not answer within %v", l.definition.DataSource, geo.ErrUnavailable, patience)
 	}
 	return findings, err
 }
 
 // check compares the layer with its live source.
-func (l *Layer) check(ctx context.Context, round *inspection) ([]Finding, error) {
+func (l *Layer) check(ctx context.Context, round *inspection) ([]geo.Finding, error) {
 	open, err := l.binding.source(ctx)
 	if err != nil {
 		return nil, err
@@ -167,7 +168,7 @@ func (l *Layer) check(ctx context.Context, round *inspection) ([]Finding, error)
 	if err != nil {
 		return findings, l.binding.fail(open, err)
 	}
-	if l.definition.Filter == "" || slices.ContainsFunc(findings, func(f Finding) bool { return !f.Warning }) {
+	if l.definition.Filter == "" || slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning }) {
 		return findings, nil
 	}
 	wrong, err := l.checkFilter(ctx)

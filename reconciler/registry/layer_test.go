@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -31,15 +32,15 @@ type plain struct {
 
 func (s *plain) Open(context.Context, Spec) (Source, error) { return s, nil }
 
-func (s *plain) Get(_ context.Context, _ *catalog.Layer, id string, _ CRS) ([]byte, error) {
+func (s *plain) Get(_ context.Context, _ *catalog.Layer, id string, _ geo.CRS) ([]byte, error) {
 	return []byte(s.features[id]), nil
 }
 
-func (s *plain) Query(_ context.Context, _ *catalog.Layer, q Query, emit func([]byte) error) (Page, error) {
+func (s *plain) Query(_ context.Context, _ *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	if q.Where == nil {
-		return Page{}, errors.New("without the filter")
+		return geo.Page{}, errors.New("without the filter")
 	}
-	return Page{}, emit([]byte(s.features[s.selected]))
+	return geo.Page{}, emit([]byte(s.features[s.selected]))
 }
 
 // A driver of somebody else's may lack what all drivers of this module can do.
@@ -58,11 +59,11 @@ func TestSourcesThatCannotSelect(t *testing.T) {
 		hidden    bool
 	}{{"open", "1", false}, {"open", "2", false}, {"filtered", "1", false}, {"filtered", "2", true}} {
 		layer, _ := c.Layer(test.layer)
-		feature, err := layer.Get(t.Context(), test.id, CRS{})
-		if errors.Is(err, ErrFeatureNotFound) != test.hidden || !test.hidden && string(feature) != source.features[test.id] {
+		feature, err := layer.Get(t.Context(), test.id, geo.CRS{})
+		if errors.Is(err, geo.ErrFeatureNotFound) != test.hidden || !test.hidden && string(feature) != source.features[test.id] {
 			t.Errorf("%s %s: %s, %v", test.layer, test.id, feature, err)
 		}
-		if tile, err := layer.Tile(t.Context(), Tile{}); !errors.Is(err, ErrUnavailable) {
+		if tile, err := layer.Tile(t.Context(), geo.Tile{}); !errors.Is(err, geo.ErrUnavailable) {
 			t.Errorf("%s has the tile %q, %v", test.layer, tile, err)
 		}
 	}
@@ -73,7 +74,7 @@ type choosy struct{ plain }
 
 func (s *choosy) Open(context.Context, Spec) (Source, error) { return s, nil }
 
-func (s *choosy) Select(_ context.Context, _ *catalog.Layer, id string, _ *cql.Filter, _ CRS) ([]byte, error) {
+func (s *choosy) Select(_ context.Context, _ *catalog.Layer, id string, _ *cql.Filter, _ geo.CRS) ([]byte, error) {
 	return []byte("selected " + id), nil
 }
 
@@ -83,13 +84,13 @@ func TestSourcesSelect(t *testing.T) {
 	c := mustBuild(t, r, "d", Strict, testModel(fakeSourceOf("cities", "a")))
 	defer c.Release()
 	layer, _ := c.Layer("cities")
-	if feature, err := layer.Get(t.Context(), "7", CRS{}); err != nil || string(feature) != "selected 7" {
+	if feature, err := layer.Get(t.Context(), "7", geo.CRS{}); err != nil || string(feature) != "selected 7" {
 		t.Errorf("%s, %v", feature, err)
 	}
 }
 
 func TestFindingsHaveNoSecrets(t *testing.T) {
-	driver := &fakeDriver{findings: map[string][]Finding{"roads": {{Message: "first hunter2-secret"}, {Message: "second hunter2-secret"}}}}
+	driver := &fakeDriver{findings: map[string][]geo.Finding{"roads": {{Message: "first hunter2-secret"}, {Message: "second hunter2-secret"}}}}
 	r, _ := newTestRegistry(t, driver, map[string]string{"PASSWORD": "hunter2-secret"})
 	defer mustClose(t, r)
 	_, problems := r.Build(t.Context(), BuildInput{Environment: "production", Model: testModel(fakeSourceOf("roads", "Password=${PASSWORD}")), Checks: Strict})

@@ -1,6 +1,10 @@
 package registry
 
-import "context"
+import (
+	"context"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
+)
 
 // ProbeResult is the result of a probe for one layer.
 type ProbeResult struct {
@@ -46,7 +50,7 @@ func (c layerCheck) damaged() string {
 		return ""
 	}
 	for _, finding := range c.findings {
-		if finding.Code == CodeFeature {
+		if finding.Code == geo.CodeFeature {
 			return c.layer.placed(finding)
 		}
 	}
@@ -54,7 +58,7 @@ func (c layerCheck) damaged() string {
 }
 
 // placed returns the text of a finding with the layer's place in the configuration.
-func (l *Layer) placed(finding Finding) string {
+func (l *Layer) placed(finding geo.Finding) string {
 	problem := l.problem(finding)
 	if problem.File == "" {
 		return problem.Message

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -24,7 +25,7 @@ func (h hanging) Open(ctx context.Context, spec Spec) (Source, error) {
 	return hangingSource{source}, nil
 }
 
-func (s hangingSource) Check(ctx context.Context, _ *catalog.Layer) ([]Finding, error) {
+func (s hangingSource) Check(ctx context.Context, _ *catalog.Layer) ([]geo.Finding, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // A source that is unreachable at start-up makes only its own layers unavailable, and recovers without
@@ -16,11 +18,11 @@ func TestStructuralBuildRecoversByItself(t *testing.T) {
 		r, _ := newTestRegistry(t, driver, nil)
 		c := mustBuild(t, r, "1", Structural, testModel(fakeSourceOf("cities", "a")))
 		defer c.Release()
-		if _, err := ask(t, c, "cities"); !errors.Is(err, ErrUnavailable) {
+		if _, err := ask(t, c, "cities"); !errors.Is(err, geo.ErrUnavailable) {
 			t.Fatalf("err = %v", err)
 		}
 		driver.down.Store(false)
-		if _, err := ask(t, c, "cities"); !errors.Is(err, ErrUnavailable) {
+		if _, err := ask(t, c, "cities"); !errors.Is(err, geo.ErrUnavailable) {
 			t.Errorf("tried again at once: %v", err)
 		}
 		time.Sleep(time.Second + time.Millisecond)

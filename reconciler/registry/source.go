@@ -3,6 +3,7 @@ package registry
 import (
 	"context"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -39,7 +40,7 @@ type Secrets interface {
 // what it derives from them.
 type Source interface {
 	// Check compares a layer's definition with the live source. It returns an error if the source cannot be read.
-	Check(ctx context.Context, layer *catalog.Layer) ([]Finding, error)
+	Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error)
 
 	// Query calls emit for each feature of the page, as one GeoJSON Feature object with the declared properties. The features
 	// come in the query's order, or else in a stable one. The bytes are valid only during the call. If emit returns an error,
@@ -51,11 +52,11 @@ type Source interface {
 	//
 	// An error that wraps ErrUnavailable can come at any time. ErrCRS, and ErrCursor for a cursor that does not fit, come
 	// before the first feature.
-	Query(ctx context.Context, layer *catalog.Layer, q Query, emit func(feature []byte) error) (Page, error)
+	Query(ctx context.Context, layer *catalog.Layer, q geo.Query, emit func(feature []byte) error) (geo.Page, error)
 
 	// Get returns one feature by its id, as a GeoJSON Feature object with its geometry in crs, or ErrFeatureNotFound. The
 	// caller owns the bytes.
-	Get(ctx context.Context, layer *catalog.Layer, id string, crs CRS) ([]byte, error)
+	Get(ctx context.Context, layer *catalog.Layer, id string, crs geo.CRS) ([]byte, error)
 
 	// Version names the present state of the data: as long as it is the same, so are the answers. It is empty if the data can
 	// change without notice; answers then never count as unmodified.
@@ -70,22 +71,22 @@ type Source interface {
 type Selector interface {
 	// Select does the same as Get, but a feature that the filter does not select does not exist. If the filter is nil, it
 	// selects every feature.
-	Select(ctx context.Context, layer *catalog.Layer, id string, where *cql.Filter, crs CRS) ([]byte, error)
+	Select(ctx context.Context, layer *catalog.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error)
 }
 
 // Inspector is a Source that reads its data once to check many layers.
 type Inspector interface {
 	// Inspect reads the present data and returns a function that compares a layer with them, as Check does. It fails like
 	// Check.
-	Inspect(ctx context.Context) (check func(layer *catalog.Layer) []Finding, err error)
+	Inspect(ctx context.Context) (check func(layer *catalog.Layer) []geo.Finding, err error)
 }
 
 // inspection is one round of checks of the layers of one source. It keeps the result of Inspect for all of them.
 type inspection struct {
-	check func(layer *catalog.Layer) []Finding
+	check func(layer *catalog.Layer) []geo.Finding
 }
 
-func (i *inspection) of(ctx context.Context, source Source, layer *catalog.Layer) ([]Finding, error) {
+func (i *inspection) of(ctx context.Context, source Source, layer *catalog.Layer) ([]geo.Finding, error) {
 	inspector, ok := source.(Inspector)
 	if !ok {
 		findings, err := source.Check(ctx, layer)
@@ -100,28 +101,3 @@ func (i *inspection) of(ctx context.Context, source Source, layer *catalog.Layer
 	}
 	return redactFindings(i.check(layer), layer), nil
 }
-
-// Finding is one difference between a layer's definition and the live source.
-type Finding struct {
-	Field   string // field of the layer, such as geometryType or properties[2].type; empty for the layer as a whole
-	Message string // what was found and what was expected
-	Code    string // one of the Code constants
-	Warning bool   // it is shown, but does not prevent anything
-}
-
-// Codes of the problems that live checks find.
-const (
-	CodeSourceType        = "source_type"        // no driver exists for the data source's type
-	CodeConnectionString  = "connection_string"  // the connection string cannot be understood, or a placeholder has no value on this node
-	CodeSourceUnavailable = "source_unavailable" // the source cannot be reached or read
-	CodeTable             = "source_table"       // the table does not exist
-	CodeGeometry          = "source_geometry"    // the geometry column or the geometry type differs
-	CodeSRID              = "source_srid"        // the coordinate reference system differs
-	CodeID                = "source_id"          // the id column is missing or not unique
-	CodeProperty          = "source_property"    // a declared property is missing or has another type
-	CodeFeature           = "source_feature"     // some features are shown without their faulty part
-	CodeData              = "source_data"        // something about a data file as a whole deserves a look
-	CodeHidden            = "source_hidden"      // the source has columns that features cannot show
-	CodeOrder             = "source_order"       // pages cannot continue from a feature, because the layer has no unique key
-	CodeFilter            = "source_filter"      // the layer's own filter does not fit its properties
-)

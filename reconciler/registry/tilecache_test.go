@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -29,7 +30,7 @@ func (d *drawing) State(context.Context, *catalog.Layer) (string, error) {
 	return d.state.Load().(string), nil
 }
 
-func (d *drawing) Tile(context.Context, *catalog.Layer, Tile) ([]byte, error) {
+func (d *drawing) Tile(context.Context, *catalog.Layer, geo.Tile) ([]byte, error) {
 	number := d.drawn.Add(1)
 	if d.meanwhile != nil {
 		d.meanwhile()
@@ -45,7 +46,7 @@ func newDrawing(t *testing.T) (*drawing, *Registry) {
 	return d, r
 }
 
-func tileOf(t *testing.T, c *Catalog, layer string, tile Tile) string {
+func tileOf(t *testing.T, c *Catalog, layer string, tile geo.Tile) string {
 	t.Helper()
 	found, _ := c.Layer(layer)
 	drawn, err := found.Tile(t.Context(), tile)
@@ -61,11 +62,11 @@ func TestTilesAreKept(t *testing.T) {
 	d, r := newDrawing(t)
 	model := testModel(fakeSourceOf("cities", "a"), fakeSourceOf("roads", "a"))
 	c := mustBuild(t, r, "1", Structural, model)
-	where := func(value string) Query {
-		return Query{Where: &cql.Filter{Root: &cql.Comparison{Property: "name", Type: "string", Operator: cql.Equal, Value: value}, EPSG: WGS84}}
+	where := func(value string) geo.Query {
+		return geo.Query{Where: &cql.Filter{Root: &cql.Comparison{Property: "name", Type: "string", Operator: cql.Equal, Value: value}, EPSG: geo.WGS84}}
 	}
 	number := 0
-	check := func(what string, c *Catalog, layer string, tile Tile) {
+	check := func(what string, c *Catalog, layer string, tile geo.Tile) {
 		t.Helper()
 		number++
 		for range 2 {
@@ -74,19 +75,19 @@ func TestTilesAreKept(t *testing.T) {
 			}
 		}
 	}
-	check("the first tile", c, "cities", Tile{Matrix: 1})
-	check("another row", c, "cities", Tile{Matrix: 1, Row: 1})
-	check("another column", c, "cities", Tile{Matrix: 1, Column: 1})
-	check("another level", c, "cities", Tile{Matrix: 2})
-	check("another limit", c, "cities", Tile{Matrix: 1, Limit: 1})
-	check("another name", c, "cities", Tile{Matrix: 1, Name: "x"})
-	check("a filter", c, "cities", Tile{Matrix: 1, Query: where("a")})
-	check("another filter", c, "cities", Tile{Matrix: 1, Query: where("b")})
-	check("another layer", c, "roads", Tile{Matrix: 1})
+	check("the first tile", c, "cities", geo.Tile{Matrix: 1})
+	check("another row", c, "cities", geo.Tile{Matrix: 1, Row: 1})
+	check("another column", c, "cities", geo.Tile{Matrix: 1, Column: 1})
+	check("another level", c, "cities", geo.Tile{Matrix: 2})
+	check("another limit", c, "cities", geo.Tile{Matrix: 1, Limit: 1})
+	check("another name", c, "cities", geo.Tile{Matrix: 1, Name: "x"})
+	check("a filter", c, "cities", geo.Tile{Matrix: 1, Query: where("a")})
+	check("another filter", c, "cities", geo.Tile{Matrix: 1, Query: where("b")})
+	check("another layer", c, "roads", geo.Tile{Matrix: 1})
 	d.state.Store("second")
-	check("other data", c, "cities", Tile{Matrix: 1})
+	check("other data", c, "cities", geo.Tile{Matrix: 1})
 	next := mustBuild(t, r, "1", Structural, model)
-	check("another activation", next, "cities", Tile{Matrix: 1})
+	check("another activation", next, "cities", geo.Tile{Matrix: 1})
 	c.Release()
 	if kept := r.tiles.tiles.Len(); kept != 1 {
 		t.Errorf("%d tiles are kept, and one activation that has one is left", kept)
@@ -102,13 +103,13 @@ func TestTilesOfChangingDataAreNotKept(t *testing.T) {
 	c := mustBuild(t, r, "1", Structural, testModel(fakeSourceOf("cities", "a")))
 	defer c.Release()
 	d.meanwhile = func() { d.state.Store("second") }
-	if got := tileOf(t, c, "cities", Tile{}); got != "1" {
+	if got := tileOf(t, c, "cities", geo.Tile{}); got != "1" {
 		t.Error(got)
 	}
 	d.meanwhile = nil
 	for _, state := range []string{"first", "second", "", ""} {
 		d.state.Store(state)
-		if got, want := tileOf(t, c, "cities", Tile{}), fmt.Sprint(d.drawn.Load()); got != want {
+		if got, want := tileOf(t, c, "cities", geo.Tile{}), fmt.Sprint(d.drawn.Load()); got != want {
 			t.Errorf("in the state %q, tile %s is shown again", state, got)
 		}
 	}
@@ -146,7 +147,7 @@ func TestOneTileForManyClients(t *testing.T) {
 	}
 	var clients sync.WaitGroup
 	ask := func() {
-		if tile, err := layer.Tile(t.Context(), Tile{}); err != nil || string(tile) != "1" {
+		if tile, err := layer.Tile(t.Context(), geo.Tile{}); err != nil || string(tile) != "1" {
 			t.Errorf("%s, %v", tile, err)
 		}
 	}
@@ -154,7 +155,7 @@ func TestOneTileForManyClients(t *testing.T) {
 	<-begun
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := layer.Tile(gone, Tile{}); !errors.Is(err, context.Canceled) {
+	if _, err := layer.Tile(gone, geo.Tile{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("a client that has gone away: %v", err)
 	}
 	for range 8 {
@@ -173,17 +174,17 @@ type replicas struct {
 
 type loadedFrom string
 
-func (l loadedFrom) Tile(Tile) ([]byte, bool) { return []byte(l), true }
-func (loadedFrom) Size() int                  { return 1 }
+func (l loadedFrom) Tile(geo.Tile) ([]byte, bool) { return []byte(l), true }
+func (loadedFrom) Size() int                      { return 1 }
 
 func (r *replicas) Open(context.Context, Spec) (Source, error) { return r, nil }
 
-func (r *replicas) Tile(_ context.Context, _ *catalog.Layer, t Tile) ([]byte, error) {
+func (r *replicas) Tile(_ context.Context, _ *catalog.Layer, t geo.Tile) ([]byte, error) {
 	t.ReadAt(r.reader)
 	return []byte(r.reader), nil
 }
 
-func (r *replicas) Load(_ context.Context, _ *catalog.Layer, t Tile, _ int) Loaded {
+func (r *replicas) Load(_ context.Context, _ *catalog.Layer, t geo.Tile, _ int) Loaded {
 	if !r.loads {
 		return nil
 	}
@@ -200,7 +201,7 @@ func TestTilesOfALaggingReplicaAreNotCached(t *testing.T) {
 		for _, step := range [][2]string{{"old", "old"}, {"new", "new"}, {"old", "new"}} {
 			source.reader = step[0]
 			for row := range 2 {
-				if got := tileOf(t, c, "cities", Tile{Matrix: 1, Row: row}); got != step[1] {
+				if got := tileOf(t, c, "cities", geo.Tile{Matrix: 1, Row: row}); got != step[1] {
 					t.Errorf("loads %v: with the %s server, tile %d is %s", loads, step[0], row, got)
 				}
 			}

@@ -3,6 +3,7 @@ package registry
 import (
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -22,7 +23,7 @@ func TestOnlyChangedLayersAreChecked(t *testing.T) {
 		"in a deployment":         {all: true, refused: true},
 		"with nothing served yet": {first: true, refused: true},
 	} {
-		driver := &fakeDriver{findings: map[string][]Finding{"roads": {{Message: "the table is gone"}}}}
+		driver := &fakeDriver{findings: map[string][]geo.Finding{"roads": {{Message: "the table is gone"}}}}
 		r, _ := newTestRegistry(t, driver, nil)
 		model := func() *catalog.Model { return testModel(fakeSourceOf("wells", "a"), fakeSourceOf("roads", "b")) }
 		if !test.first {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -68,6 +69,6 @@ func ReadOne(ctx context.Context, source Source, layers []*catalog.Layer) {
 			return
 		}
 		// Errors are ignored, because requests meet them again.
-		_, _ = source.Query(ctx, layer, Query{Limit: 1}, func([]byte) error { return nil })
+		_, _ = source.Query(ctx, layer, geo.Query{Limit: 1}, func([]byte) error { return nil })
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/tiles"
@@ -29,12 +30,12 @@ func Pacific() []Row {
 func checkWidths(t *testing.T, name string, source registry.Source, layer *catalog.Layer) {
 	t.Helper()
 	findings, err := source.Check(t.Context(), layer)
-	if err != nil || slices.ContainsFunc(findings, func(f registry.Finding) bool { return !f.Warning || strings.Contains(f.Message, "longitude") }) {
+	if err != nil || slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning || strings.Contains(f.Message, "longitude") }) {
 		t.Errorf("%s: %v, %v", name, findings, err)
 	}
-	for srid, degree := range map[int]float64{registry.WGS84: 1, registry.WebMercator: registry.Turn(registry.WebMercator) / 360} {
+	for srid, degree := range map[int]float64{geo.WGS84: 1, geo.WebMercator: geo.Turn(geo.WebMercator) / 360} {
 		for id, want := range map[string]float64{"3": 20, "4": 5, "6": 20, "7": 20} {
-			written, err := source.Get(t.Context(), layer, id, registry.CRS{SRID: srid})
+			written, err := source.Get(t.Context(), layer, id, geo.CRS{SRID: srid})
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
@@ -66,7 +67,7 @@ func eastingsOf(coordinates any) []float64 {
 // layer has the table places.
 func CheckAround(t *testing.T, name string, source registry.Source, layer *catalog.Layer) {
 	t.Helper()
-	ids := func(q registry.Query) string {
+	ids := func(q geo.Query) string {
 		var found []string
 		q.Limit = 100
 		_, err := source.Query(t.Context(), layer, q, func(feature []byte) error {
@@ -81,23 +82,23 @@ func CheckAround(t *testing.T, name string, source registry.Source, layer *catal
 		return strings.Join(found, " ")
 	}
 	for _, test := range []struct {
-		box  registry.BBox
+		box  geo.BBox
 		want string
 	}{
-		{registry.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}, "1 2 3 4 5 6 7"},
-		{registry.BBox{MinX: -157, MinY: 19, MaxX: -155, MaxY: 21}, "1"},
-		{registry.BBox{MinX: 203, MinY: 19, MaxX: 205, MaxY: 21}, "1"},
-		{registry.BBox{MinX: -175, MinY: 25, MaxX: -172, MaxY: 30}, "3"},
-		{registry.BBox{MinX: 172, MinY: 25, MaxX: 175, MaxY: 30}, "3"},
-		{registry.BBox{MinX: 177, MinY: -30, MaxX: -170, MaxY: 30}, "2 3"}, // across the antimeridian
-		{registry.BBox{MinX: 165, MinY: -30, MaxX: 177, MaxY: 0}, "4"},
-		{registry.BBox{MinX: -10, MinY: 20, MaxX: 10, MaxY: 60}, "5"},
-		{registry.BBox{MinX: 5, MinY: -60, MaxX: 7, MaxY: 0}, "6"},
-		{registry.BBox{MinX: 172, MinY: -48, MaxX: 175, MaxY: -46}, "7"},
-		{registry.BBox{MinX: -175, MinY: -48, MaxX: -172, MaxY: -46}, "7"},
-		{registry.BBox{MinX: -17500000, MinY: 2200000, MaxX: -17300000, MaxY: 2400000, SRID: registry.WebMercator}, "1"},
+		{geo.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}, "1 2 3 4 5 6 7"},
+		{geo.BBox{MinX: -157, MinY: 19, MaxX: -155, MaxY: 21}, "1"},
+		{geo.BBox{MinX: 203, MinY: 19, MaxX: 205, MaxY: 21}, "1"},
+		{geo.BBox{MinX: -175, MinY: 25, MaxX: -172, MaxY: 30}, "3"},
+		{geo.BBox{MinX: 172, MinY: 25, MaxX: 175, MaxY: 30}, "3"},
+		{geo.BBox{MinX: 177, MinY: -30, MaxX: -170, MaxY: 30}, "2 3"}, // across the antimeridian
+		{geo.BBox{MinX: 165, MinY: -30, MaxX: 177, MaxY: 0}, "4"},
+		{geo.BBox{MinX: -10, MinY: 20, MaxX: 10, MaxY: 60}, "5"},
+		{geo.BBox{MinX: 5, MinY: -60, MaxX: 7, MaxY: 0}, "6"},
+		{geo.BBox{MinX: 172, MinY: -48, MaxX: 175, MaxY: -46}, "7"},
+		{geo.BBox{MinX: -175, MinY: -48, MaxX: -172, MaxY: -46}, "7"},
+		{geo.BBox{MinX: -17500000, MinY: 2200000, MaxX: -17300000, MaxY: 2400000, SRID: geo.WebMercator}, "1"},
 	} {
-		if got := ids(registry.Query{BBox: &test.box}); got != test.want {
+		if got := ids(geo.Query{BBox: &test.box}); got != test.want {
 			t.Errorf("%s: %+v: %q, not %q", name, test.box, got, test.want)
 		}
 	}
@@ -107,7 +108,7 @@ func CheckAround(t *testing.T, name string, source registry.Source, layer *catal
 		"S_INTERSECTS(geom,LINESTRING(-175 0,-175 50))":  "3",
 		"S_INTERSECTS(geom,LINESTRING(175 -50,175 -30))": "7",
 	} {
-		if got := ids(registry.Query{Where: Parsed(t, text)}); got != want {
+		if got := ids(geo.Query{Where: Parsed(t, text)}); got != want {
 			t.Errorf("%s: %s: %q, not %q", name, text, got, want)
 		}
 	}
@@ -116,7 +117,7 @@ func CheckAround(t *testing.T, name string, source registry.Source, layer *catal
 	for column, want := range []string{"1 3 7", "6", "5 6", "2 3 4 7"} {
 		var found []string
 		for row := range 4 {
-			encoded, err := source.(registry.Tiler).Tile(t.Context(), layer, registry.Tile{Matrix: 2, Row: row, Column: column, Name: "places", Limit: 100})
+			encoded, err := source.(registry.Tiler).Tile(t.Context(), layer, geo.Tile{Matrix: 2, Row: row, Column: column, Name: "places", Limit: 100})
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}

@@ -11,12 +11,13 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/filters"
 )
 
-func selected(t *testing.T, source registry.Source, q registry.Query) string {
+func selected(t *testing.T, source registry.Source, q geo.Query) string {
 	t.Helper()
 	var ids []string
 	page, err := source.Query(t.Context(), filters.Layer(), q, func(feature []byte) error {
@@ -50,7 +51,7 @@ func TestEverySourceUnderstandsFiltersAlike(t *testing.T) {
 		}
 		for name, source := range all {
 			for i, where := range asked {
-				if got := selected(t, source, registry.Query{Limit: 100, Where: where}); got != test.IDs {
+				if got := selected(t, source, geo.Query{Limit: 100, Where: where}); got != test.IDs {
 					t.Errorf("%s: %s (%d): %q, want %q", name, test.Text, i, got, test.IDs)
 				}
 			}
@@ -69,12 +70,12 @@ func TestEverySourceAnswersRandomFiltersAlike(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}
-		want := selected(t, all["places.geojson"], registry.Query{Limit: 100, Where: where})
+		want := selected(t, all["places.geojson"], geo.Query{Limit: 100, Where: where})
 		if want != "" {
 			some++
 		}
 		for _, name := range []string{"places.gpkg", "places.sqlite"} {
-			if got := selected(t, all[name], registry.Query{Limit: 100, Where: where}); got != want {
+			if got := selected(t, all[name], geo.Query{Limit: 100, Where: where}); got != want {
 				t.Fatalf("%s: %s: %q, GeoJSON %q", name, text, got, want)
 			}
 		}
@@ -114,7 +115,7 @@ func TestFiltersEndWithTheirRequest(t *testing.T) {
 		asking := &impatient{Context: ctx, end: cancel}
 		asking.looks.Store(100) // more than a feature and its page need without the comparison
 		where := filters.Parsed(t, "NOT S_INTERSECTS(geom,LINESTRING("+strings.Join(zigzag, ",")+"))")
-		_, err := source.Query(asking, filters.Layer(), registry.Query{Limit: 1, Where: where}, func([]byte) error { return nil })
+		_, err := source.Query(asking, filters.Layer(), geo.Query{Limit: 1, Where: where}, func([]byte) error { return nil })
 		if !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: %v, with %d looks left", name, err, asking.looks.Load())
 		}
@@ -133,21 +134,21 @@ func TestEverySourceSortsAlike(t *testing.T) {
 func TestCursorsFitTheirOrder(t *testing.T) {
 	sorted := filters.Order{By: "-share"}.Keys()
 	for name, source := range filters.Sources(t, filters.Rows()) {
-		query := func(q registry.Query) (registry.Page, error) {
+		query := func(q geo.Query) (geo.Page, error) {
 			return source.Query(t.Context(), filters.Layer(), q, func([]byte) error { return nil })
 		}
-		page, err := query(registry.Query{Limit: 2, Sort: sorted})
+		page, err := query(geo.Query{Limit: 2, Sort: sorted})
 		if err != nil || page.Next == nil {
 			t.Fatal(name, err)
 		}
-		for _, q := range []registry.Query{
+		for _, q := range []geo.Query{
 			{Limit: 2, From: page.Next}, {Limit: 2, From: page.Next, Sort: filters.Order{By: "+share"}.Keys()},
 			{Limit: 2, From: page.Next, Sort: filters.Order{By: "-share,+name"}.Keys()},
-			{Limit: 2, From: &registry.Cursor{Key: page.Next.Key, Value: "x"}, Sort: sorted},
-			{Limit: 2, From: &registry.Cursor{Key: page.Next.Key, Value: `["x","y"]`}, Sort: sorted},
-			{Limit: 2, From: &registry.Cursor{Key: page.Next.Key, Value: `["1"]`}, Sort: sorted},
+			{Limit: 2, From: &geo.Cursor{Key: page.Next.Key, Value: "x"}, Sort: sorted},
+			{Limit: 2, From: &geo.Cursor{Key: page.Next.Key, Value: `["x","y"]`}, Sort: sorted},
+			{Limit: 2, From: &geo.Cursor{Key: page.Next.Key, Value: `["1"]`}, Sort: sorted},
 		} {
-			if _, err := query(q); !errors.Is(err, registry.ErrCursor) {
+			if _, err := query(q); !errors.Is(err, geo.ErrCursor) {
 				t.Errorf("%s: %+v: %v", name, q, err)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -35,18 +36,18 @@ func Orders() []Order {
 }
 
 // Keys returns the properties by which an order sorts.
-func (o Order) Keys() []registry.Sort {
-	var keys []registry.Sort
+func (o Order) Keys() []geo.Sort {
+	var keys []geo.Sort
 	for name := range strings.SplitSeq(o.By, ",") {
-		keys = append(keys, registry.Sort{Property: name[1:], Descending: name[0] == '-'})
+		keys = append(keys, geo.Sort{Property: name[1:], Descending: name[0] == '-'})
 	}
 	return keys
 }
 
 // Walk reads all pages of a query from the first to the last, and then back. It returns the ids in the first direction.
-func Walk(t *testing.T, source registry.Source, q registry.Query) string {
+func Walk(t *testing.T, source registry.Source, q geo.Query) string {
 	t.Helper()
-	read := func(q registry.Query) ([]string, registry.Page) {
+	read := func(q geo.Query) ([]string, geo.Page) {
 		var ids []string
 		page, err := source.Query(t.Context(), Layer(), q, func(feature []byte) error {
 			var f struct{ ID int }
@@ -99,7 +100,7 @@ func CheckOrders(t *testing.T, name string, source registry.Source) {
 	t.Helper()
 	for _, o := range Orders() {
 		for _, limit := range []int{1, 2, 3, 5, 8, 100} {
-			if got := Walk(t, source, registry.Query{Limit: limit, Sort: o.Keys()}); got != o.IDs {
+			if got := Walk(t, source, geo.Query{Limit: limit, Sort: o.Keys()}); got != o.IDs {
 				t.Errorf("%s: %s in pages of %d: %s, not %s", name, o.By, limit, got, o.IDs)
 			}
 		}
@@ -110,13 +111,13 @@ func CheckOrders(t *testing.T, name string, source registry.Source) {
 				left = append(left, id)
 			}
 		}
-		q := registry.Query{Limit: 2, Sort: o.Keys(), Where: Parsed(t, "date > DATE('2000-01-01')")}
+		q := geo.Query{Limit: 2, Sort: o.Keys(), Where: Parsed(t, "date > DATE('2000-01-01')")}
 		if got, want := Walk(t, source, q), strings.Join(left, " "); got != want {
 			t.Errorf("%s: %s with a filter: %s, not %s", name, o.By, got, want)
 		}
 		// An offset counts all features, also those without a value.
 		for offset := range 9 {
-			q := registry.Query{Limit: 100, Offset: offset, Sort: o.Keys()}
+			q := geo.Query{Limit: 100, Offset: offset, Sort: o.Keys()}
 			var ids []string
 			_, err := source.Query(t.Context(), Layer(), q, func(feature []byte) error {
 				var f struct{ ID int }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -46,10 +47,10 @@ func (s shown) id() string {
 }
 
 // page returns the features that a filter selects.
-func page(t *testing.T, source registry.Source, layer *catalog.Layer, where *cql.Filter) (registry.Page, []shown) {
+func page(t *testing.T, source registry.Source, layer *catalog.Layer, where *cql.Filter) (geo.Page, []shown) {
 	t.Helper()
 	var all []shown
-	got, err := source.Query(t.Context(), layer, registry.Query{Limit: 1000, Where: where}, func(feature []byte) error {
+	got, err := source.Query(t.Context(), layer, geo.Query{Limit: 1000, Where: where}, func(feature []byte) error {
 		one := shown{text: bytes.Clone(feature)}
 		decoder := json.NewDecoder(bytes.NewReader(feature))
 		decoder.UseNumber()
@@ -126,7 +127,7 @@ func CheckShown(t *testing.T, name string, source registry.Source, layer *catalo
 					continue
 				}
 				tried[text] = true
-				where, err := cql.ParseText(text, cql.Schema{Properties: description.Properties, EPSG: registry.WGS84})
+				where, err := cql.ParseText(text, cql.Schema{Properties: description.Properties, EPSG: geo.WGS84})
 				if err != nil {
 					t.Errorf("%s: %s: %v", name, text, err)
 					continue
@@ -154,8 +155,8 @@ func checkOne(t *testing.T, name string, source registry.Source, selector regist
 		if got := slices.ContainsFunc(listed, func(s shown) bool { return bytes.Equal(s.text, one.text) }); got != want {
 			t.Errorf("%s: on the page: %v, not %v: %s", name, got, want, one.text)
 		}
-		single, err := selector.Select(t.Context(), layer, one.id(), where, registry.CRS{})
-		if err != nil && !errors.Is(err, registry.ErrFeatureNotFound) {
+		single, err := selector.Select(t.Context(), layer, one.id(), where, geo.CRS{})
+		if err != nil && !errors.Is(err, geo.ErrFeatureNotFound) {
 			t.Errorf("%s: %v", name, err)
 		} else if got := err == nil; got != want || got && !bytes.Equal(single, one.text) {
 			t.Errorf("%s: at its own address: %v, not %v: %s, not %s", name, got, want, single, one.text)
@@ -181,7 +182,7 @@ func checkUnlisted(t *testing.T, name string, source registry.Source, whole *cat
 	if err != nil || !reflect.DeepEqual(description.Properties, layer.Properties) {
 		t.Fatalf("%s: the description is %+v, %v", name, description, err)
 	}
-	where, err := cql.ParseText(filter, cql.Schema{Properties: description.Filterable, EPSG: registry.WGS84})
+	where, err := cql.ParseText(filter, cql.Schema{Properties: description.Filterable, EPSG: geo.WGS84})
 	if err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
@@ -192,13 +193,13 @@ func checkUnlisted(t *testing.T, name string, source registry.Source, whole *cat
 	}
 	_, unfiltered := page(t, source, &layer, nil)
 	for _, one := range unfiltered {
-		_, err := all.Select(t.Context(), &layer, one.id(), where, registry.CRS{})
+		_, err := all.Select(t.Context(), &layer, one.id(), where, geo.CRS{})
 		if (err == nil) != slices.ContainsFunc(want, func(s shown) bool { return s.id() == one.id() }) {
 			t.Errorf("%s: feature %s at its own address: %v", name, one.id(), err)
 		}
 	}
 	draw := func(layer *catalog.Layer) []tiles.Feature {
-		tile, err := all.Tile(t.Context(), layer, registry.Tile{Name: "t", Limit: registry.TileFeatures, Query: registry.Query{Where: where}})
+		tile, err := all.Tile(t.Context(), layer, geo.Tile{Name: "t", Limit: geo.TileFeatures, Query: geo.Query{Where: where}})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/paulmach/orb/encoding/wkt"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
@@ -19,7 +20,7 @@ import (
 // Zealand returns features on both sides of the antimeridian in a projected system.
 func Zealand(t *testing.T, srid int) []Row {
 	t.Helper()
-	there, known := projection.Between(registry.WGS84, srid)
+	there, known := projection.Between(geo.WGS84, srid)
 	if !known {
 		t.Fatalf("EPSG:%d is not known", srid)
 	}
@@ -41,7 +42,7 @@ func Zealand(t *testing.T, srid int) []Row {
 func CheckZealand(t *testing.T, name string, source registry.Source, layer *catalog.Layer) {
 	t.Helper()
 	for id, want := range map[string][2]float64{"1": {174.8, 174.8}, "2": {-176.5, -176.5}, "3": {-177, -176}, "4": {178, 182}} {
-		written, err := source.Get(t.Context(), layer, id, registry.CRS{})
+		written, err := source.Get(t.Context(), layer, id, geo.CRS{})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -58,10 +59,10 @@ func CheckZealand(t *testing.T, name string, source registry.Source, layer *cata
 		west, south, east, north float64
 		want                     string
 	}{{-178, -45, -175, -43, "2 3"}, {-179, -41, -178.5, -39, "4"}, {178.5, -41, 179, -39, "4"}, {170, -50, -170, -30, "1 2 3 4"}, {170, -42, 177, -41, "1"}} {
-		box := registry.BBox{MinX: test.west, MinY: test.south, MaxX: test.east, MaxY: test.north}
-		queries := []registry.Query{{BBox: &box, Limit: 9}}
+		box := geo.BBox{MinX: test.west, MinY: test.south, MaxX: test.east, MaxY: test.north}
+		queries := []geo.Query{{BBox: &box, Limit: 9}}
 		if test.west < test.east {
-			queries = append(queries, registry.Query{Where: Parsed(t, fmt.Sprintf("S_INTERSECTS(geom,BBOX(%v,%v,%v,%v))", test.west, test.south, test.east, test.north)), Limit: 9})
+			queries = append(queries, geo.Query{Where: Parsed(t, fmt.Sprintf("S_INTERSECTS(geom,BBOX(%v,%v,%v,%v))", test.west, test.south, test.east, test.north)), Limit: 9})
 		}
 		for _, q := range queries {
 			var found []string
@@ -79,7 +80,7 @@ func CheckZealand(t *testing.T, name string, source registry.Source, layer *cata
 		}
 	}
 	for column, want := range map[int]string{0: "2 3 4", 3: "1 4"} {
-		encoded, err := source.(registry.Tiler).Tile(t.Context(), layer, registry.Tile{Matrix: 2, Row: 2, Column: column, Name: "places", Limit: 100})
+		encoded, err := source.(registry.Tiler).Tile(t.Context(), layer, geo.Tile{Matrix: 2, Row: 2, Column: column, Name: "places", Limit: 100})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}

@@ -8,9 +8,9 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -20,12 +20,12 @@ type Rewrite func(out, x, y []byte) []byte
 
 // RewriteTo returns the function that converts coordinates of the file to a reference system, or nil if they are
 // already in it.
-func RewriteTo(crs registry.CRS) (Rewrite, error) {
-	transform, known := projection.Between(registry.WGS84, crs.EPSG())
+func RewriteTo(crs geo.CRS) (Rewrite, error) {
+	transform, known := projection.Between(geo.WGS84, crs.EPSG())
 	switch {
 	case !known:
-		return nil, fmt.Errorf("%w: EPSG:%d", registry.ErrCRS, crs.EPSG())
-	case crs.EPSG() != registry.WGS84:
+		return nil, fmt.Errorf("%w: EPSG:%d", geo.ErrCRS, crs.EPSG())
+	case crs.EPSG() != geo.WGS84:
 		return func(out, x, y []byte) []byte {
 			east, north := transform(number(x), number(y))
 			if crs.NorthFirst {
@@ -106,7 +106,7 @@ func (w Rewrite) each(out, array []byte, item func(out, value []byte) []byte) []
 // beyond the antimeridian, so that areas across it stay whole. If wrap is set, what lies wholly beyond it is moved back
 // to the map.
 func ToWGS84(geometry orb.Geometry, transform projection.Function, wrap bool) Rewrite {
-	shift, turn := 0.0, registry.Turn(registry.WGS84)
+	shift, turn := 0.0, geo.Turn(geo.WGS84)
 	corner := geometry.Bound().Min
 	if west, _ := transform(corner[0], corner[1]); wrap && !(math.Abs(west) < 90) { // most are far from it
 		switch box := projection.Geometry(orb.Clone(geometry), transform).Bound(); {

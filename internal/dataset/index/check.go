@@ -6,15 +6,15 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // Check returns what is wrong with a layer of these data.
-func (x *Index) Check(layer *catalog.Layer) []registry.Finding {
+func (x *Index) Check(layer *catalog.Layer) []geo.Finding {
 	findings := x.check(layer)
 	if ids := x.IDs(layer.IDColumn); x.Len() > 0 && !ids.given && layer.IDColumn == "" {
-		findings = append(findings, registry.Finding{Field: "idColumn", Code: registry.CodeOrder, Warning: true,
+		findings = append(findings, geo.Finding{Field: "idColumn", Code: geo.CodeOrder, Warning: true,
 			Message: "the features have no ids of their own: their positions in the file are their ids, so their addresses change when others " +
 				"come or go, and the layer gets slower from page to page; set idColumn if a column is unique"})
 	}
@@ -22,7 +22,7 @@ func (x *Index) Check(layer *catalog.Layer) []registry.Finding {
 }
 
 // check compares a layer's definition with the content of the file.
-func (x *Index) check(layer *catalog.Layer) []registry.Finding {
+func (x *Index) check(layer *catalog.Layer) []geo.Finding {
 	findings := x.checkReferenceSystem(layer.SRID)
 	findings = append(findings, x.checkGeometryType(layer.GeometryType)...)
 	findings = append(findings, x.checkIDs(layer.IDColumn)...)
@@ -33,27 +33,27 @@ func (x *Index) check(layer *catalog.Layer) []registry.Finding {
 	return findings
 }
 
-func (x *Index) checkReferenceSystem(srid int) []registry.Finding {
+func (x *Index) checkReferenceSystem(srid int) []geo.Finding {
 	codes := x.meta.Systems
-	if srid == 0 || srid == registry.WGS84 || len(codes) == 0 || slices.Contains(codes, srid) || slices.Contains(codes, 0) {
+	if srid == 0 || srid == geo.WGS84 || len(codes) == 0 || slices.Contains(codes, srid) || slices.Contains(codes, 0) {
 		return x.Misplaced()
 	}
-	return []registry.Finding{{Field: "srid", Code: registry.CodeSRID, Message: fmt.Sprintf("found %d in the file; expected %d", codes[0], srid)}}
+	return []geo.Finding{{Field: "srid", Code: geo.CodeSRID, Message: fmt.Sprintf("found %d in the file; expected %d", codes[0], srid)}}
 }
 
-func (x *Index) checkGeometryType(declared string) []registry.Finding {
+func (x *Index) checkGeometryType(declared string) []geo.Finding {
 	for _, found := range slices.Sorted(maps.Keys(x.meta.Types)) {
-		if registry.FitsType(found, declared) {
+		if geo.FitsType(found, declared) {
 			continue
 		}
-		return []registry.Finding{{Field: "geometryType", Code: registry.CodeGeometry, Message: fmt.Sprintf(
+		return []geo.Finding{{Field: "geometryType", Code: geo.CodeGeometry, Message: fmt.Sprintf(
 			"found %s in %s; expected %s", found, x.place(x.meta.Types[found]), declared)}}
 	}
 	return nil
 }
 
 // checkIDs reports features whose ids do not come from the file.
-func (x *Index) checkIDs(column string) []registry.Finding {
+func (x *Index) checkIDs(column string) []geo.Finding {
 	index := x.IDs(column)
 	if x.Len() == 0 || index.made == 0 && (index.given || column == "") {
 		return nil
@@ -62,7 +62,7 @@ func (x *Index) checkIDs(column string) []registry.Finding {
 	if column != "" {
 		place = strconv.Quote(column)
 	}
-	finding := registry.Finding{Field: "idColumn", Code: registry.CodeID, Warning: index.given}
+	finding := geo.Finding{Field: "idColumn", Code: geo.CodeID, Warning: index.given}
 	want := "; expected an id in every feature"
 	if index.given {
 		want = fmt.Sprintf("; features without an id of their own get their place in the file instead (%d of them), and pages continue by offsets", index.made)
@@ -72,24 +72,24 @@ func (x *Index) checkIDs(column string) []registry.Finding {
 	} else {
 		finding.Message = fmt.Sprintf("%s has the same %s as another feature%s", x.place(index.duplicate-1), place, want)
 	}
-	return []registry.Finding{finding}
+	return []geo.Finding{finding}
 }
 
 // Misplaced returns what is wrong with the reference systems of the files.
-func (x *Index) Misplaced() []registry.Finding { return slices.Clone(x.meta.Positions) }
+func (x *Index) Misplaced() []geo.Finding { return slices.Clone(x.meta.Positions) }
 
 // Warnings returns what was wrong in the files, whichever layer reads them.
-func (x *Index) Warnings() []registry.Finding {
-	var findings []registry.Finding
+func (x *Index) Warnings() []geo.Finding {
+	var findings []geo.Finding
 	add := func(code, heading string, n notes) {
 		if n.Count > 0 {
-			findings = append(findings, registry.Finding{Code: code, Warning: true, Message: heading + n.String()})
+			findings = append(findings, geo.Finding{Code: code, Warning: true, Message: heading + n.String()})
 		}
 	}
-	add(registry.CodeFeature, "features are served without a part that is wrong: ", x.meta.Flaws)
-	add(registry.CodeFeature, "geometries were repaired: ", x.meta.Repairs)
+	add(geo.CodeFeature, "features are served without a part that is wrong: ", x.meta.Flaws)
+	add(geo.CodeFeature, "geometries were repaired: ", x.meta.Repairs)
 	for _, text := range x.meta.Remarks.First {
-		findings = append(findings, registry.Finding{Code: registry.CodeData, Warning: true, Message: text})
+		findings = append(findings, geo.Finding{Code: geo.CodeData, Warning: true, Message: text})
 	}
 	if more := x.meta.Remarks.Count - len(x.meta.Remarks.First); more > 0 {
 		findings[len(findings)-1].Message += fmt.Sprintf("; and %d more warnings", more)
@@ -97,13 +97,13 @@ func (x *Index) Warnings() []registry.Finding {
 	return findings
 }
 
-func (x *Index) checkProperty(layer *catalog.Layer, index int) []registry.Finding {
+func (x *Index) checkProperty(layer *catalog.Layer, index int) []geo.Finding {
 	p := layer.Properties[index]
-	finding := func(field, message string) []registry.Finding {
+	finding := func(field, message string) []geo.Finding {
 		if x.meta.Dialect >= catalog.WithAccess {
 			message += fmt.Sprintf("; if the file is right, run `honua layer add --update %s`", layer.ID)
 		}
-		return []registry.Finding{{Field: fmt.Sprintf("properties[%d].%s", index, field), Code: registry.CodeProperty, Message: message}}
+		return []geo.Finding{{Field: fmt.Sprintf("properties[%d].%s", index, field), Code: geo.CodeProperty, Message: message}}
 	}
 	found := x.meta.Summary.byName[p.Name]
 	switch {

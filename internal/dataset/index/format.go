@@ -11,8 +11,8 @@ import (
 	"strings"
 	"unsafe"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // An index is written from front to back, so that it can go through a pipe:
@@ -54,7 +54,7 @@ type metadata struct {
 	Dialect  catalog.Dialect
 	Files    []origin // empty if messages need not name the file
 	Count    int
-	Extent   *registry.BBox
+	Extent   *geo.BBox
 	Types    map[string]int // for each geometry type, the first feature that has it
 	Summary  summary
 	IDColumn string // for which IDs was made
@@ -63,7 +63,7 @@ type metadata struct {
 	Detected map[string]string
 
 	Incomplete              bool
-	Positions               []registry.Finding // what is wrong with the reference system
+	Positions               []geo.Finding // what is wrong with the reference system
 	Flaws, Repairs, Remarks notes
 
 	Blocks, Levels        []span

@@ -21,8 +21,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/geom"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // Index is an open index. Its methods may be called concurrently. Features are counted from 0, in the order of their
@@ -162,7 +162,7 @@ func (x *Index) Guard(read func() error) (err error) {
 			panic(cause)
 		}
 		x.Revoke()
-		err = fmt.Errorf("%w: %w", registry.ErrUnavailable, ErrDamaged)
+		err = fmt.Errorf("%w: %w", geo.ErrUnavailable, ErrDamaged)
 	}()
 	return read()
 }
@@ -219,7 +219,7 @@ func (x *Index) Shape(feature int) orb.Geometry {
 func (x *Index) Columns() []catalog.Property { return x.columns }
 
 // Extent returns the box around all features, or nil if none has a position.
-func (x *Index) Extent() *registry.BBox {
+func (x *Index) Extent() *geo.BBox {
 	if x.meta.Extent == nil {
 		return nil
 	}

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // section is the part of a file's features from which a page is taken: from first up to but not including last. If
@@ -17,13 +17,13 @@ type section struct {
 
 // section returns the section for a query. Features stay in the order of the file. A cursor names a feature by its id
 // and its place; the place is used if the feature no longer exists.
-func (x *Index) section(ids *IDs, q registry.Query) (section, error) {
+func (x *Index) section(ids *IDs, q geo.Query) (section, error) {
 	all := section{last: x.Len()}
 	if q.From == nil {
 		return all, nil
 	}
 	if ids.key() == "" || q.From.Key != ids.key() {
-		return all, registry.ErrCursor
+		return all, geo.ErrCursor
 	}
 	at, exists, err := x.named(ids, q.From.Value)
 	if err != nil {
@@ -44,7 +44,7 @@ func (x *Index) named(ids *IDs, text string) (at int, exists bool, err error) {
 	place, id, found := strings.Cut(text, ":")
 	ordinal, err := strconv.Atoi(place)
 	if !found || err != nil || ordinal < 1 {
-		return 0, false, registry.ErrCursor
+		return 0, false, geo.ErrCursor
 	}
 	if at, exists = ids.find(id); !exists {
 		at = min(ordinal-1, x.Len())
@@ -58,7 +58,7 @@ func (x *Index) cursorValue(ids *IDs, index int) string {
 }
 
 // turn sets the cursors of the pages before and after this one.
-func (x *Index) turn(page *registry.Page, ids *IDs, order *sorted, q registry.Query, first, last int, more bool) {
+func (x *Index) turn(page *geo.Page, ids *IDs, order *sorted, q geo.Query, first, last int, more bool) {
 	key := ids.key()
 	switch {
 	case key == "":

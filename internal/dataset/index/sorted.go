@@ -7,10 +7,10 @@ import (
 	"sort"
 	"sync"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // keptOrders is the largest number of orders that are kept for a file. Each needs four bytes for each feature.
@@ -24,7 +24,7 @@ type sorted struct {
 
 // sortKey is a property by which features are sorted, with its type.
 type sortKey struct {
-	registry.Sort
+	geo.Sort
 
 	propertyType string
 }
@@ -37,7 +37,7 @@ type orders struct {
 
 // sorted returns the features in the order of a query, or nil for the order of the file. One request sorts, and the
 // others wait for it.
-func (x *Index) sorted(layer *catalog.Layer, by []registry.Sort) *sorted {
+func (x *Index) sorted(layer *catalog.Layer, by []geo.Sort) *sorted {
 	if len(by) == 0 {
 		return nil
 	}
@@ -107,15 +107,15 @@ func (s *sorted) at(place int) int {
 }
 
 // section returns the part of the order from which a query's page is taken.
-func (s *sorted) section(x *Index, ids *IDs, q registry.Query) (section, error) {
+func (s *sorted) section(x *Index, ids *IDs, q geo.Query) (section, error) {
 	all := section{last: x.Len()}
 	if q.From == nil {
 		return all, nil
 	}
 	if ids.key() == "" || q.From.Key != q.Order(ids.key()) {
-		return all, registry.ErrCursor
+		return all, geo.ErrCursor
 	}
-	from, err := registry.ParsePlace(q.From.Value, len(s.by))
+	from, err := geo.ParsePlace(q.From.Value, len(s.by))
 	if err != nil {
 		return all, err
 	}
@@ -125,7 +125,7 @@ func (s *sorted) section(x *Index, ids *IDs, q registry.Query) (section, error) 
 			continue
 		}
 		if !json.Valid([]byte(*from[i])) {
-			return all, registry.ErrCursor
+			return all, geo.ErrCursor
 		}
 		keys[i] = cql.Key(scalar([]byte(*from[i])), key.propertyType)
 	}
@@ -152,7 +152,7 @@ func (s *sorted) section(x *Index, ids *IDs, q registry.Query) (section, error) 
 
 // place returns the position of a feature in the order, in the form that section reads.
 func (s *sorted) place(x *Index, ids *IDs, index int) string {
-	var p registry.Place
+	var p geo.Place
 	for _, key := range s.by {
 		var value *string
 		if raw := rawjson.Member(x.Properties(index), key.Property); !rawjson.IsNull(raw) && key.of(x, index) != nil {

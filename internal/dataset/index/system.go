@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -40,13 +40,13 @@ type system struct {
 // in a way that is not understood.
 func newSystem(named reader.System, srid int) *system {
 	s := &system{code: named.EPSG, name: named.Name}
-	if s.known, _ = projection.ByCode(s.code); s.known == nil && named.Definition != "" && s.code != registry.WGS84Heights {
+	if s.known, _ = projection.ByCode(s.code); s.known == nil && named.Definition != "" && s.code != geo.WGS84Heights {
 		if known, err := projection.Parse(named.Definition); err == nil {
 			s.code, s.known = 0, known
 		}
 	}
 	if s.known == nil && s.code == 0 && (srid != 0 || named == reader.System{}) {
-		s.code, s.name, s.assumed = cmp.Or(srid, registry.WGS84), "", true
+		s.code, s.name, s.assumed = cmp.Or(srid, geo.WGS84), "", true
 		s.known, _ = projection.ByCode(s.code)
 	}
 	if s.name == "" && s.code != 0 {
@@ -54,13 +54,13 @@ func newSystem(named reader.System, srid int) *system {
 	}
 	s.name = cmp.Or(s.name, "a system of its own")
 	switch {
-	case s.code == registry.WGS84 || s.code == registry.WGS84Heights:
-		s.code = registry.WGS84
+	case s.code == geo.WGS84 || s.code == geo.WGS84Heights:
+		s.code = geo.WGS84
 		return s
 	case s.code != 0:
-		s.transform, _ = projection.Between(s.code, registry.WGS84)
+		s.transform, _ = projection.Between(s.code, geo.WGS84)
 	case s.known != nil:
-		target, _ := projection.ByCode(registry.WGS84)
+		target, _ := projection.ByCode(geo.WGS84)
 		s.transform = s.known.To(target)
 	}
 	if s.transform == nil {
@@ -68,8 +68,8 @@ func newSystem(named reader.System, srid int) *system {
 		return s
 	}
 	s.options.Transform = s.trace
-	if s.wrap = s.code == 0 || registry.Turn(s.code) == 0; s.wrap {
-		s.options.Turn = registry.Turn(registry.WGS84)
+	if s.wrap = s.code == 0 || geo.Turn(s.code) == 0; s.wrap {
+		s.options.Turn = geo.Turn(geo.WGS84)
 	}
 	return s
 }
@@ -83,14 +83,14 @@ func (s *system) trace(x, y float64) (east, north float64) {
 
 // findings says whether the positions fit the system. If misplaced geometries were dropped, that is an error only if they
 // are the majority.
-func (s *system) findings(dropped bool) []registry.Finding {
-	refuse := func(format string, args ...any) []registry.Finding {
-		return []registry.Finding{{Field: "srid", Code: registry.CodeSRID, Message: fmt.Sprintf(format, args...)}}
+func (s *system) findings(dropped bool) []geo.Finding {
+	refuse := func(format string, args ...any) []geo.Finding {
+		return []geo.Finding{{Field: "srid", Code: geo.CodeSRID, Message: fmt.Sprintf(format, args...)}}
 	}
 	switch {
 	case s.unknown:
 		return refuse("%sthe file is in %s, which cannot be converted here; expected longitude and latitude in WGS 84 "+
-			"(ogr2ogr -t_srs EPSG:%d out.geojson in.geojson writes such a file)", s.file, s.name, registry.WGS84)
+			"(ogr2ogr -t_srs EPSG:%d out.geojson in.geojson writes such a file)", s.file, s.name, geo.WGS84)
 	case dropped && s.misplaced > s.placed:
 		advice := "the file names the wrong system"
 		if s.assumed {

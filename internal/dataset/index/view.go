@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/geom"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // view says how a layer shows the features of a file: with which ids and properties, and in which reference system.
@@ -21,7 +21,7 @@ type view struct {
 }
 
 // view returns the view of a layer. A layer that declares no properties shows all of them.
-func (x *Index) view(layer *catalog.Layer, crs registry.CRS) (view, error) {
+func (x *Index) view(layer *catalog.Layer, crs geo.CRS) (view, error) {
 	coordinates, err := geom.RewriteTo(crs)
 	if err != nil {
 		return view{}, err

@@ -10,9 +10,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/geom"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // Options say how features are indexed.
@@ -227,9 +227,9 @@ func (w *Writer) Close() error {
 		m.Positions = append(m.Positions, s.findings(w.repairs)...)
 	}
 	if e := w.extent; !e.empty() {
-		m.Extent = &registry.BBox{MinX: e.minX, MinY: e.minY, MaxX: e.maxX, MaxY: e.maxY, SRID: registry.WGS84}
+		m.Extent = &geo.BBox{MinX: e.minX, MinY: e.minY, MaxX: e.maxX, MaxY: e.maxY, SRID: geo.WGS84}
 	}
-	if slices.ContainsFunc(m.Positions, func(f registry.Finding) bool { return !f.Warning }) && w.repairs {
+	if slices.ContainsFunc(m.Positions, func(f geo.Finding) bool { return !f.Warning }) && w.repairs {
 		m.Flaws = notes{} // they follow from the error, and nothing is served
 	} else if m.Extent == nil && m.Count > 0 && w.repairs {
 		w.remark("no feature has a geometry, so maps of the layer are empty")

@@ -9,10 +9,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/geom"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 var (
@@ -147,5 +147,5 @@ func (w *Writer) example(b box) string {
 }
 
 func (b box) mayBeDegrees() bool {
-	return registry.BBox{MinX: b.minX, MinY: b.minY, MaxX: b.maxX, MaxY: b.maxY}.MayBeDegrees()
+	return geo.BBox{MinX: b.minX, MinY: b.minY, MaxX: b.maxX, MaxY: b.maxY}.MayBeDegrees()
 }

@@ -14,8 +14,8 @@ import (
 	orbwkb "github.com/paulmach/orb/encoding/wkb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -76,7 +76,7 @@ func TestListedColumnsOnly(t *testing.T) {
 	} {
 		for at := range 2 {
 			features := slices.Insert([]reader.Feature{{Properties: []byte(`{"a":8,"b":9}`)}}, at, reader.Feature{Properties: []byte(odd)})
-			got, err := indexOf(t, reader.Schema{}, features...).Get(t.Context(), layer, strconv.Itoa(at+1), nil, registry.CRS{})
+			got, err := indexOf(t, reader.Schema{}, features...).Get(t.Context(), layer, strconv.Itoa(at+1), nil, geo.CRS{})
 			if err != nil || !strings.HasSuffix(string(got), `"properties":`+want+"}") {
 				t.Errorf("%s at %d: %s, %v", odd, at, got, err)
 			}

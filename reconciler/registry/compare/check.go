@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -16,13 +17,13 @@ import (
 
 // findings returns what staging would find, given a view or the error of opening it. Trouble of this machine is no finding:
 // the commit is not to blame for it.
-func findings(v *view, err error) (found []registry.Finding) {
+func findings(v *view, err error) (found []geo.Finding) {
 	var filter *cql.Error
 	switch {
 	case errors.Is(err, dataset.ErrInvalid):
-		return []registry.Finding{{Field: "datasource", Code: registry.CodeSourceUnavailable, Message: err.Error()}}
+		return []geo.Finding{{Field: "datasource", Code: geo.CodeSourceUnavailable, Message: err.Error()}}
 	case errors.As(err, &filter):
-		return []registry.Finding{{Field: "filter", Code: registry.CodeFilter, Message: fmt.Sprintf("the filter cannot be read: %v", filter)}}
+		return []geo.Finding{{Field: "filter", Code: geo.CodeFilter, Message: fmt.Sprintf("the filter cannot be read: %v", filter)}}
 	case v == nil:
 		return nil
 	}
@@ -31,7 +32,7 @@ func findings(v *view, err error) (found []registry.Finding) {
 		return nil
 	})
 	// Most files have no ids. The plan says what follows from that, and a warning in every plan would not be read.
-	return slices.DeleteFunc(found, func(f registry.Finding) bool { return f.Code == registry.CodeOrder })
+	return slices.DeleteFunc(found, func(f geo.Finding) bool { return f.Code == geo.CodeOrder })
 }
 
 // tablesWithin limits how long a plan waits for databases.

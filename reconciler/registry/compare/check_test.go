@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -25,11 +26,11 @@ func (d *databases) Open(_ context.Context, spec registry.Spec) (registry.Source
 
 func (*databases) Close() error { return nil }
 
-func (*databases) Check(_ context.Context, layer *catalog.Layer) ([]registry.Finding, error) {
+func (*databases) Check(_ context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
 	if layer.Table == "roads" {
 		return nil, nil
 	}
-	return []registry.Finding{{Field: "table", Code: registry.CodeTable, Message: "there is no table " + layer.Table}}, nil
+	return []geo.Finding{{Field: "table", Code: geo.CodeTable, Message: "there is no table " + layer.Table}}, nil
 }
 
 // A missing table is a warning if its database is in use. No other database is opened for a plan.

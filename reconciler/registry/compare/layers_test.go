@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
@@ -50,18 +51,18 @@ func TestLayers(t *testing.T) {
 	before := collection(tree(1, 7, lime), tree(2, 8, lime), tree(3, 9, lime+`,"secret":"old"`), tree(4, 10, lime), tree(5, 50, lime), tree(6, 11, lime))
 	after := collection(tree(7, 6, `"kind":"elm"`), tree(2, 8, lime), tree(3, 9, `"kind":"oak","secret":"new"`), tree(4, 12, lime), tree(5, 8.5, lime), tree(6, 60, lime))
 	kind := []catalog.Property{{Name: "kind", Type: "string"}}
-	here := &registry.BBox{MinX: 0, MinY: 40, MaxX: 20, MaxY: 50}
+	here := &geo.BBox{MinX: 0, MinY: 40, MaxX: 20, MaxY: 50}
 	for _, test := range []struct {
 		name      string
 		old, next catalog.Layer
-		box       *registry.BBox
+		box       *geo.BBox
 		want      []string // what changes, with the id
 		secret    bool     // the new values of the column secret are public
 	}{
 		{"everywhere", catalog.Layer{}, catalog.Layer{}, nil, []string{"added 7", "changed 3", "moved 4", "moved 5", "moved 6", "removed 1"}, true},
 		{"a box, into which and out of which features move", catalog.Layer{}, catalog.Layer{}, here,
 			[]string{"added 7", "changed 3", "moved 4", "moved 5", "moved 6", "removed 1"}, true},
-		{"a small box", catalog.Layer{}, catalog.Layer{}, &registry.BBox{MinX: 7.5, MinY: 40, MaxX: 9.5, MaxY: 50}, []string{"changed 3", "moved 5"}, true},
+		{"a small box", catalog.Layer{}, catalog.Layer{}, &geo.BBox{MinX: 7.5, MinY: 40, MaxX: 9.5, MaxY: 50}, []string{"changed 3", "moved 5"}, true},
 		{"a column that is hidden from now on", catalog.Layer{}, catalog.Layer{Properties: kind}, here,
 			[]string{"added 7", "changed 3", "moved 4", "moved 5", "moved 6", "removed 1"}, false},
 		{"a column that was hidden", catalog.Layer{Properties: kind}, catalog.Layer{}, here,
@@ -134,7 +135,7 @@ func TestLayersWithTooManyFeatures(t *testing.T) {
 		if _, err := Layers(t.Context(), sides[0], sides[1], nil, 1); !errors.Is(err, ErrMany) {
 			t.Error(err)
 		}
-		if found, err := Layers(t.Context(), sides[0], sides[1], &registry.BBox{MinX: 6, MaxX: 7.5, MaxY: 90}, 1); err != nil || found.Total() > 0 {
+		if found, err := Layers(t.Context(), sides[0], sides[1], &geo.BBox{MinX: 6, MaxX: 7.5, MaxY: 90}, 1); err != nil || found.Total() > 0 {
 			t.Errorf("%v, %v", found, err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -40,7 +41,7 @@ func query(ctx context.Context, layer *registry.Layer, o Options) (*queried, err
 		return nil, err
 	}
 	q.side = pairing.Side{Table: q, Columns: description.Properties, HasIDs: description.Key != ""}
-	_, err = layer.Query(ctx, registry.Query{Limit: o.Limit + 1, BBox: o.Box}, func(feature []byte) error {
+	_, err = layer.Query(ctx, geo.Query{Limit: o.Limit + 1, BBox: o.Box}, func(feature []byte) error {
 		if len(q.features) == o.Limit {
 			return ErrMany
 		}
@@ -75,11 +76,11 @@ func (q *queried) complete(ctx context.Context, other *queried) error {
 			continue
 		}
 		asked++
-		found, err := q.layer.Get(ctx, string(rawjson.Plain(f.id)), registry.CRS{})
+		found, err := q.layer.Get(ctx, string(rawjson.Plain(f.id)), geo.CRS{})
 		if err == nil {
 			err = q.add(found)
 		}
-		if err != nil && !errors.Is(err, registry.ErrFeatureNotFound) {
+		if err != nil && !errors.Is(err, geo.ErrFeatureNotFound) {
 			return err
 		}
 	}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // view is what a layer shows of an index. A nil view shows nothing.
@@ -68,12 +68,12 @@ func (v *view) count() int { return len(v.shown().Rows) }
 
 // touches reports whether the box of a row meets another box. A feature without a place is in every box, as in queries, and a
 // negative row in none.
-func (v *view) touches(row int, box registry.BBox) bool {
+func (v *view) touches(row int, box geo.BBox) bool {
 	if row < 0 {
 		return false
 	}
 	b := v.index.Bound(row)
-	return b.IsEmpty() || slices.ContainsFunc(box.Parts(), func(part registry.BBox) bool {
+	return b.IsEmpty() || slices.ContainsFunc(box.Parts(), func(part geo.BBox) bool {
 		return b.Min[0] <= part.MaxX && b.Max[0] >= part.MinX && b.Min[1] <= part.MaxY && b.Max[1] >= part.MinY
 	})
 }

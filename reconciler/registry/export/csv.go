@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // CSV writes a table with one line for each feature: its id, its properties, and its geometry as WKT. For points there
@@ -40,7 +40,7 @@ func NewCSV(out io.Writer, layer Layer, spreadsheet bool) (*CSV, error) {
 	}
 	if c.points {
 		x, y := "x", "y"
-		if layer.epsg() == registry.WGS84 {
+		if layer.epsg() == geo.WGS84 {
 			x, y = "longitude", "latitude"
 		}
 		names = append(names, layer.free(x), layer.free(y))

@@ -19,9 +19,9 @@ import (
 	"modernc.org/sqlite" // the driver "sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -126,7 +126,7 @@ func (g *GeoPackage) begin(ctx context.Context) error {
 	if g.tx, err = g.db.BeginTx(ctx, nil); err != nil {
 		return err
 	}
-	for _, code := range slices.Compact([]int{registry.WGS84, g.srid}) {
+	for _, code := range slices.Compact([]int{geo.WGS84, g.srid}) {
 		definition, known := projection.Definition(code)
 		if !known {
 			definition = "undefined"

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // Layer describes the features of a file.
@@ -75,4 +75,4 @@ func (l Layer) free(wanted string) string {
 	return name
 }
 
-func (l Layer) epsg() int { return registry.CRS{SRID: l.SRID}.EPSG() }
+func (l Layer) epsg() int { return geo.CRS{SRID: l.SRID}.EPSG() }

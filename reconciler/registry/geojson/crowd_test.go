@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -28,9 +29,9 @@ func TestCrowdedTiles(t *testing.T) {
 			d, _ := testDriver(t, map[string]string{"crowd.geojson": `{"type":"FeatureCollection","features":[` + strings.Join(features, ",") + "]}"})
 			source := open(t, d, "crowd.geojson")
 			tiles.CheckCrowd(t, func(matrix, row, column int, kind string) []byte {
-				tile := registry.Tile{Matrix: matrix, Row: row, Column: column, Name: "crowd", Limit: tiles.CrowdLimit}
+				tile := geo.Tile{Matrix: matrix, Row: row, Column: column, Name: "crowd", Limit: tiles.CrowdLimit}
 				if kind != "" {
-					tile.Query.Where = &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: kind}, EPSG: registry.WGS84}
+					tile.Query.Where = &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: kind}, EPSG: geo.WGS84}
 				}
 				drawn, err := source.(registry.Tiler).Tile(t.Context(), &catalog.Layer{ID: "crowd"}, tile)
 				if err != nil {
@@ -51,7 +52,7 @@ func TestPropertiesInTiles(t *testing.T) {
 		"map[name:x]":                         {{Name: "name", Type: "string"}, {Name: "none", Type: "string"}},
 		`map[name:x salary:77001 tags:["a"]]`: nil,
 	} {
-		drawn, err := source.(registry.Tiler).Tile(t.Context(), &catalog.Layer{ID: "staff", Properties: properties}, registry.Tile{Name: "staff", Limit: 10})
+		drawn, err := source.(registry.Tiler).Tile(t.Context(), &catalog.Layer{ID: "staff", Properties: properties}, geo.Tile{Name: "staff", Limit: 10})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -68,8 +69,8 @@ func TestFilterInAnUnknownSystem(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = open(t, d, "f.geojson").Query(t.Context(), &catalog.Layer{}, registry.Query{Limit: 1, Where: where}, func([]byte) error { return nil })
-	if !errors.Is(err, registry.ErrCRS) {
+	_, err = open(t, d, "f.geojson").Query(t.Context(), &catalog.Layer{}, geo.Query{Limit: 1, Where: where}, func([]byte) error { return nil })
+	if !errors.Is(err, geo.ErrCRS) {
 		t.Error(err)
 	}
 }

@@ -13,8 +13,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // decode imports a file as one of the data directory.
@@ -129,7 +129,7 @@ func TestCheck(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		findings := slices.DeleteFunc(d.Check(&test.layer), func(f registry.Finding) bool { return f.Code == registry.CodeOrder })
+		findings := slices.DeleteFunc(d.Check(&test.layer), func(f geo.Finding) bool { return f.Code == geo.CodeOrder })
 		if test.field == "" {
 			if len(findings) != 0 {
 				t.Errorf("%+v: %v", test.layer, findings)
@@ -150,7 +150,7 @@ func FuzzDecode(f *testing.F) {
 	} {
 		f.Add([]byte(seed))
 	}
-	area := &registry.BBox{MinX: -10, MinY: -10, MaxX: 10, MaxY: 50}
+	area := &geo.BBox{MinX: -10, MinY: -10, MaxX: 10, MaxY: 50}
 	f.Fuzz(func(t *testing.T, content []byte) {
 		d, err := decode(t, content)
 		if err != nil {
@@ -161,7 +161,7 @@ func FuzzDecode(f *testing.F) {
 		}
 		for _, layer := range []*catalog.Layer{{}, {IDColumn: "name", Properties: []catalog.Property{{Name: "name"}}}} {
 			d.Check(layer)
-			for _, q := range []registry.Query{{Limit: 100}, {Limit: 100, BBox: area}} {
+			for _, q := range []geo.Query{{Limit: 100}, {Limit: 100, BBox: area}} {
 				_, err := d.Query(t.Context(), layer, q, func(feature []byte) error {
 					var shape struct {
 						Type       string

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -101,7 +102,7 @@ func TestOpenNeverLeavesTheDataDirectory(t *testing.T) {
 			t.Errorf("%q was opened: %v", connection, s)
 			continue
 		}
-		if !errors.Is(err, registry.ErrConnectionString) && !errors.Is(err, registry.ErrUnavailable) {
+		if !errors.Is(err, registry.ErrConnectionString) && !errors.Is(err, geo.ErrUnavailable) {
 			t.Errorf("%q: %v wraps no sentinel", connection, err)
 		}
 	}
@@ -160,15 +161,15 @@ func TestRefresh(t *testing.T) {
 		t.Fatal(err)
 	}
 	after, _ := s.Version(t.Context())
-	if got := collect(t, s, layer, registry.Query{Limit: 1}); after == before || !strings.Contains(got[0], "Lutetia") {
+	if got := collect(t, s, layer, geo.Query{Limit: 1}); after == before || !strings.Contains(got[0], "Lutetia") {
 		t.Errorf("version %s to %s, %s", before, after, got)
 	}
 	write("{broken")
-	if got := collect(t, s, layer, registry.Query{Limit: 1}); !strings.Contains(got[0], "Lutetia") {
+	if got := collect(t, s, layer, geo.Query{Limit: 1}); !strings.Contains(got[0], "Lutetia") {
 		t.Errorf("a broken file changed the answer: %s", got)
 	}
 	for range 2 {
-		if _, err := s.Check(t.Context(), layer); !errors.Is(err, registry.ErrUnavailable) {
+		if _, err := s.Check(t.Context(), layer); !errors.Is(err, geo.ErrUnavailable) {
 			t.Errorf("broken: %v", err)
 		}
 	}
@@ -178,7 +179,7 @@ func TestRefresh(t *testing.T) {
 	if _, err := s.Check(t.Context(), layer); err == nil || !strings.Contains(err.Error(), "does not exist") {
 		t.Errorf("vanished: %v", err)
 	}
-	if got := collect(t, s, layer, registry.Query{Limit: 1}); len(got) != 1 {
+	if got := collect(t, s, layer, geo.Query{Limit: 1}); len(got) != 1 {
 		t.Error("a vanished file is not served on")
 	}
 	write(cities)
@@ -205,7 +206,7 @@ func TestExtentAndWidths(t *testing.T) {
 	d, directory := testDriver(t, map[string]string{"cities.geojson": cities})
 	s := open(t, d, "cities.geojson")
 	layer := &catalog.Layer{ID: "cities"}
-	look := func() (registry.BBox, *registry.Description) {
+	look := func() (geo.BBox, *geo.Description) {
 		t.Helper()
 		box, err := s.(registry.Bounded).Extent(t.Context(), layer)
 		description, describeErr := s.(registry.Describer).Describe(t.Context(), layer)
@@ -215,7 +216,7 @@ func TestExtentAndWidths(t *testing.T) {
 		return *box, description
 	}
 	box, description := look()
-	if want := (registry.BBox{MinX: -179.5, MinY: -17, MaxX: 179, MaxY: 48.86, SRID: 4326}); box != want || description.Bits["population"] != 32 {
+	if want := (geo.BBox{MinX: -179.5, MinY: -17, MaxX: 179, MaxY: 48.86, SRID: 4326}); box != want || description.Bits["population"] != 32 {
 		t.Errorf("%v, %v bits", box, description.Bits)
 	}
 	for number, want := range map[string]int{"2147483647": 32, "-2147483649": 53, "5000000000": 53, "9007199254740993": 64, "99999999999999999999": 64} {
@@ -253,7 +254,7 @@ func TestCommittedFilesAreWhatWasCommitted(t *testing.T) {
 		}
 	}
 	write(twoTowns)
-	if _, err := open(""); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), "not available here") {
+	if _, err := open(""); !errors.Is(err, geo.ErrUnavailable) || !strings.Contains(err.Error(), "not available here") {
 		t.Errorf("without a folder for such files: %v", err)
 	}
 	source, err := open(dir)
@@ -261,17 +262,17 @@ func TestCommittedFilesAreWhatWasCommitted(t *testing.T) {
 		t.Fatal(err)
 	}
 	layer := &catalog.Layer{ID: "towns"}
-	where, err := cql.ParseText("name <> 'secret'", cql.Schema{Properties: []catalog.Property{{Name: "name", Type: "string"}}, EPSG: registry.WGS84})
+	where, err := cql.ParseText("name <> 'secret'", cql.Schema{Properties: []catalog.Property{{Name: "name", Type: "string"}}, EPSG: geo.WGS84})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for id, hidden := range map[string]bool{"1": false, "2": true, "3": true} {
-		if feature, err := source.(registry.Selector).Select(t.Context(), layer, id, where, registry.CRS{}); errors.Is(err, registry.ErrFeatureNotFound) != hidden {
+		if feature, err := source.(registry.Selector).Select(t.Context(), layer, id, where, geo.CRS{}); errors.Is(err, geo.ErrFeatureNotFound) != hidden {
 			t.Errorf("feature %s: %s, %v", id, feature, err)
 		}
 	}
 	write(strings.ReplaceAll(twoTowns, "secret", "public"))
-	if _, err := open(dir); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), "was changed") {
+	if _, err := open(dir); !errors.Is(err, geo.ErrUnavailable) || !strings.Contains(err.Error(), "was changed") {
 		t.Errorf("a file that was changed: %v", err)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // maxFileBytes is the largest value of Config.MaxFileBytes.
@@ -65,20 +65,20 @@ func hashFile(directory, path string, limit int64) (catalog.DataFile, error) {
 func openRoot(directory string) (*os.Root, error) {
 	root, err := os.OpenRoot(directory)
 	if err != nil {
-		return nil, fmt.Errorf("%w: data directory %q cannot be opened: %s", registry.ErrUnavailable, directory, reason(err))
+		return nil, fmt.Errorf("%w: data directory %q cannot be opened: %s", geo.ErrUnavailable, directory, reason(err))
 	}
 	return root, nil
 }
 
 func stampOf(path string, info fs.FileInfo) (stamp, error) {
 	if !info.Mode().IsRegular() {
-		return stamp{}, fmt.Errorf("%w: %q is not a regular file", registry.ErrUnavailable, path)
+		return stamp{}, fmt.Errorf("%w: %q is not a regular file", geo.ErrUnavailable, path)
 	}
 	return stamp{size: info.Size(), changed: info.ModTime(), inode: info.Sys().(*syscall.Stat_t).Ino}, nil
 }
 
 func fileError(path string, err error) error {
-	return fmt.Errorf("%w: file %q: %s", registry.ErrUnavailable, path, reason(err))
+	return fmt.Errorf("%w: file %q: %s", geo.ErrUnavailable, path, reason(err))
 }
 
 // reason returns the cause without the path, which is already in the message.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -49,9 +50,9 @@ func (d *Driver) indexes() *dataset.Cache {
 // unavailable turns the error of an import into that of a source.
 func unavailable(err error) error {
 	if file := (*dataset.FileError)(nil); errors.As(err, &file) {
-		return fmt.Errorf("%s: %w: %s", file.Path, registry.ErrUnavailable, file.Reason)
+		return fmt.Errorf("%s: %w: %s", file.Path, geo.ErrUnavailable, file.Reason)
 	}
-	return fmt.Errorf("%w: %w", registry.ErrUnavailable, err)
+	return fmt.Errorf("%w: %w", geo.ErrUnavailable, err)
 }
 
 // IndexOf returns the index from which a layer is served, or nil if another driver serves it. The caller closes it.

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -66,7 +67,7 @@ func (s *site) build(source catalog.DataSource, srids ...int) *registry.Catalog 
 // expect checks the feature 1 of a layer, or the error.
 func (s *site) expect(layer *registry.Layer, want string) {
 	s.t.Helper()
-	if feature, err := layer.Get(s.t.Context(), "1", registry.CRS{}); !strings.Contains(fmt.Sprint(string(feature), err), want) {
+	if feature, err := layer.Get(s.t.Context(), "1", geo.CRS{}); !strings.Contains(fmt.Sprint(string(feature), err), want) {
 		s.t.Errorf("%s, %v; want %s", feature, err, want)
 	}
 }
@@ -84,7 +85,7 @@ func TestLayersReadOneFileInTheirOwnWays(t *testing.T) {
 	s.expect(layers[0], "[9,0]")
 	s.expect(layers[1], "[15,0]")
 	s.must(s.Prune(nil, func(string) bool { return true }))
-	s.expect(layers[0], registry.ErrUnavailable.Error())
+	s.expect(layers[0], geo.ErrUnavailable.Error())
 }
 
 func TestConnectionStringsDoNotReachCommittedFiles(t *testing.T) {
@@ -116,8 +117,8 @@ func TestIndexIsCutWhileItIsServed(t *testing.T) {
 		s := newSite(t, cities)
 		layer := s.build(map[bool]catalog.DataSource{true: s.committed, false: s.local}[committed], 0).Layers()[0]
 		s.expect(layer, "Paris")
-		_, err := layer.Query(t.Context(), registry.Query{Limit: 2}, func([]byte) error { return os.Truncate(s.onDisk()[0], 0) })
-		if !errors.Is(err, registry.ErrUnavailable) {
+		_, err := layer.Query(t.Context(), geo.Query{Limit: 2}, func([]byte) error { return os.Truncate(s.onDisk()[0], 0) })
+		if !errors.Is(err, geo.ErrUnavailable) {
 			t.Error(err)
 		}
 		s.expect(layer, "Paris")
@@ -128,7 +129,7 @@ func TestRequestOutlivesItsFile(t *testing.T) {
 	s := newSite(t, cities)
 	layer := s.build(s.local, 0).Layers()[0]
 	var last string
-	_, err := layer.Query(t.Context(), registry.Query{Limit: 9}, func(feature []byte) error {
+	_, err := layer.Query(t.Context(), geo.Query{Limit: 9}, func(feature []byte) error {
 		s.must(os.WriteFile(filepath.Join(s.data, "local.geojson"), []byte(twoTowns), 0o600))
 		s.expect(layer, `"open"`)
 		last = string(feature)

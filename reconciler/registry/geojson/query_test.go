@@ -14,6 +14,7 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/geom"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -21,7 +22,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/condition"
 )
 
-func collect(t testing.TB, s registry.Source, layer *catalog.Layer, q registry.Query) []string {
+func collect(t testing.TB, s registry.Source, layer *catalog.Layer, q geo.Query) []string {
 	t.Helper()
 	var got []string
 	page, err := s.Query(t.Context(), layer, q, func(feature []byte) error {
@@ -57,36 +58,36 @@ func at(text string) time.Time {
 func TestQuerySelects(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"cities.geojson": cities})
 	s := open(t, d, "cities.geojson")
-	box := func(a, b, c, d float64) *registry.BBox { return &registry.BBox{MinX: a, MinY: b, MaxX: c, MaxY: d} }
+	box := func(a, b, c, d float64) *geo.BBox { return &geo.BBox{MinX: a, MinY: b, MaxX: c, MaxY: d} }
 	equal := func(name string, value any) *cql.Filter { return condition.Where(condition.Equal(name, value)) }
 	during := func(from, to time.Time) *cql.Filter {
 		return condition.Where(&cql.During{Property: "founded", From: from, To: to})
 	}
 	for name, test := range map[string]struct {
-		query   registry.Query
+		query   geo.Query
 		want    []int
 		matched int
 	}{
-		"all":                  {registry.Query{Limit: 10}, []int{1, 2, 3, 4}, 4},
-		"limit":                {registry.Query{Limit: 2}, []int{1, 2}, 4},
-		"offset":               {registry.Query{Limit: 2, Offset: 3}, []int{4}, 4},
-		"past the end":         {registry.Query{Limit: 2, Offset: 1 << 31}, nil, 4},
-		"bbox":                 {registry.Query{Limit: 9, BBox: box(0, 40, 10, 50)}, []int{1, 4}, 2},
-		"bbox on the boundary": {registry.Query{Limit: 9, BBox: box(2.35, 48.86, 2.35, 48.86)}, []int{1, 4}, 2},
-		"bbox antimeridian":    {registry.Query{Limit: 9, BBox: box(170, -20, -170, 0)}, []int{2, 3, 4}, 3},
-		"bbox world":           {registry.Query{Limit: 9, BBox: box(-180, -90, 180, 90)}, []int{1, 2, 3, 4}, 4},
-		"bbox paged":           {registry.Query{Limit: 1, Offset: 1, BBox: box(-180, -90, 180, 90)}, []int{2}, 4},
-		"escaped string":       {registry.Query{Limit: 9, Where: equal("name", "Suva <&> east")}, []int{3}, 1},
-		"quoted string":        {registry.Query{Limit: 9, Where: equal("name", `Suva "west"`)}, []int{2}, 1},
-		"integer":              {registry.Query{Limit: 9, Where: equal("population", int64(93000))}, []int{2}, 1},
-		"zero is not null":     {registry.Query{Limit: 9, Where: equal("population", int64(0))}, []int{4}, 1},
-		"number":               {registry.Query{Limit: 9, Where: equal("area", 26.0)}, []int{2}, 1},
-		"boolean":              {registry.Query{Limit: 9, Where: equal("capital", true)}, []int{1, 3}, 2},
-		"two filters": {registry.Query{Limit: 9, Where: condition.Where(condition.Equal("capital", true), condition.Equal("area", 1.5))},
+		"all":                  {geo.Query{Limit: 10}, []int{1, 2, 3, 4}, 4},
+		"limit":                {geo.Query{Limit: 2}, []int{1, 2}, 4},
+		"offset":               {geo.Query{Limit: 2, Offset: 3}, []int{4}, 4},
+		"past the end":         {geo.Query{Limit: 2, Offset: 1 << 31}, nil, 4},
+		"bbox":                 {geo.Query{Limit: 9, BBox: box(0, 40, 10, 50)}, []int{1, 4}, 2},
+		"bbox on the boundary": {geo.Query{Limit: 9, BBox: box(2.35, 48.86, 2.35, 48.86)}, []int{1, 4}, 2},
+		"bbox antimeridian":    {geo.Query{Limit: 9, BBox: box(170, -20, -170, 0)}, []int{2, 3, 4}, 3},
+		"bbox world":           {geo.Query{Limit: 9, BBox: box(-180, -90, 180, 90)}, []int{1, 2, 3, 4}, 4},
+		"bbox paged":           {geo.Query{Limit: 1, Offset: 1, BBox: box(-180, -90, 180, 90)}, []int{2}, 4},
+		"escaped string":       {geo.Query{Limit: 9, Where: equal("name", "Suva <&> east")}, []int{3}, 1},
+		"quoted string":        {geo.Query{Limit: 9, Where: equal("name", `Suva "west"`)}, []int{2}, 1},
+		"integer":              {geo.Query{Limit: 9, Where: equal("population", int64(93000))}, []int{2}, 1},
+		"zero is not null":     {geo.Query{Limit: 9, Where: equal("population", int64(0))}, []int{4}, 1},
+		"number":               {geo.Query{Limit: 9, Where: equal("area", 26.0)}, []int{2}, 1},
+		"boolean":              {geo.Query{Limit: 9, Where: equal("capital", true)}, []int{1, 3}, 2},
+		"two filters": {geo.Query{Limit: 9, Where: condition.Where(condition.Equal("capital", true), condition.Equal("area", 1.5))},
 			[]int{3}, 1},
-		"string is no number": {registry.Query{Limit: 9, Where: equal("name", int64(1))}, nil, 0},
-		"time":                {registry.Query{Limit: 9, Where: during(at("1882-05-01"), at("1899-01-01"))}, []int{2, 4}, 2},
-		"open time":           {registry.Query{Limit: 9, Where: during(time.Time{}, at("1882-05-01"))}, []int{1, 2, 4}, 3},
+		"string is no number": {geo.Query{Limit: 9, Where: equal("name", int64(1))}, nil, 0},
+		"time":                {geo.Query{Limit: 9, Where: during(at("1882-05-01"), at("1899-01-01"))}, []int{2, 4}, 2},
+		"open time":           {geo.Query{Limit: 9, Where: during(time.Time{}, at("1882-05-01"))}, []int{1, 2, 4}, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []int
@@ -129,7 +130,7 @@ func TestFeatureShape(t *testing.T) {
 			`{"type":"Feature","id":"Paris","geometry":{"type":"Point","coordinates":[2.35,48.86]},"properties":{"capital":true}}`,
 		},
 	} {
-		if got := collect(t, s, &test.layer, registry.Query{Limit: 1}); got[0] != test.want {
+		if got := collect(t, s, &test.layer, geo.Query{Limit: 1}); got[0] != test.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got[0], test.want)
 		}
 	}
@@ -154,9 +155,9 @@ func TestGet(t *testing.T) {
 		{"plain.geojson", "", "99999999999999999999", ""},
 		{"cities.geojson", "nothing", "1", ""},
 	} {
-		got, err := open(t, d, test.file).Get(t.Context(), &catalog.Layer{IDColumn: test.column}, test.id, registry.CRS{})
+		got, err := open(t, d, test.file).Get(t.Context(), &catalog.Layer{IDColumn: test.column}, test.id, geo.CRS{})
 		if test.want == "" {
-			if !errors.Is(err, registry.ErrFeatureNotFound) {
+			if !errors.Is(err, geo.ErrFeatureNotFound) {
 				t.Errorf("%+v: %s, %v", test, got, err)
 			}
 			continue
@@ -171,13 +172,13 @@ func TestQueryStops(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"points.geojson": points(5000)})
 	s := open(t, d, "points.geojson")
 	stop := errors.New("client gone")
-	if _, err := s.Query(t.Context(), &catalog.Layer{}, registry.Query{Limit: 9}, func([]byte) error { return stop }); !errors.Is(err, stop) {
+	if _, err := s.Query(t.Context(), &catalog.Layer{}, geo.Query{Limit: 9}, func([]byte) error { return stop }); !errors.Is(err, stop) {
 		t.Errorf("err = %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	emit := func([]byte) error { return nil }
-	for _, q := range []registry.Query{{Limit: 5000}, {Limit: 1, Where: condition.Where(condition.Equal("n", int64(-1)))}} {
+	for _, q := range []geo.Query{{Limit: 5000}, {Limit: 1, Where: condition.Where(condition.Equal("n", int64(-1)))}} {
 		if _, err := s.Query(ctx, &catalog.Layer{}, q, emit); !errors.Is(err, context.Canceled) {
 			t.Errorf("err = %v", err)
 		}
@@ -235,7 +236,7 @@ func TestBeyondASystem(t *testing.T) {
 	d, _ := testDriver(t, map[string]string{"f.geojson": collection(
 		`{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[9,0]},"properties":{}}`,
 		`{"type":"Feature","id":2,"geometry":{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[99,0]}]},"properties":{}}`)})
-	got := collect(t, open(t, d, "f.geojson"), &catalog.Layer{}, registry.Query{Limit: 9, CRS: registry.CRS{SRID: 25832}})
+	got := collect(t, open(t, d, "f.geojson"), &catalog.Layer{}, geo.Query{Limit: 9, CRS: geo.CRS{SRID: 25832}})
 	if len(got) != 2 || !strings.Contains(got[0], `"type":"Point"`) || !strings.Contains(got[1], `"geometry":null`) {
 		t.Error(got)
 	}
@@ -247,15 +248,15 @@ func TestQueryMemoryDoesNotGrowWithLimit(t *testing.T) {
 	s := open(t, d, "points.geojson")
 	layer := &catalog.Layer{Properties: []catalog.Property{{Name: "name", Type: "string"}}}
 	d.config.RefreshInterval = time.Hour
-	allocations := func(q registry.Query) float64 {
+	allocations := func(q geo.Query) float64 {
 		return testing.AllocsPerRun(5, func() {
 			if _, err := s.Query(t.Context(), layer, q, func([]byte) error { return nil }); err != nil {
 				t.Fatal(err)
 			}
 		})
 	}
-	area := &registry.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}
-	for name, q := range map[string]registry.Query{"plain": {}, "bbox": {BBox: area}} {
+	area := &geo.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}
+	for name, q := range map[string]geo.Query{"plain": {}, "bbox": {BBox: area}} {
 		q.Limit = 10
 		few := allocations(q)
 		q.Limit = 8_000
@@ -271,8 +272,8 @@ func BenchmarkQuery(b *testing.B) {
 		b.Fatal(err)
 	}
 	layer := &catalog.Layer{Properties: []catalog.Property{{Name: "name", Type: "string"}}}
-	area := &registry.BBox{MinX: 10, MinY: 10, MaxX: 30, MaxY: 30}
-	for name, q := range map[string]registry.Query{
+	area := &geo.BBox{MinX: 10, MinY: 10, MaxX: 30, MaxY: 30}
+	for name, q := range map[string]geo.Query{
 		"10": {Limit: 10}, "1000": {Limit: 1000}, "bbox": {Limit: 1000, BBox: area},
 	} {
 		b.Run(name, func(b *testing.B) {
@@ -331,7 +332,7 @@ const parcels = `{"type":"FeatureCollection","features":[
 {"type":"Feature","id":"e","geometry":{"type":"Point","coordinates":[20,20]},"properties":{"use":"farm","area":null}}]}`
 
 // idsOf returns the ids of a page.
-func idsOf(t *testing.T, s registry.Source, q registry.Query) (ids string, page registry.Page) {
+func idsOf(t *testing.T, s registry.Source, q geo.Query) (ids string, page geo.Page) {
 	t.Helper()
 	page, err := s.Query(t.Context(), &catalog.Layer{}, q, func(feature []byte) error {
 		var f struct{ ID string }
@@ -347,9 +348,9 @@ func idsOf(t *testing.T, s registry.Source, q registry.Query) (ids string, page 
 // A box contains what is in it, not what surrounds it, in every order.
 func TestBoxesAndOrders(t *testing.T) {
 	driver, _ := testDriver(t, map[string]string{"parcels.geojson": parcels})
-	s, corner := open(t, driver, "parcels.geojson"), &registry.BBox{MinX: 6, MinY: 0, MaxX: 10, MaxY: 2}
-	byUse := []registry.Sort{{Property: "use"}, {Property: "area", Descending: true}}
-	for want, q := range map[string]registry.Query{
+	s, corner := open(t, driver, "parcels.geojson"), &geo.BBox{MinX: 6, MinY: 0, MaxX: 10, MaxY: 2}
+	byUse := []geo.Sort{{Property: "use"}, {Property: "area", Descending: true}}
+	for want, q := range map[string]geo.Query{
 		"bcd": {Limit: 9, BBox: corner}, "cbd": {Limit: 9, BBox: corner, Sort: byUse}, "acebd": {Limit: 9, Sort: byUse},
 	} {
 		if got, _ := idsOf(t, s, q); got != want {
@@ -358,7 +359,7 @@ func TestBoxesAndOrders(t *testing.T) {
 	}
 	// Pages of one feature show the same, forwards and back.
 	forwards, backwards := "", ""
-	for q := (registry.Query{Limit: 1, Sort: byUse}); ; {
+	for q := (geo.Query{Limit: 1, Sort: byUse}); ; {
 		ids, page := idsOf(t, s, q)
 		forwards += ids
 		if q.From = page.Next; q.From == nil {
@@ -379,24 +380,24 @@ func TestBoxesAndOrders(t *testing.T) {
 // A cursor counts only for the order, and the ids, for which it was made.
 func TestCursorsOfSomethingElse(t *testing.T) {
 	driver, _ := testDriver(t, map[string]string{"parcels.geojson": parcels})
-	s, byUse := open(t, driver, "parcels.geojson"), []registry.Sort{{Property: "use"}}
-	_, plain := idsOf(t, s, registry.Query{Limit: 1})
-	_, sorted := idsOf(t, s, registry.Query{Limit: 1, Sort: byUse})
-	noKey := registry.Query{Sort: byUse}.Order("")
+	s, byUse := open(t, driver, "parcels.geojson"), []geo.Sort{{Property: "use"}}
+	_, plain := idsOf(t, s, geo.Query{Limit: 1})
+	_, sorted := idsOf(t, s, geo.Query{Limit: 1, Sort: byUse})
+	noKey := geo.Query{Sort: byUse}.Order("")
 	for name, test := range map[string]struct {
 		column string
-		sort   []registry.Sort
-		from   registry.Cursor
+		sort   []geo.Sort
+		from   geo.Cursor
 	}{
 		"of the file's order":           {"", byUse, *plain.Next},
-		"of another order":              {"", []registry.Sort{{Property: "area"}}, *sorted.Next},
+		"of another order":              {"", []geo.Sort{{Property: "area"}}, *sorted.Next},
 		"of a sorted order":             {"", nil, *sorted.Next},
-		"for ids that are not there":    {"gone", nil, registry.Cursor{Value: plain.Next.Value}},
-		"for an order without ids":      {"gone", byUse, registry.Cursor{Key: noKey, Value: sorted.Next.Value}},
-		"with a value that is no value": {"", byUse, registry.Cursor{Key: sorted.Next.Key, Value: `["farm","1:a"]`}},
+		"for ids that are not there":    {"gone", nil, geo.Cursor{Value: plain.Next.Value}},
+		"for an order without ids":      {"gone", byUse, geo.Cursor{Key: noKey, Value: sorted.Next.Value}},
+		"with a value that is no value": {"", byUse, geo.Cursor{Key: sorted.Next.Key, Value: `["farm","1:a"]`}},
 	} {
-		_, err := s.Query(t.Context(), &catalog.Layer{IDColumn: test.column}, registry.Query{Limit: 1, Sort: test.sort, From: &test.from}, func([]byte) error { return nil })
-		if !errors.Is(err, registry.ErrCursor) {
+		_, err := s.Query(t.Context(), &catalog.Layer{IDColumn: test.column}, geo.Query{Limit: 1, Sort: test.sort, From: &test.from}, func([]byte) error { return nil })
+		if !errors.Is(err, geo.ErrCursor) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

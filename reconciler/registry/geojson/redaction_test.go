@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
@@ -28,7 +29,7 @@ func TestProblemsQuoteNoHiddenPosition(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, layer := range []catalog.Layer{{ID: "public"}, {ID: "private", Private: true}, {ID: "filtered", Filter: "n = 2"}} {
-		layer.DataSource, layer.GeometryType, layer.SRID = "nests", "Point", registry.WGS84
+		layer.DataSource, layer.GeometryType, layer.SRID = "nests", "Point", geo.WGS84
 		_, problems := r.Build(t.Context(), registry.BuildInput{Environment: "test", Checks: registry.Strict, Model: &catalog.Model{
 			DataSources: []catalog.DataSource{{ID: "nests", Type: catalog.TypeGeoJSON, ConnectionString: "nests.geojson"}},
 			Services:    []catalog.Service{{Layers: []catalog.Layer{layer}}},

@@ -11,9 +11,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // source serves one index, which is replaced if it is damaged, or if its file in the data directory changes.
@@ -52,7 +52,7 @@ func (s *source) acquire(ctx context.Context) (*snapshot, error) {
 			return now, nil
 		}
 		if now == s.current.Load() {
-			return nil, fmt.Errorf("%w: its index was damaged or removed", registry.ErrUnavailable)
+			return nil, fmt.Errorf("%w: its index was damaged or removed", geo.ErrUnavailable)
 		}
 	}
 }
@@ -154,17 +154,17 @@ func (s *source) replace(next *index.Index) {
 }
 
 // Describe returns what a layer's features look like.
-func (s *source) Describe(ctx context.Context, layer *catalog.Layer) (*registry.Description, error) {
-	return read(ctx, s, func(now *snapshot) (*registry.Description, error) { return now.Describe(ctx, layer), nil })
+func (s *source) Describe(ctx context.Context, layer *catalog.Layer) (*geo.Description, error) {
+	return read(ctx, s, func(now *snapshot) (*geo.Description, error) { return now.Describe(ctx, layer), nil })
 }
 
 // Extent returns the box around all features of the file.
-func (s *source) Extent(ctx context.Context, _ *catalog.Layer) (*registry.BBox, error) {
-	return read(ctx, s, func(now *snapshot) (*registry.BBox, error) { return now.Extent(), nil })
+func (s *source) Extent(ctx context.Context, _ *catalog.Layer) (*geo.BBox, error) {
+	return read(ctx, s, func(now *snapshot) (*geo.BBox, error) { return now.Extent(), nil })
 }
 
 // Check compares a layer with the file that is on disk now.
-func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]registry.Finding, error) {
+func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
 	check, err := s.Inspect(ctx)
 	if err != nil {
 		return nil, err
@@ -173,36 +173,36 @@ func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]registry.Fi
 }
 
 // Inspect looks at the file once for all layers that use it.
-func (s *source) Inspect(ctx context.Context) (func(*catalog.Layer) []registry.Finding, error) {
+func (s *source) Inspect(ctx context.Context) (func(*catalog.Layer) []geo.Finding, error) {
 	if err := s.refresh(ctx); err != nil {
 		return nil, err
 	}
-	return func(layer *catalog.Layer) []registry.Finding {
-		findings, err := read(ctx, s, func(now *snapshot) ([]registry.Finding, error) { return now.Check(layer), nil })
+	return func(layer *catalog.Layer) []geo.Finding {
+		findings, err := read(ctx, s, func(now *snapshot) ([]geo.Finding, error) { return now.Check(layer), nil })
 		if err != nil {
-			return []registry.Finding{{Code: registry.CodeSourceUnavailable, Message: err.Error()}}
+			return []geo.Finding{{Code: geo.CodeSourceUnavailable, Message: err.Error()}}
 		}
 		return findings
 	}, nil
 }
 
 // Query passes a page of features to emit, in the order of the file.
-func (s *source) Query(ctx context.Context, layer *catalog.Layer, q registry.Query, emit func([]byte) error) (registry.Page, error) {
-	return read(ctx, s, func(now *snapshot) (registry.Page, error) { return now.Query(ctx, layer, q, emit) })
+func (s *source) Query(ctx context.Context, layer *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
+	return read(ctx, s, func(now *snapshot) (geo.Page, error) { return now.Query(ctx, layer, q, emit) })
 }
 
 // Get returns one feature by its id.
-func (s *source) Get(ctx context.Context, layer *catalog.Layer, id string, crs registry.CRS) ([]byte, error) {
+func (s *source) Get(ctx context.Context, layer *catalog.Layer, id string, crs geo.CRS) ([]byte, error) {
 	return s.Select(ctx, layer, id, nil, crs)
 }
 
 // Select returns one feature by its id, if the filter selects it.
-func (s *source) Select(ctx context.Context, layer *catalog.Layer, id string, where *cql.Filter, crs registry.CRS) ([]byte, error) {
+func (s *source) Select(ctx context.Context, layer *catalog.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error) {
 	return read(ctx, s, func(now *snapshot) ([]byte, error) { return now.Get(ctx, layer, id, where, crs) })
 }
 
 // Tile makes a vector tile from the features in its area.
-func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile) ([]byte, error) {
+func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]byte, error) {
 	return read(ctx, s, func(now *snapshot) ([]byte, error) { return now.Tile(ctx, layer, t) })
 }
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // ErrFilter says that the own filter of a layer cannot be read, so that nobody knows which features it shows.
@@ -38,7 +38,7 @@ type Feature struct {
 	// Hidden means that the layer's own filter hides the feature. Only its id may be used then.
 	Hidden bool
 	// Box is around the geometry. It is empty, with MinX above MaxX, if there is none.
-	Box registry.BBox
+	Box geo.BBox
 }
 
 // Each calls visit for each feature of the file as a layer shows it. If the file cannot be read, the error says why.
@@ -59,7 +59,7 @@ func (s *Stream) Each(ctx context.Context, layer *catalog.Layer, visit func(Feat
 		} else {
 			b := x.Bound(i)
 			feature.Fingerprint = s.Prints.of(id, x.Geometry(i), x.Properties(i))
-			feature.Box = registry.BBox{MinX: b.Left(), MinY: b.Bottom(), MaxX: b.Right(), MaxY: b.Top()}
+			feature.Box = geo.BBox{MinX: b.Left(), MinY: b.Bottom(), MaxX: b.Right(), MaxY: b.Top()}
 		}
 		if err := cmp.Or(visit(feature), ctx.Err()); err != nil {
 			return err

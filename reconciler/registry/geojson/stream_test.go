@@ -11,9 +11,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 func streamOf(content string, columns ...string) *Stream {
@@ -89,7 +89,7 @@ func TestStreamShowsWhatIsServed(t *testing.T) {
 					}
 					return
 				}
-				for _, feature := range collect(t, served, &layer, registry.Query{Limit: 10_000, Where: where}) {
+				for _, feature := range collect(t, served, &layer, geo.Query{Limit: 10_000, Where: where}) {
 					own, err := stream.Prints.Of([]byte(feature))
 					if err != nil {
 						t.Fatal(err)

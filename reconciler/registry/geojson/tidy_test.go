@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // Every program reads the same from a feature: a property stands there once, and a geometry has only its own members.
@@ -19,7 +19,7 @@ func TestFeaturesHaveOneMeaning(t *testing.T) {
 		`{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[1,1]},"properties":{"n":3,"m":2}}`,
 		`{"type":"Feature","id":3,"geometry":{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[1,1]}]},"properties":null}`,
 	}
-	if got := collect(t, s, &catalog.Layer{}, registry.Query{Limit: 9}); strings.Join(got, "\n") != strings.Join(want, "\n") {
+	if got := collect(t, s, &catalog.Layer{}, geo.Query{Limit: 9}); strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("%s", strings.Join(got, "\n"))
 	}
 	findings, err := s.Check(t.Context(), &catalog.Layer{})

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // BenchmarkTile draws the tiles that a web map of the whole world asks for first.
@@ -30,7 +30,7 @@ func BenchmarkTile(b *testing.B) {
 	layer := &catalog.Layer{ID: "cities"}
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
-		t := registry.Tile{Matrix: 2, Row: i / 4 % 4, Column: i % 4, Name: "cities", Limit: 3500}
+		t := geo.Tile{Matrix: 2, Row: i / 4 % 4, Column: i % 4, Name: "cities", Limit: 3500}
 		if tile, err := d.Tile(b.Context(), layer, t); err != nil || len(tile) == 0 {
 			b.Fatal(len(tile), err)
 		}

@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // check compares a layer with the file's description of the table.
-func (t *table) check(layer *catalog.Layer) []registry.Finding {
+func (t *table) check(layer *catalog.Layer) []geo.Finding {
 	if t.name == "" || len(t.columns) == 0 {
-		return []registry.Finding{{Field: "table", Code: registry.CodeTable, Message: fmt.Sprintf(
+		return []geo.Finding{{Field: "table", Code: geo.CodeTable, Message: fmt.Sprintf(
 			"found no table %q with features in the file%s", layer.Table, catalog.Suggest(layer.Table, t.others))}}
 	}
 	findings := t.checkGeometry(layer)
@@ -29,7 +29,7 @@ func (t *table) check(layer *catalog.Layer) []registry.Finding {
 
 // checkHidden lists the columns that a layer without declared properties cannot
 // show.
-func (t *table) checkHidden() []registry.Finding {
+func (t *table) checkHidden() []geo.Finding {
 	var hidden []string
 	for _, c := range t.columns {
 		if c.shows == "" && c.name != t.geometry {
@@ -39,35 +39,35 @@ func (t *table) checkHidden() []registry.Finding {
 	if len(hidden) == 0 {
 		return nil
 	}
-	return []registry.Finding{{Field: "properties", Code: registry.CodeHidden, Warning: true, Message: fmt.Sprintf(
+	return []geo.Finding{{Field: "properties", Code: geo.CodeHidden, Warning: true, Message: fmt.Sprintf(
 		"columns of %q that features cannot show: %s", t.name, strings.Join(hidden, ", "))}}
 }
 
-func (t *table) checkGeometry(layer *catalog.Layer) []registry.Finding {
+func (t *table) checkGeometry(layer *catalog.Layer) []geo.Finding {
 	if t.geometry == "" { // only in databases that are not GeoPackages; those name the column
-		return []registry.Finding{{Field: "geometryColumn", Code: registry.CodeGeometry, Message: fmt.Sprintf(
+		return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeGeometry, Message: fmt.Sprintf(
 			"found no column %q in %q%s", layer.GeometryColumn, t.name, t.suggestGeometry(layer.GeometryColumn))}}
 	}
 	if !strings.EqualFold(t.geometry, layer.GeometryColumn) {
-		return []registry.Finding{{Field: "geometryColumn", Code: registry.CodeGeometry, Message: fmt.Sprintf(
+		return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeGeometry, Message: fmt.Sprintf(
 			"the file's column of geometries in %q is %q; expected %q%s", t.name, t.geometry, layer.GeometryColumn,
 			catalog.Suggest(layer.GeometryColumn, t.columnNames()))}}
 	}
-	var findings []registry.Finding
-	if t.kind != "" && !strings.EqualFold(t.kind, "GEOMETRY") && !registry.FitsType(wkb.LinearType(t.kind), layer.GeometryType) {
-		findings = append(findings, registry.Finding{Field: "geometryType", Code: registry.CodeGeometry, Message: fmt.Sprintf(
+	var findings []geo.Finding
+	if t.kind != "" && !strings.EqualFold(t.kind, "GEOMETRY") && !geo.FitsType(wkb.LinearType(t.kind), layer.GeometryType) {
+		findings = append(findings, geo.Finding{Field: "geometryType", Code: geo.CodeGeometry, Message: fmt.Sprintf(
 			"column %q: found %s; expected %s", t.geometry, t.kind, layer.GeometryType)})
 	}
-	if wanted := (registry.CRS{SRID: layer.SRID}); t.srid != wanted.EPSG() {
-		return append(findings, registry.Finding{Field: "srid", Code: registry.CodeSRID, Message: fmt.Sprintf(
+	if wanted := (geo.CRS{SRID: layer.SRID}); t.srid != wanted.EPSG() {
+		return append(findings, geo.Finding{Field: "srid", Code: geo.CodeSRID, Message: fmt.Sprintf(
 			"column %q: found %d; expected %d", t.geometry, t.srid, layer.SRID)})
 	}
 	if t.system == nil {
-		findings = append(findings, registry.Finding{Field: "srid", Code: registry.CodeSRID, Message: fmt.Sprintf(
-			"found %d, which cannot be converted here: %s; ogr2ogr -t_srs EPSG:%d out.gpkg in.gpkg converts the file", t.srid, t.problem, registry.WGS84)})
+		findings = append(findings, geo.Finding{Field: "srid", Code: geo.CodeSRID, Message: fmt.Sprintf(
+			"found %d, which cannot be converted here: %s; ogr2ogr -t_srs EPSG:%d out.gpkg in.gpkg converts the file", t.srid, t.problem, geo.WGS84)})
 	}
 	if t.assumed {
-		findings = append(findings, registry.Finding{Field: "srid", Code: registry.CodeSRID, Warning: true, Message: fmt.Sprintf(
+		findings = append(findings, geo.Finding{Field: "srid", Code: geo.CodeSRID, Warning: true, Message: fmt.Sprintf(
 			"the file names no reference system for %q; the layer's is taken, %d", t.name, t.srid)})
 	}
 	return findings
@@ -86,8 +86,8 @@ func (t *table) suggestGeometry(wanted string) string {
 	return ""
 }
 
-func (t *table) checkID(layer *catalog.Layer) []registry.Finding {
-	finding := registry.Finding{Field: "idColumn", Code: registry.CodeID}
+func (t *table) checkID(layer *catalog.Layer) []geo.Finding {
+	finding := geo.Finding{Field: "idColumn", Code: geo.CodeID}
 	switch c := t.column(t.idColumn(layer)); {
 	case layer.IDColumn == "" && c == nil:
 		finding.Message = fmt.Sprintf("found no integer primary key in %q; expected one, or idColumn to name a unique column", t.name)
@@ -104,17 +104,17 @@ func (t *table) checkID(layer *catalog.Layer) []registry.Finding {
 	default:
 		return nil
 	}
-	return []registry.Finding{finding}
+	return []geo.Finding{finding}
 }
 
-func (t *table) checkProperty(index int, p catalog.Property) []registry.Finding {
+func (t *table) checkProperty(index int, p catalog.Property) []geo.Finding {
 	c := t.column(p.Name)
 	if c == nil {
-		return []registry.Finding{{Field: fmt.Sprintf("properties[%d].name", index), Code: registry.CodeProperty,
+		return []geo.Finding{{Field: fmt.Sprintf("properties[%d].name", index), Code: geo.CodeProperty,
 			Message: fmt.Sprintf("found no column %q%s", p.Name, catalog.Suggest(p.Name, t.columnNames()))}}
 	}
 	if !c.holds(p.Type) {
-		return []registry.Finding{{Field: fmt.Sprintf("properties[%d].type", index), Code: registry.CodeProperty,
+		return []geo.Finding{{Field: fmt.Sprintf("properties[%d].type", index), Code: geo.CodeProperty,
 			Message: fmt.Sprintf("column %q: found %s; expected %s", p.Name, c.declared, p.Type)}}
 	}
 	return nil

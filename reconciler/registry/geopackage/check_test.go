@@ -11,6 +11,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -59,7 +60,7 @@ func TestCheck(t *testing.T) {
 			continue
 		}
 		field, part, _ := strings.Cut(test.want, ": ")
-		if !slices.ContainsFunc(findings, func(f registry.Finding) bool { return f.Field == field && strings.Contains(f.Message, part) }) {
+		if !slices.ContainsFunc(findings, func(f geo.Finding) bool { return f.Field == field && strings.Contains(f.Message, part) }) {
 			t.Errorf("%s: %+v; want %s", name, findings, test.want)
 		}
 	}
@@ -84,9 +85,9 @@ func TestConfinement(t *testing.T) {
 	for connection, want := range map[string]error{
 		filepath.Join(outside, "towns.gpkg"): registry.ErrConnectionString, "../x.gpkg": registry.ErrConnectionString,
 		"File=": registry.ErrConnectionString, "": registry.ErrConnectionString, "a\x00b": registry.ErrConnectionString,
-		"link.gpkg": registry.ErrUnavailable, "up.gpkg": registry.ErrUnavailable, "folder/towns.gpkg": registry.ErrUnavailable,
-		"missing.gpkg": registry.ErrUnavailable, "text.gpkg": registry.ErrUnavailable, "plain.gpkg": registry.ErrUnavailable,
-		"plain.gpkg?mode=rwc": registry.ErrUnavailable,
+		"link.gpkg": geo.ErrUnavailable, "up.gpkg": geo.ErrUnavailable, "folder/towns.gpkg": geo.ErrUnavailable,
+		"missing.gpkg": geo.ErrUnavailable, "text.gpkg": geo.ErrUnavailable, "plain.gpkg": geo.ErrUnavailable,
+		"plain.gpkg?mode=rwc": geo.ErrUnavailable,
 	} {
 		if _, err := openSource(t, dir, connection); !errors.Is(err, want) {
 			t.Errorf("%q: %v; want %v", connection, err, want)
@@ -97,7 +98,7 @@ func TestConfinement(t *testing.T) {
 	if err := os.Symlink("towns.gpkg", filepath.Join(inside, "alias ?#%.gpkg")); err != nil {
 		t.Fatal(err)
 	}
-	if got, _ := collect(t, mustOpen(t, inside, "alias ?#%.gpkg"), townLayer(), registry.Query{}); len(got) != 4 {
+	if got, _ := collect(t, mustOpen(t, inside, "alias ?#%.gpkg"), townLayer(), geo.Query{}); len(got) != 4 {
 		t.Errorf("%d features through a link inside", len(got))
 	}
 }
@@ -126,7 +127,7 @@ func TestReplacedFile(t *testing.T) {
 	if findings, err := source.Check(t.Context(), townLayer()); len(findings) > 0 || err != nil {
 		t.Errorf("%v, %v", findings, err)
 	}
-	if got, page := collect(t, source, townLayer(), registry.Query{}); len(got) != 9 || page.Matched != 9 {
+	if got, page := collect(t, source, townLayer(), geo.Query{}); len(got) != 9 || page.Matched != 9 {
 		t.Errorf("%d features, %+v", len(got), page)
 	}
 	if after, err := source.Version(t.Context()); after == before || err != nil {
@@ -135,10 +136,10 @@ func TestReplacedFile(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "towns.gpkg")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := source.Check(t.Context(), townLayer()); !errors.Is(err, registry.ErrUnavailable) {
+	if _, err := source.Check(t.Context(), townLayer()); !errors.Is(err, geo.ErrUnavailable) {
 		t.Errorf("check of a file that is gone: %v", err)
 	}
-	if got, _ := collect(t, source, townLayer(), registry.Query{}); len(got) != 9 {
+	if got, _ := collect(t, source, townLayer(), geo.Query{}); len(got) != 9 {
 		t.Errorf("%d features of a file that is gone", len(got))
 	}
 }
@@ -149,7 +150,7 @@ func TestIDsThatAreNotUnique(t *testing.T) {
 	for column, unique := range map[string]bool{"fid": true, "public": false, "key": false} {
 		layer.IDColumn = column
 		findings, err := s.Check(t.Context(), layer)
-		if said := slices.ContainsFunc(findings, func(f registry.Finding) bool { return f.Field == "idColumn" }); err != nil || said == unique {
+		if said := slices.ContainsFunc(findings, func(f geo.Finding) bool { return f.Field == "idColumn" }); err != nil || said == unique {
 			t.Errorf("%s: %v, %v", column, findings, err)
 		}
 	}
@@ -168,7 +169,7 @@ func TestTablesThatNoLongerFit(t *testing.T) {
 	} {
 		changed, layer := good, catalog.Layer{Table: "parcels", Properties: []catalog.Property{{Name: "use", Type: "string"}}}
 		spoil(&changed, &layer)
-		if _, err := changed.planFor(&layer); errors.Is(err, registry.ErrUnavailable) != (name != "") {
+		if _, err := changed.planFor(&layer); errors.Is(err, geo.ErrUnavailable) != (name != "") {
 			t.Errorf("%q: %v", name, err)
 		}
 	}

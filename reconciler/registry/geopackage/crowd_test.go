@@ -6,6 +6,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -33,9 +34,9 @@ func TestCrowdedTiles(t *testing.T) {
 		t.Run(table, func(t *testing.T) {
 			layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: kind, SRID: 4326}
 			tiles.CheckCrowd(t, func(matrix, row, column int, kind string) []byte {
-				tile := registry.Tile{Matrix: matrix, Row: row, Column: column, Name: "crowd", Limit: tiles.CrowdLimit}
+				tile := geo.Tile{Matrix: matrix, Row: row, Column: column, Name: "crowd", Limit: tiles.CrowdLimit}
 				if kind != "" {
-					tile.Query.Where = &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: kind}, EPSG: registry.WGS84}
+					tile.Query.Where = &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: kind}, EPSG: geo.WGS84}
 				}
 				drawn, err := source.(registry.Tiler).Tile(t.Context(), layer, tile)
 				if err != nil {

@@ -9,15 +9,15 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
 // bounded is the extent of a table in one state of the file.
 type bounded struct {
-	extent *registry.BBox // nil if there is no geometry, or if the search takes too long
+	extent *geo.BBox // nil if there is no geometry, or if the search takes too long
 	state  string
 }
 
@@ -26,8 +26,8 @@ const passLimit = 5 * time.Second
 
 // Extent reads the box of the R-tree's root. If a table has no R-tree, it reads all geometries, once for each state of
 // the file.
-func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*registry.BBox, error) {
-	var extent *registry.BBox
+func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*geo.BBox, error) {
+	var extent *geo.BBox
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
 		state := f.state()
 		f.mu.Lock()
@@ -49,8 +49,8 @@ func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*registry.BB
 	return extent, err
 }
 
-func (f *file) extent(ctx context.Context, t *table) (*registry.BBox, error) {
-	transform, err := t.transform(registry.WGS84)
+func (f *file) extent(ctx context.Context, t *table) (*geo.BBox, error) {
+	transform, err := t.transform(geo.WGS84)
 	if err != nil {
 		return nil, nil //nolint:nilerr // its geometries cannot be shown in degrees either
 	}
@@ -69,7 +69,7 @@ func (f *file) extent(ctx context.Context, t *table) (*registry.BBox, error) {
 			return extent, nil
 		}
 	}
-	if t.srid == registry.WGS84 {
+	if t.srid == geo.WGS84 {
 		transform = nil
 	}
 	return f.pass(ctx, t, transform)
@@ -78,7 +78,7 @@ func (f *file) extent(ctx context.Context, t *table) (*registry.BBox, error) {
 // root reads the box of a table's R-tree from its first node. The node has two bytes for the depth, two for the number of
 // cells, and then the cells: an id and four bounds as 32-bit floats, which SQLite rounds outwards
 // (https://sqlite.org/src/file/ext/rtree/rtree.c).
-func (f *file) root(ctx context.Context, t *table) (*registry.BBox, error) {
+func (f *file) root(ctx context.Context, t *table) (*geo.BBox, error) {
 	const head, cell = 4, 8 + 4*4
 	var node []byte
 	if err := f.db.QueryRowContext(ctx, "SELECT data FROM "+quote(t.tree.name+"_node")+" WHERE nodeno = 1").Scan(&node); err != nil {
@@ -99,10 +99,10 @@ func (f *file) root(ctx context.Context, t *table) (*registry.BBox, error) {
 
 // pass reads every geometry. It returns nil if there is none, or if that takes too long. If transform is nil, the
 // geometries are in WGS 84.
-func (f *file) pass(ctx context.Context, t *table, transform projection.Function) (*registry.BBox, error) {
+func (f *file) pass(ctx context.Context, t *table, transform projection.Function) (*geo.BBox, error) {
 	bounded, cancel := context.WithTimeout(ctx, passLimit)
 	defer cancel()
-	whole := emptyBox(registry.WGS84)
+	whole := emptyBox(geo.WGS84)
 	err := eachValue(bounded, f, "SELECT "+quote(t.geometry)+" FROM "+quote(t.name)+" WHERE "+quote(t.geometry)+" IS NOT NULL", func(value any) {
 		geometry, err := stored.GeometryIn(t.srid, value)
 		if err != nil || geometry.Empty {
@@ -147,12 +147,12 @@ func eachValue(ctx context.Context, f *file, statement string, take func(any)) e
 }
 
 // emptyBox returns a box that contains nothing yet.
-func emptyBox(srid int) registry.BBox {
-	return registry.BBox{MinX: math.Inf(1), MinY: math.Inf(1), MaxX: math.Inf(-1), MaxY: math.Inf(-1), SRID: srid}
+func emptyBox(srid int) geo.BBox {
+	return geo.BBox{MinX: math.Inf(1), MinY: math.Inf(1), MaxX: math.Inf(-1), MaxY: math.Inf(-1), SRID: srid}
 }
 
 // add enlarges a box to contain another one. Boxes that are empty or not finite are ignored.
-func add(whole *registry.BBox, b orb.Bound) {
+func add(whole *geo.BBox, b orb.Bound) {
 	if !(b.Min[0] <= b.Max[0] && b.Min[1] <= b.Max[1]) || math.IsInf(b.Max[0]-b.Min[0]+b.Max[1]-b.Min[1], 0) {
 		return
 	}

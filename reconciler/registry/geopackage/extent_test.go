@@ -6,6 +6,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -34,7 +35,7 @@ func TestExtent(t *testing.T) {
 	g.run("COMMIT")
 	g.rtree("indexed", boxes)
 	s := mustOpen(t, directory, "places.gpkg")
-	extent := func(table string) *registry.BBox {
+	extent := func(table string) *geo.BBox {
 		t.Helper()
 		box, err := s.(registry.Bounded).Extent(t.Context(), &catalog.Layer{ID: table, Table: table})
 		if err != nil {
@@ -42,7 +43,7 @@ func TestExtent(t *testing.T) {
 		}
 		return box
 	}
-	if got, want := *extent("bare"), (registry.BBox{MinX: -70.1, MinY: 0.3, MaxX: 79.85, MaxY: 59.3, SRID: 4326}); got != want {
+	if got, want := *extent("bare"), (geo.BBox{MinX: -70.1, MinY: 0.3, MaxX: 79.85, MaxY: 59.3, SRID: 4326}); got != want {
 		t.Errorf("without an index: %v, not %v", got, want)
 	}
 	if got := extent("indexed"); got.MinX > -70.1 || got.MinX < -70.1001 || got.MaxX < 79.85 || got.MaxX > 79.8501 || got.MinY > 0.3 || got.MaxY < 59.3 {
@@ -69,7 +70,7 @@ func TestTablesWithoutPlacesHaveNoExtent(t *testing.T) {
 	if extent, err := s.Extent(t.Context(), &catalog.Layer{ID: "nowhere", Table: "nowhere"}); extent != nil || err != nil {
 		t.Errorf("%+v, %v", extent, err)
 	}
-	if extent, err := s.Extent(t.Context(), parcelLayer()); err != nil || *extent != (registry.BBox{MaxX: 10, MaxY: 10, SRID: registry.WGS84}) {
+	if extent, err := s.Extent(t.Context(), parcelLayer()); err != nil || *extent != (geo.BBox{MaxX: 10, MaxY: 10, SRID: geo.WGS84}) {
 		t.Errorf("%+v, %v", extent, err)
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 	_ "modernc.org/sqlite" // the driver "sqlite"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // stamp identifies a version of a file without reading it.
@@ -45,7 +45,7 @@ type file struct {
 func locate(directory, path string) (string, stamp, error) {
 	root, err := os.OpenRoot(directory)
 	if err != nil {
-		return "", stamp{}, fmt.Errorf("%w: data directory %q cannot be opened: %s", registry.ErrUnavailable, directory, reason(err))
+		return "", stamp{}, fmt.Errorf("%w: data directory %q cannot be opened: %s", geo.ErrUnavailable, directory, reason(err))
 	}
 	defer func() { _ = root.Close() }() // only read from
 	info, err := root.Stat(path)
@@ -53,13 +53,13 @@ func locate(directory, path string) (string, stamp, error) {
 		return "", stamp{}, fileError(path, err)
 	}
 	if !info.Mode().IsRegular() {
-		return "", stamp{}, fmt.Errorf("%w: %q is not a regular file", registry.ErrUnavailable, path)
+		return "", stamp{}, fmt.Errorf("%w: %q is not a regular file", geo.ErrUnavailable, path)
 	}
 	base, baseErr := filepath.EvalSymlinks(directory)
 	real, realErr := filepath.EvalSymlinks(filepath.Join(directory, path))
 	inside, relErr := filepath.Rel(base, real)
 	if err := errors.Join(baseErr, realErr, relErr); err != nil || !filepath.IsLocal(inside) {
-		return "", stamp{}, fmt.Errorf("%w: %q leaves the data directory", registry.ErrUnavailable, path)
+		return "", stamp{}, fmt.Errorf("%w: %q leaves the data directory", geo.ErrUnavailable, path)
 	}
 	if real, err = filepath.Abs(real); err != nil {
 		return "", stamp{}, fileError(path, err)
@@ -197,7 +197,7 @@ func (f *file) acquire() bool {
 }
 
 func fileError(path string, err error) error {
-	return fmt.Errorf("%w: file %q: %s", registry.ErrUnavailable, path, reason(err))
+	return fmt.Errorf("%w: file %q: %s", geo.ErrUnavailable, path, reason(err))
 }
 
 // reason returns the cause without the path, which is already in the message.

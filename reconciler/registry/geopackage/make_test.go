@@ -12,6 +12,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -124,7 +125,7 @@ func mustOpen(t *testing.T, dir, connection string) registry.Source {
 	return source
 }
 
-func collect(t *testing.T, s registry.Source, layer *catalog.Layer, q registry.Query) ([]string, registry.Page) {
+func collect(t *testing.T, s registry.Source, layer *catalog.Layer, q geo.Query) ([]string, geo.Page) {
 	t.Helper()
 	if q.Limit == 0 {
 		q.Limit = 1000

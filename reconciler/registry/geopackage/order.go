@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"strconv"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // key returns the name of the column from whose values pages continue: the id column if its values are unique and never
@@ -62,7 +62,7 @@ func (r *reader) seek(ctx context.Context, db *sql.DB) error {
 		return nil
 	}
 	if key := r.plan.key(); key == "" || from.Key != r.query.Order(key) {
-		return registry.ErrCursor
+		return geo.ErrCursor
 	}
 	at, err := r.parsePlace(from.Value)
 	if err != nil {
@@ -94,7 +94,7 @@ func (r *reader) seek(ctx context.Context, db *sql.DB) error {
 }
 
 // turn sets the cursors of the pages before and after this one.
-func (r *reader) turn(page *registry.Page, more bool) {
+func (r *reader) turn(page *geo.Page, more bool) {
 	if key := r.plan.key(); key != "" {
 		if r.query.From != nil && r.query.From.Before {
 			more = r.before

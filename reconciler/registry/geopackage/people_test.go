@@ -11,6 +11,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/condition"
@@ -54,7 +55,7 @@ INSERT INTO mostly VALUES (1,'POINT(1 1)'),(2,'POINT(2 2)'),(3,'POINT(1113195 64
 	} {
 		layer := &catalog.Layer{ID: test.table, Table: test.table, GeometryColumn: test.column, GeometryType: "Point", SRID: 4326}
 		all, err := source.Check(t.Context(), layer)
-		var found []registry.Finding
+		var found []geo.Finding
 		for _, f := range all {
 			if !strings.Contains(f.Message, "names no reference system") {
 				found = append(found, f)
@@ -65,7 +66,7 @@ INSERT INTO mostly VALUES (1,'POINT(1 1)'),(2,'POINT(2 2)'),(3,'POINT(1113195 64
 		}
 	}
 	layer := &catalog.Layer{ID: "readings", Table: "readings", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
-	features, _ := collect(t, source, layer, registry.Query{Limit: 10, Sort: []registry.Sort{{Property: "taken"}}})
+	features, _ := collect(t, source, layer, geo.Query{Limit: 10, Sort: []geo.Sort{{Property: "taken"}}})
 	want := []string{
 		`{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[1,1]},"properties":{"id":1,"level":4,"taken":"2020-01-02T12:00:00Z"}}`,
 		`{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[2,2,100]},"properties":{"id":2,"level":3.7,"taken":"2020-01-02T12:00:00Z"}}`,
@@ -110,8 +111,8 @@ func TestUnitsOfPositions(t *testing.T) {
 	source := mustOpen(t, dir, "depots.gpkg")
 	for _, test := range tests {
 		found, err := source.Check(t.Context(), &catalog.Layer{Table: test.table, GeometryColumn: "geom", GeometryType: "Point", SRID: test.srid})
-		found = slices.DeleteFunc(found, func(f registry.Finding) bool { return strings.Contains(f.Message, "names no reference system") })
-		if err != nil || (len(found) > 0) != (test.message != "") || len(found) > 0 && (len(found) > 1 || !strings.Contains(found[0].Message, test.message) || found[0].Warning != test.warning || found[0].Code != registry.CodeSRID) {
+		found = slices.DeleteFunc(found, func(f geo.Finding) bool { return strings.Contains(f.Message, "names no reference system") })
+		if err != nil || (len(found) > 0) != (test.message != "") || len(found) > 0 && (len(found) > 1 || !strings.Contains(found[0].Message, test.message) || found[0].Warning != test.warning || found[0].Code != geo.CodeSRID) {
 			t.Errorf("%s: %+v, %v", test.table, found, err)
 		}
 	}
@@ -141,7 +142,7 @@ INSERT INTO visits VALUES (1, '20200102', 'SRID=4326;POINT(10 50)'), (2, 1577923
 	}
 	defer func() { _ = source.Close() }()
 	layer := &catalog.Layer{ID: "visits", Table: "visits", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
-	for _, q := range []registry.Query{{Limit: 9}, {Limit: 9, BBox: &registry.BBox{MinX: 9, MinY: 49, MaxX: 11, MaxY: 51}}} {
+	for _, q := range []geo.Query{{Limit: 9}, {Limit: 9, BBox: &geo.BBox{MinX: 9, MinY: 49, MaxX: 11, MaxY: 51}}} {
 		features, _ := collect(t, source, layer, q)
 		var got []string
 		for _, f := range features {
@@ -153,7 +154,7 @@ INSERT INTO visits VALUES (1, '20200102', 'SRID=4326;POINT(10 50)'), (2, 1577923
 		}
 	}
 	lists := &catalog.Layer{ID: "lists", Table: "lists", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
-	if features, _ := collect(t, source, lists, registry.Query{Limit: 1}); len(features) != 1 || !strings.Contains(features[0], `"numbers":[ 1, 2 ],"names":["a"]`) {
+	if features, _ := collect(t, source, lists, geo.Query{Limit: 1}); len(features) != 1 || !strings.Contains(features[0], `"numbers":[ 1, 2 ],"names":["a"]`) {
 		t.Errorf("%s", features)
 	}
 	if extent, err := source.(registry.Bounded).Extent(t.Context(), layer); err != nil || extent == nil || extent.MaxX > 11 {
@@ -195,11 +196,11 @@ INSERT INTO sheet VALUES (1, '', ' ', '', '', '', '', '', ''), (2, 5, 0.5, 't', 
 		`{"type":"Feature","id":3,"geometry":{"type":"Point","coordinates":[1,1]},` +
 			`"properties":{"id":3,"size":6,"share":1,"open":false,"day":"1900-01-01","seen":"1970-01-01T00:00:00Z","notes":{},"name":"y"}}`,
 	}
-	if features, _ := collect(t, source, layer, registry.Query{Limit: 9}); !slices.Equal(features, want) {
+	if features, _ := collect(t, source, layer, geo.Query{Limit: 9}); !slices.Equal(features, want) {
 		t.Errorf("%s", strings.Join(features, "\n"))
 	}
 	for value, id := range map[bool]string{true: `"id":2,`, false: `"id":3,`} {
-		if features, _ := collect(t, source, layer, registry.Query{Limit: 9, Where: condition.Where(condition.Equal("open", value))}); len(features) != 1 || !strings.Contains(features[0], id) {
+		if features, _ := collect(t, source, layer, geo.Query{Limit: 9, Where: condition.Where(condition.Equal("open", value))}); len(features) != 1 || !strings.Contains(features[0], id) {
 			t.Errorf("open is %t: %s", value, features)
 		}
 	}

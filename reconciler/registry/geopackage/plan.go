@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -35,7 +35,7 @@ type property struct {
 func (t *table) planFor(layer *catalog.Layer) (*plan, error) {
 	p := &plan{table: t, id: t.column(t.idColumn(layer))}
 	if t.name == "" || t.geometry == "" || p.id == nil {
-		return nil, fmt.Errorf("%w: table %q: the table, its geometry or its id column is gone", registry.ErrUnavailable, layer.Table)
+		return nil, fmt.Errorf("%w: table %q: the table, its geometry or its id column is gone", geo.ErrUnavailable, layer.Table)
 	}
 	if len(layer.Properties) == 0 {
 		for i := range t.columns {
@@ -49,12 +49,12 @@ func (t *table) planFor(layer *catalog.Layer) (*plan, error) {
 	for _, declared := range layer.Properties {
 		c := t.column(declared.Name)
 		if c == nil || !c.holds(declared.Type) {
-			return nil, fmt.Errorf("%w: table %q: column %q is gone or of another type", registry.ErrUnavailable, layer.Table, declared.Name)
+			return nil, fmt.Errorf("%w: table %q: column %q is gone or of another type", geo.ErrUnavailable, layer.Table, declared.Name)
 		}
 		p.read(c, declared.Name, declared.Type)
 	}
 	p.shown = p.properties
-	for _, name := range registry.UnlistedInFilter(layer) {
+	for _, name := range geo.UnlistedInFilter(layer) {
 		if c := t.column(name); c != nil && c.name != t.geometry && c.shows != "" { // else the filter cannot be read
 			p.read(c, name, c.shows)
 		}
@@ -78,15 +78,15 @@ func (p *plan) property(name string) (int, bool) {
 }
 
 // options returns how to write the file's coordinates in a reference system.
-func (p *plan) options(crs registry.CRS) (wkb.Options, error) {
+func (p *plan) options(crs geo.CRS) (wkb.Options, error) {
 	o := wkb.Options{NorthFirst: crs.NorthFirst}
 	if crs.EPSG() == p.table.srid {
 		return o, nil
 	}
 	transform, err := p.table.transform(crs.EPSG())
 	o.Transform = transform
-	if registry.Turn(p.table.srid) == 0 {
-		o.Turn = registry.Turn(crs.EPSG())
+	if geo.Turn(p.table.srid) == 0 {
+		o.Turn = geo.Turn(crs.EPSG())
 	}
 	return o, err
 }
@@ -95,23 +95,23 @@ func (p *plan) options(crs registry.CRS) (wkb.Options, error) {
 func (t *table) transform(to int) (projection.Function, error) {
 	target, err := projection.ByCode(to)
 	if err != nil || t.system == nil {
-		return nil, fmt.Errorf("%w: EPSG:%d", registry.ErrCRS, to)
+		return nil, fmt.Errorf("%w: EPSG:%d", geo.ErrCRS, to)
 	}
 	return t.system.To(target), nil
 }
 
 // turns returns how many turns round the earth the table's geometries can be away from the map.
 func (p *plan) turns(ctx context.Context) int {
-	if registry.Turn(p.table.srid) == 0 { // a system such as New Zealand's goes on beyond the antimeridian
+	if geo.Turn(p.table.srid) == 0 { // a system such as New Zealand's goes on beyond the antimeridian
 		return 1
 	}
 	if p.table.tree.name == "" {
-		return registry.MostTurns
+		return geo.MostTurns
 	}
 	root, err := p.file.root(ctx, p.table)
 	switch {
 	case err != nil:
-		return registry.MostTurns
+		return geo.MostTurns
 	case root == nil:
 		return 0
 	}

@@ -5,10 +5,10 @@ import (
 	"database/sql"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // countAhead is the number of rows after a page that are read at most to find out how many match in all.
@@ -28,8 +28,8 @@ func (p *plan) selectRows(terms ...term) string {
 }
 
 // Query passes a page of features to emit, in the order of their ids or of the properties that the query names.
-func (s *source) Query(ctx context.Context, layer *catalog.Layer, q registry.Query, emit func([]byte) error) (registry.Page, error) {
-	var page registry.Page
+func (s *source) Query(ctx context.Context, layer *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
+	var page geo.Page
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) (err error) {
 		c, err := p.conditions(ctx, q)
 		if err != nil {
@@ -58,7 +58,7 @@ type reader struct {
 	source     *source
 	layer      *catalog.Layer
 	plan       *plan
-	query      registry.Query
+	query      geo.Query
 	terms      []term // by which the query sorts
 	conditions *conditions
 	bounds     conditions // limits of the page, by id or place
@@ -82,8 +82,8 @@ func (r *reader) args(more ...any) []any {
 
 // paged lets SQLite skip the rows before the page. It reads one row more than the page has, to find out whether another
 // one follows.
-func (r *reader) paged(ctx context.Context, f *file) (registry.Page, error) {
-	var page registry.Page
+func (r *reader) paged(ctx context.Context, f *file) (geo.Page, error) {
+	var page geo.Page
 	var err error
 	if page.Matched, err = f.count(ctx, r.plan.table, r.conditions); err != nil {
 		return page, r.source.failed(ctx, err)
@@ -105,8 +105,8 @@ func (r *reader) paged(ctx context.Context, f *file) (registry.Page, error) {
 }
 
 // selected checks every candidate row itself. After the page it reads on for a while, to find out how many match.
-func (r *reader) selected(ctx context.Context, db *sql.DB) (registry.Page, error) {
-	var page registry.Page
+func (r *reader) selected(ctx context.Context, db *sql.DB) (geo.Page, error) {
+	var page geo.Page
 	statement := r.plan.selectRows(r.terms...) + r.where() + r.orderBy(false)
 	ahead := 0
 	unknown := r.query.From != nil // rows before the cursor are not read
@@ -190,16 +190,16 @@ func (r *reader) each(ctx context.Context, db *sql.DB, statement string, args []
 }
 
 // Get returns one feature by its id.
-func (s *source) Get(ctx context.Context, layer *catalog.Layer, id string, crs registry.CRS) ([]byte, error) {
+func (s *source) Get(ctx context.Context, layer *catalog.Layer, id string, crs geo.CRS) ([]byte, error) {
 	return s.Select(ctx, layer, id, nil, crs)
 }
 
 // Select returns one feature by its id, if the filter selects it. SQLite finds candidates, and the id that a feature shows
 // decides.
-func (s *source) Select(ctx context.Context, layer *catalog.Layer, id string, where *cql.Filter, crs registry.CRS) ([]byte, error) {
+func (s *source) Select(ctx context.Context, layer *catalog.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error) {
 	var found []byte
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
-		c, err := p.conditions(ctx, registry.Query{Where: where})
+		c, err := p.conditions(ctx, geo.Query{Where: where})
 		if err != nil {
 			return err
 		}
@@ -219,7 +219,7 @@ func (s *source) Select(ctx context.Context, layer *catalog.Layer, id string, wh
 			return false, r.write(row)
 		})
 		if err == nil && found == nil {
-			err = registry.ErrFeatureNotFound
+			err = geo.ErrFeatureNotFound
 		}
 		return err
 	})

@@ -17,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -34,18 +35,18 @@ func TestFeatures(t *testing.T) {
 		`{"type":"Feature","id":3,"geometry":{"type":"Point","coordinates":[-179.99,-18]},"properties":{"name":"Suva \u003ceast\u003e","population":null,"area":null,"capital":false,"founded":null,"seen":null,"extra":null}}`,
 		`{"type":"Feature","id":4,"geometry":null,"properties":{"name":null,"population":null,"area":null,"capital":null,"founded":null,"seen":null,"extra":null}}`,
 	}
-	got, page := collect(t, source, townLayer(), registry.Query{})
+	got, page := collect(t, source, townLayer(), geo.Query{})
 	for i := range want {
 		if i >= len(got) || got[i] != want[i] || !json.Valid([]byte(got[i])) {
 			t.Errorf("feature %d\n got %s\nwant %s", i, got[i], want[i])
 		}
 	}
-	if page != (registry.Page{Matched: 4, Returned: 4, Keyed: true}) {
+	if page != (geo.Page{Matched: 4, Returned: 4, Keyed: true}) {
 		t.Errorf("%+v", page)
 	}
 	all := townLayer()
 	all.Properties = nil
-	if got, _ := collect(t, source, all, registry.Query{Limit: 1}); !strings.Contains(got[0], `"properties":{"fid":1,"name":"Paris"`) || strings.Contains(got[0], "picture") {
+	if got, _ := collect(t, source, all, geo.Query{Limit: 1}); !strings.Contains(got[0], `"properties":{"fid":1,"name":"Paris"`) || strings.Contains(got[0], "picture") {
 		t.Errorf("%s", got[0])
 	}
 	if version, err := source.Version(t.Context()); version == "" || err != nil {
@@ -57,34 +58,34 @@ func TestSelection(t *testing.T) {
 	dir := t.TempDir()
 	towns(t, dir)
 	source := mustOpen(t, dir, "towns.gpkg")
-	box := func(minX, minY, maxX, maxY float64) *registry.BBox {
-		return &registry.BBox{MinX: minX, MinY: minY, MaxX: maxX, MaxY: maxY}
+	box := func(minX, minY, maxX, maxY float64) *geo.BBox {
+		return &geo.BBox{MinX: minX, MinY: minY, MaxX: maxX, MaxY: maxY}
 	}
 	equal := func(name string, value any) *cql.Filter { return condition.Where(condition.Equal(name, value)) }
 	day := time.Date(1882, 5, 1, 0, 0, 0, 0, time.UTC)
 	for name, test := range map[string]struct {
-		query   registry.Query
+		query   geo.Query
 		ids     string
 		matched int
 	}{
-		"page":           {registry.Query{Limit: 2, Offset: 1}, "2 3", 4},
-		"past the end":   {registry.Query{Limit: 2, Offset: 9}, "", 4},
-		"bbox":           {registry.Query{BBox: box(0, 40, 10, 50)}, "1 4", 2},
-		"a hair beside":  {registry.Query{BBox: box(2.3500001, 48, 3, 49)}, "4", 1},
-		"antimeridian":   {registry.Query{BBox: box(170, -20, -170, 0)}, "2 3 4", 3},
-		"Mercator":       {registry.Query{BBox: &registry.BBox{MinX: 261000, MinY: 6251000, MaxX: 262000, MaxY: 6252000, SRID: 3857}}, "1 4", 2},
-		"paged bbox":     {registry.Query{Limit: 1, Offset: 1, BBox: box(-180, -90, 180, 90)}, "2", 4},
-		"string":         {registry.Query{Where: equal("name", `Suva "west"`)}, "2", 1},
-		"integer":        {registry.Query{Where: equal("population", int64(93000))}, "2", 1},
-		"number":         {registry.Query{Where: equal("area", 105.4)}, "1", 1},
-		"boolean":        {registry.Query{Where: equal("capital", true)}, "1 2", 2},
-		"date":           {registry.Query{Where: equal("founded", "1882-05-01")}, "2", 1},
-		"datetime":       {registry.Query{Where: equal("seen", day)}, "2", 1},
-		"wrong kind":     {registry.Query{Where: equal("name", int64(1))}, "", 0},
-		"unknown":        {registry.Query{Where: equal(`name" OR 1=1 --`, "x")}, "", 0},
-		"interval":       {registry.Query{Where: condition.Where(&cql.During{Property: "seen", From: day, To: day})}, "2 3 4", 3},
-		"open interval":  {registry.Query{Where: condition.Where(&cql.During{Property: "founded", To: day.Add(-time.Hour)})}, "1 3 4", 3},
-		"two conditions": {registry.Query{BBox: box(-180, -90, 180, 90), Where: equal("capital", true), Limit: 1}, "1", 2},
+		"page":           {geo.Query{Limit: 2, Offset: 1}, "2 3", 4},
+		"past the end":   {geo.Query{Limit: 2, Offset: 9}, "", 4},
+		"bbox":           {geo.Query{BBox: box(0, 40, 10, 50)}, "1 4", 2},
+		"a hair beside":  {geo.Query{BBox: box(2.3500001, 48, 3, 49)}, "4", 1},
+		"antimeridian":   {geo.Query{BBox: box(170, -20, -170, 0)}, "2 3 4", 3},
+		"Mercator":       {geo.Query{BBox: &geo.BBox{MinX: 261000, MinY: 6251000, MaxX: 262000, MaxY: 6252000, SRID: 3857}}, "1 4", 2},
+		"paged bbox":     {geo.Query{Limit: 1, Offset: 1, BBox: box(-180, -90, 180, 90)}, "2", 4},
+		"string":         {geo.Query{Where: equal("name", `Suva "west"`)}, "2", 1},
+		"integer":        {geo.Query{Where: equal("population", int64(93000))}, "2", 1},
+		"number":         {geo.Query{Where: equal("area", 105.4)}, "1", 1},
+		"boolean":        {geo.Query{Where: equal("capital", true)}, "1 2", 2},
+		"date":           {geo.Query{Where: equal("founded", "1882-05-01")}, "2", 1},
+		"datetime":       {geo.Query{Where: equal("seen", day)}, "2", 1},
+		"wrong kind":     {geo.Query{Where: equal("name", int64(1))}, "", 0},
+		"unknown":        {geo.Query{Where: equal(`name" OR 1=1 --`, "x")}, "", 0},
+		"interval":       {geo.Query{Where: condition.Where(&cql.During{Property: "seen", From: day, To: day})}, "2 3 4", 3},
+		"open interval":  {geo.Query{Where: condition.Where(&cql.During{Property: "founded", To: day.Add(-time.Hour)})}, "1 3 4", 3},
+		"two conditions": {geo.Query{BBox: box(-180, -90, 180, 90), Where: equal("capital", true), Limit: 1}, "1", 2},
 	} {
 		features, page := collect(t, source, townLayer(), test.query)
 		var ids []string
@@ -100,8 +101,8 @@ func TestSelection(t *testing.T) {
 		}
 	}
 	emit := func([]byte) error { return nil }
-	for _, q := range []registry.Query{{Limit: 1, CRS: registry.CRS{SRID: 2}}, {Limit: 1, BBox: &registry.BBox{SRID: 2}}} {
-		if _, err := source.Query(t.Context(), townLayer(), q, emit); !errors.Is(err, registry.ErrCRS) {
+	for _, q := range []geo.Query{{Limit: 1, CRS: geo.CRS{SRID: 2}}, {Limit: 1, BBox: &geo.BBox{SRID: 2}}} {
+		if _, err := source.Query(t.Context(), townLayer(), q, emit); !errors.Is(err, geo.ErrCRS) {
 			t.Errorf("%+v: %v", q, err)
 		}
 	}
@@ -117,8 +118,8 @@ func TestGet(t *testing.T) {
 	} {
 		layer := townLayer()
 		layer.IDColumn = test.column
-		got, err := source.Get(t.Context(), layer, test.id, registry.CRS{SRID: 4326, NorthFirst: true})
-		if test.want == "" && !errors.Is(err, registry.ErrFeatureNotFound) || test.want != "" && !strings.Contains(string(got), test.want) {
+		got, err := source.Get(t.Context(), layer, test.id, geo.CRS{SRID: 4326, NorthFirst: true})
+		if test.want == "" && !errors.Is(err, geo.ErrFeatureNotFound) || test.want != "" && !strings.Contains(string(got), test.want) {
 			t.Errorf("%+v: %s, %v", test, got, err)
 		}
 	}
@@ -150,7 +151,7 @@ func TestBoxesFindWhatGeometriesSay(t *testing.T) {
 			g.rtree("x", boxes)
 		}
 		source := mustOpen(t, dir, "x.gpkg")
-		b := registry.BBox{MinX: rapid.Float64Range(-180, 170).Draw(r, "west"), MinY: rapid.Float64Range(-90, 80).Draw(r, "south")}
+		b := geo.BBox{MinX: rapid.Float64Range(-180, 170).Draw(r, "west"), MinY: rapid.Float64Range(-90, 80).Draw(r, "south")}
 		b.MaxX, b.MaxY = b.MinX+rapid.Float64Range(0, 60).Draw(r, "width"), b.MinY+rapid.Float64Range(0, 60).Draw(r, "height")
 		var want []string
 		for i, line := range lines {
@@ -162,7 +163,7 @@ func TestBoxesFindWhatGeometriesSay(t *testing.T) {
 				want = append(want, fmt.Sprintf(`"id":%d,`, i+1))
 			}
 		}
-		got, page := collect(t, source, &catalog.Layer{Table: "x", GeometryColumn: "geom"}, registry.Query{BBox: &b})
+		got, page := collect(t, source, &catalog.Layer{Table: "x", GeometryColumn: "geom"}, geo.Query{BBox: &b})
 		same := slices.EqualFunc(got, want, strings.Contains)
 		if !same || page.Matched != len(want) {
 			r.Fatalf("%+v: %v; want %v", b, got, want)
@@ -178,8 +179,8 @@ func TestBoxNextToNothing(t *testing.T) {
 	tiny := orb.Point{1.448908652612274e-70, 0.3125}
 	g.run("INSERT INTO x VALUES (?, ?)", 1, pointBlob(tiny))
 	g.rtree("x", map[int]orb.Bound{1: tiny.Bound()})
-	b := registry.BBox{MinX: 6.249364203645695e-79, MinY: -1, MaxX: 60, MaxY: 4}
-	_, page := collect(t, mustOpen(t, dir, "x.gpkg"), &catalog.Layer{Table: "x", GeometryColumn: "geom"}, registry.Query{BBox: &b})
+	b := geo.BBox{MinX: 6.249364203645695e-79, MinY: -1, MaxX: 60, MaxY: 4}
+	_, page := collect(t, mustOpen(t, dir, "x.gpkg"), &catalog.Layer{Table: "x", GeometryColumn: "geom"}, geo.Query{BBox: &b})
 	if page.Matched != 1 {
 		t.Errorf("%d features, not 1", page.Matched)
 	}
@@ -227,7 +228,7 @@ func parcelLayer() *catalog.Layer {
 }
 
 // idsOf returns the ids of a page, which have one digit.
-func idsOf(t *testing.T, s registry.Source, q registry.Query) (string, registry.Page) {
+func idsOf(t *testing.T, s registry.Source, q geo.Query) (string, geo.Page) {
 	t.Helper()
 	features, page := collect(t, s, parcelLayer(), q)
 	ids := ""
@@ -240,8 +241,8 @@ func idsOf(t *testing.T, s registry.Source, q registry.Query) (string, registry.
 
 func TestWhatFiltersSelect(t *testing.T) {
 	s := parcels(t)
-	corner := &registry.BBox{MinX: 6, MinY: 0, MaxX: 10, MaxY: 2}
-	schema := cql.Schema{Geometry: "geom", EPSG: registry.WGS84, Degrees: true, Properties: parcelLayer().Properties}
+	corner := &geo.BBox{MinX: 6, MinY: 0, MaxX: 10, MaxY: 2}
+	schema := cql.Schema{Geometry: "geom", EPSG: geo.WGS84, Degrees: true, Properties: parcelLayer().Properties}
 	parsed := func(text string) *cql.Filter {
 		t.Helper()
 		where, err := cql.ParseText(text, schema)
@@ -254,16 +255,16 @@ func TestWhatFiltersSelect(t *testing.T) {
 		return condition.Where(&cql.Comparison{Property: name, Type: kind, Operator: cql.Equal, Value: value})
 	}
 	for name, test := range map[string]struct {
-		query registry.Query
+		query geo.Query
 		want  string
 	}{
-		"a corner, without the line round it": {registry.Query{BBox: corner}, "234"},
-		"an area and a box":                   {registry.Query{BBox: corner, Where: parsed("S_INTERSECTS(geom,BBOX(0,0,8,5))")}, "34"},
-		"a pattern for keys":                  {registry.Query{Where: parsed("key LIKE 'ab%'")}, "12"},
-		"a very long pattern":                 {registry.Query{Where: parsed("NOT CASEI(use) LIKE '" + strings.Repeat("a", 13_000) + "'")}, "1235"},
-		"a text that was made of keys":        {registry.Query{Where: other("sheet", "uuid", "a")}, "12"},
-		"a boolean that became a number":      {registry.Query{Where: other("area", "boolean", true)}, ""},
-		"a number that became a boolean":      {registry.Query{Where: other("public", "number", int64(1))}, ""},
+		"a corner, without the line round it": {geo.Query{BBox: corner}, "234"},
+		"an area and a box":                   {geo.Query{BBox: corner, Where: parsed("S_INTERSECTS(geom,BBOX(0,0,8,5))")}, "34"},
+		"a pattern for keys":                  {geo.Query{Where: parsed("key LIKE 'ab%'")}, "12"},
+		"a very long pattern":                 {geo.Query{Where: parsed("NOT CASEI(use) LIKE '" + strings.Repeat("a", 13_000) + "'")}, "1235"},
+		"a text that was made of keys":        {geo.Query{Where: other("sheet", "uuid", "a")}, "12"},
+		"a boolean that became a number":      {geo.Query{Where: other("area", "boolean", true)}, ""},
+		"a number that became a boolean":      {geo.Query{Where: other("public", "number", int64(1))}, ""},
 	} {
 		if got, _ := idsOf(t, s, test.query); got != test.want {
 			t.Errorf("%s: %q, not %q", name, got, test.want)
@@ -282,7 +283,7 @@ func TestFiltersOnColumnsThatAreGone(t *testing.T) {
 			t.Fatal(err)
 		}
 		layer.Properties = parcelLayer().Properties[i : i+1] // a column in which the value occurs
-		if got, _ := collect(t, s, layer, registry.Query{Where: where}); len(got) > 0 {
+		if got, _ := collect(t, s, layer, geo.Query{Where: where}); len(got) > 0 {
 			t.Errorf("%s: %s", text, got)
 		}
 	}
@@ -291,13 +292,13 @@ func TestFiltersOnColumnsThatAreGone(t *testing.T) {
 // Pages of one feature show the same as one page, forwards and back. What has no value comes last.
 func TestPagesOfSortedFeatures(t *testing.T) {
 	s := parcels(t)
-	for want, by := range map[string][]registry.Sort{
+	for want, by := range map[string][]geo.Sort{
 		"13524": {{Property: "use"}, {Property: "area", Descending: true}},
 		"21354": {{Property: "use", Descending: true}, {Property: "public", Descending: true}},
 		"12345": {{Property: "gone"}},
 	} {
 		forwards, backwards := "", ""
-		q := registry.Query{Limit: 1, Sort: by}
+		q := geo.Query{Limit: 1, Sort: by}
 		for more := true; more; more = q.From != nil {
 			ids, page := idsOf(t, s, q)
 			forwards += ids
@@ -319,24 +320,24 @@ func TestPagesOfSortedFeatures(t *testing.T) {
 
 // A cursor counts only for the order, and the ids, for which it was made.
 func TestCursorsOfSomethingElse(t *testing.T) {
-	s, byUse := parcels(t), []registry.Sort{{Property: "use"}}
-	_, plain := idsOf(t, s, registry.Query{Limit: 1})
-	_, sorted := idsOf(t, s, registry.Query{Limit: 1, Sort: byUse})
+	s, byUse := parcels(t), []geo.Sort{{Property: "use"}}
+	_, plain := idsOf(t, s, geo.Query{Limit: 1})
+	_, sorted := idsOf(t, s, geo.Query{Limit: 1, Sort: byUse})
 	for name, test := range map[string]struct {
 		column string
-		sort   []registry.Sort
-		from   registry.Cursor
+		sort   []geo.Sort
+		from   geo.Cursor
 	}{
 		"of the file's order":           {"", byUse, *plain.Next},
 		"of a sorted order":             {"", nil, *sorted.Next},
-		"of another order":              {"", []registry.Sort{{Property: "key"}}, *sorted.Next},
-		"for ids that are not unique":   {"use", nil, registry.Cursor{Value: "tfarm"}},
-		"with a value of no known kind": {"", byUse, registry.Cursor{Key: sorted.Next.Key, Value: `["farm","i1"]`}},
+		"of another order":              {"", []geo.Sort{{Property: "key"}}, *sorted.Next},
+		"for ids that are not unique":   {"use", nil, geo.Cursor{Value: "tfarm"}},
+		"with a value of no known kind": {"", byUse, geo.Cursor{Key: sorted.Next.Key, Value: `["farm","i1"]`}},
 	} {
 		layer := parcelLayer()
 		layer.IDColumn = test.column
-		_, err := s.Query(t.Context(), layer, registry.Query{Limit: 1, Sort: test.sort, From: &test.from}, func([]byte) error { return nil })
-		if !errors.Is(err, registry.ErrCursor) {
+		_, err := s.Query(t.Context(), layer, geo.Query{Limit: 1, Sort: test.sort, From: &test.from}, func([]byte) error { return nil })
+		if !errors.Is(err, geo.ErrCursor) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -357,12 +358,12 @@ func TestErrorsOfRequests(t *testing.T) {
 	if err := s.failed(ctx, errors.New("interrupted (9)")); !errors.Is(err, context.Canceled) {
 		t.Errorf("of SQLite: %v", err)
 	}
-	for _, known := range []error{registry.ErrUnavailable, registry.ErrCRS, registry.ErrCursor, registry.ErrFeatureNotFound} {
+	for _, known := range []error{geo.ErrUnavailable, geo.ErrCRS, geo.ErrCursor, geo.ErrFeatureNotFound} {
 		if err := s.failed(t.Context(), known); err != known {
 			t.Errorf("%v became %v", known, err)
 		}
 	}
-	if err := s.failed(t.Context(), errors.New("disk I/O error")); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), `"parcels.gpkg"`) {
+	if err := s.failed(t.Context(), errors.New("disk I/O error")); !errors.Is(err, geo.ErrUnavailable) || !strings.Contains(err.Error(), `"parcels.gpkg"`) {
 		t.Errorf("%v", err)
 	}
 }

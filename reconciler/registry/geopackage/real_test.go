@@ -14,6 +14,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -38,7 +39,7 @@ func TestNamesAsTheyAre(t *testing.T) {
 	layer := &catalog.Layer{Table: "Orte 2020 (Süd)", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: []catalog.Property{
 		{Name: "addr:street", Type: "string"}, {Name: "2. Größe", Type: "integer"}, {Name: `a"b`, Type: "number"}}}
 	findings, err := source.Check(t.Context(), layer)
-	got, _ := collect(t, source, layer, registry.Query{Where: condition.Where(condition.Equal("2. Größe", int64(5)))})
+	got, _ := collect(t, source, layer, geo.Query{Where: condition.Where(condition.Equal("2. Größe", int64(5)))})
 	if err != nil || len(findings) != 0 || len(got) != 1 || !strings.HasSuffix(got[0], `"properties":{"addr:street":"x","2. Größe":5,"a\"b":1.5}}`) {
 		t.Errorf("%v, %v, %v", findings, err, got)
 	}
@@ -59,13 +60,13 @@ func TestComputedColumns(t *testing.T) {
 	finish(t, g)
 	source := mustOpen(t, dir, "towns.gpkg")
 	layer := &catalog.Layer{ID: "v", Table: "v", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "fid"}
-	got, _ := collect(t, source, layer, registry.Query{})
+	got, _ := collect(t, source, layer, geo.Query{})
 	if !strings.HasSuffix(got[0], `"properties":{"fid":1,"big":"PARIS","twice":4200000,"half":52.7}}`) {
 		t.Error(got[0])
 	}
 	findings, err := source.Check(t.Context(), layer)
-	if err != nil || !slices.ContainsFunc(findings, func(f registry.Finding) bool {
-		return f.Code == registry.CodeHidden && f.Warning && strings.Contains(f.Message, "picture")
+	if err != nil || !slices.ContainsFunc(findings, func(f geo.Finding) bool {
+		return f.Code == geo.CodeHidden && f.Warning && strings.Contains(f.Message, "picture")
 	}) {
 		t.Errorf("%v, %v", findings, err)
 	}
@@ -83,14 +84,14 @@ func TestWriteAheadLog(t *testing.T) {
 	writer := &gpkg{t: t, db: db}
 	writer.run("PRAGMA journal_mode = WAL")
 	source := mustOpen(t, dir, "towns.gpkg")
-	if _, page := collect(t, source, townLayer(), registry.Query{Limit: 2}); page.Matched != 4 || page.Next == nil {
+	if _, page := collect(t, source, townLayer(), geo.Query{Limit: 2}); page.Matched != 4 || page.Next == nil {
 		t.Errorf("%+v", page)
 	}
 	for i := range 5 {
 		writer.run("INSERT INTO towns (fid, geom, name) VALUES (?, ?, 'new')", 10+i, pointBlob(orb.Point{1, 2}))
 	}
 	seen := 0
-	for q := (registry.Query{Limit: 2}); ; {
+	for q := (geo.Query{Limit: 2}); ; {
 		features, page := collect(t, source, townLayer(), q)
 		if seen += len(features); page.Matched != 9 {
 			t.Errorf("%+v", page)
@@ -123,7 +124,7 @@ func TestWriteAheadLog(t *testing.T) {
 			}
 		}
 	}
-	if got, _ := collect(t, mustOpen(t, other, "left.gpkg"), townLayer(), registry.Query{}); len(got) != 9 {
+	if got, _ := collect(t, mustOpen(t, other, "left.gpkg"), townLayer(), geo.Query{}); len(got) != 9 {
 		t.Errorf("%d features", len(got))
 	}
 	if _, err := openSource(t, other, "edited.gpkg"); err == nil || !strings.Contains(err.Error(), "close the program that edits it") {
@@ -152,7 +153,7 @@ func TestNationalSystem(t *testing.T) {
 	source := mustOpen(t, dir, "x.gpkg")
 	for _, name := range []string{"plain", "indexed"} {
 		layer := &catalog.Layer{ID: name, Table: name, GeometryColumn: "geom", GeometryType: "Point", SRID: 100001}
-		features, _ := collect(t, source, layer, registry.Query{})
+		features, _ := collect(t, source, layer, geo.Query{})
 		var f struct {
 			Geometry struct{ Coordinates []float64 }
 		}
@@ -165,14 +166,14 @@ func TestNationalSystem(t *testing.T) {
 		if !strings.Contains(features[1], `"geometry":null`) {
 			t.Errorf("%s: a place outside of the system is %s", name, features[1])
 		}
-		for want, b := range map[bool]*registry.BBox{true: {MinX: 9.49, MinY: 52.29, MaxX: 9.51, MaxY: 52.31}, false: {MinX: 9.6, MinY: 52.29, MaxX: 9.7, MaxY: 52.31}} {
-			got, _ := collect(t, source, layer, registry.Query{BBox: b})
+		for want, b := range map[bool]*geo.BBox{true: {MinX: 9.49, MinY: 52.29, MaxX: 9.51, MaxY: 52.31}, false: {MinX: 9.6, MinY: 52.29, MaxX: 9.7, MaxY: 52.31}} {
+			got, _ := collect(t, source, layer, geo.Query{BBox: b})
 			if slices.ContainsFunc(got, func(f string) bool { return strings.Contains(f, `"id":1,`) }) != want {
 				t.Errorf("%s, %+v: %v", name, b, got)
 			}
 		}
 		findings, err := source.Check(t.Context(), layer)
-		if err != nil || len(findings) != 1 || findings[0].Code != registry.CodeFeature || !strings.Contains(findings[0].Message, "2 (") {
+		if err != nil || len(findings) != 1 || findings[0].Code != geo.CodeFeature || !strings.Contains(findings[0].Message, "2 (") {
 			t.Errorf("%s: %v, %v", name, findings, err)
 		}
 	}
@@ -218,7 +219,7 @@ func TestSQLiteTables(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", connection, err)
 		}
-		features, page := collect(t, source, layer, registry.Query{BBox: &registry.BBox{MaxX: 5, MaxY: 5}})
+		features, page := collect(t, source, layer, geo.Query{BBox: &geo.BBox{MaxX: 5, MaxY: 5}})
 		if page.Matched != 8 || !strings.Contains(features[0], `[[1,2,9],[3,4,9]]`) || !strings.HasSuffix(features[1], `"properties":{"name":"road 2","open":true,"observed_at":"2024-01-02T03:04:05Z"}}`) {
 			t.Errorf("%+v, %v", page, features)
 		}
@@ -228,10 +229,10 @@ func TestSQLiteTables(t *testing.T) {
 			}
 		}
 		findings, err := source.Check(t.Context(), layer)
-		if err != nil || !slices.ContainsFunc(findings, func(f registry.Finding) bool {
-			return f.Code == registry.CodeFeature && strings.Contains(f.Message, "7 (")
+		if err != nil || !slices.ContainsFunc(findings, func(f geo.Finding) bool {
+			return f.Code == geo.CodeFeature && strings.Contains(f.Message, "7 (")
 		}) ||
-			slices.ContainsFunc(findings, func(f registry.Finding) bool { return !f.Warning }) {
+			slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning }) {
 			t.Errorf("%v, %v", findings, err)
 		}
 		if err := source.Close(); err != nil {

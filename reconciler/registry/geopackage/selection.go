@@ -6,10 +6,10 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -22,7 +22,7 @@ func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) 
 	if filter.HasAreas() {
 		turns = p.turns(ctx)
 	}
-	if turn := registry.Turn(converted.EPSG); turn > 0 {
+	if turn := geo.Turn(converted.EPSG); turn > 0 {
 		converted = converted.Around(turn, turns)
 	}
 	var transform projection.Function
@@ -33,7 +33,7 @@ func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) 
 		}
 	}
 	if has && p.table.tree.name != "" {
-		c.near(p, registry.BBox{MinX: bound.Min[0], MinY: bound.Min[1], MaxX: bound.Max[0], MaxY: bound.Max[1], SRID: converted.EPSG}, direct, turns)
+		c.near(p, geo.BBox{MinX: bound.Min[0], MinY: bound.Min[1], MaxX: bound.Max[0], MaxY: bound.Max[1], SRID: converted.EPSG}, direct, turns)
 	}
 	sql, args, exact := p.express(converted.Root)
 	if sql != "" {
@@ -47,12 +47,12 @@ func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) 
 }
 
 // near adds the condition that a row's box in the R-tree is close to a box.
-func (c *conditions) near(p *plan, box registry.BBox, direct bool, turns int) {
-	parts := []registry.BBox{box}
+func (c *conditions) near(p *plan, box geo.BBox, direct bool, turns int) {
+	parts := []geo.BBox{box}
 	if !direct {
 		parts = p.table.images(parts)
 	}
-	if parts = registry.Around(parts, turns); len(parts) > 0 {
+	if parts = geo.Around(parts, turns); len(parts) > 0 {
 		c.in(p, parts)
 	}
 }

@@ -3,7 +3,7 @@ package geopackage
 import (
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // term is one expression by which rows are sorted.
@@ -14,7 +14,7 @@ type term struct {
 
 // terms returns the expressions by which a query sorts, without the id that decides between equal values. If SQLite
 // compares a column as filters do, the expression is the column itself, so that an index on it can be used.
-func (p *plan) terms(by []registry.Sort) []term {
+func (p *plan) terms(by []geo.Sort) []term {
 	var terms []term
 	for _, one := range by {
 		i, known := p.property(one.Property)
@@ -67,7 +67,7 @@ func (r *reader) place(row []any) string {
 	if len(r.terms) == 0 {
 		return id
 	}
-	var p registry.Place
+	var p geo.Place
 	for _, value := range row[len(row)-len(r.terms):] {
 		if value == nil {
 			p = append(p, nil)
@@ -81,10 +81,10 @@ func (r *reader) place(row []any) string {
 
 // parsePlace reads the result of place: the values of the terms, and the id.
 func (r *reader) parsePlace(text string) ([]any, error) {
-	p := registry.Place{&text}
+	p := geo.Place{&text}
 	if len(r.terms) > 0 {
 		var err error
-		if p, err = registry.ParsePlace(text, len(r.terms)); err != nil {
+		if p, err = geo.ParsePlace(text, len(r.terms)); err != nil {
 			return nil, err
 		}
 	}
@@ -94,7 +94,7 @@ func (r *reader) parsePlace(text string) ([]any, error) {
 			continue
 		}
 		if values[i] = parseCursorValue(*one); values[i] == nil {
-			return nil, registry.ErrCursor
+			return nil, geo.ErrCursor
 		}
 	}
 	return values, nil

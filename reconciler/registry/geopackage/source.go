@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -115,26 +116,26 @@ func (s *source) failed(ctx context.Context, err error) error {
 		return nil
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case errors.Is(err, registry.ErrUnavailable), errors.Is(err, registry.ErrCRS), errors.Is(err, registry.ErrCursor),
-		errors.Is(err, registry.ErrFeatureNotFound):
+	case errors.Is(err, geo.ErrUnavailable), errors.Is(err, geo.ErrCRS), errors.Is(err, geo.ErrCursor),
+		errors.Is(err, geo.ErrFeatureNotFound):
 		return err
 	}
 	return fileError(s.path, err)
 }
 
 // Check compares a layer with the file that is on disk now.
-func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]registry.Finding, error) {
+func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
 	if err := s.refresh(ctx); err != nil {
 		return nil, err
 	}
-	var findings []registry.Finding
+	var findings []geo.Finding
 	err := s.use(ctx, func(f *file) error {
 		t, err := f.table(ctx, layer)
 		if err != nil {
 			return s.failed(ctx, err)
 		}
 		findings = t.check(layer)
-		if slices.ContainsFunc(findings, func(f registry.Finding) bool { return !f.Warning }) {
+		if slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning }) {
 			return nil
 		}
 		outside, err := s.readSome(ctx, f, t, layer)
@@ -147,12 +148,12 @@ func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]registry.Fi
 // sampleRows is the number of features that a check reads, to find what cannot be shown before a client requests it.
 const sampleRows = 1000
 
-func (s *source) readSome(ctx context.Context, f *file, t *table, layer *catalog.Layer) ([]registry.Finding, error) {
+func (s *source) readSome(ctx context.Context, f *file, t *table, layer *catalog.Layer) ([]geo.Finding, error) {
 	p, err := t.planFor(layer)
 	if err != nil {
 		return nil, err
 	}
-	o, err := p.options(registry.CRS{})
+	o, err := p.options(geo.CRS{})
 	if err != nil {
 		return nil, nil //nolint:nilerr // the check has said it
 	}
@@ -162,7 +163,7 @@ func (s *source) readSome(ctx context.Context, f *file, t *table, layer *catalog
 		if geometry, err := stored.GeometryIn(t.srid, row[1]); err == nil {
 			if decoded, err := wkb.Decode(geometry.WKB); err == nil && decoded != nil && !decoded.Bound().IsEmpty() {
 				b := decoded.Bound()
-				can := registry.BBox{MinX: b.Min[0], MinY: b.Min[1], MaxX: b.Max[0], MaxY: b.Max[1]}.MayBeDegrees()
+				can := geo.BBox{MinX: b.Min[0], MinY: b.Min[1], MaxX: b.Max[0], MaxY: b.Max[1]}.MayBeDegrees()
 				if example == "" || !can && degrees == seen {
 					example = fmt.Sprintf("position [%g, %g] in feature %s", b.Min[0], b.Min[1], idText(row[0]))
 				}
@@ -177,10 +178,10 @@ func (s *source) readSome(ctx context.Context, f *file, t *table, layer *catalog
 }
 
 // Describe returns what a layer's features look like.
-func (s *source) Describe(ctx context.Context, layer *catalog.Layer) (*registry.Description, error) {
-	var description *registry.Description
+func (s *source) Describe(ctx context.Context, layer *catalog.Layer) (*geo.Description, error) {
+	var description *geo.Description
 	err := s.withPlan(ctx, layer, func(_ *file, p *plan) error {
-		description = &registry.Description{Key: p.key(), TextIDs: p.id.shows != "integer"}
+		description = &geo.Description{Key: p.key(), TextIDs: p.id.shows != "integer"}
 		for _, read := range p.properties {
 			description.Filterable = append(description.Filterable, catalog.Property{Name: read.name, Type: read.declared})
 		}

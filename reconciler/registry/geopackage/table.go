@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -128,11 +128,11 @@ func undefined(srid int) bool { return srid <= 0 || srid == 99999 }
 // setSystem sets the reference system of a table's geometries. If the file does not say it, the layer's is used.
 func (t *table) setSystem(srid int, definition string, layer *catalog.Layer) {
 	t.srid = srid
-	if srid == registry.WGS84Heights {
-		t.srid = registry.WGS84
+	if srid == geo.WGS84Heights {
+		t.srid = geo.WGS84
 	}
 	if undefined(srid) {
-		t.srid, t.assumed, definition = registry.CRS{SRID: layer.SRID}.EPSG(), true, ""
+		t.srid, t.assumed, definition = geo.CRS{SRID: layer.SRID}.EPSG(), true, ""
 	}
 	var err error
 	if t.system, err = projection.ByCode(t.srid); err != nil && definition != "" {

@@ -10,16 +10,16 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
 // Tile makes a vector tile from the features in its area.
-func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile) ([]byte, error) {
+func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]byte, error) {
 	var encoded []byte
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
 		area := t.Box(mvt.Margin)
@@ -29,7 +29,7 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile
 		if err != nil || c.none {
 			return err
 		}
-		transform, err := p.table.transform(registry.WebMercator)
+		transform, err := p.table.transform(geo.WebMercator)
 		if err != nil {
 			return err
 		}
@@ -49,7 +49,7 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile
 				}
 				shape = projection.Geometry(shape, transform)
 				if turns > 0 {
-					shape = planar.Around(shape, registry.Turn(registry.WebMercator), inMetres)
+					shape = planar.Around(shape, geo.Turn(geo.WebMercator), inMetres)
 				}
 				if shape == nil || !shape.Bound().Intersects(inMetres) {
 					return true, nil
@@ -134,12 +134,12 @@ func (t *table) shapeOf(value any) orb.Geometry {
 
 // within adds the condition that a row's box in the R-tree is close to a box. Without an
 // R-tree, it only excludes rows without a geometry.
-func (c *conditions) within(p *plan, box registry.BBox, turns int) {
+func (c *conditions) within(p *plan, box geo.BBox, turns int) {
 	parts, direct := projection.Boxes(box, p.table.srid)
 	if !direct {
 		parts = p.table.images(box.Parts())
 	}
-	parts = registry.Around(parts, turns)
+	parts = geo.Around(parts, turns)
 	if p.table.tree.name != "" && len(parts) > 0 {
 		c.in(p, parts)
 		return

@@ -10,7 +10,7 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // Pixels is the width of a tile on a screen. Some programs draw tiles half as wide.
@@ -48,9 +48,9 @@ func PlaceOf(x, y int64) uint64 { return spread(uint32(x)) | spread(uint32(y))<<
 func pixelOf(place uint64) (x, y uint32) { return gather(place), gather(place >> 1) }
 
 // NewCrowd begins to choose the features of a tile.
-func NewCrowd(t registry.Tile) *Crowd {
+func NewCrowd(t geo.Tile) *Crowd {
 	around := int64(Pixels) << t.Matrix
-	return &Crowd{pixel: registry.Turn(registry.WebMercator) / float64(around), around: around, limit: max(1, t.Limit)}
+	return &Crowd{pixel: geo.Turn(geo.WebMercator) / float64(around), around: around, limit: max(1, t.Limit)}
 }
 
 // Expect makes room for as many features.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // The result is the same as if the spots were doubled step by step.
@@ -53,7 +53,7 @@ func TestOnePerSpot(t *testing.T) {
 
 // A long wall and a high tower are larger than a pixel, so a crowded tile shows them as well.
 func TestCrowdKeepsWhatIsLargeInOneDirection(t *testing.T) {
-	crowd := NewCrowd(registry.Tile{Limit: 1})
+	crowd := NewCrowd(geo.Tile{Limit: 1})
 	pixel := 2 * edge / Pixels
 	boxes := map[uint64]orb.Bound{
 		1: {Max: orb.Point{3 * pixel, 0}},

@@ -8,7 +8,7 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // FinestMatrix is the last level whose tiles can be drawn from Points. A pixel there is as wide as a leaf.
@@ -44,7 +44,7 @@ func (ps *Points) Add(east, north float64, hash, value uint32) {
 }
 
 // PlaceIn returns the place of the pixel that has a point, on the map of a tile's level; see Points.Add.
-func PlaceIn(t registry.Tile, east, north float64) uint64 {
+func PlaceIn(t geo.Tile, east, north float64) uint64 {
 	return placeAt(pixelBits+t.Matrix, east, north)
 }
 
@@ -93,7 +93,7 @@ func sortFrom(all []Point, bits int) {
 
 // Choose returns the points that a tile shows and their number, with their positions in metres of Web Mercator, in the order of
 // their values. Of more points than the tile's limit, it chooses as Crowd does.
-func (ps *Points) Choose(t registry.Tile) (points iter.Seq2[Point, orb.Point], count int) {
+func (ps *Points) Choose(t geo.Tile) (points iter.Seq2[Point, orb.Point], count int) {
 	area, pixel := squareOf(t), 2*(worldBits-pixelBits-t.Matrix)
 	found := func(yield func(Small) bool) {
 		ps.search(area, func(at int) bool {
@@ -111,7 +111,7 @@ func (ps *Points) Choose(t registry.Tile) (points iter.Seq2[Point, orb.Point], c
 	}
 	slices.SortFunc(chosen, func(a, b Small) int { return cmp.Compare(ps.all[a.Key].Value, ps.all[b.Key].Value) })
 	points = func(yield func(Point, orb.Point) bool) {
-		unit := registry.Turn(registry.WebMercator) / (1 << worldBits)
+		unit := geo.Turn(geo.WebMercator) / (1 << worldBits)
 		for _, one := range chosen {
 			point := ps.all[one.Key]
 			x, y := pixelOf(point.place)
@@ -128,7 +128,7 @@ func (ps *Points) Choose(t registry.Tile) (points iter.Seq2[Point, orb.Point], c
 type square struct{ west, south, east, north int64 }
 
 // squareOf returns the area of a tile with its buffer.
-func squareOf(t registry.Tile) square {
+func squareOf(t geo.Tile) square {
 	size := int64(1) << (worldBits - t.Matrix)
 	west, south := int64(t.Column)*size, 1<<worldBits-int64(t.Row+1)*size
 	margin := size * Buffer / Extent

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // The points of a tile are those that Crowd chooses from all points in its area, and stay on the levels below.
@@ -30,10 +30,10 @@ func TestPointsOfATile(t *testing.T) {
 	above := map[[3]int]map[uint32]bool{}
 	for matrix := range 5 {
 		for number := range 1 << (2 * matrix) {
-			tile := registry.Tile{Matrix: matrix, Row: number >> matrix, Column: number & (1<<matrix - 1), Limit: limit}
+			tile := geo.Tile{Matrix: matrix, Row: number >> matrix, Column: number & (1<<matrix - 1), Limit: limit}
 			box := tile.Box(Margin)
 			var found []Small
-			turn := registry.Turn(registry.WebMercator)
+			turn := geo.Turn(geo.WebMercator)
 			for i, at := range all {
 				if x, y := at.east*turn, at.north*turn; x >= box.MinX && x < box.MaxX && y >= box.MinY && y < box.MaxY {
 					found = append(found, Small{Place: PlaceIn(tile, at.east, at.north), Hash: hash(i), Key: uint64(i)})
@@ -77,7 +77,7 @@ func TestManyPointsAtOnePlace(t *testing.T) {
 	points.Sort()
 	for matrix := range FinestMatrix + 1 {
 		at := int(0.6 * float64(int(1)<<matrix))
-		tile := registry.Tile{Matrix: matrix, Row: int(0.4 * float64(int(1)<<matrix)), Column: at, Limit: 10}
+		tile := geo.Tile{Matrix: matrix, Row: int(0.4 * float64(int(1)<<matrix)), Column: at, Limit: 10}
 		if chosen, count := points.Choose(tile); count != 1 {
 			t.Errorf("%+v has %d of the points", tile, count)
 		} else {
@@ -98,7 +98,7 @@ func TestSearchEnds(t *testing.T) {
 	}
 	points.Sort()
 	found := 0
-	points.search(squareOf(registry.Tile{Matrix: 1}), func(int) bool { // the next quarter of the map has points, too
+	points.search(squareOf(geo.Tile{Matrix: 1}), func(int) bool { // the next quarter of the map has points, too
 		found++
 		return found < 40
 	})

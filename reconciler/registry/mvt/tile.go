@@ -11,7 +11,7 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 const (
@@ -77,7 +77,7 @@ type Tile struct {
 }
 
 // New begins a tile.
-func New(t registry.Tile) *Tile {
+func New(t geo.Tile) *Tile {
 	box := t.Box(0)
 	return &Tile{
 		name: t.Name, west: box.MinX, north: box.MaxY, scale: Extent / (box.MaxX - box.MinX), keys: map[string]uint64{},

@@ -8,7 +8,7 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/test/tiles"
 )
 
@@ -18,7 +18,7 @@ const edge = math.Pi * 6378137
 const unit = 2 * edge / Extent
 
 func TestTile(t *testing.T) {
-	tile := New(registry.Tile{Name: "places"})
+	tile := New(geo.Tile{Name: "places"})
 	add := func(id any, name string, geometry orb.Geometry) {
 		tile.Tag("name", name)
 		tile.Add(id, geometry)
@@ -64,7 +64,7 @@ func TestTile(t *testing.T) {
 			t.Errorf("%s, not %s", got, want[i])
 		}
 	}
-	if empty := New(registry.Tile{Name: "x"}).Bytes(); len(empty) != 0 {
+	if empty := New(geo.Tile{Name: "x"}).Bytes(); len(empty) != 0 {
 		t.Errorf("an empty tile has %d bytes", len(empty))
 	}
 }
@@ -72,7 +72,7 @@ func TestTile(t *testing.T) {
 // A box whose corners were typed crosswise is drawn as two triangles. An area that is too small or too thin is drawn as a
 // pixel, where it is in the tile. Without that, a country of small islands would vanish.
 func TestAreasWithoutArea(t *testing.T) {
-	tile := New(registry.Tile{Name: "boxes"})
+	tile := New(geo.Tile{Name: "boxes"})
 	tile.Add(int64(1), orb.Polygon{{{0, 0}, {100 * unit, 100 * unit}, {100 * unit, 0}, {0, 100 * unit}, {0, 0}}})
 	tile.Add(int64(2), orb.Polygon{{{0, 0}, {100 * unit, 0}, {50 * unit, 0}, {20 * unit, 0}, {0, 0}}})
 	island := func(x, y float64) orb.Polygon { return orb.Polygon{{{x, y}, {x + unit/9, y}, {x, y + unit/9}, {x, y}}} }
@@ -104,7 +104,7 @@ func TestLinesAtTheEdgeOfATile(t *testing.T) {
 		"comes from the west":    {orb.LineString{{-far, 0}, {0, 0}}, fmt.Sprintf("[[[%d 2048] [2048 2048]]]", -Buffer)},
 		"has no end in the east": {orb.LineString{{0, 0}, {math.Inf(1), 0}}, ""},
 	} {
-		tile := New(registry.Tile{Name: "lines"})
+		tile := New(geo.Tile{Name: "lines"})
 		tile.Add(int64(1), test.line)
 		got := ""
 		for _, f := range tiles.Decode(t, tile.Bytes()).Features {
@@ -118,7 +118,7 @@ func TestLinesAtTheEdgeOfATile(t *testing.T) {
 
 // A hole without an area is left out, because programs cannot fill such a ring.
 func TestFlatHole(t *testing.T) {
-	tile := New(registry.Tile{Name: "areas"})
+	tile := New(geo.Tile{Name: "areas"})
 	tile.Add(int64(1), orb.Polygon{
 		{{0, 0}, {100 * unit, 0}, {100 * unit, 100 * unit}, {0, 100 * unit}, {0, 0}},
 		{{10 * unit, 10 * unit}, {20 * unit, 10 * unit}, {15 * unit, 10 * unit}, {10 * unit, 10 * unit}},

@@ -4,12 +4,12 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // Among so many values, about twenty pairs have the same hash.
 func TestEachValueHasOneNumber(t *testing.T) {
-	tile := New(registry.Tile{})
+	tile := New(geo.Tile{})
 	for range 2 {
 		for i := range 200_000 {
 			for kind, value := range []any{int64(i), strconv.Itoa(i)} {

@@ -6,9 +6,9 @@ import (
 	"math"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // cityPlan returns the plan for a table with the common column types, and cityRow one of its rows in binary format.
@@ -19,13 +19,13 @@ func cityPlan(t testing.TB) *plan {
 	table := &table{schema: "public", name: "cities", quoted: `"public"."cities"`, key: "id", postgis: "public", functions: "public.",
 		operators: " OPERATOR(public.", geometryCast: "::public.geometry"}
 	for _, name := range []string{"id", "geom", "name", "population", "area", "capital", "founded", "seen"} {
-		c := column{name: name, quoted: quote(name), typeName: names[name], geometry: "Point", srid: registry.WGS84}
+		c := column{name: name, quoted: quote(name), typeName: names[name], geometry: "Point", srid: geo.WGS84}
 		if c.typeName == "text" {
 			c.category = "S"
 		}
 		table.columns = append(table.columns, c)
 	}
-	layer := &catalog.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", SRID: registry.WGS84}
+	layer := &catalog.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", SRID: geo.WGS84}
 	for name, kind := range map[string]string{"name": "string", "population": "integer", "area": "number", "capital": "boolean",
 		"founded": "date", "seen": "datetime"} {
 		layer.Properties = append(layer.Properties, catalog.Property{Name: name, Type: kind})
@@ -65,13 +65,13 @@ func TestAllocations(t *testing.T) {
 	}); allocated > 0 {
 		t.Errorf("a feature takes %v allocations", allocated)
 	}
-	q := registry.Query{Limit: 10, Offset: 5, BBox: &registry.BBox{MinX: 1, MinY: 2, MaxX: 4, MaxY: 5}}
+	q := geo.Query{Limit: 10, Offset: 5, BBox: &geo.BBox{MinX: 1, MinY: 2, MaxX: 4, MaxY: 5}}
 	if allocated := testing.AllocsPerRun(100, func() { page(t, p, q) }); allocated > 12 {
 		t.Errorf("a statement takes %v allocations", allocated)
 	}
 }
 
-func page(t testing.TB, p *plan, q registry.Query) *statement {
+func page(t testing.TB, p *plan, q geo.Query) *statement {
 	c := &conditions{}
 	if err := c.inside(p, q, columnStats{}, true); err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func BenchmarkFeature(b *testing.B) {
 
 func BenchmarkStatement(b *testing.B) {
 	p := cityPlan(b)
-	q := registry.Query{Limit: 10, Offset: 5, BBox: &registry.BBox{MinX: 1, MinY: 2, MaxX: 4, MaxY: 5}}
+	q := geo.Query{Limit: 10, Offset: 5, BBox: &geo.BBox{MinX: 1, MinY: 2, MaxX: 4, MaxY: 5}}
 	b.ReportAllocs()
 	for b.Loop() {
 		page(b, p, q)

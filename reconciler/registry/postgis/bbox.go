@@ -5,7 +5,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -24,12 +24,12 @@ const (
 // inside adds the condition that a geometry intersects a box. Rows without a geometry are in every box
 // (/req/core/fc-bbox-response C). The condition only includes them if some are known to exist, because a search for
 // them reads the whole index.
-func (c *conditions) inside(p *plan, q registry.Query, known columnStats, prefilter bool) error {
+func (c *conditions) inside(p *plan, q geo.Query, known columnStats, prefilter bool) error {
 	one, err := p.boxCondition(*q.BBox, prefilter)
 	if err != nil {
 		return err
 	}
-	one.parts = registry.Around(one.parts, known.turns)
+	one.parts = geo.Around(one.parts, known.turns)
 	c.fresh = one.direct && !known.indexed(one.parts, q.Offset+q.Limit)
 	c.add(func(s *statement) {
 		s.add("(")
@@ -56,32 +56,32 @@ func (c *conditions) inside(p *plan, q registry.Query, known columnStats, prefil
 // boxCondition is a box as parts that do not cross the antimeridian, with the function that compares a row with one of
 // them.
 type boxCondition struct {
-	parts []registry.BBox
-	meets func(*statement, registry.BBox)
+	parts []geo.BBox
+	meets func(*statement, geo.BBox)
 	// direct says that the parts are in the table's own reference system.
 	direct bool
 }
 
-func (p *plan) boxCondition(b registry.BBox, prefilter bool) (boxCondition, error) {
+func (p *plan) boxCondition(b geo.BBox, prefilter bool) (boxCondition, error) {
 	if b.EPSG() == p.srid {
 		return boxCondition{b.Parts(), p.meetsDirectly, true}, nil
 	}
 	if parts, known := projection.Boxes(b, p.srid); known {
 		return boxCondition{parts, p.meetsDirectly, true}, nil
 	}
-	parts, known := projection.Boxes(b, registry.WGS84)
+	parts, known := projection.Boxes(b, geo.WGS84)
 	if !known {
-		return boxCondition{}, fmt.Errorf("%w: bbox in EPSG:%d", registry.ErrCRS, b.EPSG())
+		return boxCondition{}, fmt.Errorf("%w: bbox in EPSG:%d", geo.ErrCRS, b.EPSG())
 	}
-	return boxCondition{parts: parts, meets: func(s *statement, part registry.BBox) {
+	return boxCondition{parts: parts, meets: func(s *statement, part geo.BBox) {
 		if prefilter && p.canNarrow(part) {
 			p.near(s, part)
 			s.add(" AND ")
 		}
 		s.add(p.function("ST_Intersects"), "(")
-		p.compared(s, registry.WGS84)
+		p.compared(s, geo.WGS84)
 		s.add(", ")
-		s.bindBox(p, part, registry.WGS84)
+		s.bindBox(p, part, geo.WGS84)
 		s.add(")")
 	}}, nil
 }
@@ -90,7 +90,7 @@ func (p *plan) boxCondition(b registry.BBox, prefilter bool) (boxCondition, erro
 // precision, so they are only right at some distance from the edge of the box. Geometries near the edge are compared
 // exactly; points by their coordinates, which is faster. With AND instead of CASE, the planner would expect too few
 // rows.
-func (p *plan) meetsDirectly(s *statement, part registry.BBox) {
+func (p *plan) meetsDirectly(s *statement, part geo.BBox) {
 	geometry, boxed := p.searched(), p.boxed()
 	s.add(boxed, p.table.operators, "&&) ")
 	s.bindBox(p, part, p.srid)
@@ -119,7 +119,7 @@ func (p *plan) meetsDirectly(s *statement, part registry.BBox) {
 
 // wellInside returns a box that is smaller by more than the error of boxes in single precision, or false if nothing
 // remains.
-func wellInside(b registry.BBox) (registry.BBox, bool) {
+func wellInside(b geo.BBox) (geo.BBox, bool) {
 	const share, least = 5e-7, 1e-37 // a few units in the last of the 24 bits
 	margin := func(v float64) float64 { return math.Abs(v)*share + least }
 	b.MinX, b.MaxX = b.MinX+margin(b.MinX), b.MaxX-margin(b.MaxX)
@@ -128,7 +128,7 @@ func wellInside(b registry.BBox) (registry.BBox, bool) {
 }
 
 // envelope adds a box as a geometry.
-func (p *plan) envelope(s *statement, b registry.BBox, srid int) {
+func (p *plan) envelope(s *statement, b geo.BBox, srid int) {
 	s.add(p.function("ST_MakeEnvelope"), "(")
 	for _, v := range []float64{b.MinX, b.MinY, b.MaxX, b.MaxY} {
 		s.bind(v, "::float8")
@@ -141,19 +141,19 @@ func (p *plan) envelope(s *statement, b registry.BBox, srid int) {
 const datumShift = 0.05
 
 // canNarrow reports whether near can find the rows in a box in degrees.
-func (p *plan) canNarrow(b registry.BBox) bool { return registry.IsInDegrees(p.srid) || isSmall(b) }
+func (p *plan) canNarrow(b geo.BBox) bool { return geo.IsInDegrees(p.srid) || isSmall(b) }
 
 // near compares with the converted box, which is slightly enlarged so that no row in the box is missed.
-func (p *plan) near(s *statement, b registry.BBox) {
-	if registry.IsInDegrees(p.srid) && (p.turns.Load() > 0 || !isSmall(b)) {
-		p.overlap(s, registry.Around([]registry.BBox{p.roughly(b)}, int(p.turns.Load())))
+func (p *plan) near(s *statement, b geo.BBox) {
+	if geo.IsInDegrees(p.srid) && (p.turns.Load() > 0 || !isSmall(b)) {
+		p.overlap(s, geo.Around([]geo.BBox{p.roughly(b)}, int(p.turns.Load())))
 		return
 	}
 	marginX, marginY := boxMargin*(b.MaxX-b.MinX)+1e-6, boxMargin*(b.MaxY-b.MinY)+1e-6
 	b.MinX, b.MaxX, b.MinY, b.MaxY = b.MinX-marginX, b.MaxX+marginX, b.MinY-marginY, b.MaxY+marginY
 	s.add(p.boxed(), p.table.operators, "&&) ", p.function("ST_Transform"), "(",
 		p.function("ST_Segmentize"), "(")
-	p.envelope(s, b, registry.WGS84)
+	p.envelope(s, b, geo.WGS84)
 	s.add(", ")
 	s.bind(max(b.MaxX-b.MinX, b.MaxY-b.MinY)/outline, "::float8")
 	s.add("), ", strconv.Itoa(p.srid), ")")
@@ -161,19 +161,19 @@ func (p *plan) near(s *statement, b registry.BBox) {
 
 // roughly returns a box in another system with degrees. It holds the places whether or not the database knows the shift
 // between the two datums.
-func (p *plan) roughly(b registry.BBox) registry.BBox {
+func (p *plan) roughly(b geo.BBox) geo.BBox {
 	margin := datumShift
-	if there, known := projection.Between(registry.WGS84, p.srid); known {
+	if there, known := projection.Between(geo.WGS84, p.srid); known {
 		if image, converted := projection.Image(b, there); converted {
 			b.MinX, b.MinY, b.MaxX, b.MaxY = min(b.MinX, image.MinX), min(b.MinY, image.MinY), max(b.MaxX, image.MaxX), max(b.MaxY, image.MaxY)
 			margin = 2e-4 // two ways to compute the shift differ by 20 metres at most
 		}
 	}
-	return registry.BBox{MinX: b.MinX - margin, MinY: b.MinY - margin, MaxX: b.MaxX + margin, MaxY: b.MaxY + margin, SRID: p.srid}
+	return geo.BBox{MinX: b.MinX - margin, MinY: b.MinY - margin, MaxX: b.MaxX + margin, MaxY: b.MaxY + margin, SRID: p.srid}
 }
 
 // overlap compares the boxes of rows with boxes in the table's system.
-func (p *plan) overlap(s *statement, parts []registry.BBox) {
+func (p *plan) overlap(s *statement, parts []geo.BBox) {
 	for i, part := range parts {
 		s.add([]string{"(", " OR "}[min(i, 1)], p.boxed(), p.table.operators, "&&) ")
 		s.bindBox(p, part, p.srid)
@@ -181,6 +181,6 @@ func (p *plan) overlap(s *statement, parts []registry.BBox) {
 	s.add(")")
 }
 
-func isSmall(b registry.BBox) bool {
+func isSmall(b geo.BBox) bool {
 	return b.MaxX-b.MinX <= smallBox && b.MaxY-b.MinY <= smallBox && b.MinY >= -polarLimit && b.MaxY <= polarLimit
 }

@@ -13,16 +13,16 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
 // Check compares a layer with the live table, and returns all differences at once. Only if there is no error, it also
 // tries to read features.
-func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]registry.Finding, error) {
-	var findings []registry.Finding
+func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+	var findings []geo.Finding
 	err := s.borrow(ctx, layer.Table, func(conn *pgxpool.Conn) (err error) {
 		defer s.patient(ctx, conn)()
 		findings, err = s.checkTable(ctx, conn, layer)
@@ -50,7 +50,7 @@ func (s *source) patient(ctx context.Context, conn *pgxpool.Conn) (end func()) {
 }
 
 // checkTable compares the layer with the database's catalog.
-func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer) ([]registry.Finding, error) {
+func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer) ([]geo.Finding, error) {
 	t, err := s.tables.load(ctx, conn, layer.Table)
 	if err != nil {
 		return nil, failed(ctx, s.where, err)
@@ -65,10 +65,10 @@ func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *cata
 	return append(t.check(layer), sampled...), nil
 }
 
-func isError(f registry.Finding) bool { return !f.Warning }
+func isError(f geo.Finding) bool { return !f.Warning }
 
 // missingTable reports that the table does not exist, and suggests a similar name.
-func (s *source) missingTable(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer) ([]registry.Finding, error) {
+func (s *source) missingTable(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer) ([]geo.Finding, error) {
 	const selectNames = `SELECT n.nspname || '.' || c.relname FROM pg_catalog.pg_class c
 JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'
@@ -89,7 +89,7 @@ ORDER BY 1 LIMIT 200`
 	if err := rows.Err(); err != nil {
 		return nil, failed(ctx, s.where, err)
 	}
-	return []registry.Finding{{Field: "table", Code: registry.CodeTable, Message: fmt.Sprintf(
+	return []geo.Finding{{Field: "table", Code: geo.CodeTable, Message: fmt.Sprintf(
 		"found no table or view %q in the database%s", layer.Table, suggestTable(layer.Table, names))}}, nil
 }
 
@@ -108,14 +108,14 @@ func suggestTable(wanted string, names []string) string {
 }
 
 // check compares the layer with the table's columns, as the database's catalog describes them.
-func (t *table) check(layer *catalog.Layer) []registry.Finding {
-	var findings []registry.Finding
+func (t *table) check(layer *catalog.Layer) []geo.Finding {
+	var findings []geo.Finding
 	if !t.readable {
-		return []registry.Finding{{Field: "table", Code: registry.CodeTable, Message: fmt.Sprintf(
+		return []geo.Finding{{Field: "table", Code: geo.CodeTable, Message: fmt.Sprintf(
 			"the user may not read %q; expected the privilege SELECT on it, or on the columns of the layer", layer.Table)}}
 	}
 	if t.postgis == "" {
-		findings = append(findings, registry.Finding{Field: "datasource", Code: registry.CodeGeometry,
+		findings = append(findings, geo.Finding{Field: "datasource", Code: geo.CodeGeometry,
 			Message: "found a database without PostGIS; expected CREATE EXTENSION postgis in it"})
 	}
 	findings = append(findings, t.checkGeometry(layer)...)
@@ -130,7 +130,7 @@ func (t *table) check(layer *catalog.Layer) []registry.Finding {
 }
 
 // checkHidden lists the columns that a layer without declared properties cannot show.
-func (t *table) checkHidden(layer *catalog.Layer) []registry.Finding {
+func (t *table) checkHidden(layer *catalog.Layer) []geo.Finding {
 	var hidden []string
 	for _, c := range t.columns {
 		if c.natural() == "" && c.name != layer.GeometryColumn {
@@ -140,7 +140,7 @@ func (t *table) checkHidden(layer *catalog.Layer) []registry.Finding {
 	if len(hidden) == 0 {
 		return nil
 	}
-	return []registry.Finding{{Field: "properties", Code: registry.CodeHidden, Warning: true, Message: fmt.Sprintf(
+	return []geo.Finding{{Field: "properties", Code: geo.CodeHidden, Warning: true, Message: fmt.Sprintf(
 		"columns of %q that features cannot show: %s", layer.Table, strings.Join(hidden, ", "))}}
 }
 
@@ -152,17 +152,17 @@ func (t *table) missing(name, table string) string {
 	return fmt.Sprintf("found no column %q in %q%s", name, table, catalog.Suggest(name, t.columnNames()))
 }
 
-func (t *table) checkGeometry(layer *catalog.Layer) []registry.Finding {
+func (t *table) checkGeometry(layer *catalog.Layer) []geo.Finding {
 	c := t.column(layer.GeometryColumn)
 	if c == nil {
-		return []registry.Finding{{Field: "geometryColumn", Code: registry.CodeGeometry, Message: t.missing(layer.GeometryColumn, layer.Table)}}
+		return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeGeometry, Message: t.missing(layer.GeometryColumn, layer.Table)}}
 	}
 	if !c.is("geometry", "geography") {
-		return []registry.Finding{{Field: "geometryColumn", Code: registry.CodeGeometry, Message: fmt.Sprintf(
+		return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeGeometry, Message: fmt.Sprintf(
 			"found column %q of type %s; expected geometry", c.name, c.declared)}}
 	}
-	var findings []registry.Finding
-	if c.geometry != "Geometry" && !registry.FitsType(wkb.LinearType(c.geometry), layer.GeometryType) {
+	var findings []geo.Finding
+	if c.geometry != "Geometry" && !geo.FitsType(wkb.LinearType(c.geometry), layer.GeometryType) {
 		findings = append(findings, wrongType(c.declared, layer))
 	}
 	if c.srid != 0 && c.srid != layer.SRID {
@@ -171,52 +171,52 @@ func (t *table) checkGeometry(layer *catalog.Layer) []registry.Finding {
 	return findings
 }
 
-func wrongType(found string, layer *catalog.Layer) registry.Finding {
-	return registry.Finding{Field: "geometryType", Code: registry.CodeGeometry, Message: fmt.Sprintf(
+func wrongType(found string, layer *catalog.Layer) geo.Finding {
+	return geo.Finding{Field: "geometryType", Code: geo.CodeGeometry, Message: fmt.Sprintf(
 		"column %q: found %s; expected %s", layer.GeometryColumn, found, layer.GeometryType)}
 }
 
-func wrongSRID(found int, layer *catalog.Layer) registry.Finding {
-	return registry.Finding{Field: "srid", Code: registry.CodeSRID, Message: fmt.Sprintf(
+func wrongSRID(found int, layer *catalog.Layer) geo.Finding {
+	return geo.Finding{Field: "srid", Code: geo.CodeSRID, Message: fmt.Sprintf(
 		"column %q: found %d; expected %d", layer.GeometryColumn, found, layer.SRID)}
 }
 
-func (t *table) checkID(layer *catalog.Layer) []registry.Finding {
+func (t *table) checkID(layer *catalog.Layer) []geo.Finding {
 	name := t.idColumn(layer)
 	if name == "" {
-		return []registry.Finding{{Field: "idColumn", Code: registry.CodeID, Message: fmt.Sprintf(
+		return []geo.Finding{{Field: "idColumn", Code: geo.CodeID, Message: fmt.Sprintf(
 			"found no primary key of one column in %q; expected one, or idColumn to name a unique column", layer.Table)}}
 	}
 	c := t.column(name)
 	if c == nil {
-		return []registry.Finding{{Field: "idColumn", Code: registry.CodeID, Message: t.missing(name, layer.Table)}}
+		return []geo.Finding{{Field: "idColumn", Code: geo.CodeID, Message: t.missing(name, layer.Table)}}
 	}
 	if layer.IDColumn == "" {
 		return nil
 	}
 	if c.natural() == "" || c.natural() == "json" {
-		return []registry.Finding{{Field: "idColumn", Code: registry.CodeID, Message: fmt.Sprintf(
+		return []geo.Finding{{Field: "idColumn", Code: geo.CodeID, Message: fmt.Sprintf(
 			"found column %q of type %s; expected a number, a text or a uuid", c.name, c.declared)}}
 	}
 	if !slices.Contains(t.unique, c.name) {
-		return []registry.Finding{{Field: "idColumn", Code: registry.CodeID, Warning: true, Message: fmt.Sprintf(
+		return []geo.Finding{{Field: "idColumn", Code: geo.CodeID, Warning: true, Message: fmt.Sprintf(
 			"column %q has no unique index of its own; expected unique ids. Otherwise the layer gets slower from page to page", c.name)}}
 	}
 	if !c.notNull {
-		return []registry.Finding{{Field: "idColumn", Code: registry.CodeOrder, Warning: true, Message: fmt.Sprintf(
+		return []geo.Finding{{Field: "idColumn", Code: geo.CodeOrder, Warning: true, Message: fmt.Sprintf(
 			"column %q may be null; expected NOT NULL. Otherwise the layer gets slower from page to page", c.name)}}
 	}
 	return nil
 }
 
-func (t *table) checkProperty(index int, p catalog.Property) []registry.Finding {
+func (t *table) checkProperty(index int, p catalog.Property) []geo.Finding {
 	c := t.column(p.Name)
 	if c == nil {
-		return []registry.Finding{{Field: fmt.Sprintf("properties[%d].name", index), Code: registry.CodeProperty,
+		return []geo.Finding{{Field: fmt.Sprintf("properties[%d].name", index), Code: geo.CodeProperty,
 			Message: t.missing(p.Name, t.name)}}
 	}
 	if !c.holds(p.Type) {
-		return []registry.Finding{{Field: fmt.Sprintf("properties[%d].type", index), Code: registry.CodeProperty,
+		return []geo.Finding{{Field: fmt.Sprintf("properties[%d].type", index), Code: geo.CodeProperty,
 			Message: fmt.Sprintf("column %q: found %s; expected %s", p.Name, c.declared, p.Type)}}
 	}
 	return nil
@@ -235,14 +235,14 @@ const sampleRows = 1000
 
 // checkSample reads some rows to learn what the column's type does not say: their types of geometries and reference systems,
 // and whether metres are declared as degrees.
-func (s *source) checkSample(ctx context.Context, conn *pgxpool.Conn, t *table, layer *catalog.Layer) ([]registry.Finding, error) {
+func (s *source) checkSample(ctx context.Context, conn *pgxpool.Conn, t *table, layer *catalog.Layer) ([]geo.Finding, error) {
 	c, id := t.column(layer.GeometryColumn), t.column(t.idColumn(layer))
 	if c == nil || id == nil || !c.is("geometry", "geography") || t.postgis == "" || !t.readable {
 		return nil, nil
 	}
 	function := func(name string) string { return quote(t.postgis) + "." + name }
 	// The same as BBox.MayBeDegrees.
-	west, east, farthest := function("ST_XMin")+"(g)", function("ST_XMax")+"(g)", strconv.Itoa(180+360*registry.MostTurns)
+	west, east, farthest := function("ST_XMin")+"(g)", function("ST_XMax")+"(g)", strconv.Itoa(180+360*geo.MostTurns)
 	degrees := function("ST_YMin") + "(g) >= -90 AND " + function("ST_YMax") + "(g) <= 90 AND (" + west + " >= -360 AND " + east + " <= 360 OR " +
 		east + " - " + west + " <= 360 AND " + west + " >= -" + farthest + " AND " + east + " <= " + farthest + ")"
 	finite := "(" + function("ST_XMin") + "(g) + " + function("ST_XMax") + "(g) + " + function("ST_YMin") + "(g) + " + function("ST_YMax") + "(g))" + asText +
@@ -273,8 +273,8 @@ type sample struct {
 	X, Y    float64 // of that row
 }
 
-func (t *table) checkGroups(c *column, layer *catalog.Layer, groups []sample) []registry.Finding {
-	var findings []registry.Finding
+func (t *table) checkGroups(c *column, layer *catalog.Layer, groups []sample) []geo.Finding {
+	var findings []geo.Finding
 	seen, right, placed, degrees, example := 0, 0, 0, 0, ""
 	unset := !slices.ContainsFunc(groups, func(g sample) bool { return g.SRID != 0 }) // see systems
 	for _, g := range groups {
@@ -296,7 +296,7 @@ func (t *table) checkGroups(c *column, layer *catalog.Layer, groups []sample) []
 	told := make(map[string]bool)
 	for _, g := range groups {
 		name := strings.TrimPrefix(g.Kind, "ST_")
-		if c.geometry == "Geometry" && !registry.FitsType(wkb.LinearType(name), layer.GeometryType) && !told["type"] {
+		if c.geometry == "Geometry" && !geo.FitsType(wkb.LinearType(name), layer.GeometryType) && !told["type"] {
 			findings, told["type"] = append(findings, wrongType(name, layer)), true
 		}
 		if c.srid == 0 && g.SRID != layer.SRID && !told["srid"] {
@@ -323,7 +323,7 @@ func (t *table) checkGroups(c *column, layer *catalog.Layer, groups []sample) []
 // tryQuery reads features. This finds problems that the database's catalog does not show, such as a view that fails, a
 // reference system that the database does not know, or geometries that cannot be converted. It reads many features only
 // if mayRead allows it.
-func (s *source) tryQuery(ctx context.Context, layer *catalog.Layer) ([]registry.Finding, error) {
+func (s *source) tryQuery(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
 	begun := time.Now()
 	limit := 1
 	if s.tables.mayRead(layer, begun) {
@@ -331,11 +331,11 @@ func (s *source) tryQuery(ctx context.Context, layer *catalog.Layer) ([]registry
 		for _, id := range s.damaged.Features(layer)[:min(shownAgain, len(s.damaged.Features(layer)))] {
 			// Get records whether the feature is repaired. Its errors are ignored, because the query below meets them
 			// too.
-			_, _ = s.Get(ctx, layer, id, registry.CRS{})
+			_, _ = s.Get(ctx, layer, id, geo.CRS{})
 		}
 	}
 	try := func() error {
-		_, err := s.Query(ctx, layer, registry.Query{Limit: limit}, func([]byte) error { return nil })
+		_, err := s.Query(ctx, layer, geo.Query{Limit: limit}, func([]byte) error { return nil })
 		return err
 	}
 	var answer *pgconn.PgError
@@ -347,7 +347,7 @@ func (s *source) tryQuery(ctx context.Context, layer *catalog.Layer) ([]registry
 		s.tables.hasRead(layer, begun)
 	}
 	if errors.As(err, &answer) && !isConnectionClass(answer.Code) && answer.Code != codeQueryCanceled && answer.Code != codeLocked {
-		return []registry.Finding{{Code: registry.CodeTable, Message: fmt.Sprintf(
+		return []geo.Finding{{Code: geo.CodeTable, Message: fmt.Sprintf(
 			"reading %q fails: %s (SQLSTATE %s); expected a table that can be queried", layer.Table, answer.Message, answer.Code)}}, nil
 	}
 	return nil, err

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // A table that changed after a deployment was checked is not read with what is left of it.
 func TestTablesThatNoLongerFit(t *testing.T) {
 	p := cityPlan(t)
-	good := catalog.Layer{Table: "public.cities", GeometryColumn: "geom", SRID: registry.WGS84, Properties: []catalog.Property{{Name: "name", Type: "string"}, {Name: "area", Type: "number"}}}
+	good := catalog.Layer{Table: "public.cities", GeometryColumn: "geom", SRID: geo.WGS84, Properties: []catalog.Property{{Name: "name", Type: "string"}, {Name: "area", Type: "number"}}}
 	for name, spoil := range map[string]func(*table, *catalog.Layer){
 		"":                               func(*table, *catalog.Layer) {},
 		"its id column is gone":          func(_ *table, l *catalog.Layer) { l.IDColumn = "gone" },
@@ -28,7 +28,7 @@ func TestTablesThatNoLongerFit(t *testing.T) {
 		layer.Properties = slices.Clone(good.Properties)
 		changed := &table{schema: "public", name: "cities", key: "id", postgis: p.table.postgis, columns: p.table.columns}
 		spoil(changed, &layer)
-		if _, err := changed.newPlan(&layer); errors.Is(err, registry.ErrUnavailable) != (name != "") {
+		if _, err := changed.newPlan(&layer); errors.Is(err, geo.ErrUnavailable) != (name != "") {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
@@ -69,9 +69,9 @@ func TestWhatATableNameCanMean(t *testing.T) {
 // table has metres instead of degrees.
 func TestRowsThatShowNoUnits(t *testing.T) {
 	p := cityPlan(t)
-	layer := &catalog.Layer{Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: registry.WGS84}
-	good := sample{Kind: "ST_Point", SRID: registry.WGS84, Degrees: true, Finite: true, Count: 10, ID: "1", X: 7, Y: 51}
-	metres := sample{Kind: "ST_Point", SRID: registry.WGS84, Finite: true, Count: 10, ID: "2", X: 400_000, Y: 5_700_000}
+	layer := &catalog.Layer{Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: geo.WGS84}
+	good := sample{Kind: "ST_Point", SRID: geo.WGS84, Degrees: true, Finite: true, Count: 10, ID: "1", X: 7, Y: 51}
+	metres := sample{Kind: "ST_Point", SRID: geo.WGS84, Finite: true, Count: 10, ID: "2", X: 400_000, Y: 5_700_000}
 	foreign, endless := metres, metres
 	foreign.SRID, endless.Finite = 25832, false
 	for name, test := range map[string]struct {
@@ -79,7 +79,7 @@ func TestRowsThatShowNoUnits(t *testing.T) {
 		said  bool
 	}{"metres": {metres, true}, "another system": {foreign, false}, "no numbers": {endless, false}} {
 		findings := p.table.checkGroups(p.geometry, layer, []sample{good, test.other})
-		if said := slices.ContainsFunc(findings, func(f registry.Finding) bool { return strings.Contains(f.Message, "position [") }); said != test.said {
+		if said := slices.ContainsFunc(findings, func(f geo.Finding) bool { return strings.Contains(f.Message, "position [") }); said != test.said {
 			t.Errorf("%s: %v", name, findings)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // columnStats are properties of a geometry column that help to plan a search in a box. They are valid until the given time.
@@ -18,7 +18,7 @@ type columnStats struct {
 	turns  int
 	// rows and extent are the database's estimates; rows is 0 if there is none.
 	rows   float64
-	extent registry.BBox
+	extent geo.BBox
 	until  time.Time
 }
 
@@ -100,7 +100,7 @@ const (
 // indexed reports whether the spatial index is clearly the best way to search for a box. Then one prepared plan can
 // serve all such boxes. Otherwise the planner must decide for each box; it knows more, but takes as long as some
 // hundred rows.
-func (f columnStats) indexed(parts []registry.BBox, wanted int) bool {
+func (f columnStats) indexed(parts []geo.BBox, wanted int) bool {
 	if f.rows <= 0 {
 		return false
 	}
@@ -112,7 +112,7 @@ func (f columnStats) indexed(parts []registry.BBox, wanted int) bool {
 }
 
 // expected returns the estimated number of rows in boxes, as if the rows were spread evenly.
-func (f columnStats) expected(parts []registry.BBox) (found float64) {
+func (f columnStats) expected(parts []geo.BBox) (found float64) {
 	for _, part := range parts {
 		found += f.rows * overlap(part.MinX, part.MaxX, f.extent.MinX, f.extent.MaxX) * overlap(part.MinY, part.MaxY, f.extent.MinY, f.extent.MaxY)
 	}

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // In each case of these tests, one check alone decides. None of them needs a database.
@@ -35,7 +35,7 @@ func TestConditionsThatNothingMeets(t *testing.T) {
 		"a value in a column that is shown": {&cql.Presence{Property: "name", Not: true}, p.quoted(p.column("name")) + " IS NOT NULL"},
 	} {
 		s := newStatement()
-		if (&selection{s, p, registry.WGS84, false}).add(test.node); string(s.sql) != test.want || len(s.values) > 0 {
+		if (&selection{s, p, geo.WGS84, false}).add(test.node); string(s.sql) != test.want || len(s.values) > 0 {
 			t.Errorf("%s: %s", name, s.sql)
 		}
 	}
@@ -59,7 +59,7 @@ func TestIDsThatNoRowHas(t *testing.T) {
 }
 
 func TestSmallBoxes(t *testing.T) {
-	for box, want := range map[registry.BBox]bool{
+	for box, want := range map[geo.BBox]bool{
 		{MaxX: smallBox, MaxY: smallBox}: true, {MaxX: smallBox * 1.1, MaxY: 1}: false, {MaxX: 1, MaxY: smallBox * 1.1}: false,
 		{MinY: -polarLimit - 0.1, MaxY: -polarLimit + 0.1}: false, {MinY: polarLimit - 0.1, MaxY: polarLimit + 0.1}: false,
 	} {
@@ -71,8 +71,8 @@ func TestSmallBoxes(t *testing.T) {
 
 // If the database has no estimate, its planner decides how to search.
 func TestSearchesWithoutAnEstimate(t *testing.T) {
-	town := []registry.BBox{{MinX: 7, MinY: 51, MaxX: 7.1, MaxY: 51.1}}
-	world := registry.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}
+	town := []geo.BBox{{MinX: 7, MinY: 51, MaxX: 7.1, MaxY: 51.1}}
+	world := geo.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}
 	if (columnStats{extent: world}).indexed(town, 10) || !(columnStats{rows: 1000, extent: world}).indexed(town, 10) {
 		t.Error("an index is used for a table of unknown size, or not for a town")
 	}
@@ -80,15 +80,15 @@ func TestSearchesWithoutAnEstimate(t *testing.T) {
 
 // A cursor counts only for the ids for which it was made.
 func TestCursorsOfOtherIDs(t *testing.T) {
-	s, p := &source{}, mapPlan(t, "Point", registry.WGS84)
+	s, p := &source{}, mapPlan(t, "Point", geo.WGS84)
 	for name, test := range map[string]struct {
 		key    string
 		unique []string
 		wrong  bool
 	}{"": {"id", []string{"id"}, false}, "another column": {"name", []string{"id"}, true}, "ids that are not unique": {"", nil, true}} {
 		p.table.unique = test.unique
-		err := s.seek(t.Context(), nil, p, registry.Query{From: &registry.Cursor{Key: test.key, Value: "7"}}, &conditions{})
-		if errors.Is(err, registry.ErrCursor) != test.wrong {
+		err := s.seek(t.Context(), nil, p, geo.Query{From: &geo.Cursor{Key: test.key, Value: "7"}}, &conditions{})
+		if errors.Is(err, geo.ErrCursor) != test.wrong {
 			t.Errorf("%q: %v", name, err)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
 )
 
@@ -19,7 +19,7 @@ const maxPoints = 1 << 16
 
 // crowd returns a condition for the rows that a tile shows if more rows than its limit overlap it, otherwise nil. It chooses
 // them as mvt.Crowd does.
-func (s *source) crowd(ctx context.Context, conn *pgxpool.Conn, p *plan, t registry.Tile, c *conditions) (func(*statement), error) {
+func (s *source) crowd(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, c *conditions) (func(*statement), error) {
 	if p.geometry.geometry == "Point" {
 		all, read, err := s.places(ctx, conn, p, t, p.selectPlaces(c))
 		if err != nil || len(all) <= t.Limit && read <= maxPoints {
@@ -55,7 +55,7 @@ func (p *plan) hasWholeIDs() bool { return p.id.is("int2", "int4", "int8") }
 func (p *plan) hasKeys() bool { return p.key() != "" && p.hasWholeIDs() }
 
 // among returns the condition that a row is large or one of the chosen ones, which have their keys or hashes as Key.
-func (p *plan) among(t registry.Tile, chosen []mvt.Small, byKey bool) func(*statement) {
+func (p *plan) among(t geo.Tile, chosen []mvt.Small, byKey bool) func(*statement) {
 	var list strings.Builder
 	for i, one := range chosen {
 		list.WriteString([]string{"{", ","}[min(i, 1)])
@@ -101,17 +101,17 @@ func hashOf(id int64) uint32 { return uint32((id & (1<<31 - 1)) * 2654435769) }
 
 // around returns the width of the map of the world in the units of the table's system, roughly if that is not a map of the world.
 func (p *plan) around() float64 {
-	if turn := registry.Turn(p.srid); turn > 0 {
+	if turn := geo.Turn(p.srid); turn > 0 {
 		return turn
 	}
-	return registry.Turn(registry.WebMercator)
+	return geo.Turn(geo.WebMercator)
 }
 
 // pixel returns the size of a pixel in the same units.
-func (p *plan) pixel(t registry.Tile) float64 { return p.around() / float64(int(mvt.Pixels)<<t.Matrix) }
+func (p *plan) pixel(t geo.Tile) float64 { return p.around() / float64(int(mvt.Pixels)<<t.Matrix) }
 
 // isSmall adds the condition that a geometry is smaller than a pixel.
-func (p *plan) isSmall(s *statement, t registry.Tile) {
+func (p *plan) isSmall(s *statement, t geo.Tile) {
 	if p.geometry.geometry == "Point" {
 		s.add("true")
 		return
@@ -128,7 +128,7 @@ func (p *plan) isSmall(s *statement, t registry.Tile) {
 // shares returns how far a point of the table's system is from the centre of the map of the world to the east and to the north,
 // as shares of the whole map. Other systems than those of the whole world have a map of their own.
 func (p *plan) shares(x, y float64) (east, north float64) {
-	if registry.IsInDegrees(p.srid) {
+	if geo.IsInDegrees(p.srid) {
 		const radian = math.Pi / 180
 		sine := math.Sin(max(-89, min(89, y)) * radian)
 		y = math.Log((1+sine)/(1-sine)) / 2 / radian
@@ -156,7 +156,7 @@ func (p *plan) selectPlaces(c *conditions) *statement {
 }
 
 // selectPixels finds the first row of each pixel among those that are smaller than one, with the share of the map at which its pixel begins; see shares.
-func (p *plan) selectPixels(t registry.Tile, c *conditions) *statement {
+func (p *plan) selectPixels(t geo.Tile, c *conditions) *statement {
 	s := newStatement()
 	s.without, s.fresh, s.results = c.without, c.fresh, []int16{binaryFormat, binaryFormat, binaryFormat}
 	shape := p.searched()
@@ -167,7 +167,7 @@ func (p *plan) selectPixels(t registry.Tile, c *conditions) *statement {
 		return "(" + p.function("ST_"+axis+"Min") + "(" + shape + ") + " + p.function("ST_"+axis+"Max") + "(" + shape + "))/2"
 	}
 	x, y := centre("X"), centre("Y")
-	if registry.IsInDegrees(p.srid) { // as in shares, and exactly 0 on the equator, too, because many points are there
+	if geo.IsInDegrees(p.srid) { // as in shares, and exactly 0 on the equator, too, because many points are there
 		sine := "pg_catalog.sin(pg_catalog.radians(greatest(-89, least(89, " + y + "))))"
 		y = "pg_catalog.degrees(pg_catalog.ln((1 + " + sine + ")/(1 - " + sine + ")))/2"
 	}
@@ -200,7 +200,7 @@ func (p *plan) convertibleOnly(s *statement) {
 
 // places reads the rows of selectPlaces for a plan, or of selectPixels if that is nil. It returns their number too, because not
 // all of them are on the map.
-func (s *source) places(ctx context.Context, conn *pgxpool.Conn, p *plan, t registry.Tile, st *statement) (small []mvt.Small, read int, err error) {
+func (s *source) places(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, st *statement) (small []mvt.Small, read int, err error) {
 	answer, err := st.run(ctx, conn, s.shared.Load())
 	if err != nil {
 		return nil, 0, s.classify(ctx, err)

@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
 )
 
@@ -28,7 +28,7 @@ func TestTablesThatDoNotExist(t *testing.T) {
 	db := startServer(t, func(string, string) reply { return reply{} })
 	s := db.open(t, patient)
 	db.change(func() { db.hidden = true })
-	if _, err := read(t, s, registry.Query{}); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), "table public.cities: it does not exist") {
+	if _, err := read(t, s, geo.Query{}); !errors.Is(err, geo.ErrUnavailable) || !strings.Contains(err.Error(), "table public.cities: it does not exist") {
 		t.Errorf("a page: %v", err)
 	}
 	if findings, err := s.Check(t.Context(), cityLayer()); err != nil || len(findings) != 1 || findings[0].Field != "table" {
@@ -55,7 +55,7 @@ func TestStatementsThatAreRepeated(t *testing.T) {
 			asked++
 			return test.answers[min(asked, len(test.answers))-1]
 		})
-		features, err := read(t, db.open(t, patient), registry.Query{})
+		features, err := read(t, db.open(t, patient), geo.Query{})
 		if n := db.count("LIMIT"); (err == nil) != test.fine || len(features) != test.shown || n != test.asked {
 			t.Errorf("%s: %d features after %d statements: %v", name, len(features), n, err)
 		}
@@ -83,7 +83,7 @@ func TestConnectionsOutliveClients(t *testing.T) {
 func TestClientsThatGoAway(t *testing.T) {
 	db := startServer(t, func(string, string) reply { return reply{rows: [][][]byte{city(t, 1, "Paris"), city(t, 2, "Lyon")}} })
 	away := errors.New("the client is away")
-	if _, err := db.open(t, patient).Query(t.Context(), cityLayer(), registry.Query{Limit: 9}, func([]byte) error { return away }); err != away {
+	if _, err := db.open(t, patient).Query(t.Context(), cityLayer(), geo.Query{Limit: 9}, func([]byte) error { return away }); err != away {
 		t.Error(err)
 	}
 }
@@ -114,10 +114,10 @@ func far(t *testing.T) func(sql, values string) reply {
 
 // A place that cannot be converted hides neither its own feature nor the others.
 func TestPlacesThatCannotBeConverted(t *testing.T) {
-	mercator := registry.CRS{SRID: registry.WebMercator}
+	mercator := geo.CRS{SRID: geo.WebMercator}
 	db := startServer(t, far(t))
 	s := db.open(t, patient)
-	features, err := read(t, s, registry.Query{CRS: mercator})
+	features, err := read(t, s, geo.Query{CRS: mercator})
 	if err != nil || len(features) != 2 || !strings.Contains(features[1], `"geometry":null`) || !slices.Equal(s.damaged.Features(cityLayer()), []string{"2"}) {
 		t.Errorf("a page: %s, %v, without %v", features, err, s.damaged.Features(cityLayer()))
 	}
@@ -146,12 +146,12 @@ func TestConversionsThatNeverWork(t *testing.T) {
 			return refuse(codeInternal, "transform: out of range")
 		}
 		db := startServer(t, answer)
-		_, err := read(t, db.open(t, patient), registry.Query{CRS: registry.CRS{SRID: registry.WebMercator}})
+		_, err := read(t, db.open(t, patient), geo.Query{CRS: geo.CRS{SRID: geo.WebMercator}})
 		if n := db.count(`, t."name"`); n != test.pages || err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: after %d pages: %v", name, n, err)
 		}
 		db = startServer(t, answer)
-		_, err = db.open(t, patient).Tile(t.Context(), cityLayer(), registry.Tile{Limit: 10})
+		_, err = db.open(t, patient).Tile(t.Context(), cityLayer(), geo.Tile{Limit: 10})
 		if n := db.count(".ST_X("); n != test.pages || err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: after %d tiles: %v", name, n, err)
 		}
@@ -168,7 +168,7 @@ func TestTilesOfPoints(t *testing.T) {
 		nowhere[1] = nil
 		return reply{rows: [][][]byte{city(t, 1, "Paris"), nowhere}}
 	})
-	tile, err := db.open(t, patient).Tile(t.Context(), cityLayer(), registry.Tile{Name: "cities", Limit: 10})
+	tile, err := db.open(t, patient).Tile(t.Context(), cityLayer(), geo.Tile{Name: "cities", Limit: 10})
 	if err != nil || !strings.Contains(string(tile), "Paris") || strings.Contains(string(tile), "Atlantis") {
 		t.Errorf("%q, %v", tile, err)
 	}
@@ -187,7 +187,7 @@ func TestPixels(t *testing.T) {
 	withConn(t, s, func(conn *pgxpool.Conn) {
 		st := newStatement()
 		st.add("SELECT pixels")
-		town := registry.Tile{Matrix: 3}
+		town := geo.Tile{Matrix: 3}
 		small, read, err := s.places(t.Context(), conn, nil, town, st)
 		if err != nil || read != 5 || len(small) != 1 || small[0] != (mvt.Small{Place: mvt.PlaceIn(town, 0.25, 0.25), Hash: 7, Key: 7}) {
 			t.Errorf("%+v of %d, %v", small, read, err)
@@ -227,7 +227,7 @@ func TestStatementsBehindAPooler(t *testing.T) {
 	db := startServer(t, func(string, string) reply { return reply{rows: [][][]byte{city(t, 1, "Paris")}} })
 	s := db.open(t, patient)
 	s.share(t.Context())
-	features, err := read(t, s, registry.Query{})
+	features, err := read(t, s, geo.Query{})
 	if err != nil || len(features) != 1 || db.count("BEGIN READ ONLY") != 1 || db.count("COMMIT") != 1 {
 		t.Errorf("%s, %v: %q", features, err, db.executed)
 	}
@@ -235,16 +235,16 @@ func TestStatementsBehindAPooler(t *testing.T) {
 
 func TestSortedPagesThatDoNotFit(t *testing.T) {
 	s := startServer(t, func(string, string) reply { return reply{} }).open(t, patient)
-	byName := []registry.Sort{{Property: "name"}}
-	unkeyed := registry.Query{Sort: byName}.Order("")
+	byName := []geo.Sort{{Property: "name"}}
+	unkeyed := geo.Query{Sort: byName}.Order("")
 	for name, test := range map[string]struct {
 		column string
-		query  registry.Query
+		query  geo.Query
 		want   error
 	}{
-		"a column that is gone":     {"", registry.Query{Sort: []registry.Sort{{Property: "mayor"}}}, registry.ErrUnavailable},
-		"a cursor of another order": {"", registry.Query{Sort: byName, From: &registry.Cursor{Key: "id", Value: `["Paris","1"]`}}, registry.ErrCursor},
-		"ids that are not unique":   {"name", registry.Query{Sort: byName, From: &registry.Cursor{Key: unkeyed, Value: `["Paris","1"]`}}, registry.ErrCursor},
+		"a column that is gone":     {"", geo.Query{Sort: []geo.Sort{{Property: "mayor"}}}, geo.ErrUnavailable},
+		"a cursor of another order": {"", geo.Query{Sort: byName, From: &geo.Cursor{Key: "id", Value: `["Paris","1"]`}}, geo.ErrCursor},
+		"ids that are not unique":   {"name", geo.Query{Sort: byName, From: &geo.Cursor{Key: unkeyed, Value: `["Paris","1"]`}}, geo.ErrCursor},
 	} {
 		layer := cityLayer()
 		layer.IDColumn = test.column
@@ -264,11 +264,11 @@ func TestPagesThatEndWithRowsWithoutAName(t *testing.T) {
 		return reply{rows: [][][]byte{texts(`["Paris","4"]`), texts(`["Lyon","3"]`)}}
 	})
 	s := db.open(t, patient)
-	p := mapPlan(t, "Point", registry.WGS84)
-	order := &sorting{p, p.terms([]registry.Sort{{Property: "name"}})}
+	p := mapPlan(t, "Point", geo.WGS84)
+	order := &sorting{p, p.terms([]geo.Sort{{Property: "name"}})}
 	last := "6"
 	withConn(t, s, func(conn *pgxpool.Conn) {
-		before, err := s.placeBefore(t.Context(), conn, order.parts(), &conditions{}, registry.Place{nil, &last}, 2)
+		before, err := s.placeBefore(t.Context(), conn, order.parts(), &conditions{}, geo.Place{nil, &last}, 2)
 		if err != nil || before.String() != `["Lyon","3"]` {
 			t.Errorf("%s, %v", before, err)
 		}
@@ -290,7 +290,7 @@ func TestSessionsThatDoNotBegin(t *testing.T) {
 		s := db.open(t, test.wait)
 		db.change(func() { test.change(db) })
 		s.pool.Reset()
-		if _, err := read(t, s, registry.Query{}); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), test.want) {
+		if _, err := read(t, s, geo.Query{}); !errors.Is(err, geo.ErrUnavailable) || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -328,10 +328,10 @@ func TestPointsInMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if tile, ok := all.Tile(registry.Tile{Name: "cities", Limit: 10}); !ok || strings.Count(string(tile), "Paris") != 1 {
+	if tile, ok := all.Tile(geo.Tile{Name: "cities", Limit: 10}); !ok || strings.Count(string(tile), "Paris") != 1 {
 		t.Errorf("%q, %t", tile, ok)
 	}
-	if _, ok := all.Tile(registry.Tile{Matrix: mvt.FinestMatrix + 1}); ok {
+	if _, ok := all.Tile(geo.Tile{Matrix: mvt.FinestMatrix + 1}); ok {
 		t.Error("it draws a tile that is finer than the places that it keeps")
 	}
 	if _, err := load(100); !errors.Is(err, errHeavy) {

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -56,7 +57,7 @@ func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Di
 		layer.GeometryColumn = geometries[0]
 	}
 	if !slices.Contains(geometries, layer.GeometryColumn) {
-		d.Findings = []registry.Finding{{Field: "geometryColumn", Code: registry.CodeGeometry, Message: fmt.Sprintf(
+		d.Findings = []geo.Finding{{Field: "geometryColumn", Code: geo.CodeGeometry, Message: fmt.Sprintf(
 			"found %d columns with geometries in %q: %q; expected one, or the name of one", len(geometries), layer.Table, geometries)}}
 		return nil
 	}
@@ -74,7 +75,7 @@ func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Di
 		}
 	}
 	if layer.SRID == 0 {
-		d.Findings = []registry.Finding{{Field: "srid", Code: registry.CodeSRID, Message: fmt.Sprintf("column %q names no reference system; expected its EPSG code", c.name)}}
+		d.Findings = []geo.Finding{{Field: "srid", Code: geo.CodeSRID, Message: fmt.Sprintf("column %q names no reference system; expected its EPSG code", c.name)}}
 		return nil
 	}
 	err := conn.QueryRow(ctx, "SELECT count(*) FROM (SELECT FROM "+t.quoted+" LIMIT $1) s", maxCounted).Scan(&d.Count)

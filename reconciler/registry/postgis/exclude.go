@@ -8,8 +8,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // notConvertible is the reason that is shown for a geometry that the database cannot convert.
@@ -57,7 +57,7 @@ func arrayOf(texts []string) string {
 // exclude finds the rows whose geometry cannot be converted. It normally searches the rows of the page. It searches the
 // whole table if geometries are converted to compare them with an area, and if the page is sorted, because its rows can
 // be anywhere in the table.
-func (s *source) exclude(ctx context.Context, layer *catalog.Layer, q registry.Query, emitted int) error {
+func (s *source) exclude(ctx context.Context, layer *catalog.Layer, q geo.Query, emitted int) error {
 	return s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
 		p, err := t.planFor(layer)
 		if err != nil {
@@ -68,11 +68,11 @@ func (s *source) exclude(ctx context.Context, layer *catalog.Layer, q registry.Q
 		foreign, compares := p.foreignAreas(q.Where)
 		whole := q.BBox != nil || compares || len(q.Sort) > 0
 		if whole {
-			x.systems = append(x.systems, registry.WGS84)
+			x.systems = append(x.systems, geo.WGS84)
 			if compares {
 				x.systems = append(x.systems, foreign)
 			}
-			page = registry.Query{Limit: maxExcluded * 10}
+			page = geo.Query{Limit: maxExcluded * 10}
 		} else {
 			page.Offset, page.Limit = q.Offset+emitted, q.Limit-emitted+1
 		}
@@ -99,7 +99,7 @@ type exclusion struct {
 }
 
 // ids returns the ids of a page's rows.
-func (x *exclusion) ids(ctx context.Context, q registry.Query) ([]string, error) {
+func (x *exclusion) ids(ctx context.Context, q geo.Query) ([]string, error) {
 	c, err := x.source.conditions(ctx, x.conn, x.layer, x.plan, q, false)
 	if err != nil || c.none {
 		return nil, err

@@ -12,8 +12,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -37,8 +37,8 @@ WHERE c.oid = $1::text::pg_catalog.regclass AND c.relkind IN ('r', 'm') AND NOT 
 
 // Extent reads the box of the spatial index's root. If a table or view has no such index, it reads all geometries, as
 // long as that takes only a few seconds.
-func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*registry.BBox, error) {
-	var extent *registry.BBox
+func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*geo.BBox, error) {
+	var extent *geo.BBox
 	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
 		p, err := t.planFor(layer)
 		if err != nil {
@@ -68,7 +68,7 @@ func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*registry.BB
 }
 
 // indexExtent returns nil if no suitable index exists.
-func (p *plan) indexExtent(ctx context.Context, q rowQuerier) (*registry.BBox, error) {
+func (p *plan) indexExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) {
 	var holdsAll bool
 	if err := q.QueryRow(ctx, indexHoldsAll, p.table.quoted, p.geometry.name).Scan(&holdsAll); err != nil || !holdsAll {
 		return nil, err
@@ -82,26 +82,26 @@ func (p *plan) indexExtent(ctx context.Context, q rowQuerier) (*registry.BBox, e
 
 // passExtent returns the box in degrees around all geometries. It returns nil if there are none, if some cannot be
 // converted, or if it takes too long.
-func (p *plan) passExtent(ctx context.Context, q rowQuerier) (*registry.BBox, error) {
+func (p *plan) passExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) {
 	bounded, cancel := context.WithTimeout(ctx, passLimit)
 	defer cancel()
 	shape := p.searched()
-	if p.srid != registry.WGS84 {
-		shape = p.function("ST_Transform") + "(" + shape + ", " + strconv.Itoa(registry.WGS84) + ")"
+	if p.srid != geo.WGS84 {
+		shape = p.function("ST_Transform") + "(" + shape + ", " + strconv.Itoa(geo.WGS84) + ")"
 	}
 	box, err := p.box(bounded, q, p.function("ST_Extent")+"("+shape+")", " FROM "+p.table.quoted+" AS t")
 	if isRefused(err) || ctx.Err() == nil && bounded.Err() != nil {
 		return nil, nil
 	}
 	if box != nil {
-		box.SRID = registry.WGS84
+		box.SRID = geo.WGS84
 	}
 	return box, err
 }
 
 // box reads the corners of the box that an SQL expression returns. It returns nil for null and for a box that is not
 // finite.
-func (p *plan) box(ctx context.Context, q rowQuerier, expression, from string, args ...any) (*registry.BBox, error) {
+func (p *plan) box(ctx context.Context, q rowQuerier, expression, from string, args ...any) (*geo.BBox, error) {
 	corner := func(name string) string { return p.function(name) + "(e)" }
 	var corners [4]*float64
 	err := q.QueryRow(ctx, "SELECT "+corner("ST_XMin")+", "+corner("ST_YMin")+", "+corner("ST_XMax")+", "+corner("ST_YMax")+
@@ -114,7 +114,7 @@ func (p *plan) box(ctx context.Context, q rowQuerier, expression, from string, a
 			return nil, nil
 		}
 	}
-	return &registry.BBox{MinX: *corners[0], MinY: *corners[1], MaxX: *corners[2], MaxY: *corners[3], SRID: p.srid}, nil
+	return &geo.BBox{MinX: *corners[0], MinY: *corners[1], MaxX: *corners[2], MaxY: *corners[3], SRID: p.srid}, nil
 }
 
 // inDegrees lets the database convert points from the table's reference system, which only the database may know. It may
@@ -125,7 +125,7 @@ func (p *plan) inDegrees(ctx context.Context, q rowQuerier, points []orb.Point) 
 		xs[i], ys[i] = point[0], point[1]
 	}
 	rows, err := q.Query(ctx, "SELECT "+p.function("ST_X")+"(g), "+p.function("ST_Y")+"(g) FROM (SELECT "+p.function("ST_Transform")+"("+
-		p.function("ST_SetSRID")+"("+p.function("ST_MakePoint")+"(x, y), "+strconv.Itoa(p.srid)+"), "+strconv.Itoa(registry.WGS84)+
+		p.function("ST_SetSRID")+"("+p.function("ST_MakePoint")+"(x, y), "+strconv.Itoa(p.srid)+"), "+strconv.Itoa(geo.WGS84)+
 		") FROM unnest($1::float8[], $2::float8[]) u(x, y)) s(g)", xs, ys)
 	if err != nil {
 		return false

@@ -13,7 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // connectionFailure is the wording that the operator runbook uses.
@@ -36,7 +36,7 @@ func unreachable(ctx context.Context, where string, err error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	return fmt.Errorf("%w: %s: %s: %s", registry.ErrUnavailable, connectionFailure, where, connectReason(err))
+	return fmt.Errorf("%w: %s: %s: %s", geo.ErrUnavailable, connectionFailure, where, connectReason(err))
 }
 
 // failed returns the error for a statement that failed.
@@ -57,13 +57,13 @@ type refused struct{ answer *pgconn.PgError }
 func (r refused) Error() string {
 	if r.answer.Code == codeLocked {
 		return fmt.Sprintf("%s: another session of the database has locked the table, as TRUNCATE, COPY and ALTER TABLE do until their transaction ends",
-			registry.ErrUnavailable)
+			geo.ErrUnavailable)
 	}
 	return fmt.Sprintf("%s: the database refused the statement: %s (SQLSTATE %s)",
-		registry.ErrUnavailable, r.answer.Message, r.answer.Code)
+		geo.ErrUnavailable, r.answer.Message, r.answer.Code)
 }
 
-func (r refused) Unwrap() []error { return []error{registry.ErrUnavailable, r.answer} }
+func (r refused) Unwrap() []error { return []error{geo.ErrUnavailable, r.answer} }
 
 // isConnectionClass reports whether a code is about the connection. The messages of such errors may quote its
 // user or database.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // What a database answers says who is to blame: a row, the server, or the connection.
@@ -58,7 +58,7 @@ func TestErrorsOfStatements(t *testing.T) {
 		"a table that is gone":    {answer(codeUndefinedTable), true, codeUndefinedTable},
 		"a plan of another table": {answer(codeStalePlan), true, codeStalePlan},
 		"a pooler":                {answer(codeUnknownStatement), true, codeUnknownStatement},
-		"a cursor of other ids":   {answer(codeInvalidText), false, registry.ErrCursor.Error()},
+		"a cursor of other ids":   {answer(codeInvalidText), false, geo.ErrCursor.Error()},
 		"anything else":           {answer("42501"), false, "the database refused the statement: no (SQLSTATE 42501)"},
 	} {
 		if err := s.classify(t.Context(), test.err); errors.Is(err, errAgain) != test.again || !strings.Contains(err.Error(), test.want) {

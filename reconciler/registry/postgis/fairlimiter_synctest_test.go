@@ -11,8 +11,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // A slow table leaves connections to the others, and its own requests all get their turn.
@@ -86,7 +86,7 @@ func TestLockedTableIsTriedByOne(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		if err := limiter.take(t.Context(), "locked"); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), "in use (locked 3)") {
+		if err := limiter.take(t.Context(), "locked"); !errors.Is(err, geo.ErrUnavailable) || !strings.Contains(err.Error(), "in use (locked 3)") {
 			t.Errorf("%v", err)
 		}
 	})

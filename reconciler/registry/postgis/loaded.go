@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -28,7 +29,7 @@ var errHeavy = errors.New("the layer has too many points")
 
 // Load reads all points of a layer for a tile that has too many of them. For sixteen such tiles, that takes the database a
 // quarter of the time of reading each alone, and one connection.
-func (s *source) Load(ctx context.Context, layer *catalog.Layer, t registry.Tile, limit int) registry.Loaded {
+func (s *source) Load(ctx context.Context, layer *catalog.Layer, t geo.Tile, limit int) registry.Loaded {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loadTime)
 	defer cancel()
 	var all *points
@@ -42,7 +43,7 @@ func (s *source) Load(ctx context.Context, layer *catalog.Layer, t registry.Tile
 			return err
 		}
 		parts, direct := projection.Boxes(t.Box(mvt.Margin), p.srid)
-		parts = registry.Around(parts, known.turns)
+		parts = geo.Around(parts, known.turns)
 		if needed := known.expected(parts); !direct || p.isMixed() || needed <= float64(t.Limit) || needed*loadShare < known.rows {
 			return nil
 		}
@@ -174,7 +175,7 @@ func (ps *points) row(at uint32, row [][]byte) [][]byte {
 func (ps *points) Size() int { return ps.size }
 
 // Tile draws the points that are in a tile, or a choice of them if there are more than its limit.
-func (ps *points) Tile(t registry.Tile) (tile []byte, ok bool) {
+func (ps *points) Tile(t geo.Tile) (tile []byte, ok bool) {
 	if t.Matrix > mvt.FinestMatrix {
 		return nil, false
 	}

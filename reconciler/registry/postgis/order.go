@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // key returns the name of the column from whose values pages continue: the id column if it has a unique index and no
@@ -37,13 +37,13 @@ func (p *plan) beside(sign, id string) func(*statement) {
 
 // seek turns a cursor into limits of the page. For a page that ends at the cursor, it first finds the feature before the
 // page, so that the page itself can be read forwards.
-func (s *source) seek(ctx context.Context, conn *pgxpool.Conn, p *plan, q registry.Query, c *conditions) error {
+func (s *source) seek(ctx context.Context, conn *pgxpool.Conn, p *plan, q geo.Query, c *conditions) error {
 	from := q.From
 	if from == nil || c.none || len(q.Sort) > 0 { // a sorted page finds its own bounds
 		return nil
 	}
 	if p.key() == "" || from.Key != p.key() {
-		return registry.ErrCursor
+		return geo.ErrCursor
 	}
 	if !from.Before {
 		c.page = append(c.page, p.beside(" > ", from.Value))
@@ -85,7 +85,7 @@ func (s *source) first(ctx context.Context, conn *pgxpool.Conn, st *statement) (
 }
 
 // turn sets the cursors of the pages before and after this one.
-func (p *plan) turn(page *registry.Page, q registry.Query, first, last []byte, more bool) {
+func (p *plan) turn(page *geo.Page, q geo.Query, first, last []byte, more bool) {
 	key := p.key()
 	switch {
 	case key == "":

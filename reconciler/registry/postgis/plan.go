@@ -6,9 +6,9 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // plan says how a layer reads its table: which columns, and in which form.
@@ -76,7 +76,7 @@ func (t *table) newPlan(layer *catalog.Layer) (*plan, error) {
 		}
 		p.show(c, declared.Type)
 	}
-	for _, name := range registry.UnlistedInFilter(layer) {
+	for _, name := range geo.UnlistedInFilter(layer) {
 		if c := t.column(name); c != nil && c != p.geometry && c.natural() != "" { // else the filter cannot be read
 			p.unlisted = append(p.unlisted, c)
 		}
@@ -85,7 +85,7 @@ func (t *table) newPlan(layer *catalog.Layer) (*plan, error) {
 }
 
 func changed(layer *catalog.Layer, what string) error {
-	return fmt.Errorf("%w: table %s: %s", registry.ErrUnavailable, layer.Table, what)
+	return fmt.Errorf("%w: table %s: %s", geo.ErrUnavailable, layer.Table, what)
 }
 
 func (p *plan) show(c *column, propertyType string) {

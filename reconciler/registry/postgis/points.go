@@ -8,9 +8,9 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
@@ -21,7 +21,7 @@ func (p *plan) selectPoints(c *conditions, known columnStats, limit int) *statem
 	s := newStatement()
 	s.without, s.fresh, s.results = c.without, c.fresh, p.formats[:p.width()]
 	s.add("SELECT ", p.idForm.before, p.quoted(p.id), p.idForm.after, ", ")
-	if p.srid == registry.WGS84 {
+	if p.srid == geo.WGS84 {
 		s.add(p.drawn(known.beyond))
 	} else {
 		p.inMercator(s, known.beyond)
@@ -43,13 +43,13 @@ func (p *plan) selectPoints(c *conditions, known columnStats, limit int) *statem
 
 // points reads the rows of a tile that only has points, and encodes the tile in this process. PostGIS could encode it with
 // ST_AsMVT, but that takes several times as long as all other steps together.
-func (s *source) points(ctx context.Context, conn *pgxpool.Conn, p *plan, t registry.Tile, st *statement) ([]byte, error) {
+func (s *source) points(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, st *statement) ([]byte, error) {
 	answer, err := st.run(ctx, conn, s.shared.Load())
 	if err != nil {
 		return nil, s.classify(ctx, err)
 	}
 	tile := mvt.New(t)
-	toMercator, _ := projection.Between(registry.WGS84, registry.WebMercator)
+	toMercator, _ := projection.Between(geo.WGS84, geo.WebMercator)
 	var text []byte
 	for answer.NextRow() {
 		row := answer.Values()
@@ -57,7 +57,7 @@ func (s *source) points(ctx context.Context, conn *pgxpool.Conn, p *plan, t regi
 		if !ok {
 			continue // features show no geometry either
 		}
-		if p.srid == registry.WGS84 {
+		if p.srid == geo.WGS84 {
 			x, y = toMercator(x, y)
 		}
 		text = p.addPoint(tile, row, orb.Point{x, y}, text)

@@ -7,9 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // featureBytes is the initial size of a feature's buffer. Buffers of up to keptBytes are used again.
@@ -28,7 +28,7 @@ type reading struct {
 
 // rows runs a statement and passes each row to take as a feature, until take returns false. The bytes are valid
 // only during the call. If GeoJSON cannot show a geometry, the feature has none, and it is recorded as damaged.
-func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer, p *plan, st *statement, crs registry.CRS,
+func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer, p *plan, st *statement, crs geo.CRS,
 	take func(feature []byte) (bool, error),
 ) (reading, error) {
 	read := reading{counted: -1}

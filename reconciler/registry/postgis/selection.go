@@ -10,9 +10,9 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -20,7 +20,7 @@ import (
 // other filters occur twice.
 func (c *conditions) selected(p *plan, filter *cql.Filter, known columnStats, prefilter bool) {
 	converted, _ := projection.Filter(filter, p.srid)
-	if turn := registry.Turn(converted.EPSG); turn > 0 {
+	if turn := geo.Turn(converted.EPSG); turn > 0 {
 		converted = converted.Around(turn, known.turns)
 	}
 	c.fresh = c.fresh || !isPlain(filter.Root)
@@ -266,7 +266,7 @@ func (s *selection) meet(n *cql.Meeting) {
 		defer s.statement.add(")")
 	}
 	box := n.Area.Bound()
-	part := registry.BBox{MinX: box.Min[0], MinY: box.Min[1], MaxX: box.Max[0], MaxY: box.Max[1], SRID: s.epsg}
+	part := geo.BBox{MinX: box.Min[0], MinY: box.Min[1], MaxX: box.Max[0], MaxY: box.Max[1], SRID: s.epsg}
 	_, isBox := n.Area.(orb.Bound)
 	s.statement.add("(")
 	defer s.statement.add(")")
@@ -280,7 +280,7 @@ func (s *selection) meet(n *cql.Meeting) {
 		s.statement.add(")")
 		return
 	}
-	if s.prefilter && !n.Not && s.epsg == registry.WGS84 && s.plan.canNarrow(part) {
+	if s.prefilter && !n.Not && s.epsg == geo.WGS84 && s.plan.canNarrow(part) {
 		s.plan.near(s.statement, part)
 		s.statement.add(" AND ")
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -227,7 +228,7 @@ func (s *server) reply(sql, values string) reply {
 }
 
 func cityLayer() *catalog.Layer {
-	return &catalog.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: registry.WGS84,
+	return &catalog.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: geo.WGS84,
 		Properties: []catalog.Property{{Name: "name", Type: "string"}}}
 }
 
@@ -242,7 +243,7 @@ func city(t *testing.T, id uint32, name string) [][]byte {
 }
 
 // read returns the ids of a page.
-func read(t *testing.T, s *source, q registry.Query) (features []string, err error) {
+func read(t *testing.T, s *source, q geo.Query) (features []string, err error) {
 	t.Helper()
 	if q.Limit == 0 {
 		q.Limit = 10

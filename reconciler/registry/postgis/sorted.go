@@ -6,8 +6,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // term is a property that rows are sorted by.
@@ -24,7 +24,7 @@ type term struct {
 // terms returns the properties by which a query sorts, without the id that decides between equal values. Columns are
 // compared directly, so that an index on them can be used. Texts are compared by code point, for which an index needs
 // COLLATE "C".
-func (p *plan) terms(by []registry.Sort) []term {
+func (p *plan) terms(by []geo.Sort) []term {
 	var terms []term
 	for _, one := range by {
 		column := p.column(one.Property)
@@ -116,7 +116,7 @@ func btoi(b bool) int {
 	return 0
 }
 
-// addPlace adds SQL for the row's place, in the form of registry.Place.
+// addPlace adds SQL for the row's place, in the form of geo.Place.
 func (p part) addPlace(s *statement) {
 	s.add("pg_catalog.json_build_array(")
 	for i, t := range p.terms {
@@ -130,10 +130,10 @@ func (p part) addPlace(s *statement) {
 }
 
 // has reports whether a place is in the part.
-func (p part) has(at registry.Place) bool { return p.empty == (at[0] == nil) }
+func (p part) has(at geo.Place) bool { return p.empty == (at[0] == nil) }
 
 // beside adds the condition that a row of the part comes after a place in it, or before it.
-func (p part) beside(s *statement, at registry.Place, before bool) {
+func (p part) beside(s *statement, at geo.Place, before bool) {
 	sign := func(descending bool) string {
 		if descending != before {
 			return " < "
@@ -181,7 +181,7 @@ func (p part) beside(s *statement, at registry.Place, before bool) {
 
 // where adds the conditions of the query, those of the part, and the places between which the page lies. A place is nil
 // if that end is open.
-func (p part) where(s *statement, c *conditions, after, before registry.Place) {
+func (p part) where(s *statement, c *conditions, after, before geo.Place) {
 	c.where(s)
 	joint := " WHERE "
 	if len(c.all) > 0 {
@@ -203,27 +203,27 @@ func (p part) where(s *statement, c *conditions, after, before registry.Place) {
 }
 
 // between removes the parts that lie completely before or after a page.
-func between(parts []part, after, before registry.Place) []part {
+func between(parts []part, after, before geo.Place) []part {
 	return slices.DeleteFunc(slices.Clone(parts), func(p part) bool {
 		return after != nil && after[0] == nil && !p.empty || before != nil && before[0] != nil && p.empty
 	})
 }
 
 // sortedPage does the same as page for a query that sorts. The result has the places of the first and the last feature.
-func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer, p *plan, q registry.Query, c *conditions,
-	page *registry.Page, emit func([]byte) error,
+func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer, p *plan, q geo.Query, c *conditions,
+	page *geo.Page, emit func([]byte) error,
 ) (read reading, more bool, err error) {
 	order := &sorting{p, p.terms(q.Sort)}
 	if len(order.terms) != len(q.Sort) {
 		return read, false, changed(layer, "a column that was sorted by is gone")
 	}
 	parts := order.parts()
-	var after, before registry.Place
+	var after, before geo.Place
 	if q.From != nil {
 		if p.key() == "" || q.From.Key != q.Order(p.key()) {
-			return read, false, registry.ErrCursor
+			return read, false, geo.ErrCursor
 		}
-		if after, err = registry.ParsePlace(q.From.Value, len(q.Sort)); err != nil {
+		if after, err = geo.ParsePlace(q.From.Value, len(q.Sort)); err != nil {
 			return read, false, err
 		}
 		if q.From.Before {
@@ -297,7 +297,7 @@ func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *cata
 }
 
 // placeBefore returns the place of the feature before the page that ends at a given place, or nil if there is none.
-func (s *source) placeBefore(ctx context.Context, conn *pgxpool.Conn, parts []part, c *conditions, end registry.Place, limit int) (registry.Place, error) {
+func (s *source) placeBefore(ctx context.Context, conn *pgxpool.Conn, parts []part, c *conditions, end geo.Place, limit int) (geo.Place, error) {
 	left := limit + 1
 	parts = between(parts, nil, end)
 	slices.Reverse(parts)
@@ -324,7 +324,7 @@ func (s *source) placeBefore(ctx context.Context, conn *pgxpool.Conn, parts []pa
 			return nil, s.classify(ctx, err)
 		}
 		if left == 0 {
-			return registry.ParsePlace(string(last), len(part.terms))
+			return geo.ParsePlace(string(last), len(part.terms))
 		}
 	}
 	return nil, nil

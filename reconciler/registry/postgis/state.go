@@ -7,8 +7,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // selectState names the state of all data of the server. A snapshot lists the transactions whose changes can be seen. It
@@ -53,7 +53,7 @@ func (s *source) stateAt(ctx context.Context, conn *pgxpool.Conn) (string, error
 
 // readTile runs read, and then passes the state of the same server to the tile's ReadAt. One address may lead to several
 // replicas, so another connection could tell the state of another server. Behind a pooler, so could another transaction.
-func (s *source) readTile(ctx context.Context, conn *pgxpool.Conn, t registry.Tile, read func() error) error {
+func (s *source) readTile(ctx context.Context, conn *pgxpool.Conn, t geo.Tile, read func() error) error {
 	if t.ReadAt == nil {
 		return read()
 	}

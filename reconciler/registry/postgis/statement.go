@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // statement is SQL text that is built step by step, with its bound values. Only three kinds of text get into it:
@@ -92,7 +92,7 @@ func (s *statement) bind(value any, cast string) {
 // bindBox adds a box as a geometry in the database's own format, so that the database does not build it again for each
 // row. A box without width or height becomes a line, and one without both a point, because a polygon without an area
 // would intersect nothing.
-func (s *statement) bindBox(p *plan, b registry.BBox, srid int) {
+func (s *statement) bindBox(p *plan, b geo.BBox, srid int) {
 	const pointWithSRID, lineWithSRID, polygonWithSRID = 0x20000001, 0x20000002, 0x20000003
 	numbers, corners := []uint32{polygonWithSRID, uint32(srid), 1, 5},
 		[]float64{b.MinX, b.MinY, b.MinX, b.MaxY, b.MaxX, b.MaxY, b.MaxX, b.MinY, b.MinX, b.MinY}
@@ -127,7 +127,7 @@ func (p *plan) quoted(c *column) string { return c.quoted }
 func (p *plan) function(name string) string { return p.table.functions + name }
 
 // selectRows begins a statement that reads a layer's columns in the order that plan.append expects.
-func (p *plan) selectRows(crs registry.CRS, c *conditions) *statement {
+func (p *plan) selectRows(crs geo.CRS, c *conditions) *statement {
 	s := newStatement()
 	s.without = c.without
 	p.addColumns(s, crs)
@@ -136,7 +136,7 @@ func (p *plan) selectRows(crs registry.CRS, c *conditions) *statement {
 	return s
 }
 
-func (p *plan) addColumns(s *statement, crs registry.CRS) {
+func (p *plan) addColumns(s *statement, crs geo.CRS) {
 	s.add("SELECT ", p.idForm.before, p.quoted(p.id), p.idForm.after, ", ")
 	if crs.EPSG() == p.srid && !p.isMixed() {
 		s.add(p.shape())
@@ -194,8 +194,8 @@ func (p *plan) boxed() string {
 // onMap returns SQL for a geometry in which the parts beyond the antimeridian are cut off and moved to the other side of the
 // map.
 func (p *plan) onMap(shape string, srid int) string {
-	turn := strconv.FormatFloat(registry.Turn(srid), 'f', -1, 64)
-	half := strconv.FormatFloat(registry.Turn(srid)/2, 'f', -1, 64)
+	turn := strconv.FormatFloat(geo.Turn(srid), 'f', -1, 64)
+	half := strconv.FormatFloat(geo.Turn(srid)/2, 'f', -1, 64)
 	for range max(1, p.turns.Load()) {
 		shape = p.function("ST_WrapX") + "(" + p.function("ST_WrapX") + "(" + shape + ", " + half + ", -" + turn + "), -" + half + ", " + turn + ")"
 	}
@@ -212,20 +212,20 @@ func (p *plan) converted(srid int) string {
 	if !p.folds(srid) || p.isMixed() || p.turns.Load() == 0 {
 		return direct
 	}
-	if p.srid == registry.WGS84 || p.srid == registry.WebMercator {
+	if p.srid == geo.WGS84 || p.srid == geo.WebMercator {
 		return p.unfolded(p.shape(), p.srid, srid)
 	}
 	degrees := p.inDegreesWhole()
-	if srid == registry.WGS84 {
+	if srid == geo.WGS84 {
 		return degrees
 	}
-	return p.unfolded(degrees, registry.WGS84, srid)
+	return p.unfolded(degrees, geo.WGS84, srid)
 }
 
 // folds reports whether ST_Transform would move parts of a geometry to the other side of the map, if it continues beyond the
 // antimeridian.
 func (p *plan) folds(srid int) bool {
-	return p.geometry.geometry != "Point" && p.srid != srid && registry.Turn(srid) > 0
+	return p.geometry.geometry != "Point" && p.srid != srid && geo.Turn(srid) > 0
 }
 
 // unfolded returns SQL that converts a geometry between WGS 84 and Web Mercator. ST_Transform moves each position beyond the
@@ -233,7 +233,7 @@ func (p *plan) folds(srid int) bool {
 // to Greenwich and back, by whole degrees: they are equally long everywhere in both systems.
 func (p *plan) unfolded(shape string, from, to int) string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
-	half, degree, there := number(registry.Turn(from)/2), number(registry.Turn(from)/360), number(registry.Turn(to)/360)
+	half, degree, there := number(geo.Turn(from)/2), number(geo.Turn(from)/360), number(geo.Turn(to)/360)
 	west, east := p.function("ST_XMin")+"(g)", p.function("ST_XMax")+"(g)"
 	convert := func(g string) string { return p.function("ST_Transform") + "(" + g + ", " + strconv.Itoa(to) + ")" }
 	move := func(g, by string) string { return p.function("ST_Translate") + "(" + g + ", " + by + ", 0)" }
@@ -244,7 +244,7 @@ func (p *plan) unfolded(shape string, from, to int) string {
 
 // compared adds a row's geometry in the system of an area with which it is compared.
 func (p *plan) compared(s *statement, srid int) {
-	if srid == registry.WGS84 && (p.crossesElsewhere() || p.goesOn()) {
+	if srid == geo.WGS84 && (p.crossesElsewhere() || p.goesOn()) {
 		p.convertible(s, p.inDegreesWhole())
 		return
 	}
@@ -254,7 +254,7 @@ func (p *plan) compared(s *statement, srid int) {
 // goesOn reports whether the table's system is one such as New Zealand's, whose eastings go on beyond the antimeridian, and has
 // geometries there.
 func (p *plan) goesOn() bool {
-	return p.geometry.geometry != "Point" && registry.Turn(p.srid) == 0 && p.turns.Load() > 0
+	return p.geometry.geometry != "Point" && geo.Turn(p.srid) == 0 && p.turns.Load() > 0
 }
 
 // inDegreesWhole returns SQL for a geometry in WGS 84 that stays in one piece at the antimeridian.
@@ -267,20 +267,20 @@ func (p *plan) inDegreesWhole() string {
 	}
 	shifted := p.function("ST_ShiftLongitude") + "(g)"
 	return "(SELECT CASE WHEN " + wide("g") + " > 180 AND " + wide(shifted) + " < " + wide("g") + " THEN " + shifted + " ELSE g END FROM (SELECT " +
-		p.function("ST_Transform") + "(" + p.searched() + ", " + strconv.Itoa(registry.WGS84) + ") AS g OFFSET 0) g)"
+		p.function("ST_Transform") + "(" + p.searched() + ", " + strconv.Itoa(geo.WGS84) + ") AS g OFFSET 0) g)"
 }
 
 // crossesElsewhere reports whether geometries can cross the antimeridian of WGS 84 when they are converted from their own
 // degrees.
 func (p *plan) crossesElsewhere() bool {
-	return p.srid != registry.WGS84 && registry.IsInDegrees(p.srid) && p.turns.Load() > 0
+	return p.srid != geo.WGS84 && geo.IsInDegrees(p.srid) && p.turns.Load() > 0
 }
 
 // unwrapped returns SQL for a geometry in WGS 84 that is as wide as before. ST_Transform moves the part beyond the
 // antimeridian to the other side, so that an area would go around the whole earth.
 func (p *plan) unwrapped() string {
 	shape := p.searched()
-	converted := p.function("ST_Transform") + "(" + shape + ", " + strconv.Itoa(registry.WGS84) + ")"
+	converted := p.function("ST_Transform") + "(" + shape + ", " + strconv.Itoa(geo.WGS84) + ")"
 	wide := func(shape string) string {
 		return p.function("ST_XMax") + "(" + shape + ") - " + p.function("ST_XMin") + "(" + shape + ")"
 	}
@@ -301,7 +301,7 @@ func (p *plan) convertible(s *statement, converted string) {
 
 // selectPage reads one row more than the page has, to find out whether another one follows. For a small table each row
 // also contains the number of matching rows, because counting takes less time than another round trip.
-func (p *plan) selectPage(q registry.Query, c *conditions) *statement {
+func (p *plan) selectPage(q geo.Query, c *conditions) *statement {
 	s := newStatement()
 	s.without = c.without
 	p.addColumns(s, q.CRS)

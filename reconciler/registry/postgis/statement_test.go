@@ -7,9 +7,9 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
 )
 
@@ -53,33 +53,33 @@ func has(t *testing.T, name string, s *statement, parts ...string) {
 
 // Where coordinates are in the system of an area, an index finds them, and nothing is converted.
 func TestHowAreasAreCompared(t *testing.T) {
-	town, land := registry.BBox{MinX: 7, MinY: 51, MaxX: 8, MaxY: 52}, registry.BBox{MinX: -10, MinY: 30, MaxX: 30, MaxY: 60}
+	town, land := geo.BBox{MinX: 7, MinY: 51, MaxX: 8, MaxY: 52}, geo.BBox{MinX: -10, MinY: 30, MaxX: 30, MaxY: 60}
 	for name, test := range map[string]struct {
 		kind  string
 		srid  int
 		add   func(*plan, *statement)
 		parts []string
 	}{
-		"points in a box":              {"Point", registry.WGS84, func(p *plan, s *statement) { p.meetsDirectly(s, town) }, []string{"&&)", "ST_X(", "!ST_Intersects"}},
-		"lines in a box":               {"LineString", registry.WGS84, func(p *plan, s *statement) { p.meetsDirectly(s, town) }, []string{"&&)", "ST_Intersects", "!ST_X("}},
+		"points in a box":              {"Point", geo.WGS84, func(p *plan, s *statement) { p.meetsDirectly(s, town) }, []string{"&&)", "ST_X(", "!ST_Intersects"}},
+		"lines in a box":               {"LineString", geo.WGS84, func(p *plan, s *statement) { p.meetsDirectly(s, town) }, []string{"&&)", "ST_Intersects", "!ST_X("}},
 		"a large box of another datum": {"Point", etrs89, func(p *plan, s *statement) { p.near(s, land) }, []string{"&&)", "!ST_Segmentize"}},
 		"a small box in metres":        {"Point", utm32, func(p *plan, s *statement) { p.near(s, town) }, []string{"&&)", "ST_Segmentize"}},
-		"an own line":                  {"Polygon", registry.WGS84, meets(orb.LineString{{7, 51}, {8, 52}}), []string{"ST_Intersects", "!ST_Transform", "!&&"}},
-		"an own box":                   {"Polygon", registry.WGS84, meets(orb.Bound{Min: orb.Point{7, 51}, Max: orb.Point{8, 52}}), []string{"&&)", "!ST_Transform"}},
+		"an own line":                  {"Polygon", geo.WGS84, meets(orb.LineString{{7, 51}, {8, 52}}), []string{"ST_Intersects", "!ST_Transform", "!&&"}},
+		"an own box":                   {"Polygon", geo.WGS84, meets(orb.Bound{Min: orb.Point{7, 51}, Max: orb.Point{8, 52}}), []string{"&&)", "!ST_Transform"}},
 		"a line of another system":     {"Polygon", utm32, meets(orb.LineString{{7, 51}, {8, 52}}), []string{"ST_Transform", "ST_Intersects"}},
 	} {
 		p, s := mapPlan(t, test.kind, test.srid), newStatement()
 		test.add(p, s)
 		has(t, name, s, test.parts...)
 	}
-	if _, err := mapPlan(t, "Point", ownGIS).boxCondition(registry.BBox{SRID: 2}, true); err == nil || !strings.Contains(err.Error(), "bbox in EPSG:2") {
+	if _, err := mapPlan(t, "Point", ownGIS).boxCondition(geo.BBox{SRID: 2}, true); err == nil || !strings.Contains(err.Error(), "bbox in EPSG:2") {
 		t.Errorf("a box in an unknown system: %v", err)
 	}
 }
 
 // meets compares geometries with an area in WGS 84.
 func meets(area orb.Geometry) func(*plan, *statement) {
-	return func(p *plan, s *statement) { (&selection{s, p, registry.WGS84, false}).add(&cql.Meeting{Area: area}) }
+	return func(p *plan, s *statement) { (&selection{s, p, geo.WGS84, false}).add(&cql.Meeting{Area: area}) }
 }
 
 // Only from other degrees can a geometry be converted across the antimeridian of WGS 84.
@@ -88,16 +88,16 @@ func TestGeometriesThatCrossElsewhere(t *testing.T) {
 		srid    int
 		turns   int32
 		crosses bool
-	}{{etrs89, 1, true}, {etrs89, 0, false}, {registry.WGS84, 1, false}, {utm32, 0, false}} {
+	}{{etrs89, 1, true}, {etrs89, 0, false}, {geo.WGS84, 1, false}, {utm32, 0, false}} {
 		p, s := mapPlan(t, "Polygon", test.srid), newStatement()
 		p.turns.Store(test.turns)
 		if p.crossesElsewhere() != test.crosses {
 			t.Errorf("%+v: crosses elsewhere: %t", test, !test.crosses)
 		}
-		p.compared(s, registry.WGS84)
+		p.compared(s, geo.WGS84)
 		has(t, "compared", s, map[bool]string{true: "ST_ShiftLongitude", false: "!ST_ShiftLongitude"}[test.crosses], "!CASE WHEN  THEN")
 	}
-	for kind, untyped := range map[string]map[int]bool{"geometry": {0: true, utm32: false}, "geography": {0: false, registry.WGS84: false}} {
+	for kind, untyped := range map[string]map[int]bool{"geometry": {0: true, utm32: false}, "geography": {0: false, geo.WGS84: false}} {
 		for srid, want := range untyped {
 			if p := (&plan{geometry: &column{typeName: kind, srid: srid}}); p.isUntyped() != want {
 				t.Errorf("a %s with SRID %d can have other systems: %t", kind, srid, !want)
@@ -113,8 +113,8 @@ func TestGeometriesThatAreFolded(t *testing.T) {
 		from, to int
 		folded   bool
 	}{
-		{"Polygon", registry.WGS84, registry.WebMercator, true}, {"Polygon", registry.WGS84, registry.WGS84, false}, {"Polygon", registry.WGS84, utm32, false},
-		{"Polygon", utm32, registry.WGS84, true}, {"Point", registry.WGS84, registry.WebMercator, false},
+		{"Polygon", geo.WGS84, geo.WebMercator, true}, {"Polygon", geo.WGS84, geo.WGS84, false}, {"Polygon", geo.WGS84, utm32, false},
+		{"Polygon", utm32, geo.WGS84, true}, {"Point", geo.WGS84, geo.WebMercator, false},
 	} {
 		if p := mapPlan(t, test.kind, test.from); p.folds(test.to) != test.folded {
 			t.Errorf("%+v: folded: %t", test, !test.folded)
@@ -133,13 +133,13 @@ func TestRowsOfSeveralSystems(t *testing.T) {
 	}
 	p.systems.Store(&systems{mixed: true})
 	p.turns.Store(1)
-	p.compared(s, registry.WGS84)
+	p.compared(s, geo.WGS84)
 	has(t, "an area across the antimeridian", s, "ST_ShiftLongitude")
 }
 
 // Texts are compared by code point, keys without capitals, and patterns in CASEI as regular expressions.
 func TestHowTextsAreCompared(t *testing.T) {
-	p := mapPlan(t, "Point", registry.WGS84)
+	p := mapPlan(t, "Point", geo.WGS84)
 	folded, err := cql.ParseText("CASEI(name) LIKE 'a%'", cql.Schema{Properties: []catalog.Property{{Name: "name", Type: "string"}}})
 	if err != nil {
 		t.Fatal(err)
@@ -155,23 +155,23 @@ func TestHowTextsAreCompared(t *testing.T) {
 		"a number for a boolean": {&cql.Comparison{Property: "capital", Type: "number", Operator: cql.Equal, Value: int64(1)}, []string{"false", "!capital"}},
 	} {
 		s := newStatement()
-		(&selection{s, p, registry.WGS84, false}).add(test.node)
+		(&selection{s, p, geo.WGS84, false}).add(test.node)
 		has(t, name, s, test.parts...)
 	}
 }
 
 // Rows without a value come last, in a part of their own.
 func TestHowRowsAreSorted(t *testing.T) {
-	p := mapPlan(t, "Point", registry.WGS84)
-	if terms := p.terms([]registry.Sort{{Property: "gone"}}); len(terms) > 0 {
+	p := mapPlan(t, "Point", geo.WGS84)
+	if terms := p.terms([]geo.Sort{{Property: "gone"}}); len(terms) > 0 {
 		t.Errorf("by a column that is gone: %+v", terms)
 	}
-	order := &sorting{p, p.terms([]registry.Sort{{Property: "name"}, {Property: "population"}})}
+	order := &sorting{p, p.terms([]geo.Sort{{Property: "name"}, {Property: "population"}})}
 	text := func(v string) *string { return &v }
 	for _, part := range order.parts() {
 		place := newStatement()
 		part.addPlace(place)
-		beside, at := newStatement(), registry.Place{text("a"), nil, text("7")}
+		beside, at := newStatement(), geo.Place{text("a"), nil, text("7")}
 		if part.empty {
 			at[0] = nil
 			has(t, "the place of a row without a name", place, "NULL::pg_catalog.text")
@@ -188,7 +188,7 @@ func TestHowRowsAreSorted(t *testing.T) {
 }
 
 func TestHowTilesSelectRows(t *testing.T) {
-	world, town := registry.Tile{}, registry.Tile{Matrix: 12, Row: 1370, Column: 2130}
+	world, town := geo.Tile{}, geo.Tile{Matrix: 12, Row: 1370, Column: 2130}
 	for name, test := range map[string]struct {
 		kind  string
 		srid  int
@@ -198,19 +198,19 @@ func TestHowTilesSelectRows(t *testing.T) {
 		"a town in metres":           {"Point", utm32, func(p *plan, s *statement) { p.overlaps(s, town, columnStats{}) }, []string{"ST_Segmentize"}},
 		"the world in metres":        {"Point", utm32, func(p *plan, s *statement) { p.overlaps(s, world, columnStats{}) }, []string{"IS NOT NULL", "!&&"}},
 		"the world in an own system": {"Point", ownGIS, func(p *plan, s *statement) { p.overlaps(s, world, columnStats{}) }, []string{"IS NOT NULL", "!&&"}},
-		"areas on the map":           {"Polygon", registry.WebMercator, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"!ST_Transform"}},
+		"areas on the map":           {"Polygon", geo.WebMercator, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"!ST_Transform"}},
 		"areas in metres":            {"Polygon", utm32, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "!ST_ClipByBox2D"}},
-		"areas in degrees":           {"Polygon", registry.WGS84, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "ST_ClipByBox2D"}},
-		"points without a choice":    {"Point", registry.WGS84, func(p *plan, s *statement) { p.among(town, nil, true)(s) }, []string{"NOT true"}},
-		"points by their keys":       {"Point", registry.WGS84, func(p *plan, s *statement) { p.among(town, []mvt.Small{{Key: 7}}, true)(s) }, []string{`t."id" = ANY (`, "!unnest"}},
-		"lines by their hashes":      {"LineString", registry.WGS84, func(p *plan, s *statement) { p.among(town, []mvt.Small{{Hash: 7}}, false)(s) }, []string{"ST_XMax", "unnest"}},
+		"areas in degrees":           {"Polygon", geo.WGS84, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "ST_ClipByBox2D"}},
+		"points without a choice":    {"Point", geo.WGS84, func(p *plan, s *statement) { p.among(town, nil, true)(s) }, []string{"NOT true"}},
+		"points by their keys":       {"Point", geo.WGS84, func(p *plan, s *statement) { p.among(town, []mvt.Small{{Key: 7}}, true)(s) }, []string{`t."id" = ANY (`, "!unnest"}},
+		"lines by their hashes":      {"LineString", geo.WGS84, func(p *plan, s *statement) { p.among(town, []mvt.Small{{Hash: 7}}, false)(s) }, []string{"ST_XMax", "unnest"}},
 	} {
 		p, s := mapPlan(t, test.kind, test.srid), newStatement()
 		test.add(p, s)
 		has(t, name, s, test.parts...)
 	}
 	for name, spoil := range map[string]func(*plan){"": func(*plan) {}, "its ids are not unique": func(p *plan) { p.table.unique = nil }, "its ids are texts": func(p *plan) { p.id.typeName = "text" }} {
-		p := mapPlan(t, "Point", registry.WGS84)
+		p := mapPlan(t, "Point", geo.WGS84)
 		if spoil(p); p.hasKeys() != (name == "") {
 			t.Errorf("%q: rows are found by their keys: %t", name, p.hasKeys())
 		}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -90,7 +90,7 @@ func (p *plan) lookForSystems(ctx context.Context, q rowQuerier) (systems, error
 }
 
 func (p *plan) lookForTurns(ctx context.Context, q rowQuerier) (int, error) {
-	turn := registry.Turn(p.srid)
+	turn := geo.Turn(p.srid)
 	switch {
 	case p.geometry.is("geography"):
 		return 1, nil // see shape
@@ -104,8 +104,8 @@ func (p *plan) lookForTurns(ctx context.Context, q rowQuerier) (int, error) {
 	case turn == 0:
 		return btoi(p.goesBeyond(box)), nil
 	case box == nil:
-		return registry.MostTurns, nil
-	case p.srid != registry.WGS84 && registry.IsInDegrees(p.srid) && max(-box.MinX, box.MaxX) > 180-datumShift:
+		return geo.MostTurns, nil
+	case p.srid != geo.WGS84 && geo.IsInDegrees(p.srid) && max(-box.MinX, box.MaxX) > 180-datumShift:
 		return max(1, box.Turns()), nil
 	}
 	return box.Turns(), nil
@@ -113,8 +113,8 @@ func (p *plan) lookForTurns(ctx context.Context, q rowQuerier) (int, error) {
 
 // goesBeyond reports whether a box in a projected system can hold something across the antimeridian. The box is nil if it is not
 // known.
-func (p *plan) goesBeyond(box *registry.BBox) bool {
-	toDegrees, known := projection.Between(p.srid, registry.WGS84)
+func (p *plan) goesBeyond(box *geo.BBox) bool {
+	toDegrees, known := projection.Between(p.srid, geo.WGS84)
 	if box == nil || !known {
 		return true
 	}

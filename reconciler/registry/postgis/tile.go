@@ -7,14 +7,14 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
 // Tile lets the database make a vector tile.
-func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile) ([]byte, error) {
+func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]byte, error) {
 	var tile []byte
 	for attempt := 0; ; attempt++ {
 		err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, table *table) error {
@@ -53,7 +53,7 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile
 			return tile, err
 		}
 		area := t.Box(0)
-		if unsure := s.exclude(ctx, layer, registry.Query{BBox: &area, CRS: registry.CRS{SRID: registry.WebMercator}}, 0); unsure != nil {
+		if unsure := s.exclude(ctx, layer, geo.Query{BBox: &area, CRS: geo.CRS{SRID: geo.WebMercator}}, 0); unsure != nil {
 			return nil, unsure
 		}
 	}
@@ -63,7 +63,7 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t registry.Tile
 const poles = "85.06"
 
 // selectTile makes the tile from rows. Each OFFSET 0 lets the database compute a geometry once, although it is used more often.
-func (p *plan) selectTile(t registry.Tile, c *conditions, known columnStats) *statement {
+func (p *plan) selectTile(t geo.Tile, c *conditions, known columnStats) *statement {
 	s := newStatement()
 	s.without, s.fresh, s.results = c.without, c.fresh, p.formats[:1]
 	shape, geometry, id := p.alias("shape"), p.alias("geom"), p.alias("id")
@@ -102,12 +102,12 @@ func (p *plan) selectTile(t registry.Tile, c *conditions, known columnStats) *st
 
 // draw adds a geometry in the units of the tile. PostGIS returns null for a line or an area that is too small to be visible.
 // It then becomes as large as a pixel, because otherwise a town would vanish with its houses.
-func (p *plan) draw(s *statement, t registry.Tile, shape string) {
+func (p *plan) draw(s *statement, t geo.Tile, shape string) {
 	inTile := func(add func()) {
 		s.add(p.function("ST_AsMVTGeom"), "(")
 		add()
 		s.add(", ")
-		s.bindBox(p, t.Box(0), registry.WebMercator)
+		s.bindBox(p, t.Box(0), geo.WebMercator)
 		s.add("::", p.table.functions, "box2d, ", strconv.Itoa(mvt.Extent), ", ", strconv.Itoa(mvt.Buffer), ", true)")
 	}
 	s.add("coalesce(")
@@ -118,10 +118,10 @@ func (p *plan) draw(s *statement, t registry.Tile, shape string) {
 		x, y := (tile.MinX+tile.MaxX)/2, (tile.MinY+tile.MaxY)/2
 		closest := func() {
 			s.add(p.function("ST_ClosestPoint"), "(", shape, ", ")
-			s.bindBox(p, registry.BBox{MinX: x, MinY: y, MaxX: x, MaxY: y}, registry.WebMercator)
+			s.bindBox(p, geo.BBox{MinX: x, MinY: y, MaxX: x, MaxY: y}, geo.WebMercator)
 			s.add(")")
 		}
-		pixel := strconv.FormatFloat(registry.Turn(registry.WebMercator)/float64(int(mvt.Pixels)<<t.Matrix), 'f', -1, 64)
+		pixel := strconv.FormatFloat(geo.Turn(geo.WebMercator)/float64(int(mvt.Pixels)<<t.Matrix), 'f', -1, 64)
 		s.add("CASE ", p.function("ST_Dimension"), "(", shape, ") WHEN 2 THEN ", p.function("ST_Expand"), "(")
 		closest()
 		s.add(", ", pixel, "/2) WHEN 1 THEN ", p.function("ST_MakeLine"), "(")
@@ -135,12 +135,12 @@ func (p *plan) draw(s *statement, t registry.Tile, shape string) {
 
 // overlaps adds the condition that a row's box overlaps the tile with its buffer, if the tile can be converted to the table's
 // system.
-func (p *plan) overlaps(s *statement, t registry.Tile, known columnStats) {
-	area, half := t.Box(mvt.Margin), registry.Turn(registry.WebMercator)/2
+func (p *plan) overlaps(s *statement, t geo.Tile, known columnStats) {
+	area, half := t.Box(mvt.Margin), geo.Turn(geo.WebMercator)/2
 	area.MinX, area.MaxX = max(area.MinX, -half), min(area.MaxX, half) // what is beyond is drawn on the other side of the map
 	parts, converted := projection.Boxes(area, p.srid)
 	if !converted {
-		if degrees, _ := projection.Boxes(area, registry.WGS84); p.canNarrow(degrees[0]) {
+		if degrees, _ := projection.Boxes(area, geo.WGS84); p.canNarrow(degrees[0]) {
 			p.near(s, degrees[0])
 			return
 		}
@@ -151,14 +151,14 @@ func (p *plan) overlaps(s *statement, t registry.Tile, known columnStats) {
 		return
 	}
 	if known.beyond {
-		parts = registry.Around(parts, known.turns)
+		parts = geo.Around(parts, known.turns)
 	}
 	p.overlap(s, parts)
 }
 
 // image returns a box in the table's system that contains an area. It returns false if the area reaches too far from where
 // that system is used: positions there cannot be converted back.
-func (p *plan) image(area registry.BBox) ([]registry.BBox, bool) {
+func (p *plan) image(area geo.BBox) ([]geo.BBox, bool) {
 	there, known := projection.Between(area.EPSG(), p.srid)
 	back, _ := projection.Between(p.srid, area.EPSG())
 	if !known {
@@ -173,7 +173,7 @@ func (p *plan) image(area registry.BBox) ([]registry.BBox, bool) {
 		return east, north
 	})
 	image.SRID = p.srid
-	return []registry.BBox{image}, converted
+	return []geo.BBox{image}, converted
 }
 
 // drawn returns SQL for a row's geometry in the table's system, as it is on the map. beyond says that some geometries can be
@@ -183,7 +183,7 @@ func (p *plan) drawn(beyond bool) string {
 	if p.crossesElsewhere() {
 		shape = p.unwrapped()
 	}
-	if beyond && registry.Turn(p.srid) > 0 {
+	if beyond && geo.Turn(p.srid) > 0 {
 		shape = p.onMap(shape, p.srid)
 	}
 	return shape
@@ -192,14 +192,14 @@ func (p *plan) drawn(beyond bool) string {
 // inMercator adds a row's geometry in Web Mercator, without the parts near the poles, which cannot be converted.
 func (p *plan) inMercator(s *statement, beyond bool) {
 	shape := p.drawn(beyond)
-	if p.srid == registry.WebMercator {
+	if p.srid == geo.WebMercator {
 		s.add(shape)
 		return
 	}
-	if !registry.IsInDegrees(p.srid) {
-		converted := p.converted(registry.WebMercator)
+	if !geo.IsInDegrees(p.srid) {
+		converted := p.converted(geo.WebMercator)
 		if p.goesOn() {
-			converted = p.onMap(converted, registry.WebMercator)
+			converted = p.onMap(converted, geo.WebMercator)
 		}
 		p.convertible(s, converted)
 		return
@@ -209,7 +209,7 @@ func (p *plan) inMercator(s *statement, beyond bool) {
 			" THEN " + p.function("ST_ClipByBox2D") + "(" + shape + ", " + p.function("ST_MakeEnvelope") + "(-180, -" + poles + ", 180, " + poles + ", 4326)::" + p.table.functions +
 			"box2d) ELSE " + shape + " END"
 	}
-	p.convertible(s, p.function("ST_Transform")+"("+shape+", "+strconv.Itoa(registry.WebMercator)+")")
+	p.convertible(s, p.function("ST_Transform")+"("+shape+", "+strconv.Itoa(geo.WebMercator)+")")
 }
 
 // alias returns a name that no property has.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -95,15 +96,15 @@ func (s *source) warm(ctx context.Context, conn *pgxpool.Conn, layer *catalog.La
 	if _, err := s.tables.wideOf(ctx, conn, t); err != nil {
 		return err
 	}
-	q := registry.Query{Limit: 1}
+	q := geo.Query{Limit: 1}
 	c, err := s.conditions(ctx, conn, layer, p, q, true)
 	if err != nil {
 		return err
 	}
-	if _, _, err := s.page(ctx, conn, layer, p, q, c, &registry.Page{}, func([]byte) error { return nil }); err != nil {
+	if _, _, err := s.page(ctx, conn, layer, p, q, c, &geo.Page{}, func([]byte) error { return nil }); err != nil {
 		return err
 	}
-	q.BBox = &registry.BBox{MaxX: 1, MaxY: 1}
+	q.BBox = &geo.BBox{MaxX: 1, MaxY: 1}
 	if c, err = s.conditions(ctx, conn, layer, p, q, true); err != nil || c.fresh || s.shared.Load() != nil {
 		return err
 	}

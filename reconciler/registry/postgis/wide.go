@@ -9,8 +9,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // wide lists the columns of a table that have numbers beyond 2^53, which most programs would round. It is valid until the
@@ -100,8 +100,8 @@ func (t *table) lookForWide(ctx context.Context, q rowQuerier) ([]string, error)
 }
 
 // describe returns what a layer's features look like, given the columns with large numbers.
-func (p *plan) describe(large []string) *registry.Description {
-	description := &registry.Description{Key: p.key(), TextIDs: !p.id.is("int2", "int4", "int8")}
+func (p *plan) describe(large []string) *geo.Description {
+	description := &geo.Description{Key: p.key(), TextIDs: !p.id.is("int2", "int4", "int8")}
 	for _, shown := range p.properties {
 		name := shown.column.name
 		description.Properties = append(description.Properties, catalog.Property{Name: name, Type: shown.declared})

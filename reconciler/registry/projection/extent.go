@@ -5,14 +5,14 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // Extent converts a box to longitude and latitude. The result contains everything in the box, and is slightly larger if
 // the sides are curved. It is nil if a part of the box cannot be converted. convert converts points from the box's system
 // to longitudes and latitudes, in place. It is not called for WGS 84 and Web Mercator.
-func Extent(b registry.BBox, convert func([]orb.Point) bool) *registry.BBox {
-	if parts, direct := Boxes(b, registry.WGS84); direct && len(parts) == 1 {
+func Extent(b geo.BBox, convert func([]orb.Point) bool) *geo.BBox {
+	if parts, direct := Boxes(b, geo.WGS84); direct && len(parts) == 1 {
 		return outwards(parts[0])
 	}
 	points := pointsIn(b)
@@ -44,10 +44,10 @@ func Extent(b registry.BBox, convert func([]orb.Point) bool) *registry.BBox {
 
 // outwards rounds a box to nine decimals, as in written coordinates, so that it still contains coordinates after they are
 // rounded.
-func outwards(b registry.BBox) *registry.BBox {
+func outwards(b geo.BBox) *geo.BBox {
 	const decimals = 1e9
-	return &registry.BBox{
+	return &geo.BBox{
 		MinX: math.Floor(b.MinX*decimals) / decimals, MinY: math.Floor(b.MinY*decimals) / decimals,
-		MaxX: math.Ceil(b.MaxX*decimals) / decimals, MaxY: math.Ceil(b.MaxY*decimals) / decimals, SRID: registry.WGS84,
+		MaxX: math.Ceil(b.MaxX*decimals) / decimals, MaxY: math.Ceil(b.MaxY*decimals) / decimals, SRID: geo.WGS84,
 	}
 }

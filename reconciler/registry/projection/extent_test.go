@@ -6,23 +6,23 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // An extent contains every point of the original box, also around a pole and across the antimeridian.
 func TestExtentHoldsAll(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		box  registry.BBox
+		box  geo.BBox
 	}{
-		{"degrees", registry.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}},
-		{"mercator", registry.BBox{MinX: -2e7, MinY: -3e6, MaxX: 1e6, MaxY: 5e6, SRID: registry.WebMercator}},
-		{"utm", registry.BBox{MinX: 2e5, MinY: 1e6, MaxX: 8e5, MaxY: 6e6, SRID: 32633}},
-		{"utm across the antimeridian", registry.BBox{MinX: 3e5, MinY: 5e6, MaxX: 9e5, MaxY: 7e6, SRID: 32660}},
-		{"around the south pole", registry.BBox{MinX: -3e6, MinY: -1e5, MaxX: 2e5, MaxY: 4e6, SRID: 3031}},
+		{"degrees", geo.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}},
+		{"mercator", geo.BBox{MinX: -2e7, MinY: -3e6, MaxX: 1e6, MaxY: 5e6, SRID: geo.WebMercator}},
+		{"utm", geo.BBox{MinX: 2e5, MinY: 1e6, MaxX: 8e5, MaxY: 6e6, SRID: 32633}},
+		{"utm across the antimeridian", geo.BBox{MinX: 3e5, MinY: 5e6, MaxX: 9e5, MaxY: 7e6, SRID: 32660}},
+		{"around the south pole", geo.BBox{MinX: -3e6, MinY: -1e5, MaxX: 2e5, MaxY: 4e6, SRID: 3031}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			unwrapped, known := Between(c.box.EPSG(), registry.WGS84)
+			unwrapped, known := Between(c.box.EPSG(), geo.WGS84)
 			if !known {
 				t.Fatal("the system is not known")
 			}

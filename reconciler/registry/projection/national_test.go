@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // The expected numbers come from PostGIS: ST_Transform(ST_SetSRID(ST_Point(lon, lat), 4326), code), with PROJ 9.1.1 and
@@ -58,7 +58,7 @@ func TestNationalSystems(t *testing.T) {
 
 func compare(t *testing.T, system *System, code int, lon, lat, x, y float64) {
 	t.Helper()
-	degrees, err := ByCode(registry.WGS84)
+	degrees, err := ByCode(geo.WGS84)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,21 +132,21 @@ func TestUnknownDefinitions(t *testing.T) {
 
 // An easting that begins with the number of its zone, as often in German data, cannot be converted.
 func TestPlacesThatAreNowhere(t *testing.T) {
-	utm, _ := Between(25832, registry.WGS84)
+	utm, _ := Between(25832, geo.WGS84)
 	for _, x := range []float64{32_500_000, math.Inf(1), math.NaN()} {
 		if lon, lat := utm(x, 5_500_000); !math.IsNaN(lon) || !math.IsNaN(lat) {
 			t.Errorf("%v is (%v, %v)", x, lon, lat)
 		}
 	}
-	nation, _ := Between(registry.WGS84, 27700)
+	nation, _ := Between(geo.WGS84, 27700)
 	if x, _ := nation(100, 20); !math.IsNaN(x) { // the shifts of the British datum are not valid in Asia
 		t.Error(x)
 	}
 }
 
 func TestImage(t *testing.T) {
-	utm, _ := Between(registry.WGS84, 25832)
-	box := registry.BBox{MinX: 5, MinY: 47, MaxX: 16, MaxY: 55}
+	utm, _ := Between(geo.WGS84, 25832)
+	box := geo.BBox{MinX: 5, MinY: 47, MaxX: 16, MaxY: 55}
 	image, ok := Image(box, utm)
 	if !ok {
 		t.Fatal("no image")
@@ -159,7 +159,7 @@ func TestImage(t *testing.T) {
 			}
 		}
 	}
-	if _, ok := Image(registry.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}, utm); ok {
+	if _, ok := Image(geo.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}, utm); ok {
 		t.Error("the world has an image in a zone")
 	}
 }

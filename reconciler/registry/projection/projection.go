@@ -13,7 +13,7 @@ import (
 	"github.com/paulmach/orb"
 	"github.com/paulmach/orb/project"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 const (
@@ -45,9 +45,9 @@ func between(from, to int) (Function, bool) {
 	switch {
 	case from == to:
 		return func(x, y float64) (float64, float64) { return x, y }, true
-	case from == registry.WGS84 && to == registry.WebMercator:
+	case from == geo.WGS84 && to == geo.WebMercator:
 		return toMercator, true
-	case from == registry.WebMercator && to == registry.WGS84:
+	case from == geo.WebMercator && to == geo.WGS84:
 		return fromMercator, true
 	}
 	return nil, false
@@ -67,7 +67,7 @@ func degrees(x float64) float64 { return x * (180 / math.Pi) }
 
 // Boxes converts a box to another system, as one or two boxes. It returns false unless the result is exact, which needs
 // systems in which each coordinate depends only on the corresponding one of the other system. See Image for other pairs.
-func Boxes(b registry.BBox, to int) ([]registry.BBox, bool) {
+func Boxes(b geo.BBox, to int) ([]geo.BBox, bool) {
 	transform, ok := between(b.EPSG(), to)
 	if !ok {
 		return nil, false
@@ -76,14 +76,14 @@ func Boxes(b registry.BBox, to int) ([]registry.BBox, bool) {
 	for i, part := range parts {
 		minX, minY := transform(part.MinX, part.MinY)
 		maxX, maxY := transform(part.MaxX, part.MaxY)
-		parts[i] = registry.BBox{MinX: minX, MinY: minY, MaxX: maxX, MaxY: maxY, SRID: to}
+		parts[i] = geo.BBox{MinX: minX, MinY: minY, MaxX: maxX, MaxY: maxY, SRID: to}
 	}
 	return parts, true
 }
 
 // Image returns a box that contains the converted box and is slightly larger, so that it also contains everything in the
 // original one. It returns false if a part of the box cannot be converted.
-func Image(b registry.BBox, transform Function) (registry.BBox, bool) {
+func Image(b geo.BBox, transform Function) (geo.BBox, bool) {
 	points := pointsIn(b)
 	for i, p := range points {
 		points[i][0], points[i][1] = transform(p[0], p[1])
@@ -94,7 +94,7 @@ func Image(b registry.BBox, transform Function) (registry.BBox, bool) {
 
 // pointsIn returns a grid of points in a box. They are so close that the converted box bends between them by less than
 // enlarged adds.
-func pointsIn(b registry.BBox) []orb.Point {
+func pointsIn(b geo.BBox) []orb.Point {
 	const pieces = 24
 	points := make([]orb.Point, 0, (pieces+1)*(pieces+1))
 	for i := range pieces + 1 {
@@ -106,8 +106,8 @@ func pointsIn(b registry.BBox) []orb.Point {
 }
 
 // hull returns the box around points, or false if one of them is not finite.
-func hull(points []orb.Point) (registry.BBox, bool) {
-	box := registry.BBox{MinX: math.Inf(1), MinY: math.Inf(1), MaxX: math.Inf(-1), MaxY: math.Inf(-1)}
+func hull(points []orb.Point) (geo.BBox, bool) {
+	box := geo.BBox{MinX: math.Inf(1), MinY: math.Inf(1), MaxX: math.Inf(-1), MaxY: math.Inf(-1)}
 	for _, p := range points {
 		x, y := p[0], p[1]
 		if math.IsNaN(x-x) || math.IsNaN(y-y) {
@@ -119,7 +119,7 @@ func hull(points []orb.Point) (registry.BBox, bool) {
 	return box, true
 }
 
-func enlarged(b registry.BBox) registry.BBox {
+func enlarged(b geo.BBox) geo.BBox {
 	const margin = 0.02
 	wide, high := margin*(b.MaxX-b.MinX)+1e-6, margin*(b.MaxY-b.MinY)+1e-6
 	b.MinX, b.MaxX, b.MinY, b.MaxY = b.MinX-wide, b.MaxX+wide, b.MinY-high, b.MaxY+high

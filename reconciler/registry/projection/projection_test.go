@@ -4,8 +4,9 @@ import (
 	"math"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"pgregory.net/rapid"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // The expected numbers come from PostGIS's ST_Transform(…, 3857).
@@ -16,13 +17,13 @@ func TestBetweenKnownPoints(t *testing.T) {
 		{-180, 85.0511287798066, -20037508.342789244, 20037508.342789244},
 		{2.35, 48.86, 261600.8033641929, 6251139.623506175},
 	} {
-		to, _ := Between(registry.WGS84, registry.WebMercator)
+		to, _ := Between(geo.WGS84, geo.WebMercator)
 		x, y := to(test.lon, test.lat)
 		if math.Abs(x-test.x) > 1e-6 || math.Abs(y-test.y) > 1e-6 {
 			t.Errorf("(%v, %v): %v, %v; want %v, %v", test.lon, test.lat, x, y, test.x, test.y)
 		}
 	}
-	if _, known := Between(registry.WGS84, 2); known {
+	if _, known := Between(geo.WGS84, 2); known {
 		t.Error("a system that does not exist is known")
 	}
 }
@@ -31,8 +32,8 @@ func TestThereAndBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		lon := rapid.Float64Range(-180, 180).Draw(t, "lon")
 		lat := rapid.Float64Range(-89, 89).Draw(t, "lat")
-		there, _ := Between(registry.WGS84, registry.WebMercator)
-		back, _ := Between(registry.WebMercator, registry.WGS84)
+		there, _ := Between(geo.WGS84, geo.WebMercator)
+		back, _ := Between(geo.WebMercator, geo.WGS84)
 		gotLon, gotLat := back(there(lon, lat))
 		if math.Abs(gotLon-lon) > 1e-9 || math.Abs(gotLat-lat) > 1e-9 {
 			t.Fatalf("(%v, %v) came back as (%v, %v)", lon, lat, gotLon, gotLat)
@@ -41,16 +42,16 @@ func TestThereAndBack(t *testing.T) {
 }
 
 func TestBoxes(t *testing.T) {
-	parts, ok := Boxes(registry.BBox{MinX: 170, MinY: -90, MaxX: -170, MaxY: 90}, registry.WebMercator)
+	parts, ok := Boxes(geo.BBox{MinX: 170, MinY: -90, MaxX: -170, MaxY: 90}, geo.WebMercator)
 	if !ok || len(parts) != 2 {
 		t.Fatalf("%v, %v", parts, ok)
 	}
 	for _, part := range parts {
-		if part.SRID != registry.WebMercator || part.MinX >= part.MaxX || math.IsInf(part.MinY, 0) || math.IsInf(part.MaxY, 0) {
+		if part.SRID != geo.WebMercator || part.MinX >= part.MaxX || math.IsInf(part.MinY, 0) || math.IsInf(part.MaxY, 0) {
 			t.Errorf("%+v", part)
 		}
 	}
-	if _, ok := Boxes(registry.BBox{SRID: 25832}, registry.WGS84); ok {
+	if _, ok := Boxes(geo.BBox{SRID: 25832}, geo.WGS84); ok {
 		t.Error("the corners of a box in UTM became corners")
 	}
 }
@@ -58,12 +59,12 @@ func TestBoxes(t *testing.T) {
 // A zone across the antimeridian stays whole, also if its datum is not that of WGS 84.
 func TestConversionsContinueBeyondTheAntimeridian(t *testing.T) {
 	const fiji = 4720
-	for _, to := range []int{registry.WGS84, registry.WebMercator} {
+	for _, to := range []int{geo.WGS84, geo.WebMercator} {
 		transform, known := Between(fiji, to)
 		if !known {
 			t.Fatal("the system is not known")
 		}
-		turn := registry.Turn(to)
+		turn := geo.Turn(to)
 		for _, start := range []float64{179.5, -180.5} {
 			before, _ := transform(start, -17)
 			for step := 1; step <= 10; step++ {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // ErrUnknown says that the coordinates of a reference system cannot be converted. The text names the system and the
@@ -176,9 +176,9 @@ func everywhere(parameters [7]float64) shift {
 func ByCode(code int) (*System, error) {
 	s := &System{name: fmt.Sprintf("EPSG:%d", code), ellipsoid: wgs84(), unit: math.Pi / 180}
 	switch code {
-	case registry.WGS84:
+	case geo.WGS84:
 		return s, nil
-	case registry.WebMercator:
+	case geo.WebMercator:
 		s.unit, s.project = 1, webMercator{}
 		return s, nil
 	}

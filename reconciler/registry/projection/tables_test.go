@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // The registry has some ellipsoids in feet, but the table is in metres.
@@ -51,7 +51,7 @@ func TestEverySystemIsFound(t *testing.T) {
 		}
 		systems++
 		inDegrees := strings.HasPrefix(definition, "GEOGCS") && strings.Contains(definition, `UNIT["degree"`) && strings.Contains(definition, `PRIMEM["Greenwich",0`)
-		if registry.IsInDegrees(code) != inDegrees {
+		if geo.IsInDegrees(code) != inDegrees {
 			t.Errorf("EPSG:%d counts as a system in degrees: %v", code, !inDegrees)
 		}
 	}
@@ -102,7 +102,7 @@ func TestDefinitionsOfEsri(t *testing.T) {
 	}{
 		{25832, 9.5, 52.3, `PROJCS["ETRS_1989_UTM_Zone_32N",GEOGCS["GCS_ETRS_1989",DATUM["D_ETRS_1989",SPHEROID["GRS_1980",6378137.0,298.257222101]],PRIMEM["Greenwich",0.0],UNIT["Degree",0.0174532925199433]],PROJECTION["Transverse_Mercator"],PARAMETER["False_Easting",500000.0],PARAMETER["False_Northing",0.0],PARAMETER["Central_Meridian",9.0],PARAMETER["Scale_Factor",0.9996],PARAMETER["Latitude_Of_Origin",0.0],UNIT["Meter",1.0]]`},
 		{4269, -75, 40, `GEOGCS["GCS_North_American_1983",DATUM["D_North_American_1983",SPHEROID["GRS_1980",6378137.0,298.257222101]],PRIMEM["Greenwich",0.0],UNIT["Degree",0.0174532925199433]]`},
-		{registry.WebMercator, 10, 50, `PROJCS["WGS_1984_Web_Mercator_Auxiliary_Sphere",GEOGCS["GCS_WGS_1984",DATUM["D_WGS_1984",SPHEROID["WGS_1984",6378137.0,298.257223563]],PRIMEM["Greenwich",0.0],UNIT["Degree",0.0174532925199433]],PROJECTION["Mercator_Auxiliary_Sphere"],PARAMETER["False_Easting",0.0],PARAMETER["False_Northing",0.0],PARAMETER["Central_Meridian",0.0],PARAMETER["Standard_Parallel_1",0.0],PARAMETER["Auxiliary_Sphere_Type",0.0],UNIT["Meter",1.0]]`},
+		{geo.WebMercator, 10, 50, `PROJCS["WGS_1984_Web_Mercator_Auxiliary_Sphere",GEOGCS["GCS_WGS_1984",DATUM["D_WGS_1984",SPHEROID["WGS_1984",6378137.0,298.257223563]],PRIMEM["Greenwich",0.0],UNIT["Degree",0.0174532925199433]],PROJECTION["Mercator_Auxiliary_Sphere"],PARAMETER["False_Easting",0.0],PARAMETER["False_Northing",0.0],PARAMETER["Central_Meridian",0.0],PARAMETER["Standard_Parallel_1",0.0],PARAMETER["Auxiliary_Sphere_Type",0.0],UNIT["Meter",1.0]]`},
 	} {
 		system, err := Parse(test.definition)
 		if err != nil {
@@ -124,7 +124,7 @@ func TestDefinitionsOfEsri(t *testing.T) {
 
 func wgs84System(t *testing.T) *System {
 	t.Helper()
-	s, err := ByCode(registry.WGS84)
+	s, err := ByCode(geo.WGS84)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,17 +4,17 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // CheckUnits says what is wrong with the positions of a layer, if anything is. Of the features that were read, so many have
 // positions that can be degrees. example is a position that cannot, or else one that can. The system is nil if it is not known.
-func CheckUnits(srid int, system *System, read, degrees int, example string) []registry.Finding {
-	finding := registry.Finding{Field: "srid", Code: registry.CodeSRID}
+func CheckUnits(srid int, system *System, read, degrees int, example string) []geo.Finding {
+	finding := geo.Finding{Field: "srid", Code: geo.CodeSRID}
 	geographic := system != nil && system.project == nil
 	inDegrees := geographic && system.meridian == 0 && math.Abs(system.unit-math.Pi/180) < 1e-12
 	switch {
-	case (inDegrees || registry.IsInDegrees(srid)) && degrees < read:
+	case (inDegrees || geo.IsInDegrees(srid)) && degrees < read:
 		finding.Warning = 2*(read-degrees) <= read // the others are served
 		finding.Message = fmt.Sprintf("found %s; expected longitude and latitude (%d of %d features that were read are elsewhere)", example, read-degrees, read)
 	case system != nil && !geographic && degrees == read && read > 0:
@@ -23,5 +23,5 @@ func CheckUnits(srid int, system *System, read, degrees int, example string) []r
 	default:
 		return nil
 	}
-	return []registry.Finding{finding}
+	return []geo.Finding{finding}
 }

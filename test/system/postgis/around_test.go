@@ -5,6 +5,7 @@ package postgis
 import (
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/filters"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -21,7 +22,7 @@ CREATE TABLE nad83 AS SELECT * FROM places; ALTER TABLE nad83 ALTER geom TYPE ge
 CREATE TABLE tokyo AS SELECT * FROM places; ALTER TABLE tokyo ALTER geom TYPE geometry(Geometry, 4301) USING ST_SetSRID(geom, 4301), ADD PRIMARY KEY (id);
 CREATE INDEX ON tokyo USING gist (geom)`)
 	source := d.open()
-	for table, srid := range map[string]int{"places": 4326, "indexed": 4326, "round": 4326, "metres": registry.WebMercator, "nad83": 4269, "tokyo": 4301} {
+	for table, srid := range map[string]int{"places": 4326, "indexed": 4326, "round": 4326, "metres": geo.WebMercator, "nad83": 4269, "tokyo": 4301} {
 		layer := filters.Layer()
 		layer.Table, layer.SRID = table, srid
 		filters.CheckAround(t, table, source, layer)

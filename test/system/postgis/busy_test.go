@@ -11,6 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -29,7 +30,7 @@ CREATE VIEW slow AS SELECT id, slow(geom) AS geom FROM quiet`)
 	var all sync.WaitGroup
 	for range 12 {
 		all.Go(func() {
-			_, _, err := tryAsk(t.Context(), source, pointsOf("locked"), registry.Query{})
+			_, _, err := tryAsk(t.Context(), source, pointsOf("locked"), geo.Query{})
 			if err == nil || !strings.Contains(err.Error(), "another session of the database has locked the table") {
 				t.Errorf("the locked table: %v", err)
 			}
@@ -49,12 +50,12 @@ CREATE VIEW slow AS SELECT id, slow(geom) AS geom FROM quiet`)
 	}
 	for range 25 {
 		all.Go(func() {
-			if tile, err := source.(registry.Tiler).Tile(t.Context(), pointsOf("slow"), registry.Tile{Name: "slow", Limit: 10}); err != nil || len(tile) == 0 {
+			if tile, err := source.(registry.Tiler).Tile(t.Context(), pointsOf("slow"), geo.Tile{Name: "slow", Limit: 10}); err != nil || len(tile) == 0 {
 				t.Errorf("a tile of the slow table: %d bytes, %v", len(tile), err)
 			}
 		})
 	}
-	if features, _ := ask(t, source, pointsOf("quiet"), registry.Query{}); len(features) != 1 {
+	if features, _ := ask(t, source, pointsOf("quiet"), geo.Query{}); len(features) != 1 {
 		t.Errorf("the quiet table: %v", features)
 	}
 	all.Wait()

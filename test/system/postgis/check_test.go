@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -96,7 +97,7 @@ func checkFinding(t *testing.T, source registry.Source, layer *catalog.Layer, wa
 	if err != nil {
 		t.Fatal(err)
 	}
-	findings = slices.DeleteFunc(findings, func(f registry.Finding) bool { return f.Warning })
+	findings = slices.DeleteFunc(findings, func(f geo.Finding) bool { return f.Warning })
 	if len(want) == 0 {
 		if len(findings) > 0 {
 			t.Error(findings)
@@ -149,8 +150,8 @@ func checkOtherSchema(t *testing.T, d *database) {
 	}
 	layer := with(func(l *catalog.Layer) { l.Table, l.GeometryType = "cities", "Polygon" })
 	checkFinding(t, source, layer, nil)
-	for box, want := range map[registry.BBox]int{{MinX: 3, MinY: 0, MaxX: 4, MaxY: 1}: 1, {MinX: 0, MinY: 3, MaxX: 1, MaxY: 4}: 0} {
-		if got, _ := ask(t, source, layer, registry.Query{BBox: &box, CRS: registry.CRS{SRID: 3857}}); len(got) != want {
+	for box, want := range map[geo.BBox]int{{MinX: 3, MinY: 0, MaxX: 4, MaxY: 1}: 1, {MinX: 0, MinY: 3, MaxX: 1, MaxY: 4}: 0} {
+		if got, _ := ask(t, source, layer, geo.Query{BBox: &box, CRS: geo.CRS{SRID: 3857}}); len(got) != want {
 			t.Errorf("%+v: %v; want %d", box, got, want)
 		}
 	}
@@ -171,15 +172,15 @@ func TestUnreachable(t *testing.T) {
 		connection, want string
 		kind             error
 	}{
-		"wrong password":    {server.Net(reader, "wrong-"+password, "gis"), "password authentication failed", registry.ErrUnavailable},
-		"unknown user":      {server.Net("nobody_here", password, "gis"), "password authentication failed", registry.ErrUnavailable},
-		"missing database":  {server.URL(reader, password, "no_such_db"), "the database does not exist", registry.ErrUnavailable},
-		"unknown host":      {"Host=no-such-host.invalid;" + base, "host's name is not known", registry.ErrUnavailable},
-		"nobody listens":    {fmt.Sprintf("Host=127.0.0.1;Port=1;Database=gis;Username=%s;Password=%s", reader, password), "connection refused", registry.ErrUnavailable},
-		"no socket":         {"Host=/no/such/place;" + base, "there is no such socket", registry.ErrUnavailable},
-		"silent host":       {fmt.Sprintf("Host=127.0.0.1;Port=%d;Database=gis;Username=%s;Password=%s;SSL Mode=Disable", mute, reader, password), "no answer in time", registry.ErrUnavailable},
-		"no TLS":            {"Host=127.0.0.1;SSL Mode=Require;" + base, "TLS", registry.ErrUnavailable},
-		"unknown parameter": {server.URL(reader, password, "gis") + "&no_such_parameter=1", "parameter", registry.ErrUnavailable},
+		"wrong password":    {server.Net(reader, "wrong-"+password, "gis"), "password authentication failed", geo.ErrUnavailable},
+		"unknown user":      {server.Net("nobody_here", password, "gis"), "password authentication failed", geo.ErrUnavailable},
+		"missing database":  {server.URL(reader, password, "no_such_db"), "the database does not exist", geo.ErrUnavailable},
+		"unknown host":      {"Host=no-such-host.invalid;" + base, "host's name is not known", geo.ErrUnavailable},
+		"nobody listens":    {fmt.Sprintf("Host=127.0.0.1;Port=1;Database=gis;Username=%s;Password=%s", reader, password), "connection refused", geo.ErrUnavailable},
+		"no socket":         {"Host=/no/such/place;" + base, "there is no such socket", geo.ErrUnavailable},
+		"silent host":       {fmt.Sprintf("Host=127.0.0.1;Port=%d;Database=gis;Username=%s;Password=%s;SSL Mode=Disable", mute, reader, password), "no answer in time", geo.ErrUnavailable},
+		"no TLS":            {"Host=127.0.0.1;SSL Mode=Require;" + base, "TLS", geo.ErrUnavailable},
+		"unknown parameter": {server.URL(reader, password, "gis") + "&no_such_parameter=1", "parameter", geo.ErrUnavailable},
 		"unreadable URL":    {"postgres://u:" + password + "@h:port/db", "percent-encoded", registry.ErrConnectionString},
 		"no host":           {"Database=gis;Password=" + password, "Host", registry.ErrConnectionString},
 		"unknown keyword":   {"Hots=a;Password=" + password, `did you mean "Host"`, registry.ErrConnectionString},
@@ -191,7 +192,7 @@ func TestUnreachable(t *testing.T) {
 			if !errors.Is(err, test.kind) || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("%v; want %q", err, test.want)
 			}
-			if test.kind == registry.ErrUnavailable && !strings.Contains(err.Error(), "Database connection failure") {
+			if test.kind == geo.ErrUnavailable && !strings.Contains(err.Error(), "Database connection failure") {
 				t.Errorf("%v lacks the runbook's words", err)
 			}
 			for _, part := range []string{password, reader, "127.0.0.1", "gis", "no_such_db"} {
@@ -210,7 +211,7 @@ func TestOutage(t *testing.T) {
 	source := d.open()
 	layer := citiesLayer(allProperties()...)
 	query := func() error {
-		_, _, err := tryAsk(t.Context(), source, layer, registry.Query{Limit: 2})
+		_, _, err := tryAsk(t.Context(), source, layer, geo.Query{Limit: 2})
 		return err
 	}
 	for range 3 {
@@ -221,11 +222,11 @@ func TestOutage(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 3 {
-			if err := query(); !errors.Is(err, registry.ErrUnavailable) || !strings.Contains(err.Error(), "Database connection failure") {
+			if err := query(); !errors.Is(err, geo.ErrUnavailable) || !strings.Contains(err.Error(), "Database connection failure") {
 				t.Errorf("while it is down: %v", err)
 			}
 		}
-		if _, err := source.Check(t.Context(), layer); !errors.Is(err, registry.ErrUnavailable) {
+		if _, err := source.Check(t.Context(), layer); !errors.Is(err, geo.ErrUnavailable) {
 			t.Errorf("a check while it is down: %v", err)
 		}
 		if err := server.Start(t.Context()); err != nil {
@@ -261,8 +262,8 @@ func checkChanges(t *testing.T, d *database, source registry.Source) {
 		if err != nil || len(findings) > 0 != (step.find != "") || len(findings) > 0 && !strings.Contains(findings[0].Message, step.find) {
 			t.Errorf("%s: %v, %v", step.sql, findings, err)
 		}
-		_, _, err = tryAsk(t.Context(), source, layer, registry.Query{})
-		if failed := errors.Is(err, registry.ErrUnavailable); failed != (step.find != "") {
+		_, _, err = tryAsk(t.Context(), source, layer, geo.Query{})
+		if failed := errors.Is(err, geo.ErrUnavailable); failed != (step.find != "") {
 			t.Errorf("%s: a request: %v", step.sql, err)
 		}
 	}
@@ -272,13 +273,13 @@ func checkCancel(t *testing.T, source registry.Source) {
 	stop := errors.New("client gone")
 	for range 30 { // more often than the pool has connections
 		ctx, cancel := context.WithCancel(t.Context())
-		_, err := source.Query(ctx, citiesLayer(), registry.Query{Limit: 3}, func([]byte) error { cancel(); return stop })
+		_, err := source.Query(ctx, citiesLayer(), geo.Query{Limit: 3}, func([]byte) error { cancel(); return stop })
 		if !errors.Is(err, stop) {
 			t.Fatal(err)
 		}
 		cancel()
 	}
-	if features, _ := ask(t, source, citiesLayer(), registry.Query{}); len(features) != 4 {
+	if features, _ := ask(t, source, citiesLayer(), geo.Query{}); len(features) != 4 {
 		t.Errorf("%v", features)
 	}
 }

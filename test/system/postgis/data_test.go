@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -108,14 +109,14 @@ func TestTablesAsPeopleMakeThem(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		features, _ := ask(t, source, pointLayer("parcels"), registry.Query{Where: where})
+		features, _ := ask(t, source, pointLayer("parcels"), geo.Query{Where: where})
 		if got := fmt.Sprint(idsOf(t, features)); got != want {
 			t.Errorf("%s: %s, not %s", text, got, want)
 		}
 	}
 
 	// Rows of another system are converted from their own, and those without one have no geometry.
-	for _, q := range []registry.Query{{}, {BBox: &registry.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}}} {
+	for _, q := range []geo.Query{{}, {BBox: &geo.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}}} {
 		features, _ := ask(t, source, pointLayer("mixed"), q)
 		all := strings.Join(features, "\n")
 		if !strings.Contains(all, `"id":2,"geometry":{"type":"Point","coordinates":[10,50`) && !strings.Contains(all, `"id":2,"geometry":{"type":"Point","coordinates":[9.99999`) {
@@ -125,14 +126,14 @@ func TestTablesAsPeopleMakeThem(t *testing.T) {
 			t.Errorf("a row without a system is shown somewhere: %s", all)
 		}
 	}
-	if tile, err := source.(registry.Tiler).Tile(t.Context(), pointLayer("mixed"), registry.Tile{Name: "mixed", Limit: 10}); err != nil || len(tile) == 0 {
+	if tile, err := source.(registry.Tiler).Tile(t.Context(), pointLayer("mixed"), geo.Tile{Name: "mixed", Limit: 10}); err != nil || len(tile) == 0 {
 		t.Errorf("%d bytes, %v", len(tile), err)
 	}
 
 	t.Run("no system", func(t *testing.T) { checkRowsWithoutSystem(t, d, source) })
 
 	// Tiles have the same values as features.
-	tile, err := source.(registry.Tiler).Tile(t.Context(), pointLayer("measured"), registry.Tile{Name: "measured", Limit: 10})
+	tile, err := source.(registry.Tiler).Tile(t.Context(), pointLayer("measured"), geo.Tile{Name: "measured", Limit: 10})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,10 +144,10 @@ func TestTablesAsPeopleMakeThem(t *testing.T) {
 	}
 
 	// Columns that the user may not read are not there.
-	if features, _ := ask(t, source, pointLayer("staff"), registry.Query{}); len(features) != 1 || strings.Contains(features[0], "7700") || !strings.Contains(features[0], `"name":"x"`) {
+	if features, _ := ask(t, source, pointLayer("staff"), geo.Query{}); len(features) != 1 || strings.Contains(features[0], "7700") || !strings.Contains(features[0], `"name":"x"`) {
 		t.Errorf("%v", features)
 	}
-	if _, page := ask(t, source, pointLayer("stations"), registry.Query{Limit: 1}); !page.Keyed {
+	if _, page := ask(t, source, pointLayer("stations"), geo.Query{Limit: 1}); !page.Keyed {
 		t.Error("the pages of a materialized view with a unique index go by offsets")
 	}
 }
@@ -159,8 +160,8 @@ func checkRowsWithoutSystem(t *testing.T, d *database, source registry.Source) {
 		layer *catalog.Layer
 		want  string
 	}{{pointLayer("plain"), "[4 5 6]"}, {pointLayer("computed"), "[4 5 6]"}, {inMetres, "[4 5 6]"}, {pointLayer("late"), "[]"}} {
-		for _, q := range []registry.Query{
-			{BBox: &registry.BBox{MinX: 3.5, MinY: 3.5, MaxX: 6.5, MaxY: 6.5}}, {BBox: &registry.BBox{MinX: 389617, MinY: 389617, MaxX: 723577, MaxY: 723577, SRID: 3857}},
+		for _, q := range []geo.Query{
+			{BBox: &geo.BBox{MinX: 3.5, MinY: 3.5, MaxX: 6.5, MaxY: 6.5}}, {BBox: &geo.BBox{MinX: 389617, MinY: 389617, MaxX: 723577, MaxY: 723577, SRID: 3857}},
 			{Where: filters.Parsed(t, "S_INTERSECTS(geom,POLYGON((3.5 3.5,6.5 3.5,6.5 6.5,3.5 6.5,3.5 3.5)))")},
 		} {
 			for _, srid := range []int{0, 3857} {
@@ -171,11 +172,11 @@ func checkRowsWithoutSystem(t *testing.T, d *database, source registry.Source) {
 				}
 			}
 		}
-		if tile, err := source.(registry.Tiler).Tile(t.Context(), test.layer, registry.Tile{Name: "all", Limit: 100}); err != nil || len(tiles.Decode(t, tile).Features) == 0 {
+		if tile, err := source.(registry.Tiler).Tile(t.Context(), test.layer, geo.Tile{Name: "all", Limit: 100}); err != nil || len(tiles.Decode(t, tile).Features) == 0 {
 			t.Errorf("%s: %v", test.layer.Table, err)
 		}
 	}
-	one, err := source.Get(t.Context(), pointLayer("late"), "2000", registry.CRS{})
+	one, err := source.Get(t.Context(), pointLayer("late"), "2000", geo.CRS{})
 	if err != nil || !strings.Contains(string(one), `"coordinates":[10,50`) && !strings.Contains(string(one), `"coordinates":[9.99999`) {
 		t.Errorf("a row of another system: %s, %v", one, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
@@ -86,7 +87,7 @@ func (d *database) open() registry.Source {
 }
 
 // ask returns the features of a page.
-func ask(t *testing.T, s registry.Source, layer *catalog.Layer, q registry.Query) ([]string, registry.Page) {
+func ask(t *testing.T, s registry.Source, layer *catalog.Layer, q geo.Query) ([]string, geo.Page) {
 	t.Helper()
 	features, page, err := tryAsk(t.Context(), s, layer, q)
 	if err != nil {
@@ -95,7 +96,7 @@ func ask(t *testing.T, s registry.Source, layer *catalog.Layer, q registry.Query
 	return features, page
 }
 
-func tryAsk(ctx context.Context, s registry.Source, layer *catalog.Layer, q registry.Query) ([]string, registry.Page, error) {
+func tryAsk(ctx context.Context, s registry.Source, layer *catalog.Layer, q geo.Query) ([]string, geo.Page, error) {
 	var features []string
 	if q.Limit == 0 {
 		q.Limit = 100

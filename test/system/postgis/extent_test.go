@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
@@ -32,7 +33,7 @@ CREATE TABLE nothing (id integer PRIMARY KEY, geom geometry(Point, 4326)); CREAT
 func TestExtents(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "extents", extentTables)
 	s := d.open()
-	extent := func(table string, srid int) *registry.BBox {
+	extent := func(table string, srid int) *geo.BBox {
 		t.Helper()
 		box, err := s.(registry.Bounded).Extent(t.Context(), &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", IDColumn: "id", SRID: srid})
 		if err != nil {
@@ -43,15 +44,15 @@ func TestExtents(t *testing.T) {
 	for _, c := range []struct {
 		table  string
 		srid   int
-		want   registry.BBox
+		want   geo.BBox
 		margin float64 // degrees
 	}{
-		{"whole", 4326, registry.BBox{MinX: -49.99, MaxX: 40, MaxY: 69}, 1e-4},
-		{"partly", 4326, registry.BBox{MinX: -49.99, MaxX: 40, MaxY: 69}, 0},
-		{"parent", 4326, registry.BBox{MinX: -49.99, MaxX: 40, MaxY: 69}, 0},
-		{"seen", 4326, registry.BBox{MinX: -49.99, MaxX: 40, MaxY: 69}, 0},
-		{"globe", 4326, registry.BBox{MinX: -49.99, MaxX: 40, MaxY: 69}, 0},
-		{"metres", 3035, registry.BBox{MinX: 0, MinY: 40, MaxX: 29, MaxY: 66}, 15},
+		{"whole", 4326, geo.BBox{MinX: -49.99, MaxX: 40, MaxY: 69}, 1e-4},
+		{"partly", 4326, geo.BBox{MinX: -49.99, MaxX: 40, MaxY: 69}, 0},
+		{"parent", 4326, geo.BBox{MinX: -49.99, MaxX: 40, MaxY: 69}, 0},
+		{"seen", 4326, geo.BBox{MinX: -49.99, MaxX: 40, MaxY: 69}, 0},
+		{"globe", 4326, geo.BBox{MinX: -49.99, MaxX: 40, MaxY: 69}, 0},
+		{"metres", 3035, geo.BBox{MinX: 0, MinY: 40, MaxX: 29, MaxY: 66}, 15},
 	} {
 		got := extent(c.table, c.srid)
 		if got == nil || got.MinX > c.want.MinX || got.MinY > c.want.MinY || got.MaxX < c.want.MaxX || got.MaxY < c.want.MaxY ||

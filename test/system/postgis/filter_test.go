@@ -15,6 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -37,7 +38,7 @@ func TestPostGISFilters(t *testing.T) {
 		if layer.Table = table; table == "zone" {
 			layer.SRID = 32631
 		}
-		features, _ := ask(t, s, layer, registry.Query{Where: where})
+		features, _ := ask(t, s, layer, geo.Query{Where: where})
 		return strings.Trim(fmt.Sprint(idsOf(t, features)), "[]")
 	}
 	for _, test := range filters.Cases() {
@@ -96,7 +97,7 @@ func TestRandomFilters(t *testing.T) {
 				if name != "PostGIS" {
 					place = filters.Layer()
 				}
-				features, _ := ask(t, source, place, registry.Query{Where: where})
+				features, _ := ask(t, source, place, geo.Query{Where: where})
 				if got := strings.Trim(fmt.Sprint(idsOf(t, features)), "[]"); got != want {
 					t.Errorf("%s, features %d: %s: %q, PostgreSQL %q", name, round, filter.CQL2, got, want)
 				}
@@ -146,7 +147,7 @@ CREATE VIEW slow AS SELECT id, late(name) AS name, geom FROM rows`)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		_, _, err := tryAsk(ctx, source, layer, registry.Query{Where: parsed(t, "name = 'x'")})
+		_, _, err := tryAsk(ctx, source, layer, geo.Query{Where: parsed(t, "name = 'x'")})
 		ended <- err
 	}()
 	awaitBusy(true)
@@ -204,7 +205,7 @@ func TestPostGISFiltersUseIndexes(t *testing.T) {
 		before := d.reads(table, func(reads) bool { return true })
 		source := d.open()
 		layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id"}
-		if features, _ := ask(t, source, layer, registry.Query{Where: parsed(t, test.filter)}); len(features) == 0 {
+		if features, _ := ask(t, source, layer, geo.Query{Where: parsed(t, test.filter)}); len(features) == 0 {
 			t.Errorf("%s: nothing found", test.filter)
 		}
 		if err := source.Close(); err != nil { // a session reports its statistics when it ends
@@ -229,7 +230,7 @@ func TestPostGISSortsByIndexes(t *testing.T) {
 		source := d.open()
 		layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id"}
 		for _, descending := range []bool{false, true} {
-			q := registry.Query{Limit: 100, Sort: []registry.Sort{{Property: test.column, Descending: descending}}}
+			q := geo.Query{Limit: 100, Sort: []geo.Sort{{Property: test.column, Descending: descending}}}
 			for range 20 {
 				features, page := ask(t, source, layer, q)
 				if q.From = page.Next; len(features) != 100 || page.Next == nil {
@@ -262,7 +263,7 @@ INSERT INTO zone VALUES (31, 'n', 'SRID=25832;POINT(32500000 5500000)')`)
 	} {
 		source := d.open()
 		for range 2 { // the second time the bad row is already known
-			if features, _ := ask(t, source, layer, registry.Query{Where: parsed(t, filter)}); len(features) != want {
+			if features, _ := ask(t, source, layer, geo.Query{Where: parsed(t, filter)}); len(features) != want {
 				t.Errorf("%s: %d features, want %d", filter, len(features), want)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -48,53 +49,53 @@ func attacks() map[string]string {
 // configuration, without its own checks, and names and values of requests. Nothing outside of the layer may be read,
 // and the table must be unchanged afterwards.
 func checkInjection(t *testing.T, d *database, source registry.Source) {
-	places := map[string]func(attack string) (*catalog.Layer, registry.Query){
-		"table": func(a string) (*catalog.Layer, registry.Query) {
+	places := map[string]func(attack string) (*catalog.Layer, geo.Query){
+		"table": func(a string) (*catalog.Layer, geo.Query) {
 			l := citiesLayer()
 			l.Table = a
-			return l, registry.Query{}
+			return l, geo.Query{}
 		},
-		"schema": func(a string) (*catalog.Layer, registry.Query) {
+		"schema": func(a string) (*catalog.Layer, geo.Query) {
 			l := citiesLayer()
 			l.Table = a + ".cities"
-			return l, registry.Query{}
+			return l, geo.Query{}
 		},
-		"table in schema": func(a string) (*catalog.Layer, registry.Query) {
+		"table in schema": func(a string) (*catalog.Layer, geo.Query) {
 			l := citiesLayer()
 			l.Table = "public." + a
-			return l, registry.Query{}
+			return l, geo.Query{}
 		},
-		"geometryColumn": func(a string) (*catalog.Layer, registry.Query) {
+		"geometryColumn": func(a string) (*catalog.Layer, geo.Query) {
 			l := citiesLayer()
 			l.GeometryColumn = a
-			return l, registry.Query{}
+			return l, geo.Query{}
 		},
-		"idColumn": func(a string) (*catalog.Layer, registry.Query) {
+		"idColumn": func(a string) (*catalog.Layer, geo.Query) {
 			l := citiesLayer()
 			l.IDColumn = a
-			return l, registry.Query{}
+			return l, geo.Query{}
 		},
-		"geometryType": func(a string) (*catalog.Layer, registry.Query) {
+		"geometryType": func(a string) (*catalog.Layer, geo.Query) {
 			l := citiesLayer()
 			l.GeometryType = a
-			return l, registry.Query{}
+			return l, geo.Query{}
 		},
-		"property": func(a string) (*catalog.Layer, registry.Query) {
-			return citiesLayer(catalog.Property{Name: a, Type: "string"}), registry.Query{}
+		"property": func(a string) (*catalog.Layer, geo.Query) {
+			return citiesLayer(catalog.Property{Name: a, Type: "string"}), geo.Query{}
 		},
-		"property type": func(a string) (*catalog.Layer, registry.Query) {
-			return citiesLayer(catalog.Property{Name: "name", Type: a}), registry.Query{}
+		"property type": func(a string) (*catalog.Layer, geo.Query) {
+			return citiesLayer(catalog.Property{Name: "name", Type: a}), geo.Query{}
 		},
-		"filter name": func(a string) (*catalog.Layer, registry.Query) {
-			return citiesLayer(allProperties()...), registry.Query{Where: condition.Where(condition.Equal(a, "x"))}
+		"filter name": func(a string) (*catalog.Layer, geo.Query) {
+			return citiesLayer(allProperties()...), geo.Query{Where: condition.Where(condition.Equal(a, "x"))}
 		},
-		"datetime property": func(a string) (*catalog.Layer, registry.Query) {
-			return citiesLayer(allProperties()...), registry.Query{Where: condition.Where(&cql.During{Property: a, From: at("2000-01-01T00:00:00Z")})}
+		"datetime property": func(a string) (*catalog.Layer, geo.Query) {
+			return citiesLayer(allProperties()...), geo.Query{Where: condition.Where(&cql.During{Property: a, From: at("2000-01-01T00:00:00Z")})}
 		},
 	}
 	for _, p := range allProperties() {
-		places["filter value of "+p.Name] = func(a string) (*catalog.Layer, registry.Query) {
-			return citiesLayer(allProperties()...), registry.Query{Where: condition.Where(condition.Equal(p.Name, a))}
+		places["filter value of "+p.Name] = func(a string) (*catalog.Layer, geo.Query) {
+			return citiesLayer(allProperties()...), geo.Query{Where: condition.Where(condition.Equal(p.Name, a))}
 		}
 	}
 	for place, make := range places {
@@ -106,7 +107,7 @@ func checkInjection(t *testing.T, d *database, source registry.Source) {
 					return
 				}
 				features, _, err := tryAsk(t.Context(), source, layer, q)
-				if len(features) > 0 || err != nil && !errors.Is(err, registry.ErrUnavailable) {
+				if len(features) > 0 || err != nil && !errors.Is(err, geo.ErrUnavailable) {
 					t.Errorf("%q: %v, %v", attack, features, err)
 				}
 				if strings.Contains(fmt.Sprint(err), "syntax error") {
@@ -122,12 +123,12 @@ func checkInjection(t *testing.T, d *database, source registry.Source) {
 		for _, column := range []string{"", "name", "code", "price"} {
 			layer := citiesLayer()
 			layer.IDColumn = column
-			if got, err := source.Get(t.Context(), layer, attack, registry.CRS{}); !errors.Is(err, registry.ErrFeatureNotFound) {
+			if got, err := source.Get(t.Context(), layer, attack, geo.CRS{}); !errors.Is(err, geo.ErrFeatureNotFound) {
 				t.Errorf("id of %q, %s: %s, %v", column, class, got, err)
 			}
 		}
 	}
-	if features, page := ask(t, source, citiesLayer(), registry.Query{}); len(features) != 4 || page.Matched != 4 {
+	if features, page := ask(t, source, citiesLayer(), geo.Query{}); len(features) != 4 || page.Matched != 4 {
 		t.Errorf("afterwards: %v, %+v", features, page)
 	}
 }

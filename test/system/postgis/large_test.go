@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -28,7 +29,7 @@ ALTER TABLE points ADD PRIMARY KEY (id); CREATE INDEX ON points USING gist (geom
 	var all sync.WaitGroup
 	for range 12 {
 		all.Go(func() {
-			if _, _, err := tryAsk(t.Context(), source, pointsOf("locked"), registry.Query{}); err == nil {
+			if _, _, err := tryAsk(t.Context(), source, pointsOf("locked"), geo.Query{}); err == nil {
 				t.Error("the locked table was read")
 			}
 		})
@@ -37,7 +38,7 @@ ALTER TABLE points ADD PRIMARY KEY (id); CREATE INDEX ON points USING gist (geom
 	for row := range 5 {
 		for column := range 5 {
 			all.Go(func() {
-				tile, err := source.(registry.Tiler).Tile(t.Context(), pointsOf("points"), registry.Tile{Matrix: 3, Row: row + 1, Column: column + 1, Name: "points", Limit: 3500})
+				tile, err := source.(registry.Tiler).Tile(t.Context(), pointsOf("points"), geo.Tile{Matrix: 3, Row: row + 1, Column: column + 1, Name: "points", Limit: 3500})
 				if err != nil || len(tile) == 0 {
 					t.Errorf("the tile %d/%d has %d bytes: %v", row, column, len(tile), err)
 				}

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
 
@@ -96,14 +96,14 @@ func TestPgBouncer(t *testing.T) {
 			if findings, err := source.Check(t.Context(), layer); err != nil || len(findings) != 0 {
 				t.Errorf("%v, %v", findings, err)
 			}
-			direct, _ := ask(t, d.open(), layer, registry.Query{})
+			direct, _ := ask(t, d.open(), layer, geo.Query{})
 			var group sync.WaitGroup
 			for i := range 8 {
 				group.Go(func() {
 					for j := range 10 {
-						q := registry.Query{}
+						q := geo.Query{}
 						if (i+j)%2 == 0 {
-							q.BBox = &registry.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}
+							q.BBox = &geo.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}
 						}
 						features, _, err := tryAsk(t.Context(), source, layer, q)
 						if err != nil || strings.Join(features, "") != strings.Join(direct, "") {
@@ -117,7 +117,7 @@ func TestPgBouncer(t *testing.T) {
 			if t.Failed() {
 				return
 			}
-			if _, err := source.Get(t.Context(), layer, "1", registry.CRS{}); err != nil {
+			if _, err := source.Get(t.Context(), layer, "1", geo.CRS{}); err != nil {
 				t.Error(err)
 			}
 			checkOthersCanWrite(t, d, connection)
@@ -135,7 +135,7 @@ func TestFewSessions(t *testing.T) {
 	for range 8 {
 		group.Go(func() {
 			for range 10 {
-				if _, _, err := tryAsk(t.Context(), source, layer, registry.Query{}); err != nil {
+				if _, _, err := tryAsk(t.Context(), source, layer, geo.Query{}); err != nil {
 					t.Error(err)
 					return
 				}

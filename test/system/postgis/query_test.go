@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -32,7 +33,7 @@ func TestPostGISQueries(t *testing.T) {
 }
 
 func checkFeatures(t *testing.T, source registry.Source) {
-	features, page := ask(t, source, citiesLayer(allProperties()...), registry.Query{})
+	features, page := ask(t, source, citiesLayer(allProperties()...), geo.Query{})
 	want := []string{
 		`{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[2.35,48.86]},"properties":{"name":"Paris","population":2100000,"area":105.4,"capital":true,"founded":"0250-01-01","seen":"2026-01-02T02:04:05.25Z","noted":"2026-01-02T03:04:05Z","opens":"08:30:00","code":"11111111-2222-3333-4444-555555555555","extra":{"a": [1, "x"]},"tags":["a","b c"],"price":10.50,"letter":"FR","kind":"city"}}`,
 		`{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[178.44,-18.14]},"properties":{"name":"Suva \"west\"","population":93000,"area":2048,"capital":true,"founded":"1882-05-01","seen":"1882-05-01T00:00:00Z","noted":null,"opens":null,"code":null,"extra":null,"tags":null,"price":null,"letter":null,"kind":null}}`,
@@ -44,10 +45,10 @@ func checkFeatures(t *testing.T, source registry.Source) {
 			t.Errorf("feature %d\n got %s\nwant %s", i, f, want[i])
 		}
 	}
-	if page != (registry.Page{Matched: 4, Returned: 4, Keyed: true}) {
+	if page != (geo.Page{Matched: 4, Returned: 4, Keyed: true}) {
 		t.Errorf("%+v", page)
 	}
-	undeclared, _ := ask(t, source, citiesLayer(), registry.Query{Limit: 1})
+	undeclared, _ := ask(t, source, citiesLayer(), geo.Query{Limit: 1})
 	if !strings.Contains(undeclared[0], `"properties":{"id":1,"name":"Paris"`) {
 		t.Errorf("%s", undeclared[0])
 	}
@@ -63,7 +64,7 @@ func checkSocket(t *testing.T, d *database) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if features, _ := ask(t, source, citiesLayer(allProperties()...), registry.Query{Limit: 1}); len(features) != 1 || !strings.Contains(features[0], "Paris") {
+		if features, _ := ask(t, source, citiesLayer(allProperties()...), geo.Query{Limit: 1}); len(features) != 1 || !strings.Contains(features[0], "Paris") {
 			t.Errorf("%s", features)
 		}
 		if err := source.Close(); err != nil {
@@ -81,29 +82,29 @@ func at(text string) time.Time {
 }
 
 func checkSelection(t *testing.T, source registry.Source) {
-	box := func(minX, minY, maxX, maxY float64) *registry.BBox {
-		return &registry.BBox{MinX: minX, MinY: minY, MaxX: maxX, MaxY: maxY}
+	box := func(minX, minY, maxX, maxY float64) *geo.BBox {
+		return &geo.BBox{MinX: minX, MinY: minY, MaxX: maxX, MaxY: maxY}
 	}
 	for name, test := range map[string]struct {
-		query   registry.Query
+		query   geo.Query
 		ids     []int
 		matched int
 	}{
-		"limit":           {registry.Query{Limit: 2}, []int{1, 2}, 4},
-		"offset":          {registry.Query{Limit: 2, Offset: 3}, []int{4}, 4},
-		"past the end":    {registry.Query{Limit: 2, Offset: 1 << 31}, nil, 4},
-		"bbox":            {registry.Query{BBox: box(0, 40, 10, 50)}, []int{1, 4}, 2},
-		"on the boundary": {registry.Query{BBox: box(2.35, 48.86, 2.35, 48.86)}, []int{1, 4}, 2},
-		"a hair beside":   {registry.Query{BBox: box(2.3500001, 48, 3, 49)}, []int{4}, 1},
-		"antimeridian":    {registry.Query{BBox: box(170, -20, -170, 0)}, []int{2, 3, 4}, 3},
-		"world":           {registry.Query{BBox: box(-180, -90, 180, 90)}, []int{1, 2, 3, 4}, 4},
-		"world, in Mercator": {registry.Query{BBox: &registry.BBox{MinX: -2.1e7, MinY: -2.1e7, MaxX: 2.1e7, MaxY: 2.1e7, SRID: 3857}},
+		"limit":           {geo.Query{Limit: 2}, []int{1, 2}, 4},
+		"offset":          {geo.Query{Limit: 2, Offset: 3}, []int{4}, 4},
+		"past the end":    {geo.Query{Limit: 2, Offset: 1 << 31}, nil, 4},
+		"bbox":            {geo.Query{BBox: box(0, 40, 10, 50)}, []int{1, 4}, 2},
+		"on the boundary": {geo.Query{BBox: box(2.35, 48.86, 2.35, 48.86)}, []int{1, 4}, 2},
+		"a hair beside":   {geo.Query{BBox: box(2.3500001, 48, 3, 49)}, []int{4}, 1},
+		"antimeridian":    {geo.Query{BBox: box(170, -20, -170, 0)}, []int{2, 3, 4}, 3},
+		"world":           {geo.Query{BBox: box(-180, -90, 180, 90)}, []int{1, 2, 3, 4}, 4},
+		"world, in Mercator": {geo.Query{BBox: &geo.BBox{MinX: -2.1e7, MinY: -2.1e7, MaxX: 2.1e7, MaxY: 2.1e7, SRID: 3857}},
 			[]int{1, 2, 3, 4}, 4},
-		"paged box": {registry.Query{Limit: 1, Offset: 1, BBox: box(-180, -90, 180, 90)}, []int{2}, 4},
-		"interval": {registry.Query{Where: condition.Where(&cql.During{Property: "founded", From: at("1882-05-01T12:00:00Z"), To: at("1899-01-01T00:00:00Z")})},
+		"paged box": {geo.Query{Limit: 1, Offset: 1, BBox: box(-180, -90, 180, 90)}, []int{2}, 4},
+		"interval": {geo.Query{Where: condition.Where(&cql.During{Property: "founded", From: at("1882-05-01T12:00:00Z"), To: at("1899-01-01T00:00:00Z")})},
 			[]int{2, 3, 4}, 3}, // the third one is infinite, which features show as null
-		"open interval": {registry.Query{Where: condition.Where(&cql.During{Property: "seen", From: at("2026-01-02T02:04:05.25Z")})}, []int{1, 3, 4}, 3},
-		"everything at once": {registry.Query{BBox: box(0, 0, 90, 90), Where: condition.Where(
+		"open interval": {geo.Query{Where: condition.Where(&cql.During{Property: "seen", From: at("2026-01-02T02:04:05.25Z")})}, []int{1, 3, 4}, 3},
+		"everything at once": {geo.Query{BBox: box(0, 0, 90, 90), Where: condition.Where(
 			&cql.During{Property: "seen", To: at("2027-01-01T00:00:00Z")}, condition.Equal("name", "Paris"), condition.Equal("capital", true))}, []int{1}, 1},
 	} {
 		features, page := ask(t, source, citiesLayer(allProperties()...), test.query)
@@ -140,7 +141,7 @@ func checkFilters(t *testing.T, source registry.Source) {
 		{"price", 10.5, []int{1}}, {"price", int64(10), nil}, {"letter", "FR ", []int{1}}, {"kind", "city", []int{1}},
 		{"nothing", "x", nil}, {"id", int64(1), nil},
 	} {
-		q := registry.Query{Where: condition.Where(condition.Equal(test.property, test.value))}
+		q := geo.Query{Where: condition.Where(condition.Equal(test.property, test.value))}
 		features, page := ask(t, source, citiesLayer(allProperties()...), q)
 		if got := idsOf(t, features); !slices.Equal(got, test.ids) || page.Matched != len(test.ids) {
 			t.Errorf("%s = %#v: %v, %+v; want %v", test.property, test.value, got, page, test.ids)
@@ -158,14 +159,14 @@ func checkIDs(t *testing.T, d *database, source registry.Source) {
 	} {
 		by := *layer
 		by.IDColumn = test.column
-		got, err := source.Get(t.Context(), &by, test.id, registry.CRS{})
-		if test.want == "" && !errors.Is(err, registry.ErrFeatureNotFound) || test.want != "" && !strings.Contains(string(got), test.want) {
+		got, err := source.Get(t.Context(), &by, test.id, geo.CRS{})
+		if test.want == "" && !errors.Is(err, geo.ErrFeatureNotFound) || test.want != "" && !strings.Contains(string(got), test.want) {
 			t.Errorf("%+v: %s, %v", test, got, err)
 		}
 	}
 	d.run(`CREATE VIEW public.big AS SELECT id, geom, name FROM public.cities; GRANT SELECT ON public.big TO ` + reader)
 	layer = &catalog.Layer{Table: "big", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, IDColumn: "id"}
-	if features, _ := ask(t, source, layer, registry.Query{Limit: 3}); len(features) != 3 {
+	if features, _ := ask(t, source, layer, geo.Query{Limit: 3}); len(features) != 3 {
 		t.Errorf("a view shows %v", features)
 	}
 }
@@ -176,36 +177,36 @@ func checkReferenceSystems(t *testing.T, d *database, source registry.Source) {
 		FROM generate_series(6, 12) x, generate_series(46, 52) y;
 		CREATE INDEX ON public.utm USING gist (geom); GRANT SELECT ON public.utm TO ` + reader)
 	utm := &catalog.Layer{Table: "public.utm", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
-	degrees, _ := ask(t, source, utm, registry.Query{Limit: 1})
+	degrees, _ := ask(t, source, utm, geo.Query{Limit: 1})
 	if !strings.Contains(degrees[0], `"coordinates":[6,46]`) && !strings.Contains(degrees[0], `"coordinates":[6,45.999999999]`) {
 		t.Errorf("CRS84: %s", degrees[0])
 	}
-	swapped, _ := ask(t, source, utm, registry.Query{Limit: 1, CRS: registry.CRS{SRID: 4326, NorthFirst: true}})
+	swapped, _ := ask(t, source, utm, geo.Query{Limit: 1, CRS: geo.CRS{SRID: 4326, NorthFirst: true}})
 	if !strings.Contains(swapped[0], `,6]`) {
 		t.Errorf("EPSG:4326: %s", swapped[0])
 	}
-	own, _ := ask(t, source, utm, registry.Query{Limit: 1, CRS: registry.CRS{SRID: 25832}})
+	own, _ := ask(t, source, utm, geo.Query{Limit: 1, CRS: geo.CRS{SRID: 25832}})
 	if !strings.Contains(own[0], `"coordinates":[2677`) {
 		t.Errorf("EPSG:25832: %s", own[0])
 	}
 	for name, test := range map[string]struct {
-		box  registry.BBox
+		box  geo.BBox
 		want int
 	}{
-		"small":                    {registry.BBox{MinX: 7.5, MinY: 47.5, MaxX: 9.5, MaxY: 49.5}, 4},
-		"point":                    {registry.BBox{MinX: 8.999999, MinY: 48.999999, MaxX: 9.000001, MaxY: 49.000001}, 1},
-		"large":                    {registry.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}, 49},
-		"far":                      {registry.BBox{MinX: -171, MinY: -12, MaxX: -170, MaxY: -11}, 0},
-		"where no projection goes": {registry.BBox{MinX: 98, MinY: -1, MaxX: 100, MaxY: 1}, 0},
-		"own":                      {registry.BBox{MinX: 600000, MinY: 5000000, MaxX: 800000, MaxY: 6000000, SRID: 25832}, 14},
-		"Mercator":                 {registry.BBox{MinX: 834900, MinY: 6022000, MaxX: 1057600, MaxY: 6361000, SRID: 3857}, 4},
+		"small":                    {geo.BBox{MinX: 7.5, MinY: 47.5, MaxX: 9.5, MaxY: 49.5}, 4},
+		"point":                    {geo.BBox{MinX: 8.999999, MinY: 48.999999, MaxX: 9.000001, MaxY: 49.000001}, 1},
+		"large":                    {geo.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}, 49},
+		"far":                      {geo.BBox{MinX: -171, MinY: -12, MaxX: -170, MaxY: -11}, 0},
+		"where no projection goes": {geo.BBox{MinX: 98, MinY: -1, MaxX: 100, MaxY: 1}, 0},
+		"own":                      {geo.BBox{MinX: 600000, MinY: 5000000, MaxX: 800000, MaxY: 6000000, SRID: 25832}, 14},
+		"Mercator":                 {geo.BBox{MinX: 834900, MinY: 6022000, MaxX: 1057600, MaxY: 6361000, SRID: 3857}, 4},
 	} {
-		features, page := ask(t, source, utm, registry.Query{BBox: &test.box})
+		features, page := ask(t, source, utm, geo.Query{BBox: &test.box})
 		if len(features) != test.want || page.Returned != test.want {
 			t.Errorf("%s: %d features, %+v; want %d", name, len(features), page, test.want)
 		}
 	}
-	if _, _, err := tryAsk(t.Context(), source, utm, registry.Query{BBox: &registry.BBox{SRID: 2056}}); !errors.Is(err, registry.ErrCRS) {
+	if _, _, err := tryAsk(t.Context(), source, utm, geo.Query{BBox: &geo.BBox{SRID: 2056}}); !errors.Is(err, geo.ErrCRS) {
 		t.Errorf("a bbox in another system: %v", err)
 	}
 }
@@ -225,7 +226,7 @@ func checkShapes(t *testing.T, d *database, source registry.Source) {
 	d.run(sql + "GRANT SELECT ON public.shapes TO " + reader)
 	layer := &catalog.Layer{Table: "public.shapes", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 4326,
 		Properties: []catalog.Property{{Name: "want", Type: "string"}}}
-	features, _ := ask(t, source, layer, registry.Query{})
+	features, _ := ask(t, source, layer, geo.Query{})
 	if len(features) != len(wkts) {
 		t.Fatalf("%d of %d features", len(features), len(wkts))
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/condition"
@@ -69,14 +70,14 @@ INSERT INTO public.%s SELECT %s, ST_SetSRID(ST_Point(i, i), 4326), i %% 2 = 1 FR
 		if findings, err := source.Check(t.Context(), layer); err != nil || len(findings) != 0 {
 			t.Errorf("%s: %v, %v", kind, findings, err)
 		}
-		for _, q := range []registry.Query{{Limit: 4}, {Limit: 4, Where: condition.Where(condition.Equal("odd", true))},
-			{Limit: 4, BBox: &registry.BBox{MinX: 3, MinY: 3, MaxX: 17, MaxY: 17}}} {
+		for _, q := range []geo.Query{{Limit: 4}, {Limit: 4, Where: condition.Where(condition.Equal("odd", true))},
+			{Limit: 4, BBox: &geo.BBox{MinX: 3, MinY: 3, MaxX: 17, MaxY: 17}}} {
 			all := q
 			all.Limit = 100
 			features, _ := ask(t, source, layer, all)
 			want := ids(t, features)
 			var forwards []string
-			var last registry.Page
+			var last geo.Page
 			for page := q; ; page.From = last.Next {
 				features, last = ask(t, source, layer, page)
 				forwards = append(forwards, ids(t, features)...)
@@ -95,14 +96,14 @@ INSERT INTO public.%s SELECT %s, ST_SetSRID(ST_Point(i, i), 4326), i %% 2 = 1 FR
 				t.Errorf("%s, %+v:\n%v\n%v\n%v", kind, q, want, forwards, backwards)
 			}
 		}
-		if _, _, err := tryAsk(t.Context(), source, layer, registry.Query{From: &registry.Cursor{Key: "id", Value: "1"}}); err != registry.ErrCursor {
+		if _, _, err := tryAsk(t.Context(), source, layer, geo.Query{From: &geo.Cursor{Key: "id", Value: "1"}}); err != geo.ErrCursor {
 			t.Errorf("%s: a cursor of another key: %v", kind, err)
 		}
 	}
 	checkIndexIsUsed(t, d)
 	// A value of another type is refused, too.
 	layer := &catalog.Layer{Table: "key_uuid", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
-	if _, _, err := tryAsk(t.Context(), source, layer, registry.Query{From: &registry.Cursor{Key: "code", Value: "K1"}}); err != registry.ErrCursor {
+	if _, _, err := tryAsk(t.Context(), source, layer, geo.Query{From: &geo.Cursor{Key: "code", Value: "K1"}}); err != geo.ErrCursor {
 		t.Errorf("a cursor of another type: %v", err)
 	}
 }
@@ -118,14 +119,14 @@ INSERT INTO public.deep_%[1]s SELECT %[2]s, ST_SetSRID(ST_Point(1, 2), 4326), re
 		d.run("VACUUM ANALYZE public.deep_" + kind)
 		layer := &catalog.Layer{Table: "deep_" + kind, GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
 		source := d.open()
-		_, page := ask(t, source, layer, registry.Query{Limit: 10, Offset: 15_000})
+		_, page := ask(t, source, layer, geo.Query{Limit: 10, Offset: 15_000})
 		if err := source.Close(); err != nil { // a session reports its statistics when it ends
 			t.Error(err)
 		}
 		before := d.reads("deep_"+kind, func(r reads) bool { return r.entries > 15_000 })
 		source = d.open()
 		for range 5 {
-			if _, page = ask(t, source, layer, registry.Query{Limit: 10, From: page.Next}); page.Returned != 10 {
+			if _, page = ask(t, source, layer, geo.Query{Limit: 10, From: page.Next}); page.Returned != 10 {
 				t.Errorf("%s: %+v", kind, page)
 			}
 		}
@@ -176,7 +177,7 @@ INSERT INTO public.zone SELECT i, ST_SetSRID(ST_MakePoint(500000 + i, 5500000), 
 INSERT INTO public.zone VALUES (31, 'SRID=25832;POINT(32500000 5500000)');
 CREATE TABLE public.endless (id int PRIMARY KEY, geom geometry(Point, 4326));
 INSERT INTO public.endless VALUES (1, 'SRID=4326;POINT(1 2)'), (2, ST_SetSRID(ST_MakePoint('infinity', 2), 4326)), (3, 'SRID=4326;POINT(3 4)')`)
-	for _, q := range []registry.Query{{}, {Limit: 40}, {BBox: &registry.BBox{MinX: 5, MinY: 47, MaxX: 16, MaxY: 55}}, {BBox: &registry.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}}} {
+	for _, q := range []geo.Query{{}, {Limit: 40}, {BBox: &geo.BBox{MinX: 5, MinY: 47, MaxX: 16, MaxY: 55}}, {BBox: &geo.BBox{MinX: -180, MinY: -90, MaxX: 180, MaxY: 90}}} {
 		source := d.open()
 		layer := &catalog.Layer{ID: "zone", Table: "zone", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
 		for range 2 { // the second time the bad row is already known
@@ -186,7 +187,7 @@ INSERT INTO public.endless VALUES (1, 'SRID=4326;POINT(1 2)'), (2, ST_SetSRID(ST
 				t.Errorf("%+v: %+v, %.200v", q, page, features)
 			}
 		}
-		one, err := source.Get(t.Context(), layer, "31", registry.CRS{})
+		one, err := source.Get(t.Context(), layer, "31", geo.CRS{})
 		if err != nil || !strings.Contains(string(one), `"geometry":null`) {
 			t.Errorf("%s, %v", one, err)
 		}
@@ -195,17 +196,17 @@ INSERT INTO public.endless VALUES (1, 'SRID=4326;POINT(1 2)'), (2, ST_SetSRID(ST
 	for table, bad := range map[string]string{"zone": "31", "endless": "2"} {
 		layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: "Point", SRID: map[string]int{"zone": 25832, "endless": 4326}[table]}
 		findings, err := source.Check(t.Context(), layer)
-		if err != nil || len(findings) != 1 || findings[0].Code != registry.CodeFeature || !strings.Contains(findings[0].Message, bad+" (") {
+		if err != nil || len(findings) != 1 || findings[0].Code != geo.CodeFeature || !strings.Contains(findings[0].Message, bad+" (") {
 			t.Errorf("%s: %v, %v", table, findings, err)
 		}
 	}
 	// After its repair the row is shown with its geometry again.
 	d.run("UPDATE public.zone SET geom = 'SRID=25832;POINT(500031 5500000)' WHERE id = 31")
 	layer := &catalog.Layer{ID: "zone", Table: "zone", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
-	if one, err := source.Get(t.Context(), layer, "31", registry.CRS{}); err != nil || strings.Contains(string(one), "null") {
+	if one, err := source.Get(t.Context(), layer, "31", geo.CRS{}); err != nil || strings.Contains(string(one), "null") {
 		t.Errorf("%s, %v", one, err)
 	}
-	if features, _ := ask(t, source, layer, registry.Query{}); strings.Contains(features[30], `"geometry":null`) {
+	if features, _ := ask(t, source, layer, geo.Query{}); strings.Contains(features[30], `"geometry":null`) {
 		t.Error(features[30])
 	}
 }
@@ -222,7 +223,7 @@ INSERT INTO public.late VALUES (1, 'SRID=4326;POINT(1 1)'), (2, 'SRID=4326;CIRCU
 		if err != nil || len(findings) != 0 {
 			t.Errorf("%s: %v, %v", table, findings, err)
 		}
-		features, _ := ask(t, source, layer, registry.Query{BBox: &registry.BBox{MinX: -10, MinY: -10, MaxX: 60, MaxY: 60}})
+		features, _ := ask(t, source, layer, geo.Query{BBox: &geo.BBox{MinX: -10, MinY: -10, MaxX: 60, MaxY: 60}})
 		if last := features[len(features)-1]; strings.Count(last, "[") < 40 {
 			t.Errorf("%s: %s", table, last)
 		}
@@ -239,13 +240,13 @@ CREATE TABLE public."a.b" (id int PRIMARY KEY, geom geometry(Point, 4326)); INSE
 		layer := &catalog.Layer{ID: "orte", Table: table, GeometryColumn: "2geom", GeometryType: "Point", SRID: 4326, IDColumn: "Objekt-ID",
 			Properties: []catalog.Property{{Name: "addr:street", Type: "string"}, {Name: `Straße "B"`, Type: "integer"}, {Name: "select", Type: "integer"}}}
 		findings, err := source.Check(t.Context(), layer)
-		features, _ := ask(t, source, layer, registry.Query{BBox: &registry.BBox{MaxX: 5, MaxY: 5}, Where: condition.Where(condition.Equal(`Straße "B"`, int64(1)))})
+		features, _ := ask(t, source, layer, geo.Query{BBox: &geo.BBox{MaxX: 5, MaxY: 5}, Where: condition.Where(condition.Equal(`Straße "B"`, int64(1)))})
 		if err != nil || len(findings) != 0 || len(features) != 1 || !strings.Contains(features[0], `"id":"a\"b"`) || !strings.Contains(features[0], `"addr:street":"x"`) {
 			t.Errorf("%s: %v, %v, %v", table, findings, err, features)
 		}
 	}
 	for _, table := range []string{"a.b", `"a.b"`, `public."a.b"`, "public.a.b"} {
-		if features, _ := ask(t, source, &catalog.Layer{Table: table, GeometryColumn: "geom", SRID: 4326}, registry.Query{}); len(features) != 1 {
+		if features, _ := ask(t, source, &catalog.Layer{Table: table, GeometryColumn: "geom", SRID: 4326}, geo.Query{}); len(features) != 1 {
 			t.Errorf("%s: %v", table, features)
 		}
 	}
@@ -257,7 +258,7 @@ CREATE TABLE public.wide (id int PRIMARY KEY, geom geometry(Point, 4326), v publ
 INSERT INTO public.wide VALUES (1, 'SRID=4326;POINT(1 2)', 5, '(x,5)', '"a"=>"1"', 12.5, '[1,2]', 'x', '90 minutes')`)
 	source := d.open()
 	layer := &catalog.Layer{ID: "wide", Table: "wide", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
-	features, _ := ask(t, source, layer, registry.Query{})
+	features, _ := ask(t, source, layer, geo.Query{})
 	const want = `"properties":{"id":1,"v":5,"c":{"street":"x","no":5},"h":{"a": "1"},"m":"$12.50","r":"[1,3)","d":"PT1H30M"}}`
 	if !strings.HasSuffix(features[0], want) {
 		t.Errorf("got %s\nwant %s", features[0], want)
@@ -277,7 +278,7 @@ func checkGeography(t *testing.T, d *database) {
 	source := d.open()
 	layer := &catalog.Layer{ID: "globe", Table: "globe", GeometryColumn: "geog", GeometryType: "Point", SRID: 4326}
 	findings, err := source.Check(t.Context(), layer)
-	features, _ := ask(t, source, layer, registry.Query{BBox: &registry.BBox{MaxX: 5, MaxY: 5}})
+	features, _ := ask(t, source, layer, geo.Query{BBox: &geo.BBox{MaxX: 5, MaxY: 5}})
 	if err != nil || len(findings) != 0 || len(features) != 1 || !strings.Contains(features[0], `"coordinates":[1,2]`) {
 		t.Errorf("%v, %v, %v", findings, err, features)
 	}
@@ -290,7 +291,7 @@ GRANT USAGE ON SCHEMA "Maps" TO ` + reader + `; GRANT SELECT ON "Maps".parks TO 
 	if err != nil {
 		t.Fatal(err)
 	}
-	if features, _ := ask(t, source, &catalog.Layer{Table: "parks", GeometryColumn: "geom", SRID: 4326}, registry.Query{}); len(features) != 1 {
+	if features, _ := ask(t, source, &catalog.Layer{Table: "parks", GeometryColumn: "geom", SRID: 4326}, geo.Query{}); len(features) != 1 {
 		t.Error(features)
 	}
 	// Connection strings of .NET may name a port for each server, and may ask for a server that can write, although

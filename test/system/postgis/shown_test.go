@@ -5,8 +5,8 @@ package postgis
 import (
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/filters"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -50,7 +50,7 @@ func TestFiltersHideTheSameEverywhere(t *testing.T) {
 	// Values without padding, as they are compared.
 	layer := &catalog.Layer{ID: "odd", Table: "odd", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: []catalog.Property{{Name: "status", Type: "string"}}}
 	want := `{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[2,1]},"properties":{"status":"secret"}}`
-	if feature, err := source.Get(t.Context(), layer, "2", registry.CRS{}); err != nil || string(feature) != want {
+	if feature, err := source.Get(t.Context(), layer, "2", geo.CRS{}); err != nil || string(feature) != want {
 		t.Errorf("%s, %v", feature, err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -97,7 +98,7 @@ func TestTilesTellTheStateOfTheirServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		var got string
-		tile, err := source.(registry.Tiler).Tile(t.Context(), pointLayer("cities"), registry.Tile{Name: "c", Limit: 10, ReadAt: func(state string) { got = state }})
+		tile, err := source.(registry.Tiler).Tile(t.Context(), pointLayer("cities"), geo.Tile{Name: "c", Limit: 10, ReadAt: func(state string) { got = state }})
 		if want, _ := source.(registry.Dated).State(t.Context(), pointLayer("cities")); err != nil || len(tile) == 0 || got == "" || got != want {
 			t.Errorf("a tile of %d bytes was read at %q, want %q: %v", len(tile), got, want, err)
 		}

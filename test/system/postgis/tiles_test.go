@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -47,14 +48,14 @@ func TestCrowdedTiles(t *testing.T) {
 			}
 			source := d.open()
 			layer := &catalog.Layer{ID: test.name, Table: test.name, IDColumn: "id", GeometryColumn: "geom", GeometryType: test.kind, SRID: test.srid}
-			loaded := source.(registry.Loader).Load(t.Context(), layer, registry.Tile{Limit: tiles.CrowdLimit}, 1<<20)
+			loaded := source.(registry.Loader).Load(t.Context(), layer, geo.Tile{Limit: tiles.CrowdLimit}, 1<<20)
 			if (loaded != nil) != test.loads {
 				t.Fatalf("all features were read at once: %v", loaded != nil)
 			}
 			tiles.CheckCrowd(t, func(matrix, row, column int, kind string) []byte {
-				tile := registry.Tile{Matrix: matrix, Row: row, Column: column, Name: "crowd", Limit: tiles.CrowdLimit}
+				tile := geo.Tile{Matrix: matrix, Row: row, Column: column, Name: "crowd", Limit: tiles.CrowdLimit}
 				if kind != "" {
-					tile.Query.Where = &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: kind}, EPSG: registry.WGS84}
+					tile.Query.Where = &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: kind}, EPSG: geo.WGS84}
 				}
 				drawn, err := source.(registry.Tiler).Tile(t.Context(), layer, tile)
 				if err != nil {
@@ -138,9 +139,9 @@ func TestTilesOfPointsInMemory(t *testing.T) {
 	source := d.open()
 	layer := &catalog.Layer{ID: "towns", Table: "towns", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326,
 		Properties: []catalog.Property{{Name: "id", Type: "string"}, {Name: "kind", Type: "string"}, {Name: "noted", Type: "datetime"}}}
-	rare := registry.Query{Where: &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: "rare"}, EPSG: registry.WGS84}}
-	for _, q := range []registry.Query{{}, rare} {
-		tile := registry.Tile{Name: "towns", Limit: 50, Query: q}
+	rare := geo.Query{Where: &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: "rare"}, EPSG: geo.WGS84}}
+	for _, q := range []geo.Query{{}, rare} {
+		tile := geo.Tile{Name: "towns", Limit: 50, Query: q}
 		loaded := source.(registry.Loader).Load(t.Context(), layer, tile, 1<<20)
 		if loaded == nil {
 			t.Fatal("the points were not read at once")
@@ -180,17 +181,17 @@ func TestPointsThatAreNotReadAtOnce(t *testing.T) {
 	for _, test := range []struct {
 		name, table string
 		properties  []catalog.Property
-		tile        registry.Tile
+		tile        geo.Tile
 		limit       int
 		loads       bool
 	}{
-		{"few properties", "towns", small, registry.Tile{Limit: 100}, limit, true},
-		{"the table is too large", "towns", small, registry.Tile{Limit: 100}, 1 << 15, false},
-		{"a tile that has room for all", "towns", small, registry.Tile{Limit: 2000}, limit, false},
-		{"a tile of a small part", "towns", small, registry.Tile{Matrix: 7, Row: 63, Column: 63, Limit: 1}, limit, false},
-		{"no estimate", "unknown", small, registry.Tile{Limit: 100}, limit, false},
-		{"long texts", "towns", nil, registry.Tile{Limit: 100}, limit, false},
-		{"after long texts", "towns", small, registry.Tile{Limit: 100}, limit, false},
+		{"few properties", "towns", small, geo.Tile{Limit: 100}, limit, true},
+		{"the table is too large", "towns", small, geo.Tile{Limit: 100}, 1 << 15, false},
+		{"a tile that has room for all", "towns", small, geo.Tile{Limit: 2000}, limit, false},
+		{"a tile of a small part", "towns", small, geo.Tile{Matrix: 7, Row: 63, Column: 63, Limit: 1}, limit, false},
+		{"no estimate", "unknown", small, geo.Tile{Limit: 100}, limit, false},
+		{"long texts", "towns", nil, geo.Tile{Limit: 100}, limit, false},
+		{"after long texts", "towns", small, geo.Tile{Limit: 100}, limit, false},
 	} {
 		layer := &catalog.Layer{ID: "towns", Table: test.table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326, Properties: test.properties}
 		if loaded := source.Load(t.Context(), layer, test.tile, test.limit); (loaded != nil) != test.loads {
@@ -207,7 +208,7 @@ func TestVeryCrowdedTile(t *testing.T) {
 		INSERT INTO towns VALUES (0, ST_Point(-41.3, 30.4, 4326));
 		CREATE INDEX ON towns USING gist (geom); ANALYZE towns; GRANT SELECT ON towns TO `+reader)
 	layer := &catalog.Layer{ID: "towns", Table: "towns", GeometryColumn: "geom", GeometryType: "Point", SRID: 4326}
-	drawn, err := d.open().(registry.Tiler).Tile(t.Context(), layer, registry.Tile{Name: "towns", Limit: 300})
+	drawn, err := d.open().(registry.Tiler).Tile(t.Context(), layer, geo.Tile{Name: "towns", Limit: 300})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // includePattern matches the files that Add writes.
@@ -173,7 +173,7 @@ func (e *Editor) complete(ctx context.Context, d *draft, source catalog.DataSour
 	listed := names(layer.Properties)
 	if i := slices.IndexFunc(found.keys, func(key string) bool { return slices.Contains(listed, key) }); i >= 0 { // ids are public
 		layer.IDColumn = found.keys[i]
-		found.Findings = slices.DeleteFunc(found.Findings, func(f registry.Finding) bool { return f.Field == "idColumn" })
+		found.Findings = slices.DeleteFunc(found.Findings, func(f geo.Finding) bool { return f.Field == "idColumn" })
 	}
 	d.Table, d.GeometryColumn, d.IDColumn, d.SRID = layer.Table, layer.GeometryColumn, layer.IDColumn, layer.SRID
 	d.geometryType, d.properties, d.detected = layer.GeometryType, layer.Properties, found.options

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // columnEdit is a change of a layer's list of columns.
@@ -108,7 +108,7 @@ func (e *Editor) typeNow(ctx context.Context, source catalog.DataSource, layer c
 	}
 	layer.Properties = []catalog.Property{listed}
 	tried, err := e.inspect(ctx, source, layer)
-	if errors.Is(err, dataset.ErrInvalid) || slices.ContainsFunc(tried.Findings, func(f registry.Finding) bool { return !f.Warning }) {
+	if errors.Is(err, dataset.ErrInvalid) || slices.ContainsFunc(tried.Findings, func(f geo.Finding) bool { return !f.Warning }) {
 		return detected.Type, nil
 	}
 	return listed.Type, err

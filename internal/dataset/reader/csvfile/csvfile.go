@@ -16,9 +16,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -42,7 +42,7 @@ type table struct {
 // Read is the reader.Func for CSV. Columns with coordinates are properties too; one with geometries is not.
 func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	t := &table{in: in, out: out, detected: map[string]string{}}
-	if in.SRID != 0 && in.SRID != registry.WGS84 && in.SRID != registry.WGS84Heights {
+	if in.SRID != 0 && in.SRID != geo.WGS84 && in.SRID != geo.WGS84Heights {
 		definition, _ := projection.Definition(in.SRID)
 		t.projected = !strings.HasPrefix(definition, "GEOGCS")
 	}
@@ -135,7 +135,7 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 	_, err := t.eachRow(ctx, func(cells [][]byte, line int) error {
 		f = reader.Feature{Line: line, WKB: f.WKB[:0], Properties: append(f.Properties[:0], '{')}
 		if t.at.wkt >= 0 {
-			if geometry, err := stored.GeometryIn(cmp.Or(t.srid, t.in.SRID, registry.WGS84), string(cells[t.at.wkt])); err == nil {
+			if geometry, err := stored.GeometryIn(cmp.Or(t.srid, t.in.SRID, geo.WGS84), string(cells[t.at.wkt])); err == nil {
 				f.WKB = geometry.WKB
 			}
 		} else if t.readPoint(&x, &y, cells) {

@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // readSystem reads a member crs, which GeoJSON 2008 describes. RFC 7946 has removed it, but GDAL and QGIS still write
@@ -35,7 +35,7 @@ func readSystem(value []byte) reader.System {
 		name = "EPSG:" + strconv.Itoa(crs.Properties.Code)
 	}
 	if isCRS84(name) {
-		return reader.System{EPSG: registry.WGS84, Name: name}
+		return reader.System{EPSG: geo.WGS84, Name: name}
 	}
 	return reader.System{EPSG: epsgCode(name), Name: name}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
@@ -65,19 +65,19 @@ func identify(definition string) reader.System {
 	system.Name, _, _ = strings.Cut(rest, `"`)
 	switch code := ownCode.FindStringSubmatch(definition); {
 	case webMercator.MatchString(system.Name):
-		system.EPSG = registry.WebMercator
+		system.EPSG = geo.WebMercator
 	case code != nil:
 		system.EPSG, _ = strconv.Atoi(code[1]) // they are digits
 	case strings.HasPrefix(definition, "GEOGCS") && (system.Name == "GCS_WGS_1984" || system.Name == "WGS 84"):
-		system.EPSG = registry.WGS84
+		system.EPSG = geo.WGS84
 	}
 	return system
 }
 
 // agrees reports whether a system and an EPSG code put a box at the same place, within the 10 m of a change of datum.
 func agrees(system *projection.System, srid int, bound orb.Bound) bool {
-	byCode, known := projection.Between(srid, registry.WGS84)
-	degrees, err := projection.ByCode(registry.WGS84)
+	byCode, known := projection.Between(srid, geo.WGS84)
+	degrees, err := projection.ByCode(geo.WGS84)
 	if !known || err != nil {
 		return false
 	}

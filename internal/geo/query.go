@@ -1,4 +1,4 @@
-package registry
+package geo
 
 import (
 	"time"
@@ -34,7 +34,7 @@ func (q Query) Selection() *cql.Filter {
 	if q.Time != nil {
 		all = append(all, &cql.During{Property: q.Time.Property, From: q.Time.From, To: q.Time.To})
 	}
-	return restrict(&cql.Filter{Root: all, EPSG: WGS84}, q.Where)
+	return Restrict(&cql.Filter{Root: all, EPSG: WGS84}, q.Where)
 }
 
 // BBox is a box that includes its boundary. X is always easting or longitude and Y northing or latitude, even if the

@@ -1,10 +1,10 @@
-package registry_test
+package geo_test
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 func TestFitsType(t *testing.T) {
@@ -18,7 +18,7 @@ func TestFitsType(t *testing.T) {
 			for _, one := range fitting {
 				want = want || strings.EqualFold(one, found)
 			}
-			if registry.FitsType(found, declared) != want {
+			if geo.FitsType(found, declared) != want {
 				t.Errorf("%s in a layer of %q: %t", found, declared, !want)
 			}
 		}

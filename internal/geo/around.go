@@ -1,4 +1,4 @@
-package registry
+package geo
 
 import "math"
 
@@ -47,9 +47,9 @@ func Around(boxes []BBox, turns int) []BBox {
 	return all
 }
 
-// onMap returns a box in degrees with longitudes from -180 to 180. A box across the antimeridian becomes one around the
+// OnMap returns a box in degrees with longitudes from -180 to 180. A box across the antimeridian becomes one around the
 // whole earth, because most programs cannot read any other.
-func onMap(b *BBox) *BBox {
+func OnMap(b *BBox) *BBox {
 	if b == nil || !b.IsBeyond() {
 		return b
 	}

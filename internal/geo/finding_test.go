@@ -1,4 +1,4 @@
-package registry
+package geo
 
 import (
 	"testing"
@@ -17,7 +17,7 @@ func TestPositionsOfHiddenFeaturesAreNotQuoted(t *testing.T) {
 		{catalog.Layer{Private: true}, Finding{Code: CodeSRID, Message: "another system"}, true},
 		{catalog.Layer{Private: true}, Finding{Code: CodeFeature, Message: position.Message}, true},
 	} {
-		if got := test.finding.redacted(&test.layer); (got == test.finding) != test.kept {
+		if got := Redact(test.finding, &test.layer); (got == test.finding) != test.kept {
 			t.Errorf("%+v: %q", test, got.Message)
 		}
 	}

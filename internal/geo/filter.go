@@ -1,0 +1,31 @@
+package geo
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// UnlistedInFilter returns the names in a layer's own filter that its list of properties lacks. A source lets the filter
+// use these columns, and never shows them. There are none if the layer has no list.
+func UnlistedInFilter(layer *catalog.Layer) []string {
+	if layer.Filter == "" || len(layer.Properties) == 0 {
+		return nil
+	}
+	names := slices.Compact(slices.Sorted(slices.Values(cql.PropertyNames(layer.Filter))))
+	return slices.DeleteFunc(names, func(name string) bool {
+		return slices.ContainsFunc(layer.Properties, func(p catalog.Property) bool { return p.Name == name })
+	})
+}
+
+// Restrict returns a filter that is true where both are. The first one, such as a layer's own filter, must not have areas.
+func Restrict(fixed, where *cql.Filter) *cql.Filter {
+	switch {
+	case fixed == nil:
+		return where
+	case where == nil:
+		return fixed
+	}
+	return &cql.Filter{Root: cql.All{fixed.Root, where.Root}, EPSG: where.EPSG}
+}

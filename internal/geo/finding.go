@@ -1,0 +1,75 @@
+package geo
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Finding is one difference between a layer's definition and the live source.
+type Finding struct {
+	Field   string // field of the layer, such as geometryType or properties[2].type; empty for the layer as a whole
+	Message string // what was found and what was expected
+	Code    string // one of the Code constants
+	Warning bool   // it is shown, but does not prevent anything
+}
+
+// Codes of the problems that live checks find.
+const (
+	CodeSourceType        = "source_type"        // no driver exists for the data source's type
+	CodeConnectionString  = "connection_string"  // the connection string cannot be understood, or a placeholder has no value on this node
+	CodeSourceUnavailable = "source_unavailable" // the source cannot be reached or read
+	CodeTable             = "source_table"       // the table does not exist
+	CodeGeometry          = "source_geometry"    // the geometry column or the geometry type differs
+	CodeSRID              = "source_srid"        // the coordinate reference system differs
+	CodeID                = "source_id"          // the id column is missing or not unique
+	CodeProperty          = "source_property"    // a declared property is missing or has another type
+	CodeFeature           = "source_feature"     // some features are shown without their faulty part
+	CodeData              = "source_data"        // something about a data file as a whole deserves a look
+	CodeHidden            = "source_hidden"      // the source has columns that features cannot show
+	CodeOrder             = "source_order"       // pages cannot continue from a feature, because the layer has no unique key
+	CodeFilter            = "source_filter"      // the layer's own filter does not fit its properties
+)
+
+// Redact returns the finding without the position and id of the feature that it quotes, if the layer hides any feature.
+// Findings go into stored plans, logs and notifications.
+func Redact(f Finding, layer *catalog.Layer) Finding {
+	if (layer.Private || layer.Filter != "") && f.Code == CodeSRID && strings.Contains(f.Message, "position [") {
+		f.Message = "found positions that do not fit the reference system, such as metres for degrees or degrees for metres; " +
+			"none is quoted, because the layer is private or has a filter"
+	}
+	return f
+}
+
+// Problem reports a finding about a layer of a model, in the words and at the position that a strict build uses.
+func (f Finding) Problem(model *catalog.Model, definition *catalog.Layer) catalog.Problem {
+	var service, layer int
+	for s := range model.Services {
+		for l := range model.Services[s].Layers {
+			if &model.Services[s].Layers[l] == definition {
+				service, layer = s, l
+			}
+		}
+	}
+	return ProblemAt(Redact(f, definition), definition, service, layer)
+}
+
+// ProblemAt reports a finding at the position of a layer's definition. service and layer are its indexes in the model.
+func ProblemAt(f Finding, definition *catalog.Layer, service, layer int) catalog.Problem {
+	field := definition.Field
+	if field == "" {
+		field = fmt.Sprintf("services[%d].layers[%d]", service, layer)
+	}
+	if f.Field != "" {
+		field += "." + f.Field
+	}
+	severity := catalog.Error
+	if f.Warning {
+		severity = catalog.Warning
+	}
+	return catalog.Problem{
+		Position: definition.Pos, Field: field, Code: f.Code, Severity: severity,
+		Message: fmt.Sprintf("layer %q, data source %q: %s", definition.ID, definition.DataSource, f.Message),
+	}
+}

@@ -1,0 +1,54 @@
+package geo
+
+import (
+	"math"
+	"math/bits"
+)
+
+// TileMatrices is the number of zoom levels (OGC 17-083r4, WebMercatorQuad).
+const TileMatrices = 25
+
+// TileFeatures is the usual limit of a tile. So many points with a name and two other properties take less than 100 KB.
+const TileFeatures = 3500
+
+// mercatorEdge is the distance from the centre of the Web Mercator square to its edges, in metres.
+const mercatorEdge = math.Pi * 6378137
+
+// Tile is a square of the map of the world in Web Mercator. Each level has four times as many tiles as the one before.
+type Tile struct {
+	Matrix, Row, Column int // from 0; rows begin in the north
+
+	// Name is the name of the layer in the tile.
+	Name string
+	// Limit is the number of features from which on those that would cover each other are left out; see package mvt.
+	Limit int
+	// Query selects features; only its Time, Filters and Where are used.
+	Query Query
+	// ReadAt, if it is not nil, is for a Dated source whose address may lead to several servers. After reading the features, the
+	// source calls it with the state of the server that it read them from.
+	ReadAt func(state string)
+}
+
+// Exists reports whether the matrix has this tile.
+func (t Tile) Exists() bool {
+	return t.Matrix >= 0 && t.Matrix < TileMatrices && t.Row >= 0 && t.Row < 1<<t.Matrix && t.Column >= 0 && t.Column < 1<<t.Matrix
+}
+
+// Box returns the area of the tile in metres of Web Mercator, enlarged on each side by margin times its size.
+func (t Tile) Box(margin float64) BBox {
+	size := 2 * mercatorEdge / float64(int(1)<<t.Matrix)
+	west, north := size*float64(t.Column)-mercatorEdge, mercatorEdge-size*float64(t.Row)
+	return BBox{
+		MinX: west - margin*size, MinY: north - size - margin*size, MaxX: west + size + margin*size, MaxY: north + margin*size, SRID: WebMercator,
+	}
+}
+
+// Thinning returns a mask that selects points: those whose hash has no bit in common with it.
+//
+// Deprecated: mvt.Crowd chooses features so that every place keeps one.
+func (t Tile) Thinning(found float64) uint32 {
+	if t.Limit <= 0 || found <= float64(t.Limit) {
+		return 0
+	}
+	return 1<<bits.Len(uint(math.Ceil(found/float64(t.Limit)))-1) - 1
+}
