@@ -11,9 +11,9 @@ import (
 	"github.com/paulmach/orb/encoding/wkt"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 	"github.com/honua-io/honua-gitops/test/tiles"
 )
 

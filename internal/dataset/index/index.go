@@ -20,8 +20,8 @@ import (
 	"github.com/paulmach/orb"
 	"golang.org/x/sys/unix"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/geom"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -211,7 +211,7 @@ func (x *Index) Shape(feature int) orb.Geometry {
 	case bytes.HasPrefix(text, []byte(`{"type":"Point"`)): // its box takes less time to read
 		return x.Bound(feature).Min
 	}
-	shape, _ := geom.Parse(text) // it was valid when the index was built
+	shape, _ := geojson.Parse(text) // it was valid when the index was built
 	return shape
 }
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
 // system is the reference system of some files, with what their positions tell about it.
@@ -21,7 +21,7 @@ type system struct {
 	unknown   bool   // it cannot be converted
 	known     *projection.System
 	transform projection.Function // to WGS 84; nil if positions stay as they are
-	wrap      bool                // see geom.ToWGS84
+	wrap      bool                // see geojson.ToWGS84
 
 	// options convert well-known binary, and leave their traces in original and failed.
 	options  wkb.Options

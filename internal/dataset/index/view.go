@@ -3,8 +3,8 @@ package index
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/geom"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -13,16 +13,16 @@ import (
 type view struct {
 	data   *Index
 	ids    *IDs
-	whole  bool         // the properties are copied from the file without changes
-	names  []string     // otherwise, the names of the properties in the layer's order
-	keys   [][]byte     // the names as JSON, each with its colon
-	values [][]byte     // those of the present feature
-	crs    geom.Rewrite // nil: the coordinates are copied from the file
+	whole  bool            // the properties are copied from the file without changes
+	names  []string        // otherwise, the names of the properties in the layer's order
+	keys   [][]byte        // the names as JSON, each with its colon
+	values [][]byte        // those of the present feature
+	crs    geojson.Rewrite // nil: the coordinates are copied from the file
 }
 
 // view returns the view of a layer. A layer that declares no properties shows all of them.
 func (x *Index) view(layer *catalog.Layer, crs geo.CRS) (view, error) {
-	coordinates, err := geom.RewriteTo(crs)
+	coordinates, err := geojson.RewriteTo(crs)
 	if err != nil {
 		return view{}, err
 	}

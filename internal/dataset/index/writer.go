@@ -8,9 +8,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/geom"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -141,7 +141,7 @@ func (w *Writer) Add(f *reader.Feature) error {
 		w.note(&w.meta.Flaws, "geometry: "+err.Error())
 	}
 	// The checks of a layer have a better message for misplaced features than Close has.
-	wellFormed := err == nil || errors.Is(err, geom.ErrEmpty) || errors.Is(err, errMisplaced)
+	wellFormed := err == nil || errors.Is(err, geojson.ErrEmpty) || errors.Is(err, errMisplaced)
 	if wellFormed && (len(f.Flaws) == 0 || w.repairs && len(f.WKB)+len(f.GeoJSON) > 0) {
 		w.usable++
 	}

@@ -7,9 +7,9 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/geom"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -34,7 +34,7 @@ func (w *Writer) geometry(f *reader.Feature) (text []byte, bounds box, err error
 		return nil, nowhere(), err
 	}
 	if w.repairs {
-		if separated := geom.SeparateIslands(text, shape); separated != nil {
+		if separated := geojson.SeparateIslands(text, shape); separated != nil {
 			w.note(&w.meta.Repairs, "a hole outside its polygon became a part of its own")
 			if text, shape, err = w.parse(separated); err != nil {
 				return nil, nowhere(), err
@@ -58,23 +58,23 @@ func (w *Writer) geometry(f *reader.Feature) (text []byte, bounds box, err error
 
 // parse reads a geometry, and repairs it if that is needed and allowed.
 func (w *Writer) parse(text []byte) ([]byte, orb.Geometry, error) {
-	shape, err := geom.Parse(text)
+	shape, err := geojson.Parse(text)
 	if err == nil || !w.repairs {
 		return text, shape, err
 	}
-	text, done := geom.Repair(text)
+	text, done := geojson.Repair(text)
 	if text == nil {
 		return nil, nil, err
 	}
-	if shape, err = geom.Parse(text); err == nil {
+	if shape, err = geojson.Parse(text); err == nil {
 		w.note(&w.meta.Repairs, strings.Join(done, ", and "))
 	}
 	return text, shape, err
 }
 
 func (w *Writer) fromGeoJSON(text []byte) ([]byte, orb.Geometry, error) {
-	if !geom.IsTidy(text) {
-		w.tidy = geom.AppendTidy(w.tidy[:0], text)
+	if !geojson.IsTidy(text) {
+		w.tidy = geojson.AppendTidy(w.tidy[:0], text)
 		text = w.tidy
 	}
 	text, shape, err := w.parse(text)
@@ -83,7 +83,7 @@ func (w *Writer) fromGeoJSON(text []byte) ([]byte, orb.Geometry, error) {
 	}
 	original := boxOf(shape.Bound())
 	w.countUnits(original)
-	w.converted = geom.ToWGS84(shape, w.system.transform, w.system.wrap).Append(w.converted[:0], text)
+	w.converted = geojson.ToWGS84(shape, w.system.transform, w.system.wrap).Append(w.converted[:0], text)
 	if rawjson.IsNull(w.converted) {
 		return nil, nil, w.unconvertible(original)
 	}

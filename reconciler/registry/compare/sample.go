@@ -9,7 +9,7 @@ import (
 	"unicode"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
-	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
+	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 )
 
 // sample keeps the features that change in one way. Of more than MaxDifferences, it keeps one on each spot of the map, so that

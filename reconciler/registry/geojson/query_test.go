@@ -13,9 +13,9 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/geom"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -221,7 +221,7 @@ func TestIntersects(t *testing.T) {
 		{`{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[9,9]},{"type":"Point","coordinates":[1,1]}]}`, true},
 		{`{"type":"GeometryCollection","geometries":[]}`, false},
 	} {
-		geometry, err := geom.Parse([]byte(test.geometry))
+		geometry, err := geojson.Parse([]byte(test.geometry))
 		if err != nil {
 			t.Fatalf("%s: %v", test.geometry, err)
 		}

@@ -5,12 +5,12 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/stored"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
+	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
 // selected adds a filter. SQL covers the parts that SQLite evaluates in the same way as the filter. If there are others,

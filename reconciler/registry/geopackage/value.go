@@ -1,7 +1,7 @@
 package geopackage
 
 import (
-	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo/stored"
 )
 
 // Package stored decides what features show for a value. This file says the same in SQL.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 )
 
 // Limits of the boxes, in degrees, that are converted to another reference system by converting their outline. Inside

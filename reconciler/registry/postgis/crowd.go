@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
+	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 )
 
 // maxPoints is the largest number of points that this program reads to choose from them. That takes half as long as if the

@@ -14,7 +14,7 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
+	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 )
 
 // In each case of these tests, one check alone decides what follows from a database's answers.

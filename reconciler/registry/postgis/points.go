@@ -10,9 +10,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/mvt"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry/mvt"
-	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
 // selectPoints reads points, in WGS 84 if that is the table's system, and otherwise in Web Mercator. A process of the database

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 )
 
 // systems says what the rows of a geometry column have that its type does not show. It is valid until the given time.

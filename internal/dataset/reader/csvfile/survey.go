@@ -8,7 +8,7 @@ import (
 	"math"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
-	"github.com/honua-io/honua-gitops/internal/dataset/stored"
+	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 

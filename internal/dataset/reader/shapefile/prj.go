@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 )
 
 const setSRID = "set srid (--srid) to the EPSG code of its reference system"

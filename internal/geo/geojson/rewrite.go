@@ -1,4 +1,4 @@
-package geom
+package geojson
 
 import (
 	"bytes"
@@ -9,9 +9,9 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry/projection"
 )
 
 // Rewrite converts the first two numbers of a position to another reference system. Further numbers, such as

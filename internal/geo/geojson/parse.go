@@ -1,6 +1,6 @@
-// Package geom reads, converts and repairs GeoJSON geometries. They stay text, so that numbers keep their digits and
+// Package geojson reads, converts and repairs GeoJSON geometries. They stay text, so that numbers keep their digits and
 // positions their heights. The text is always valid JSON without spaces.
-package geom
+package geojson
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package geom
+package geojson
 
 import (
 	"bytes"
