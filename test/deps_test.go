@@ -51,14 +51,13 @@ func folderRules() []folderRule {
 		{"api/client", []string{"proto"}, "programs that call a cluster do not link its server"},
 		{"internal", []string{"proto", "api/client"}, "what everybody may import can import nothing of the server"},
 		{"internal/geo", []string{"reconciler/catalog"}, "geometries, CRSs, filters and tiles are values, whichever source they come from"},
-		{"internal/dataset", []string{"reconciler/catalog", "reconciler/registry"}, "data files are read and indexed without a cluster"},
+		{"internal/dataset", []string{"reconciler/catalog"}, "data files are read and indexed without a cluster, and without the registry that serves them"},
 		{"internal/blobstore/replicator", []string{"fsm", "proto"}, "it compares a disk with the state, and knows nothing of what the files mean"},
 		{"internal/checkout", []string{"gitsync", "reconciler/catalog"}, "which files belong to a version can be asked offline, without a cluster"},
 		{"internal/scaffold", []string{"gitsync"}, "it makes a repository, and knows nothing of clusters"},
 		{"cmd/honua/internal/devcluster", []string{"api/client", "cmd/honua/internal/terminal", "gitsync", "proto"}, "it runs nodes as processes, on the branch of a working tree"},
 		{"cmd/honua/internal/layeredit", []string{"gitsync", "reconciler/catalog", "reconciler/registry"}, "layers are written offline, with the code that nodes read them with"},
 		{"internal/planning", []string{"fsm", "reconciler/catalog", "reconciler/content", "reconciler/policy"}, "a plan follows from two versions, with or without a cluster"},
-		{"internal/dataset/pairing", []string{"reconciler/catalog"}, "features are paired by what they hold, wherever they come from"},
 		{"internal/server", []string{anything}, "the parts of a node are wired here, and only here"},
 		{"cmd", []string{anything}, "commands drive all of it"},
 		{"deploy", []string{anything}, "checks of what is deployed look at all of it"},
@@ -90,9 +89,17 @@ func pureRule() (forbidden, libraries []string, why string) {
 		"equal logs must give equal states on every machine, so time, randomness and the outside enter through commands (I11)"
 }
 
+// geodataLayers returns the folders through which geodata flows, in that order. No folder imports a later one.
+func geodataLayers() []string {
+	return []string{"internal/geo", "internal/dataset", "reconciler/registry", "api/ogc"}
+}
+
 type goPackage struct {
-	ImportPath string
-	Imports    []string
+	ImportPath   string
+	Imports      []string
+	Deps         []string // direct and indirect imports
+	TestImports  []string
+	XTestImports []string
 }
 
 // TestImports checks what the packages of the module import. Tests are left
@@ -110,9 +117,41 @@ func TestImports(t *testing.T) {
 	}
 }
 
+// Geodata flows one way, also through other packages. The tests of geo and dataset need no registry either.
+func TestGeodataImportsFlowOneWay(t *testing.T) {
+	for _, p := range listPackages(t) {
+		name := strings.TrimPrefix(p.ImportPath, module)
+		imports := p.Deps
+		if inFolder(name, "internal") {
+			imports = slices.Concat(p.Deps, p.TestImports, p.XTestImports)
+		}
+		for _, problem := range checkGeodataFlow(name, imports) {
+			t.Error(problem)
+		}
+	}
+}
+
+func checkGeodataFlow(name string, imports []string) (problems []string) {
+	layers := geodataLayers()
+	layerOf := func(name string) int {
+		return slices.IndexFunc(layers, func(folder string) bool { return inFolder(name, folder) })
+	}
+	own := layerOf(name)
+	if own < 0 {
+		return nil
+	}
+	for _, path := range imports {
+		imported := strings.TrimPrefix(path, module)
+		if layerOf(imported) > own {
+			problems = append(problems, name+" must not depend on "+imported+": geodata flows "+strings.Join(layers, " → "))
+		}
+	}
+	return problems
+}
+
 func listPackages(t *testing.T) (packages []goPackage) {
 	t.Helper()
-	command := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Imports", "./...")
+	command := exec.CommandContext(t.Context(), "go", "list", "-json=ImportPath,Imports,Deps,TestImports,XTestImports", "./...")
 	command.Dir = ".."
 	var complaints bytes.Buffer
 	command.Stderr = &complaints
@@ -219,11 +258,17 @@ func TestImportRulesBite(t *testing.T) {
 		{"internal/server", module + "cluster", false},
 		{"api/client", module + "internal/server", true},
 		{"api/admin", module + "internal/server", true},
+		{"internal/geo/mvt", module + "reconciler/registry", true},
+		{"internal/geo/mvt", module + "internal/dataset/index", true},
+		{"internal/geo/cql", module + "reconciler/catalog", false},
+		{"internal/dataset/index", module + "reconciler/registry/cql", true},
+		{"internal/dataset/index", module + "internal/geo/cql", false},
+		{"internal/server", module + "internal/server/listen", false},
 		{"newfolder", "fmt", true},
 	}
 	for _, test := range tests {
 		imports := []string{test.imports}
-		problems := slices.Concat(checkFolder(test.name, imports), checkOwners(test.name, imports), checkPure(test.name, imports))
+		problems := slices.Concat(checkFolder(test.name, imports), checkOwners(test.name, imports), checkPure(test.name, imports), checkGeodataFlow(test.name, imports))
 		if (len(problems) > 0) != test.refused {
 			t.Errorf("%s importing %s: refused %v, want %v (%q)", test.name, test.imports, !test.refused, test.refused, problems)
 		}
