@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -32,7 +33,7 @@ func (n *Node) announce(ctx context.Context) error {
 				return err
 			}
 		}
-		if !pause(ctx, announcePause) {
+		if !clock.Sleep(ctx, announcePause) {
 			return nil
 		}
 	}
@@ -77,7 +78,7 @@ func (n *Node) announceOnce(ctx context.Context) error {
 // Nobody tells it, because the leader sends nothing to a removed node.
 func (n *Node) watchRemoval(ctx context.Context) error {
 	heard, inTouch := time.Now(), 0
-	for pause(ctx, lookInterval) {
+	for clock.Sleep(ctx, lookInterval) {
 		if n.Status().HasQuorum {
 			n.unreached.Store(0)
 			if !n.removed.Load() && !n.yielded.Load() {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // snapshotRetry is the pause after a snapshot that could not be made, for example while a change of the configuration is
@@ -26,7 +28,7 @@ func (n *Node) compact(ctx context.Context) error {
 		}
 		if err := n.snapshot(ctx, n.disk.Newest(n.cfg.SnapshotBytes/2)); err != nil {
 			n.log.Debug("no snapshot yet", "error", err)
-			if !pause(ctx, snapshotRetry) {
+			if !clock.Sleep(ctx, snapshotRetry) {
 				return nil
 			}
 		}

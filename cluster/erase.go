@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (
@@ -50,7 +51,7 @@ func (n *Node) eraseRemoved(ctx context.Context) error {
 		if _, err := n.store.Until(ctx, func(s *fsm.State) bool { return s.DataRemovedAt() > n.identity.Directory().Erased }); err != nil {
 			return nil //nolint:nilerr // the wait ended because the node stops
 		}
-		if !pause(ctx, eraseDelay) {
+		if !clock.Sleep(ctx, eraseDelay) {
 			return nil
 		}
 		state := n.store.State()
@@ -58,7 +59,7 @@ func (n *Node) eraseRemoved(ctx context.Context) error {
 		left := n.erase(ctx, state)
 		n.erasing.Store(&erasing{index, left})
 		if len(left) > 0 {
-			if !pause(ctx, eraseRetry) {
+			if !clock.Sleep(ctx, eraseRetry) {
 				return nil
 			}
 			continue

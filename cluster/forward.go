@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -49,7 +50,7 @@ func (n *Node) cancelOnChange(ctx context.Context, cancel context.CancelFunc, le
 		changed := n.leaders.changed()
 		if id, _ := n.leader(); id != leader {
 			// The answer may be about to arrive, for example if the leader gave its leadership away.
-			pause(ctx, n.cfg.electionTimeout())
+			clock.Sleep(ctx, n.cfg.electionTimeout())
 			cancel()
 			return
 		}

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (
@@ -81,7 +83,7 @@ func (p *proposals) leave(start time.Time) {
 
 // drain waits until nothing is in flight.
 func (p *proposals) drain(ctx context.Context) {
-	for len(p.slots) > 0 && pause(ctx, drainPoll) {
+	for len(p.slots) > 0 && clock.Sleep(ctx, drainPoll) {
 	}
 }
 

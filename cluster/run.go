@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftlog"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (
@@ -159,7 +160,7 @@ func (n *Node) catchUp(ctx context.Context) error {
 			n.log.Info("caught up", "index", n.store.State().Index())
 			return nil
 		}
-		pause(ctx, entryPoll)
+		clock.Sleep(ctx, entryPoll)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -84,7 +85,7 @@ func (s *peerService) GetStateHash(ctx context.Context, r *pb.GetStateHashReques
 // differently. If a majority of the voters has another state, this node ends,
 // and begins again with an empty log.
 func (n *Node) compareStates(ctx context.Context) error {
-	for pause(ctx, compareInterval) {
+	for clock.Sleep(ctx, compareInterval) {
 		index, own, ok := n.adapter.hashes.last()
 		if !ok {
 			continue

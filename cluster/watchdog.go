@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (
@@ -100,7 +102,7 @@ func (n *Node) commitBarrier(ctx context.Context, r *raft.Raft) {
 		if err == nil || errors.Is(err, raft.ErrRaftShutdown) {
 			return
 		}
-		if !pause(ctx, retryPause) {
+		if !clock.Sleep(ctx, retryPause) {
 			return
 		}
 	}

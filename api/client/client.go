@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -141,10 +142,5 @@ func pause(ctx context.Context, since time.Duration) {
 	if since > shortPausesFor {
 		least, limit = longPauseLeast, longPauseMost
 	}
-	timer := time.NewTimer(least + rand.N(limit-least)) //nolint:gosec // spreads load, keeps no secret
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
+	clock.Sleep(ctx, least+rand.N(limit-least)) //nolint:gosec // spreads load, keeps no secret
 }

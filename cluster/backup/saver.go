@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
@@ -81,12 +82,8 @@ func (s *Saver) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil {
 			s.cfg.Logger.ErrorContext(ctx, "backup failed", "directory", s.cfg.Directory, "retry_in", wait.String(), "error", err)
 		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if !clock.Sleep(ctx, wait) {
 			return nil
-		case <-timer.C:
 		}
 	}
 }

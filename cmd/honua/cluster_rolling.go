@@ -15,6 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // rollingPoll is the time between two looks at the cluster.
@@ -134,12 +135,8 @@ func (r *rolling) until(ctx context.Context, problem func(view.ClusterStatus) st
 		} else if ctx.Err() == nil {
 			found = err.Error()
 		}
-		timer := time.NewTimer(rollingPoll)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if !clock.Sleep(ctx, rollingPoll) {
 			return status, fmt.Errorf("%w after %s: %s", errTimeout, r.within, found)
-		case <-timer.C:
 		}
 	}
 }

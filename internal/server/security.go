@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // openSecurity opens the certificates: those that nodes show each other, and
@@ -85,12 +86,8 @@ func (srv *Server) watchCertificates(ctx context.Context) error {
 				pause = min(pause, left+time.Second)
 			}
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if !clock.Sleep(ctx, pause) {
 			return nil
-		case <-timer.C:
 		}
 	}
 }

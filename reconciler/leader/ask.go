@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -151,7 +152,7 @@ func (t *tenure) watchNode(ctx context.Context, id string) {
 		if status, err := t.status(ctx, id); err == nil {
 			t.post(ctx, func() { t.planner.Heard(id, status, t.Now().UnixMilli()) })
 		}
-		if !pause(ctx, statusInterval) {
+		if !clock.Sleep(ctx, statusInterval) {
 			return
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -143,7 +144,7 @@ func (t *tenure) review(ctx context.Context, by *reviewer, r Review) func() {
 	}
 	if err != nil {
 		t.Logger.WarnContext(ctx, "a deployment has to wait, because something cannot be read", "review", r.key(), "error", err)
-		pause(ctx, reviewPause)
+		clock.Sleep(ctx, reviewPause)
 		return nil
 	}
 	for _, command := range commands {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // Pauses of the loop.
@@ -90,7 +91,7 @@ func (t *tenure) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		changed, begun := t.Store.Changed(), t.Now()
 		wake := t.look(ctx)
-		if !pause(ctx, min(max(planInterval, 2*t.Now().Sub(begun)), planIntervalMax)) {
+		if !clock.Sleep(ctx, min(max(planInterval, 2*t.Now().Sub(begun)), planIntervalMax)) {
 			return
 		}
 		timer := time.NewTimer(wake)
@@ -115,17 +116,6 @@ func (t *tenure) drain() {
 		default:
 			return
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
 	}
 }
 

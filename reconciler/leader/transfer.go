@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (
@@ -31,7 +32,7 @@ func (t *tenure) transferIfUnable(ctx context.Context) {
 		}
 		t.Logger.WarnContext(ctx, "this node cannot store the commit, and hands the leadership over", "commit", c.Commit, "to", to, "error", c.Err)
 		t.workers.Go(func() {
-			if err := t.Transfer(ctx, to); err != nil && pause(ctx, transferPause) { // the term goes on
+			if err := t.Transfer(ctx, to); err != nil && clock.Sleep(ctx, transferPause) { // the term goes on
 				t.Logger.WarnContext(ctx, "the leadership could not be handed over", "to", to, "error", err)
 				t.transferred.CompareAndDelete(c.Branch, c.Commit)
 			}

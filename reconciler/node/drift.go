@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -30,7 +31,7 @@ func (n *Node) searchDrift(ctx context.Context) {
 	if interval == 0 {
 		interval = defaultProbeInterval
 	}
-	for pause := interval; sleep(ctx, pause); {
+	for pause := interval; clock.Sleep(ctx, pause); {
 		begun := time.Now()
 		n.LookForDrift(ctx)
 		pause = max(interval, probeShare*time.Since(begun))

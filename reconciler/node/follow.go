@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // retryInterval is the pause after a failed activation.
@@ -45,7 +47,7 @@ func (n *Node) Run(ctx context.Context) error {
 // raft replays old entries, and this node serves what it has.
 func (n *Node) awaitCaughtUp(ctx context.Context) bool {
 	for !n.config.CaughtUp() {
-		if !sleep(ctx, caughtUpInterval) {
+		if !clock.Sleep(ctx, caughtUpInterval) {
 			return false
 		}
 	}
@@ -67,7 +69,7 @@ func (n *Node) follow(ctx context.Context) error {
 		if behind {
 			retry = retryInterval
 		}
-		sleep(ctx, min(n.config.Now().Sub(begun), followPauseMax))
+		clock.Sleep(ctx, min(n.config.Now().Sub(begun), followPauseMax))
 		timer := time.NewTimer(retry)
 		select {
 		case <-ctx.Done():

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -272,7 +273,7 @@ func eventually(t *testing.T, holds func() bool) {
 		if holds() {
 			return
 		}
-		sleep(ctx, caughtUpInterval)
+		clock.Sleep(ctx, caughtUpInterval)
 	}
 	t.Fatalf("it does not hold after %v", within)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // Pacing of the views: a single change is written at once, a storm of changes
@@ -52,7 +53,7 @@ func (n *Node) writeViews(ctx context.Context) {
 	for {
 		changed := n.config.Store.Changed()
 		if n.ShowViews(ctx, n.config.Store.State()) {
-			if !sleep(ctx, viewPause) {
+			if !clock.Sleep(ctx, viewPause) {
 				return
 			}
 			continue
@@ -268,15 +269,4 @@ func unwritten(path string, err error) error {
 		err = failed.Err
 	}
 	return &fs.PathError{Op: "write", Path: path, Err: err}
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
 }

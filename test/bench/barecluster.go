@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // bareCluster is three processes that run only raft.
@@ -75,7 +77,7 @@ func (c *bareCluster) write(ctx context.Context) error {
 				return nil
 			}
 		}
-		if !rest(ctx, time.Millisecond) {
+		if !clock.Sleep(ctx, time.Millisecond) {
 			return ctx.Err()
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -149,7 +150,7 @@ func (v *visitor) read(ctx, busy context.Context, client *http.Client, url strin
 	defer answer.Body.Close()
 	for err == nil {
 		if _, err = io.CopyN(io.Discard, answer.Body, 25_000); slow { // 2 Mbit/s
-			rest(busy, 100*time.Millisecond)
+			clock.Sleep(busy, 100*time.Millisecond)
 		}
 	}
 	switch {

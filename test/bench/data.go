@@ -15,6 +15,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -147,7 +148,7 @@ func synced(ctx context.Context, all *client.Client, message string, interval ti
 		if failure := e.GetCurrentDeployment().GetErrorMessage() + e.GetPollError(); failure != "" {
 			return fmt.Errorf("%s: %s", message, failure)
 		}
-		if !rest(ctx, interval) {
+		if !clock.Sleep(ctx, interval) {
 			return fmt.Errorf("%s: %v: %w", message, e.GetCurrentDeployment().GetErrorMessage(), ctx.Err())
 		}
 	}

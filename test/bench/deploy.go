@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -179,7 +180,7 @@ func (d *deploying) triggered(ctx context.Context, layers int, added string, tri
 	if _, err := all.Cluster().GetStatus(ctx, &pb.GetStatusRequest{}); err != nil {
 		return 0, err
 	}
-	rest(ctx, 500*time.Millisecond)
+	clock.Sleep(ctx, 500*time.Millisecond)
 	begun := time.Now()
 	if err := trigger(all); err != nil {
 		return 0, err
@@ -204,7 +205,7 @@ func (c *running) peaks(ctx context.Context) []float64 {
 		for i, n := range c.nodes {
 			peak[i] = max(peak[i], rssOf(n.PID))
 		}
-		if !rest(ctx, sampleEvery) {
+		if !clock.Sleep(ctx, sampleEvery) {
 			return peak
 		}
 	}

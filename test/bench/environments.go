@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -115,7 +116,7 @@ func (c *running) touch(ctx context.Context, repo *repository, title string) (ti
 		}
 	}
 	repo.commit(title)
-	rest(ctx, 500*time.Millisecond)
+	clock.Sleep(ctx, 500*time.Millisecond)
 	begun := time.Now()
 	if _, err := all.Environments().SyncEnvironment(ctx, &pb.SyncEnvironmentRequest{Environment: c.environments[0]}); err != nil {
 		return 0, err
@@ -158,7 +159,7 @@ func (n *node) awaitNewer(ctx context.Context, count int, after uint64) (uint64,
 		if err == nil && newer == count {
 			return newest, nil
 		}
-		if !rest(ctx, lookEvery(count)) {
+		if !clock.Sleep(ctx, lookEvery(count)) {
 			return 0, fmt.Errorf("%s serves %d of %d environments: %w", n.id, newer, count, errors.Join(err, ctx.Err()))
 		}
 	}
@@ -208,7 +209,7 @@ func (c *running) awaitCompleted(ctx context.Context) error {
 		if under == 0 {
 			return nil
 		}
-		if !rest(ctx, lookEvery(len(c.environments))) {
+		if !clock.Sleep(ctx, lookEvery(len(c.environments))) {
 			return fmt.Errorf("%d deployments are under way: %w", under, ctx.Err())
 		}
 	}

@@ -15,6 +15,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const etcdProgram = "etcd"
@@ -208,7 +210,7 @@ func (c *etcdCluster) write(ctx context.Context) error {
 				return nil
 			}
 		}
-		if !rest(ctx, time.Millisecond) {
+		if !clock.Sleep(ctx, time.Millisecond) {
 			return fmt.Errorf("etcd accepts no write: %w", ctx.Err())
 		}
 	}
@@ -222,7 +224,7 @@ func (c *etcdCluster) leader(ctx context.Context) (*etcdNode, error) {
 				return n, nil
 			}
 		}
-		if !rest(ctx, 10*time.Millisecond) {
+		if !clock.Sleep(ctx, 10*time.Millisecond) {
 			return nil, fmt.Errorf("etcd has no leader: %w", ctx.Err())
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -98,7 +99,7 @@ func killLeader(ctx context.Context, cluster *running, round int) (time.Duration
 	if err != nil {
 		return 0, err
 	}
-	rest(ctx, settleLeast+rand.N(settleMost-settleLeast))
+	clock.Sleep(ctx, settleLeast+rand.N(settleMost-settleLeast))
 	begun := time.Now()
 	if err := leader.signal(syscall.SIGKILL); err != nil {
 		return 0, err
@@ -145,7 +146,7 @@ type replaceable interface {
 
 // replaceLeader measures from the kill of a leader to the next accepted write, and then starts the process again.
 func replaceLeader(ctx context.Context, leader replaceable, write func(context.Context) error) (time.Duration, error) {
-	rest(ctx, settleLeast+rand.N(settleMost-settleLeast))
+	clock.Sleep(ctx, settleLeast+rand.N(settleMost-settleLeast))
 	begun := time.Now()
 	if err := leader.signal(syscall.SIGKILL); err != nil {
 		return 0, err
@@ -159,11 +160,11 @@ func replaceLeader(ctx context.Context, leader replaceable, write func(context.C
 		return 0, err
 	}
 	for !leader.responds(ctx) {
-		if !rest(ctx, 10*time.Millisecond) {
+		if !clock.Sleep(ctx, 10*time.Millisecond) {
 			return 0, ctx.Err()
 		}
 	}
-	rest(ctx, time.Second) // it follows the new leader within a heartbeat
+	clock.Sleep(ctx, time.Second) // it follows the new leader within a heartbeat
 	return took, nil
 }
 
@@ -214,11 +215,11 @@ func stopLeader(ctx context.Context, cluster *running, round int) (during, befor
 		}
 		times <- accepted
 	}()
-	rest(ctx, time.Second)
+	clock.Sleep(ctx, time.Second)
 	begun := time.Now()
 	err = leader.signal(syscall.SIGTERM)
 	<-leader.Ended()
-	rest(ctx, 500*time.Millisecond)
+	clock.Sleep(ctx, 500*time.Millisecond)
 	stop()
 	accepted := <-times
 	select {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/gitserver"
 )
 
@@ -64,7 +65,7 @@ func cpuDuring(ctx context.Context, d time.Duration, clusters ...[]int) ([][]tim
 	if err != nil {
 		return nil, err
 	}
-	if !rest(ctx, d) {
+	if !clock.Sleep(ctx, d) {
 		return nil, ctx.Err()
 	}
 	after, err := cpuOfAll(clusters)

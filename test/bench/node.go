@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -70,7 +71,7 @@ func (n *node) awaitReady(ctx context.Context) error {
 			return fmt.Errorf("%s has ended\n%s", n.id, n.logTail())
 		default:
 		}
-		if !rest(ctx, 2*time.Millisecond) {
+		if !clock.Sleep(ctx, 2*time.Millisecond) {
 			return fmt.Errorf("%s is not ready: status %d, %w\n%s", n.id, status, errors.Join(err, ctx.Err()), n.logTail())
 		}
 	}
@@ -83,7 +84,7 @@ func (n *node) awaitServed(ctx context.Context, path string) error {
 		if err == nil && status == http.StatusOK {
 			return nil
 		}
-		if !rest(ctx, time.Millisecond) {
+		if !clock.Sleep(ctx, time.Millisecond) {
 			return fmt.Errorf("%s does not serve %s: status %d, %w", n.id, path, status, errors.Join(err, ctx.Err()))
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/gitserver"
 )
@@ -138,7 +139,7 @@ func (r *parcelRepository) served(ctx context.Context, nodes ...*node) (err erro
 		for file := range r.edits {
 			path := fmt.Sprintf("/ogc/collections/parcels%d/items?limit=1", file)
 			for status := 0; status != 200; status, err = get(ctx, "http://"+n.http+path) {
-				if !rest(ctx, 10*time.Millisecond) {
+				if !clock.Sleep(ctx, 10*time.Millisecond) {
 					return fmt.Errorf("%s does not serve %s: status %d, %w\n%s", n.id, path, status, err, n.logTail())
 				}
 			}
@@ -271,7 +272,7 @@ func (b *bench) withMemory(ctx context.Context, name string, c *running, work fu
 	var sampler sync.WaitGroup
 	peak, begun := c.largestMemory(), time.Now()
 	sampler.Go(func() {
-		for rest(ctx, 50*time.Millisecond) {
+		for clock.Sleep(ctx, 50*time.Millisecond) {
 			peak = max(peak, c.largestMemory())
 		}
 	})

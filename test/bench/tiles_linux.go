@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
@@ -45,7 +46,7 @@ func tiles(ctx context.Context, b *bench) (err error) {
 		return err
 	}
 	node := fromDatabase.nodes[0]
-	rest(ctx, settled)
+	clock.Sleep(ctx, settled)
 	processes := map[string]int{"node": node.PID, "postgres": server.PID()}
 	measured := b.firstTiles(ctx, "tiles/postgis", node.http, processes)
 	if measured == nil {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // pollEvery is the pause between two checks of a condition.
@@ -39,12 +41,5 @@ func Await(ctx context.Context, within time.Duration, check func() error) error 
 // Pause lets time pass where the test needs that, such as between two failures. It returns false if the context ended
 // first. To wait for a condition, use Eventually.
 func Pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return clock.Sleep(ctx, d)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // ErrNoHolder means that a node lacks a file, and knows of no other node that has it.
@@ -96,7 +97,7 @@ func (r *Replicator) Ensure(ctx context.Context, hashes []string, task *Task) er
 // Fetch is like Ensure, but waits for files that another goroutine receives.
 func (r *Replicator) Fetch(ctx context.Context, hashes []string, task *Task) error {
 	for {
-		if err := r.Ensure(ctx, hashes, task); !errors.Is(err, blobstore.ErrBusy) || !sleep(ctx, maxPause/4) {
+		if err := r.Ensure(ctx, hashes, task); !errors.Is(err, blobstore.ErrBusy) || !clock.Sleep(ctx, maxPause/4) {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -80,7 +81,7 @@ func (t *Task) End() {
 // staging. A node that is stuck reports nothing.
 func (r *Replicator) reportProgress(ctx context.Context) {
 	var reports []*pb.RecordProgress
-	for sleep(ctx, progressInterval+time.Duration(len(reports))*progressPerTask) {
+	for clock.Sleep(ctx, progressInterval+time.Duration(len(reports))*progressPerTask) {
 		reports = r.dueReports()
 		for _, m := range reports {
 			if err := r.config.Cluster.Propose(ctx, &pb.Payload{Command: &pb.Payload_RecordProgress{RecordProgress: m}}); err != nil {

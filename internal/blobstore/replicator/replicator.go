@@ -15,6 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -126,10 +127,10 @@ func (r *Replicator) repeat(ctx context.Context, step func(context.Context) erro
 		changed, begun := r.config.Store.Changed(), time.Now()
 		if err := step(ctx); err != nil {
 			r.config.Logger.DebugContext(ctx, "data files are not replicated yet", "error", err)
-			sleep(ctx, retryPause)
+			clock.Sleep(ctx, retryPause)
 			continue
 		}
-		sleep(ctx, min(max(minPause, 4*time.Since(begun)), maxPause))
+		clock.Sleep(ctx, min(max(minPause, 4*time.Since(begun)), maxPause))
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -144,15 +145,6 @@ func (r *Replicator) noteDiskChanged() {
 	case r.diskChanged <- struct{}{}:
 	default:
 	}
-}
-
-// sleep reports false if ctx has ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
 }
 
 // meter passes writes on until its function refuses.

@@ -23,6 +23,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/prototest"
 )
@@ -101,7 +102,7 @@ func (l *lab) Propose(_ context.Context, payload *pb.Payload) error {
 func (l *lab) Download(ctx context.Context, w io.Writer, node, hash string, offset int64) error {
 	var content bytes.Buffer
 	err := l.nodes[node].Send(&content, hash, offset)
-	for err == nil && content.Len() > 0 && sleep(ctx, time.Second) {
+	for err == nil && content.Len() > 0 && clock.Sleep(ctx, time.Second) {
 		if !l.stuck.Load() {
 			l.sent.Add(1)
 			_, err = w.Write(content.Next(1))

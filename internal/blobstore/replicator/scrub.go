@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // Pacing of the search for damaged files. With 4 GiB a round takes four minutes, and the next one begins after seven
@@ -20,9 +21,9 @@ const (
 
 // scrub reads all files slowly, again and again, so that damage is found while other nodes have good copies.
 func (r *Replicator) scrub(ctx context.Context) {
-	for pause := scrubPause; sleep(ctx, pause); {
+	for pause := scrubPause; clock.Sleep(ctx, pause); {
 		begun := time.Now()
-		r.check(ctx, r.blobs.Hashes(), func(n int) { sleep(ctx, time.Duration(n)*time.Second/scrubBytesPerSecond) })
+		r.check(ctx, r.blobs.Hashes(), func(n int) { clock.Sleep(ctx, time.Duration(n)*time.Second/scrubBytesPerSecond) })
 		pause = max(scrubPause, scrubShare*time.Since(begun))
 	}
 }

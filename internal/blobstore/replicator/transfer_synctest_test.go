@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -58,7 +59,7 @@ type slowNode struct {
 
 func (s slowNode) FetchBlob(_ *pb.FetchBlobRequest, out grpc.ServerStreamingServer[pb.FetchBlobResponse]) (err error) {
 	for _, pause := range s.pauses {
-		if sleep(out.Context(), pause) {
+		if clock.Sleep(out.Context(), pause) {
 			err = errors.Join(err, out.Send(&pb.FetchBlobResponse{Data: []byte("x")}))
 		}
 	}

@@ -1,3 +1,3 @@
-// Package clock returns the wall clock time for everything that is shown to others or compared with their times. In a
-// build with the tag chaos, a test can make the clock wrong.
+// Package clock reads the wall clock and waits for time to pass. In a build with the tag chaos, a test can skew the wall
+// clock.
 package clock

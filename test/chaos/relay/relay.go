@@ -9,6 +9,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (
@@ -119,21 +121,10 @@ func carry(ctx context.Context, device io.Writer, queue <-chan packet) {
 		case <-ctx.Done():
 			return
 		case p := <-queue:
-			if wait := time.Until(p.release); wait > 0 && !pause(ctx, wait) {
+			if wait := time.Until(p.release); wait > 0 && !clock.Sleep(ctx, wait) {
 				return
 			}
 			_, _ = device.Write(p.content) // what a host does not take is lost
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -44,7 +45,7 @@ func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string) 
 			return c.approve(ctx, cluster, d)
 		})
 		// At the beginning, errors are normal: there is no node, no leader or no environment yet.
-		if errors.Is(err, errServing) || !rest(ctx, 2*askReadyEvery) {
+		if errors.Is(err, errServing) || !clock.Sleep(ctx, 2*askReadyEvery) {
 			return nil
 		}
 	}

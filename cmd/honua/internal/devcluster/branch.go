@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // askBranchEvery is how often the working tree is asked for its branch.
@@ -19,7 +20,7 @@ func (c *Cluster) superviseBranch(ctx context.Context) (next string, err error) 
 	running, stop := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		for !c.layout.ownRepo && rest(running, askBranchEvery) {
+		for !c.layout.ownRepo && clock.Sleep(running, askBranchEvery) {
 			if branch, ok := gitsync.CheckedOutBranch(c.layout.repo); ok && branch != c.layout.branch {
 				c.say("the branch %s is checked out now", branch)
 				next = branch

@@ -6,6 +6,8 @@ import (
 	"net"
 	"os"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // portsFreeWithin is how long the processes of an earlier run may take to free their ports.
@@ -23,7 +25,7 @@ func (l Layout) checkPorts(ctx context.Context) error {
 		if err == nil || time.Now().After(deadline) {
 			return err
 		}
-		if !rest(ctx, 100*time.Millisecond) {
+		if !clock.Sleep(ctx, 100*time.Millisecond) {
 			return ctx.Err()
 		}
 	}
@@ -62,16 +64,4 @@ func tryListen(ctx context.Context, network, address string) error {
 		return err
 	}
 	return listener.Close()
-}
-
-// rest waits for a time. It returns false if the context ended first.
-func rest(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (
@@ -62,7 +63,7 @@ func untilReady(ctx context.Context, node Node) string {
 		case ctx.Err() == nil:
 			reason = err.Error()
 		}
-		if !rest(ctx, askReadyEvery) {
+		if !clock.Sleep(ctx, askReadyEvery) {
 			return reason
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // stopWithin is how long a node may take to stop before it is killed.
@@ -47,7 +48,7 @@ func (v *supervisor) run(ctx context.Context) {
 			<-ctx.Done()
 			return
 		}
-		rest(ctx, v.restart.After)
+		clock.Sleep(ctx, v.restart.After)
 	}
 }
 
