@@ -5,6 +5,8 @@ import (
 	"iter"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // suggested is the greatest number of names that an error suggests.
@@ -26,10 +28,14 @@ func nearest(name string, known iter.Seq[string]) []string {
 	var found []candidate
 	n := 0
 	for k := range known {
-		if n++; n > compared {
+		n++
+		if n > compared {
 			break
 		}
-		far := distance(name, strings.ToLower(k), limit)
+		far := limit
+		if len(name) <= maxName {
+			far = levenshtein.Distance(name, strings.ToLower(k), limit)
+		}
 		if name != "" && strings.HasPrefix(strings.ToLower(k), name) {
 			far = 0
 		}
@@ -43,28 +49,4 @@ func nearest(name string, known iter.Seq[string]) []string {
 		names = append(names, f.name)
 	}
 	return names
-}
-
-// distance returns the Levenshtein distance in bytes, or limit if it is that or more.
-func distance(a, b string, limit int) int {
-	if len(a)-len(b) >= limit || len(b)-len(a) >= limit || len(a) > maxName {
-		return limit
-	}
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			change := diagonal
-			if a[i] != b[j] {
-				change++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(change, row[j]+1, row[j+1]+1)
-		}
-	}
-	return min(row[len(b)], limit)
 }

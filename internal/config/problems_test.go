@@ -146,7 +146,4 @@ func TestNearest(t *testing.T) {
 			t.Errorf("nearest(%q) = %q, want %q", name, got, want)
 		}
 	}
-	if got := distance("kitten", "sitting"); got != 3 {
-		t.Errorf("distance = %d, want 3", got)
-	}
 }

@@ -3,6 +3,8 @@ package catalog
 import (
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 // The values of the property access and of the setting Ogc.Access.
@@ -190,5 +192,5 @@ func isMisspelling(name, word string) bool {
 		slips = 3
 	}
 	letters := func(text string) []byte { return slices.Sorted(slices.Values([]byte(text))) }
-	return editDistance(name, word, slips+1) <= slips || len(name) == len(word) && slices.Equal(letters(name), letters(word))
+	return levenshtein.Distance(name, word, slips+1) <= slips || len(name) == len(word) && slices.Equal(letters(name), letters(word))
 }
