@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
 
 // decide proposes a command and returns a check that the cluster still has it: a repeated request must get the first answer.
@@ -113,7 +113,7 @@ func TestAddressesFollowIdentities(t *testing.T) {
 				}
 				for range ms { // the cluster also works with other leaders
 					leader := l.awaitLeader()
-					leader.mustPropose(identity.NewID())
+					leader.mustPropose(uuid.NewV4())
 					if err := leader.node.Transfer(l.t.Context(), nil, ""); err != nil {
 						l.t.Error(err)
 					}

@@ -15,6 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -22,7 +23,7 @@ import (
 // node has acknowledged nothing that it lacks (I3, I15). It takes part again after a new start.
 func TestLeavesWhenItsDiskFails(t *testing.T) {
 	for name, write := range map[string]func(l *lab, m *machine){
-		"an entry": func(l *lab, m *machine) { _, _ = l.leader().node.Propose(l.t.Context(), poll(identity.NewID())) },
+		"an entry": func(l *lab, m *machine) { _, _ = l.leader().node.Propose(l.t.Context(), poll(uuid.NewV4())) },
 		"its term": func(l *lab, m *machine) { _ = l.leader().node.Transfer(l.t.Context(), nil, "") },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -47,7 +48,7 @@ func TestLeavesWhenItsDiskFails(t *testing.T) {
 				}
 				m.cancel = nil
 				l.eventually(10*time.Second, "the others have a leader", func() bool { return l.leader() != nil && l.leader() != m })
-				l.leader().mustPropose(identity.NewID())
+				l.leader().mustPropose(uuid.NewV4())
 
 				disk := m.disk
 				m.disk, m.cfg.Aside = nil, "the disk is full"

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -64,7 +64,7 @@ func TestLaterCommandsNeverSplitTheCluster(t *testing.T) {
 				payload *pb.Payload
 			}{{fsm.FirstFormat, unknown}, {fsm.FormatVersion + 1, pause}} {
 				data, err := fsm.Encode(fsm.Header{
-					Format: c.format, RequestID: identity.NewID(), IssuedAt: time.Now().UnixMilli(), ProposedAt: time.Now().UnixMilli(),
+					Format: c.format, RequestID: uuid.NewV4(), IssuedAt: time.Now().UnixMilli(), ProposedAt: time.Now().UnixMilli(),
 				}, c.payload)
 				if err != nil {
 					l.t.Fatal(err)

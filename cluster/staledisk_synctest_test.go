@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
 
 // copyDirectory copies the data directory of a node.
@@ -39,7 +39,7 @@ func TestOldDiskIsRefused(t *testing.T) {
 		old.start()
 		l.settle(old)
 		for range 5 {
-			ms[0].mustPropose(identity.NewID())
+			ms[0].mustPropose(uuid.NewV4())
 		}
 		l.settle(ms[:]...)
 		time.Sleep(compareInterval) // the others learn its progress

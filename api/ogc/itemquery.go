@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -199,7 +200,7 @@ func filterValue(propertyType, text string) (value any, must string) {
 		_, err := time.Parse(time.TimeOnly, text)
 		value, valid, must = text, err == nil, "a time like 12:00:00"
 	case "uuid":
-		value, valid, must = strings.ToLower(text), isUUID(text), "a UUID"
+		value, valid, must = strings.ToLower(text), uuid.Valid(text), "a UUID"
 	default:
 		value = text
 	}
@@ -207,16 +208,4 @@ func filterValue(propertyType, text string) (value any, must string) {
 		must = ""
 	}
 	return value, must
-}
-
-// isUUID reports whether a text has the form of a UUID, in upper or lower case.
-func isUUID(text string) bool {
-	const form = "00000000-0000-0000-0000-000000000000"
-	digits := strings.Map(func(r rune) rune {
-		if strings.ContainsRune("123456789abcdefABCDEF", r) {
-			return '0'
-		}
-		return r
-	}, text)
-	return digits == form
 }

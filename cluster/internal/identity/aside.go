@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
 
 // Mark is a file in a data directory that makes the next start set its log and snapshots aside. The node then joins as a
@@ -87,7 +88,7 @@ func SetAside(directory string) (aside string, err error) {
 		if _, err := os.Stat(filepath.Join(directory, storage.LogFile)); errors.Is(err, fs.ErrNotExist) {
 			return "", nil // it was moved before a crash
 		}
-		d = Directory{Incarnation: NewID(), Started: true}
+		d = Directory{Incarnation: uuid.NewV4(), Started: true}
 		if err := write(path, d); err != nil {
 			return "", err
 		}

@@ -1,12 +1,12 @@
 package identity
 
 import (
-	"crypto/rand"
 	"fmt"
 	"path/filepath"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
 
 const directoryFile = "incarnation"
@@ -58,7 +58,7 @@ func Open(directory string, hasState bool) (*Identity, error) {
 	}
 	i := &Identity{directory: newFile(path, d)}
 	if !found || !hasState && d.Started {
-		err := i.Update(func(d *Directory) { *d = Directory{Incarnation: NewID(), Started: hasState} })
+		err := i.Update(func(d *Directory) { *d = Directory{Incarnation: uuid.NewV4(), Started: hasState} })
 		if err != nil {
 			return nil, err
 		}
@@ -102,13 +102,4 @@ func (i *Identity) Update(change func(*Directory)) error {
 		change(d)
 		return true
 	})
-}
-
-// NewID returns a random UUID, version 4.
-func NewID() string {
-	var b [16]byte
-	_, _ = rand.Read(b[:]) // never fails
-	b[6] = b[6]&0x0f | 0x40
-	b[8] = b[8]&0x3f | 0x80
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }

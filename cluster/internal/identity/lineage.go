@@ -2,6 +2,8 @@ package identity
 
 import (
 	"path/filepath"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
 
 // LineageFile is a file of its own. Older builds refuse unknown members in the file of the incarnation, and could not
@@ -72,5 +74,5 @@ func (i *Identity) Relate(change func(*Lineage)) error {
 
 // Begin stores the number and id of a new process, before another node hears of it.
 func (i *Identity) Begin(nodeID string) error {
-	return i.Relate(func(l *Lineage) { l.NodeID, l.Start, l.StartID = nodeID, l.Start+1, NewID() })
+	return i.Relate(func(l *Lineage) { l.NodeID, l.Start, l.StartID = nodeID, l.Start+1, uuid.NewV4() })
 }

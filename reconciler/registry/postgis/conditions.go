@@ -2,11 +2,12 @@ package postgis
 
 import (
 	"encoding/json"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
 
 // conditions are the conditions for a row, joined by AND.
@@ -100,17 +101,12 @@ func textComparison(column *column, v string) (left, cast string, bound any, ok 
 	case column.is("bpchar"):
 		return "", "::bpchar", v, true
 	case column.is("uuid"):
-		return "", "::text::uuid", v, isUUID(v)
+		return "", "::text::uuid", v, uuid.Valid(v)
 	case column.is("date"):
 		day, err := time.Parse(time.DateOnly, v)
 		return "", "::date", day, err == nil
 	}
 	return asText, "::text", v, !column.is("bool") && !column.isNumber()
-}
-
-func isUUID(text string) bool {
-	matched, _ := regexp.MatchString(`^[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$`, text) // the expression is valid
-	return matched
 }
 
 // isStorable reports whether the database can store the time exactly, which needs whole microseconds.
@@ -144,7 +140,7 @@ func (c *conditions) id(p *plan, id string) {
 		return
 	}
 	if p.id.is("uuid") {
-		c.none = !isUUID(id)
+		c.none = !uuid.Valid(id)
 		c.add(func(s *statement) {
 			s.add(p.quoted(p.id), " = ")
 			s.bind(id, "::text::uuid")

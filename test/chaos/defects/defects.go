@@ -148,7 +148,7 @@ func All() []Defect {
 		{
 			// Nodes of the history before a recovery are treated as nodes of the recovered cluster.
 			Name: "forget a recovery", Breaks: []string{"I3"}, Losses: true,
-			Edits: []Edit{{"cluster/recover.go", "func(l *identity.Lineage) { l.Recovery, l.RecoveryID = l.Recovery+1, identity.NewID() }", "func(*identity.Lineage) {}"}},
+			Edits: []Edit{{"cluster/recover.go", "func(l *identity.Lineage) { l.Recovery, l.RecoveryID = l.Recovery+1, uuid.NewV4() }", "func(*identity.Lineage) { _ = uuid.NewV4() }"}},
 		},
 	}
 }
