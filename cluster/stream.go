@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/internal/network/remote"
 )
 
 const (
@@ -265,7 +267,7 @@ func (s *streamLayer) listen() {
 func (s *streamLayer) begin(conn net.Conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	host := remoteHost(conn)
+	host := remote.Host(conn.RemoteAddr().String())
 	if s.waiting[host] >= waitingPerHost {
 		return false
 	}
@@ -276,18 +278,10 @@ func (s *streamLayer) begin(conn net.Conn) bool {
 func (s *streamLayer) ended(conn net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	host := remoteHost(conn)
+	host := remote.Host(conn.RemoteAddr().String())
 	if s.waiting[host]--; s.waiting[host] <= 0 {
 		delete(s.waiting, host)
 	}
-}
-
-func remoteHost(conn net.Conn) string {
-	address := conn.RemoteAddr().String()
-	if host, _, err := net.SplitHostPort(address); err == nil {
-		return host
-	}
-	return address
 }
 
 // handshake runs outside Accept, so that a silent stranger delays nobody.

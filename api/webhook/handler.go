@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"slices"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/network/remote"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -47,10 +47,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.Observe(o.provider, o.result)
 	if o.err != nil {
 		h.Logger.WarnContext(r.Context(), "a webhook was refused", "provider", o.provider, "result", o.result,
-			"source", host(r.RemoteAddr), "error", o.err)
+			"source", remote.Host(r.RemoteAddr), "error", o.err)
 	} else {
 		h.Logger.DebugContext(r.Context(), "a webhook was received", "provider", o.provider, "result", o.result,
-			"source", host(r.RemoteAddr), "branches", o.answer.Branches, "reason", o.answer.Reason)
+			"source", remote.Host(r.RemoteAddr), "branches", o.answer.Branches, "reason", o.answer.Reason)
 	}
 	o.write(w)
 }
@@ -182,7 +182,7 @@ func (h *Handler) store(r *http.Request, sender *provider, body []byte, branches
 	ctx, cancel := context.WithTimeout(r.Context(), storeTimeout)
 	defer cancel()
 	number := sender.number(r.Header)
-	caller := &pb.Caller{Identity: "webhook " + sender.name, Authentication: "webhook", Source: host(r.RemoteAddr)}
+	caller := &pb.Caller{Identity: "webhook " + sender.name, Authentication: "webhook", Source: remote.Host(r.RemoteAddr)}
 	o := outcome{provider: sender.name, status: http.StatusAccepted, result: ResultDuplicate}
 	for _, branch := range branches {
 		payload := &pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Branch: branch}}}
@@ -229,13 +229,6 @@ func requestID(sender, number, branch string, body []byte) string {
 		fmt.Fprintf(id, "%d:%s", len(part), part)
 	}
 	return "webhook-" + hex.EncodeToString(id.Sum(nil))
-}
-
-func host(address string) string {
-	if h, _, err := net.SplitHostPort(address); err == nil {
-		return h
-	}
-	return address
 }
 
 func truncate(text string) string {

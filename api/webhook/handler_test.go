@@ -313,9 +313,6 @@ func TestSourcesAreBounded(t *testing.T) {
 	if !s.allow("192.0.2.7:1", admintest.Epoch.Add(time.Hour)) {
 		t.Error("the quiet ones were not forgotten")
 	}
-	if network("[2001:db8::1%eth0]:1") != network("[2001:db8::2]:1") || network("192.0.2.1:1") != network("[::ffff:192.0.2.1]:2") {
-		t.Error("one network is taken for two")
-	}
 }
 
 // endless is a body whose sender stops in the middle.

@@ -1,12 +1,12 @@
 package webhook
 
 import (
-	"net"
-	"net/netip"
 	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"github.com/honua-io/honua-gitops/internal/network/remote"
 )
 
 // Limits bound the number of deliveries.
@@ -46,14 +46,14 @@ type sources struct {
 	limits Limits
 
 	mu     sync.Mutex
-	known  map[netip.Prefix]*rate.Limiter
+	known  map[string]*rate.Limiter
 	others *rate.Limiter
 	// looked is the time of the last search for old addresses.
 	looked time.Time
 }
 
 func newSources(l Limits) *sources {
-	s := &sources{limits: l, known: map[netip.Prefix]*rate.Limiter{}}
+	s := &sources{limits: l, known: map[string]*rate.Limiter{}}
 	s.others = s.fresh()
 	return s
 }
@@ -66,7 +66,7 @@ func (s *sources) fresh() *rate.Limiter {
 func (s *sources) allow(address string, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	key := network(address)
+	key := remote.Client(address)
 	limiter := s.known[key]
 	if limiter == nil {
 		if len(s.known) >= maxSources {
@@ -92,27 +92,4 @@ func (s *sources) forget(now time.Time) {
 			delete(s.known, key)
 		}
 	}
-}
-
-// network returns the addresses that share a limit: a single one for IPv4, and
-// a /64 for IPv6, which usually belongs to one sender.
-func network(address string) netip.Prefix {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		host = address
-	}
-	ip, err := netip.ParseAddr(host)
-	if err != nil {
-		return netip.Prefix{}
-	}
-	ip = ip.Unmap().WithZone("")
-	bits := 32
-	if ip.Is6() {
-		bits = 64
-	}
-	prefix, err := ip.Prefix(bits)
-	if err != nil {
-		return netip.Prefix{} // not reached: the lengths are right
-	}
-	return prefix
 }

@@ -8,6 +8,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/network/remote"
 )
 
 // Config has the limits for the connections to one port.
@@ -50,20 +52,12 @@ func (l *listener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		host := hostOf(conn)
+		host := remote.Host(conn.RemoteAddr().String())
 		if l.take(host) {
 			return &counted{Conn: conn, release: sync.OnceFunc(func() { l.release(host) })}, nil
 		}
 		_ = conn.Close()
 	}
-}
-
-func hostOf(conn net.Conn) string {
-	host, _, err := net.SplitHostPort(conn.RemoteAddr().String())
-	if err != nil {
-		return conn.RemoteAddr().String()
-	}
-	return host
 }
 
 func (l *listener) take(host string) bool {

@@ -22,6 +22,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
+	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
@@ -161,22 +162,22 @@ func (g *GeoPackage) createTable(ctx context.Context) error {
 	g.nameColumns()
 	var columns []string
 	if g.key < 0 {
-		columns = append(columns, quote(g.fid)+" INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL")
+		columns = append(columns, stored.QuoteIdentifier(g.fid)+" INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL")
 	}
-	columns = append(columns, quote(g.geometry)+" "+kind)
+	columns = append(columns, stored.QuoteIdentifier(g.geometry)+" "+kind)
 	for i, p := range g.layer.Properties {
 		declared := columnType(p.Type)
 		if i == g.key {
 			declared = "INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL"
 		}
-		columns = append(columns, quote(g.columns[i])+" "+declared)
+		columns = append(columns, stored.QuoteIdentifier(g.columns[i])+" "+declared)
 	}
 	table := g.table
 	for _, step := range []struct {
 		statement string
 		args      []any
 	}{
-		{"CREATE TABLE " + quote(table) + " (" + strings.Join(columns, ", ") + ")", nil},
+		{"CREATE TABLE " + stored.QuoteIdentifier(table) + " (" + strings.Join(columns, ", ") + ")", nil},
 		{"INSERT INTO gpkg_contents (table_name, data_type, identifier, description, srs_id) VALUES (?, 'features', ?, ?, ?)",
 			[]any{table, g.layer.Name, g.layer.Description, g.srid}},
 		{"INSERT INTO gpkg_geometry_columns VALUES (?, ?, ?, ?, 0, 0)", []any{table, g.geometry, kind, g.srid}},
@@ -218,15 +219,15 @@ func (g *GeoPackage) free(wanted string) string {
 
 // prepare prepares the statement that adds a feature: its geometry, its properties, and its id.
 func (g *GeoPackage) prepare(ctx context.Context) error {
-	columns := []string{quote(g.geometry)}
+	columns := []string{stored.QuoteIdentifier(g.geometry)}
 	for _, name := range g.columns {
-		columns = append(columns, quote(name))
+		columns = append(columns, stored.QuoteIdentifier(name))
 	}
 	if g.key < 0 {
-		columns = append(columns, quote(g.fid))
+		columns = append(columns, stored.QuoteIdentifier(g.fid))
 	}
 	if g.ids != "" {
-		columns = append(columns, quote(g.ids))
+		columns = append(columns, stored.QuoteIdentifier(g.ids))
 	}
 	if g.insert != nil {
 		if err := g.insert.Close(); err != nil {
@@ -234,7 +235,7 @@ func (g *GeoPackage) prepare(ctx context.Context) error {
 		}
 	}
 	var err error
-	statement := "INSERT INTO " + quote(g.table) + " (" + strings.Join(columns, ", ") + ") VALUES (?" + strings.Repeat(", ?", len(columns)-1) + ")" //nolint:gosec // the names are quoted
+	statement := "INSERT INTO " + stored.QuoteIdentifier(g.table) + " (" + strings.Join(columns, ", ") + ") VALUES (?" + strings.Repeat(", ?", len(columns)-1) + ")" //nolint:gosec // the names are quoted
 	g.insert, err = g.tx.PrepareContext(ctx, statement)
 	return err
 }
@@ -296,7 +297,7 @@ func (g *GeoPackage) Add(ctx context.Context, text []byte) error {
 func (g *GeoPackage) addRow(ctx context.Context, values []any, key, id any) error {
 	if id != nil && g.ids == "" {
 		g.ids = g.free("id")
-		if err := g.run(ctx, "ALTER TABLE "+quote(g.table)+" ADD COLUMN "+quote(g.ids)+" TEXT"); err != nil {
+		if err := g.run(ctx, "ALTER TABLE "+stored.QuoteIdentifier(g.table)+" ADD COLUMN "+stored.QuoteIdentifier(g.ids)+" TEXT"); err != nil {
 			return err
 		}
 		if err := g.prepare(ctx); err != nil {
@@ -456,5 +457,3 @@ func hasCode(err error, code int) bool {
 	var refusal *sqlite.Error
 	return errors.As(err, &refusal) && refusal.Code()&0xff == code
 }
-
-func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }

@@ -17,6 +17,7 @@ import (
 	_ "modernc.org/sqlite" // the driver "sqlite"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/stored"
 )
 
 // stamp identifies a version of a file without reading it.
@@ -153,7 +154,7 @@ func (f *file) count(ctx context.Context, t *table, c *conditions) (int, error) 
 		}
 	}
 	var rows int
-	err := f.db.QueryRowContext(ctx, "SELECT count(*) FROM "+quote(t.name)+c.where(), c.args...).Scan(&rows)
+	err := f.db.QueryRowContext(ctx, "SELECT count(*) FROM "+stored.QuoteIdentifier(t.name)+c.where(), c.args...).Scan(&rows)
 	if err == nil && state != "" {
 		f.mu.Lock()
 		defer f.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -17,14 +18,14 @@ const countAhead = 10_000
 // selectRows reads the id, the geometry, the properties, and then the values by which the rows are sorted. Each column is
 // written as an expression, so that the SQL driver returns the stored value and does not convert texts to times.
 func (p *plan) selectRows(terms ...term) string {
-	columns := []string{"+" + quote(p.id.name), "+" + quote(p.table.geometry)}
+	columns := []string{"+" + stored.QuoteIdentifier(p.id.name), "+" + stored.QuoteIdentifier(p.table.geometry)}
 	for i := range p.properties {
 		columns = append(columns, p.properties[i].selected())
 	}
 	for _, t := range terms {
 		columns = append(columns, "+("+t.sql+")")
 	}
-	return "SELECT " + strings.Join(columns, ", ") + " FROM " + quote(p.table.name)
+	return "SELECT " + strings.Join(columns, ", ") + " FROM " + stored.QuoteIdentifier(p.table.name)
 }
 
 // Query passes a page of features to emit, in the order of their ids or of the properties that the query names.

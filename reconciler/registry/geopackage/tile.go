@@ -104,18 +104,18 @@ func (c *conditions) withKeys(key string, large []int64, small []mvt.Small) {
 		large = append(large, int64(one.Key))
 	}
 	list, _ := json.Marshal(large) // numbers can always be encoded
-	c.add(quote(key)+" IN (SELECT value FROM json_each(?))", string(list))
+	c.add(stored.QuoteIdentifier(key)+" IN (SELECT value FROM json_each(?))", string(list))
 }
 
 // selectPlaces is selectRows without the values of properties.
 func (p *plan) selectPlaces() string {
-	return "SELECT +" + quote(p.id.name) + ", +" + quote(p.table.geometry) + strings.Repeat(", NULL", len(p.properties)) + " FROM " + quote(p.table.name)
+	return "SELECT +" + stored.QuoteIdentifier(p.id.name) + ", +" + stored.QuoteIdentifier(p.table.geometry) + strings.Repeat(", NULL", len(p.properties)) + " FROM " + stored.QuoteIdentifier(p.table.name)
 }
 
 // hasMore reports whether more rows than the limit meet the conditions.
 func (f *file) hasMore(ctx context.Context, t *table, c *conditions, limit int) (bool, error) {
 	var found int
-	err := f.db.QueryRowContext(ctx, "SELECT count(*) FROM (SELECT 1 FROM "+quote(t.name)+c.where()+" LIMIT ?)", append(slices.Clone(c.args), limit+1)...).Scan(&found)
+	err := f.db.QueryRowContext(ctx, "SELECT count(*) FROM (SELECT 1 FROM "+stored.QuoteIdentifier(t.name)+c.where()+" LIMIT ?)", append(slices.Clone(c.args), limit+1)...).Scan(&found)
 	return found > limit, err
 }
 
@@ -144,7 +144,7 @@ func (c *conditions) within(p *plan, box geo.BBox, turns int) {
 		c.in(p, parts)
 		return
 	}
-	c.add(quote(p.table.geometry) + " IS NOT NULL")
+	c.add(stored.QuoteIdentifier(p.table.geometry) + " IS NOT NULL")
 }
 
 // tag adds the properties of a row to a tile, as features show them.

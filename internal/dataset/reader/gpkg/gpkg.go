@@ -56,11 +56,11 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 func (t *table) emit(ctx context.Context, db *sql.DB, size int64, out reader.Sink) error {
 	values := make([]value, len(t.columns)+1)
 	// The plus hides the declared type from the driver, which would otherwise parse dates.
-	selected, targets := []string{"+" + quote(t.geometry)}, []any{&values[0]}
+	selected, targets := []string{"+" + stored.QuoteIdentifier(t.geometry)}, []any{&values[0]}
 	for i, c := range t.columns {
-		selected, targets = append(selected, "+"+quote(c.written)), append(targets, &values[i+1])
+		selected, targets = append(selected, "+"+stored.QuoteIdentifier(c.written)), append(targets, &values[i+1])
 	}
-	rows, err := db.QueryContext(ctx, "SELECT "+strings.Join(selected, ", ")+" FROM "+quote(t.name)+" NOT INDEXED") //nolint:gosec // the names are quoted
+	rows, err := db.QueryContext(ctx, "SELECT "+strings.Join(selected, ", ")+" FROM "+stored.QuoteIdentifier(t.name)+" NOT INDEXED") //nolint:gosec // the names are quoted
 	if err != nil {
 		return damaged(err)
 	}
@@ -144,6 +144,3 @@ func damaged(err error) error {
 	}
 	return fmt.Errorf("it cannot be read as a GeoPackage; close the program that edits it, and commit it again: %w", err)
 }
-
-// quote writes a name from the file as an identifier.
-func quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
