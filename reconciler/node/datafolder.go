@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -48,13 +49,8 @@ type fileHashes struct {
 }
 
 type hashedFile struct {
-	info os.FileInfo
-	hash string
-}
-
-// isStill reports whether a file is the one that was hashed.
-func (h hashedFile) isStill(info os.FileInfo) bool {
-	return os.SameFile(h.info, info) && h.info.Size() == info.Size() && h.info.ModTime().Equal(info.ModTime())
+	stamp datadir.Stamp
+	hash  string
 }
 
 // of returns the SHA-256 of a file, or "" if there is none, or no time to read it.
@@ -66,7 +62,8 @@ func (f *fileHashes) of(ctx context.Context, root *os.Root, name string) string 
 	f.mu.Lock()
 	known := f.known[name]
 	f.mu.Unlock()
-	if known.isStill(info) {
+	stamp := datadir.StampOf(info)
+	if known.stamp.Matches(stamp) {
 		return known.hash
 	}
 	hash := hashFile(ctx, root, name)
@@ -76,7 +73,7 @@ func (f *fileHashes) of(ctx context.Context, root *os.Root, name string) string 
 		if f.known == nil {
 			f.known = map[string]hashedFile{}
 		}
-		f.known[name] = hashedFile{info, hash}
+		f.known[name] = hashedFile{stamp, hash}
 	}
 	return hash
 }

@@ -5,11 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -68,9 +67,8 @@ func New(config Config) (*Driver, error) {
 	return &Driver{config: config}, nil
 }
 
-// Open opens files of the repository, or the file that the connection string names: a path relative to the data directory,
-// alone or as `File=path` or `Data Source=path`.
-func (d *Driver) Open(ctx context.Context, spec registry.Spec) (_ registry.Source, err error) {
+// Open opens files of the repository, or the file that the connection string names; see catalog.FilePath.
+func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source, error) {
 	s := &source{config: d.config}
 	s.config.Indexes = d.indexes()
 	switch {
@@ -79,37 +77,13 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (_ registry.Sourc
 	case spec.Data.SHA256 != "":
 		s.spec = dataset.SpecOf(catalog.DataSource{Type: catalog.TypeGeoJSON, Data: spec.Data}, &catalog.Layer{})
 	default:
-		if s.path, err = parseConnection(spec.ConnectionString); err != nil {
-			return nil, err
+		s.path = filePath(d.config.DataDirectory, spec.ConnectionString)
+		if err := datadir.CheckPath(s.path); err != nil {
+			return nil, fmt.Errorf("%w: %w", registry.ErrConnectionString, err)
 		}
 	}
 	if err := s.refresh(ctx); err != nil {
 		return nil, err
 	}
 	return s, nil
-}
-
-// parseConnection returns the cleaned path from a connection string. It refuses only paths that can never be
-// valid. Whether the path leaves the data directory through links is checked when the file is opened.
-func parseConnection(connection string) (string, error) {
-	path := strings.TrimSpace(connection)
-	if key, value, found := strings.Cut(path, "="); found && isFileKey(strings.TrimSpace(key)) {
-		value, _, _ = strings.Cut(value, ";")
-		path = strings.TrimSpace(value)
-	}
-	switch {
-	case path == "":
-		return "", fmt.Errorf("%w: it names no file", registry.ErrConnectionString)
-	case strings.ContainsRune(path, 0):
-		return "", fmt.Errorf("%w: the path holds a NUL byte", registry.ErrConnectionString)
-	case !filepath.IsLocal(path):
-		return "", fmt.Errorf("%w: path %q must be relative and stay inside the data directory",
-			registry.ErrConnectionString, path)
-	}
-	return filepath.Clean(path), nil
-}
-
-// isFileKey reports whether a key can precede a path. After any other text, the = is part of the file's name.
-func isFileKey(key string) bool {
-	return strings.EqualFold(key, "file") || strings.EqualFold(key, "data source")
 }

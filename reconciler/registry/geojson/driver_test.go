@@ -62,10 +62,10 @@ func open(t *testing.T, d *Driver, connection string) registry.Source {
 }
 
 func TestOpenSpellings(t *testing.T) {
-	d, _ := testDriver(t, map[string]string{"cities.geojson": cities, "a/b c.geojson": cities, "a=b.geojson": cities})
+	d, _ := testDriver(t, map[string]string{"cities.geojson": cities, "a/b c.geojson": cities, "a=b.geojson": cities, "datasource=osm/x.geojson": cities})
 	for _, connection := range []string{
 		"cities.geojson", " cities.geojson ", "./cities.geojson", "File=cities.geojson", "file = cities.geojson;",
-		"Data Source=cities.geojson;Mode=ReadOnly", "a=b.geojson",
+		"Data Source=cities.geojson;Mode=ReadOnly", "a=b.geojson", "datasource=osm/x.geojson", `Filename="cities.geojson"`,
 		"a/b c.geojson", "a/../cities.geojson",
 	} {
 		if _, err := d.Open(t.Context(), registry.Spec{ConnectionString: connection}); err != nil {
@@ -298,8 +298,9 @@ func TestSettingsAndNamesOfFiles(t *testing.T) {
 	if _, err := New(Config{DataDirectory: "data", Logger: slog.New(slog.DiscardHandler), MaxFileBytes: -1}); !errors.Is(err, ErrConfig) {
 		t.Errorf("a negative size: %v", err)
 	}
+	d, _ := testDriver(t, nil)
 	for connection, want := range map[string]string{"File=": "it names no file", "towns.geojson\x00.png": "the path holds a NUL byte"} {
-		if _, err := parseConnection(connection); err == nil || !strings.HasSuffix(err.Error(), want) {
+		if _, err := d.Open(t.Context(), registry.Spec{ConnectionString: connection}); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("%q: %v", connection, err)
 		}
 	}

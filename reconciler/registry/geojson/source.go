@@ -5,11 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
@@ -22,12 +21,11 @@ type source struct {
 	path   string // in the data directory; empty for files of the repository
 
 	current atomic.Pointer[snapshot]
-	looked  atomic.Int64 // when the file was last checked, in Unix nanoseconds
 
-	mu      sync.Mutex   // held while the file is checked and read
-	spec    dataset.Spec // of the current index
-	seen    stamp        // of the last file that was served or invalid
-	problem error        // why the present file is not served
+	watcher datadir.Watcher // the fields below are used only during its checks
+	spec    dataset.Spec    // of the current index
+	seen    datadir.Stamp   // of the last file that was served or invalid
+	problem error           // why the present file is not served
 }
 
 // snapshot is an index with the name of its content.
@@ -41,10 +39,8 @@ type snapshot struct {
 // first, and the others continue with the current data.
 func (s *source) acquire(ctx context.Context) (*snapshot, error) {
 	mayChange := s.path != "" || s.current.Load().Revoked()
-	if mayChange && time.Since(time.Unix(0, s.looked.Load())) > s.config.RefreshInterval && s.mu.TryLock() {
-		// The error is ignored, because the old data can still be served. Checks report it.
-		_ = s.refreshLocked(ctx)
-		s.mu.Unlock()
+	if mayChange {
+		s.watcher.CheckIfDue(s.config.RefreshInterval, func() error { return s.refreshLocked(ctx) })
 	}
 	for {
 		now := s.current.Load()
@@ -73,13 +69,10 @@ func read[T any](ctx context.Context, s *source, use func(*snapshot) (T, error))
 
 // refresh checks the index and its file, imports that if necessary, and returns what is wrong with it.
 func (s *source) refresh(ctx context.Context) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.refreshLocked(ctx)
+	return s.watcher.Check(func() error { return s.refreshLocked(ctx) })
 }
 
 func (s *source) refreshLocked(ctx context.Context) (err error) {
-	defer func() { s.looked.Store(time.Now().UnixNano()) }()
 	// All requests need the import, so it must not end with this one. The cache limits it.
 	ctx = context.WithoutCancel(ctx)
 	old := s.current.Load()
@@ -94,7 +87,7 @@ func (s *source) refreshLocked(ctx context.Context) (err error) {
 		}
 		s.replace(next)
 	}
-	if err != nil && usable && (s.problem == nil || s.problem.Error() != err.Error()) {
+	if usable && datadir.IsNewProblem(err, s.problem) {
 		s.config.Logger.WarnContext(ctx, "data file unusable, serving what was read before", "file", s.path, "error", err.Error())
 	}
 	s.problem = err
@@ -103,11 +96,12 @@ func (s *source) refreshLocked(ctx context.Context) (err error) {
 
 // refreshFile imports the file of the data directory if it has changed.
 func (s *source) refreshFile(ctx context.Context, usable bool) error {
-	found, err := statFile(s.config.DataDirectory, s.path)
-	if err == nil && found == s.seen && usable {
+	found, err := datadir.Stat(s.config.DataDirectory, s.path)
+	if err == nil && found.Matches(s.seen) && usable {
 		return s.problem
 	}
-	if s.seen = (stamp{}); err != nil {
+	s.seen = datadir.Stamp{}
+	if err != nil {
 		return err
 	}
 	file, err := hashFile(s.config.DataDirectory, s.path, s.config.MaxFileBytes)
@@ -117,7 +111,8 @@ func (s *source) refreshFile(ctx context.Context, usable bool) error {
 	spec := dataset.Spec{Type: catalog.TypeGeoJSON, Files: []catalog.DataFile{file}}
 	// The import verifies the hash, so a link that is changed now cannot make it read a file outside the directory.
 	next, err := s.config.Indexes.OpenFrom(ctx, spec, func(catalog.DataFile) (string, error) { return filepath.Join(s.config.DataDirectory, s.path), nil })
-	if after, _ := statFile(s.config.DataDirectory, s.path); after != found && (err != nil || after.inode == found.inode) {
+	after, _ := datadir.Stat(s.config.DataDirectory, s.path)
+	if !after.Matches(found) && (err != nil || after.SameFile(found)) {
 		if err == nil {
 			next.Close()
 		}
@@ -128,7 +123,7 @@ func (s *source) refreshFile(ctx context.Context, usable bool) error {
 	}
 	if err != nil {
 		s.config.Indexes.Discard(spec)
-		return fileError(s.path, err)
+		return datadir.FileError(s.path, withoutPath(err))
 	}
 	if s.spec.Files != nil && s.spec.Files[0] != file {
 		s.config.Indexes.Discard(s.spec)

@@ -92,7 +92,7 @@ func (s *Stream) index(ctx context.Context) (*index.Index, error) {
 	defer cache.Close()
 	x, err := cache.Open(ctx, dataset.Spec{Type: catalog.TypeGeoJSON, Files: []catalog.DataFile{{SHA256: hex.EncodeToString(sum.Sum(nil)), Size: size}}})
 	if errors.Is(err, dataset.ErrInvalid) {
-		return nil, errors.New(reason(err))
+		return nil, withoutPath(err)
 	}
 	return x, err
 }

@@ -126,7 +126,7 @@ func TestStreamRefusesWhatIsNotServed(t *testing.T) {
 		`{"type":"FeatureCollection","features":[]} x`, `{"type":"FeatureCollection","features":[{"type":"Feature" "id":1}]}`,
 	} {
 		_, want := decode(t, []byte(content))
-		if got := streamOf(content).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil }); got == nil || got.Error() != reason(want) {
+		if got := streamOf(content).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil }); got == nil || got.Error() != withoutPath(want).Error() {
 			t.Errorf("%.60s: %v, not %v", content, got, want)
 		}
 	}
@@ -199,7 +199,7 @@ func TestStreamsOfDamagedFiles(t *testing.T) {
 		damaged := content[:i] + ";" + content[i+1:]
 		_, want := decode(t, []byte(damaged))
 		got := streamOf(damaged).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil })
-		if (got == nil) != (want == nil) || got != nil && got.Error() != reason(want) {
+		if (got == nil) != (want == nil) || got != nil && got.Error() != withoutPath(want).Error() {
 			t.Errorf("%s: %v, not %v", damaged, got, want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -80,12 +81,8 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 	if absolute {
 		path = inDirectory(d.config.DataDirectory, path)
 	}
-	switch {
-	case path == ".":
-		return nil, fmt.Errorf("%w: it names no file", registry.ErrConnectionString)
-	case strings.ContainsRune(path, 0) || !filepath.IsLocal(path):
-		return nil, fmt.Errorf("%w: path %q must be relative and stay inside the data directory",
-			registry.ErrConnectionString, path)
+	if err := datadir.CheckPath(path); err != nil {
+		return nil, fmt.Errorf("%w: %w", registry.ErrConnectionString, err)
 	}
 	s := &source{config: d.config, path: path}
 	if err := s.refresh(ctx); err != nil {

@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 )
 
 func TestSettings(t *testing.T) {
@@ -42,7 +44,7 @@ func TestReplacedFilesAreClosed(t *testing.T) {
 	s := mustOpen(t, dir, "towns.gpkg").(*source)
 	old := s.current.Load()
 	if err := s.use(t.Context(), func(*file) error {
-		old.stamp.size-- // now the file on disk is another one
+		old.stamp = datadir.Stamp{} // now the file on disk is another one
 		return s.refresh(t.Context())
 	}); err != nil {
 		t.Fatal(err)

@@ -6,31 +6,24 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	_ "modernc.org/sqlite" // the driver "sqlite"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 )
-
-// stamp identifies a version of a file without reading it.
-type stamp struct {
-	size    int64
-	changed time.Time
-}
 
 // file is an open GeoPackage, with the descriptions of its tables and the number of its users.
 type file struct {
 	db    *sql.DB
 	real  string // its path, links resolved
-	stamp stamp
+	stamp datadir.Stamp
 	plain bool // any SQLite database, not a GeoPackage
 
 	mu     sync.Mutex
@@ -41,36 +34,28 @@ type file struct {
 	users atomic.Int64 // the source itself counts as one while the file is current
 }
 
-// locate returns the path of the file without links, and its stamp. os.Root refuses paths that leave the directory.
+// locate returns the path of the file without links, and its stamp.
 // SQLite opens files by name, so it gets a name that contains no links.
-func locate(directory, path string) (string, stamp, error) {
-	root, err := os.OpenRoot(directory)
+func locate(directory, path string) (string, datadir.Stamp, error) {
+	stamp, err := datadir.Stat(directory, path)
 	if err != nil {
-		return "", stamp{}, fmt.Errorf("%w: data directory %q cannot be opened: %s", geo.ErrUnavailable, directory, reason(err))
-	}
-	defer func() { _ = root.Close() }() // only read from
-	info, err := root.Stat(path)
-	if err != nil {
-		return "", stamp{}, fileError(path, err)
-	}
-	if !info.Mode().IsRegular() {
-		return "", stamp{}, fmt.Errorf("%w: %q is not a regular file", geo.ErrUnavailable, path)
+		return "", datadir.Stamp{}, err
 	}
 	base, baseErr := filepath.EvalSymlinks(directory)
 	real, realErr := filepath.EvalSymlinks(filepath.Join(directory, path))
 	inside, relErr := filepath.Rel(base, real)
 	if err := errors.Join(baseErr, realErr, relErr); err != nil || !filepath.IsLocal(inside) {
-		return "", stamp{}, fmt.Errorf("%w: %q leaves the data directory", geo.ErrUnavailable, path)
+		return "", datadir.Stamp{}, fmt.Errorf("%w: %q leaves the data directory", geo.ErrUnavailable, path)
 	}
 	if real, err = filepath.Abs(real); err != nil {
-		return "", stamp{}, fileError(path, err)
+		return "", datadir.Stamp{}, datadir.FileError(path, err)
 	}
-	return real, stamp{size: info.Size(), changed: info.ModTime()}, nil
+	return real, stamp, nil
 }
 
 // openFile opens the database read-only. The file may come from anywhere, so its views and triggers must not call
 // functions with side effects.
-func openFile(ctx context.Context, path, real string, found stamp, config Config) (*file, error) {
+func openFile(ctx context.Context, path, real string, found datadir.Stamp, config Config) (*file, error) {
 	db, err := connect(ctx, real, false, config)
 	if err != nil && isLogged(real) {
 		// SQLite needs other files beside one in WAL mode, as QGIS leaves it, and cannot create them in a read-only
@@ -83,7 +68,7 @@ func openFile(ctx context.Context, path, real string, found stamp, config Config
 		}
 	}
 	if err != nil {
-		return nil, fileError(path, err)
+		return nil, datadir.FileError(path, err)
 	}
 	f := &file{db: db, real: real, stamp: found, plain: config.plain, tables: make(map[tableKey]*table), counts: make(map[string]counted), bounds: make(map[*table]bounded)}
 	f.users.Store(1)
@@ -169,9 +154,9 @@ func (f *file) state() string {
 	if err != nil {
 		return ""
 	}
-	state := fmt.Sprintf("%x-%x", main.Size(), main.ModTime().UnixNano())
+	state := datadir.StampOf(main).Version()
 	if log, err := os.Stat(f.real + logSuffix); err == nil {
-		state += fmt.Sprintf("-%x-%x", log.Size(), log.ModTime().UnixNano())
+		state += "-" + datadir.StampOf(log).Version()
 	}
 	return state
 }
@@ -195,19 +180,4 @@ func (f *file) acquire() bool {
 			return true
 		}
 	}
-}
-
-func fileError(path string, err error) error {
-	return fmt.Errorf("%w: file %q: %s", geo.ErrUnavailable, path, reason(err))
-}
-
-// reason returns the cause without the path, which is already in the message.
-func reason(err error) string {
-	switch pathErr := (*fs.PathError)(nil); {
-	case errors.Is(err, fs.ErrNotExist):
-		return "it does not exist"
-	case errors.As(err, &pathErr):
-		return pathErr.Err.Error()
-	}
-	return err.Error()
 }

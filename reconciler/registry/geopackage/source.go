@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"sync"
 	"sync/atomic"
-	"time"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
@@ -24,10 +23,9 @@ type source struct {
 	path   string
 
 	current atomic.Pointer[file]
-	looked  atomic.Int64 // when the path was last checked, in Unix nanoseconds
 
-	mu      sync.Mutex // held while the path is checked and a file is opened
-	problem error      // why the present file could not be opened
+	watcher datadir.Watcher
+	problem error // why the present file could not be opened; used only during the watcher's checks
 
 	damaged registry.Damaged
 	altered registry.Altered
@@ -35,19 +33,16 @@ type source struct {
 
 // refresh checks the path, and opens the file there if it is a new one.
 func (s *source) refresh(ctx context.Context) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.refreshLocked(ctx)
+	return s.watcher.Check(func() error { return s.refreshLocked(ctx) })
 }
 
 func (s *source) refreshLocked(ctx context.Context) error {
-	defer func() { s.looked.Store(time.Now().UnixNano()) }()
 	real, found, err := locate(s.config.DataDirectory, s.path)
 	if err != nil {
 		return s.report(err)
 	}
 	old := s.current.Load()
-	if old != nil && old.stamp == found {
+	if old != nil && old.stamp.Matches(found) {
 		s.problem = nil
 		return nil
 	}
@@ -68,7 +63,7 @@ func (s *source) refreshLocked(ctx context.Context) error {
 
 // report logs a new problem if the old file is still served.
 func (s *source) report(err error) error {
-	if s.current.Load() != nil && (s.problem == nil || s.problem.Error() != err.Error()) {
+	if s.current.Load() != nil && datadir.IsNewProblem(err, s.problem) {
 		s.config.Logger.Warn("data file unusable, serving what was opened before", "file", s.path, "error", err.Error())
 	}
 	s.problem = err
@@ -78,11 +73,7 @@ func (s *source) report(err error) error {
 // use calls do with the current file. If the path was not checked recently, one request checks it first, and the others
 // continue with the file that is open.
 func (s *source) use(ctx context.Context, do func(*file) error) error {
-	if time.Since(time.Unix(0, s.looked.Load())) > s.config.RefreshInterval && s.mu.TryLock() {
-		// The error is ignored, because the old file can still be served. Checks report it.
-		_ = s.refreshLocked(ctx)
-		s.mu.Unlock()
-	}
+	s.watcher.CheckIfDue(s.config.RefreshInterval, func() error { return s.refreshLocked(ctx) })
 	for {
 		f := s.current.Load()
 		if !f.acquire() {
@@ -120,7 +111,7 @@ func (s *source) failed(ctx context.Context, err error) error {
 		errors.Is(err, geo.ErrFeatureNotFound):
 		return err
 	}
-	return fileError(s.path, err)
+	return datadir.FileError(s.path, err)
 }
 
 // Check compares a layer with the file that is on disk now.
@@ -211,7 +202,7 @@ func (s *source) Version(ctx context.Context) (string, error) {
 		if log, err := os.Stat(real + logSuffix); err == nil && log.Size() > 0 {
 			return nil
 		}
-		version = fmt.Sprintf("%x-%x", f.stamp.size, f.stamp.changed.UnixNano())
+		version = f.stamp.Version()
 		return nil
 	})
 	return version, err
