@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/tailscale/hujson"
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 )

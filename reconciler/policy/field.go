@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"

@@ -5,7 +5,7 @@ import (
 	"time"
 	"unicode"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
 	"github.com/honua-io/honua-gitops/test/harness"

@@ -31,7 +31,7 @@ func advisories() []advisory {
 		{"github.com/go-git/go-git/v5", "v5.13.0", "CVE-2025-21613, CVE-2025-21614: arguments to git, memory"},
 		{"github.com/jackc/pgx/v5", "v5.5.4", "CVE-2024-27304: SQL injection by the size of a message"},
 		{"github.com/cloudflare/circl", "v1.6.1", "CVE-2025-8556: points of FourQ"},
-		{"gopkg.in/yaml.v3", "v3.0.1", "CVE-2022-28948: panic"},
+		{"go.yaml.in/yaml/v3", "v3.0.2", "CVE-2022-28948: panic"},
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"gopkg.in/yaml.v3"
+	"go.yaml.in/yaml/v3"
 )
 
 // yamlDocument makes each change twice: in the tree, and in the lines. The lines keep the layout, and are taken if they mean the
