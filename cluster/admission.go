@@ -53,7 +53,8 @@ func (n *Node) admit(ctx context.Context, r *pb.JoinRequest) error {
 	if err := n.register(ctx, lead.number, r); err != nil {
 		return err
 	}
-	switch address := raft.ServerAddress(r.GetRaftAddress()); {
+	address := raft.ServerAddress(r.GetRaftAddress())
+	switch {
 	case !known:
 		return n.place(ctx, lead, raft.Server{ID: raft.ServerID(r.GetNodeId()), Address: address, Suffrage: raft.Nonvoter})
 	case server.Address != address:

@@ -21,7 +21,8 @@ func TestLearnerGetsItsVoteOnlyWhileItKeepsUp(t *testing.T) {
 					l.t.Fatal(err)
 				}
 			}
-			if leader.contacts.admitted(raft.ServerID(id)); heard {
+			leader.contacts.admitted(raft.ServerID(id))
+			if heard {
 				leader.contacts.answered(raft.ServerID(id), lead.raft.LastIndex())
 			}
 			since := learners{raft.ServerID(id): time.Now().Add(-time.Hour)}

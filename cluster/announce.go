@@ -85,7 +85,8 @@ func (n *Node) watchRemoval(ctx context.Context) error {
 				n.waitsFor("")
 			}
 			// A late heartbeat from before the removal may come once.
-			if inTouch++; inTouch >= steadyLooks {
+			inTouch++
+			if inTouch >= steadyLooks {
 				heard = time.Now()
 				if n.removed.Swap(false) {
 					n.log.Info("this node is in the cluster again")

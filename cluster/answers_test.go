@@ -23,7 +23,8 @@ func resumed(t *testing.T, lineage identity.Lineage) *Node {
 	n := quiet()
 	n.cfg.DataDirectory = t.TempDir()
 	var err error
-	if n.identity, err = identity.Open(n.cfg.DataDirectory, false); err != nil {
+	n.identity, err = identity.Open(n.cfg.DataDirectory, false)
+	if err != nil {
 		t.Fatal(err)
 	}
 	if err := n.identity.Update(func(d *identity.Directory) { d.ClusterID = "ours" }); err != nil {
@@ -204,7 +205,8 @@ func TestWhoSaysThatANodeLearns(t *testing.T) {
 		"another history": func(r *pb.GetPeerStateResponse) { r.Identity.RecoveryId = "x" },
 	} {
 		reply := &pb.GetPeerStateResponse{CallerLearns: true, CallerIncarnation: n.Incarnation(), Identity: &pb.PeerIdentity{ClusterId: "ours", RecoveryId: "r1"}}
-		if spoil(reply); n.learns(peerStates{"b": reply}) != (name == "") {
+		spoil(reply)
+		if n.learns(peerStates{"b": reply}) != (name == "") {
 			t.Errorf("%q: %t", name, name != "")
 		}
 	}
@@ -269,7 +271,8 @@ func TestWhoFoundsACluster(t *testing.T) {
 		for _, id := range ids[1:] {
 			replies[id] = &pb.GetPeerStateResponse{BootstrapExpect: 3, BootstrapIds: ids}
 		}
-		if test.spoil(&self, &expect, &ids, replies); mayFound(self, expect, ids, replies) != test.want {
+		test.spoil(&self, &expect, &ids, replies)
+		if mayFound(self, expect, ids, replies) != test.want {
 			t.Errorf("%s: %t", name, !test.want)
 		}
 	}
@@ -337,7 +340,8 @@ func TestNodesOfOldBuilds(t *testing.T) {
 	if !c.isKnown("b@10.0.0.2:7701") || c.isKnown("c@10.0.0.3:7701") {
 		t.Error("who was checked is not who is known")
 	}
-	if c.stream.ungreeted.Add(1); c.isKnown("b@10.0.0.2:7701") {
+	c.stream.ungreeted.Add(1)
+	if c.isKnown("b@10.0.0.2:7701") {
 		t.Error("another connection may be somebody else's")
 	}
 }

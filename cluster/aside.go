@@ -37,15 +37,18 @@ func openAside(cfg Config) (*Node, error) {
 		identity: who, disk: storage.None(), store: store, adapter: newAdapter(store),
 		contacts: newContacts(), proposals: newProposals(), membershipLock: make(chan struct{}, 1),
 	}
-	if n.progress, err = identity.OpenProgress(cfg.DataDirectory, n.log); err != nil {
+	n.progress, err = identity.OpenProgress(cfg.DataDirectory, n.log)
+	if err != nil {
 		return nil, err
 	}
-	if n.starts, err = identity.OpenStarts(cfg.DataDirectory, n.Incarnation(), n.log); err != nil {
+	n.starts, err = identity.OpenStarts(cfg.DataDirectory, n.Incarnation(), n.log)
+	if err != nil {
 		return nil, err
 	}
 	n.obstacle.Store(&obstacle{reason: cfg.Aside, since: time.Now()})
 	n.peers = newPeers(&n.cfg, n)
-	if n.gossip, err = gossip.New(n.gossipConfig()); err != nil {
+	n.gossip, err = gossip.New(n.gossipConfig())
+	if err != nil {
 		return nil, errors.Join(err, n.peers.close())
 	}
 	return n, nil

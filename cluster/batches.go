@@ -31,7 +31,8 @@ func sendInBatches(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResp
 func batchLength(entries []*raft.Log) int {
 	size := 0
 	for i, entry := range entries {
-		if size += len(entry.Data); size > maxBatchBytes && i > 0 {
+		size += len(entry.Data)
+		if size > maxBatchBytes && i > 0 {
 			return i
 		}
 	}

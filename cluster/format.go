@@ -10,7 +10,8 @@ import (
 // speaks checks that a build which knows the formats from oldest to newest can
 // work in a cluster that uses one. Builds that name none know the first alone.
 func speaks(inForce, newest, oldest uint32) error {
-	switch newest = max(newest, fsm.FirstFormat); {
+	newest = max(newest, fsm.FirstFormat)
+	switch {
 	case newest < inForce:
 		return fmt.Errorf("%w: format %d is in force, it knows up to %d: install the version that the other nodes run, or a later one", ErrFormat, inForce, newest)
 	case oldest > inForce:

@@ -20,7 +20,8 @@ var collection gcPause
 func (p *gcPause) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.holders++; p.holders == 1 {
+	p.holders++
+	if p.holders == 1 {
 		p.percent = debug.SetGCPercent(-1)
 	}
 }
@@ -28,7 +29,8 @@ func (p *gcPause) begin() {
 func (p *gcPause) end() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.holders--; p.holders == 0 {
+	p.holders--
+	if p.holders == 0 {
 		debug.SetGCPercent(p.percent)
 	}
 }

@@ -28,7 +28,8 @@ func TestCommitTimesAreCounted(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if p.drain(ctx); ctx.Err() != nil {
+		p.drain(ctx)
+		if ctx.Err() != nil {
 			t.Error("it waited although nothing is in flight")
 		}
 	})

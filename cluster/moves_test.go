@@ -115,7 +115,8 @@ func TestAnswersThatNeverCome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for name, test := range map[string]struct{ removed, asks bool }{"it was removed": {true, true}, "nobody asks it": {false, false}} {
 			waits := &transport{contacts: newContacts(), stream: &streamLayer{}, directory: group{has: !test.removed}}
-			if waits.contacts.ask("b"); !test.asks {
+			waits.contacts.ask("b")
+			if !test.asks {
 				waits.contacts.unanswered("b")
 			}
 			if waits.awaitPeer("b", "10.0.0.2:7701", time.Now()) {

@@ -18,7 +18,8 @@ func nameOf(cfg *Config, who *identity.Identity, disk *storage.Disk) (string, er
 	known := who.Lineage().NodeID
 	if known == "" && disk.HasState {
 		var err error
-		if known, err = registeredAs(who.Directory(), disk); err != nil {
+		known, err = registeredAs(who.Directory(), disk)
+		if err != nil {
 			return "", err
 		}
 	}

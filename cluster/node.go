@@ -95,7 +95,8 @@ func Open(cfg Config) (*Node, error) {
 	if reason != "" {
 		cfg.Logger.Warn("the log and the snapshots of this node were set aside: it joins anew", "component", "cluster", "reason", strings.TrimSpace(reason))
 	}
-	if reason, err = identity.Rejoin.Obey(cfg.DataDirectory); err != nil {
+	reason, err = identity.Rejoin.Obey(cfg.DataDirectory)
+	if err != nil {
 		return nil, err
 	}
 	if reason != "" {
@@ -120,7 +121,8 @@ func newNode(cfg Config, disk *storage.Disk) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.NodeID, err = nameOf(&cfg, who, disk); err != nil {
+	cfg.NodeID, err = nameOf(&cfg, who, disk)
+	if err != nil {
 		return nil, err
 	}
 	if original := who.Lineage().CopyOf; original != "" {
@@ -139,17 +141,21 @@ func newNode(cfg Config, disk *storage.Disk) (*Node, error) {
 		r := n.raft.Load()
 		return r != nil && r.State() == raft.Leader
 	}
-	if n.progress, err = identity.OpenProgress(cfg.DataDirectory, n.log); err != nil {
+	n.progress, err = identity.OpenProgress(cfg.DataDirectory, n.log)
+	if err != nil {
 		return nil, err
 	}
-	if n.starts, err = identity.OpenStarts(cfg.DataDirectory, who.Directory().Incarnation, n.log); err != nil {
+	n.starts, err = identity.OpenStarts(cfg.DataDirectory, who.Directory().Incarnation, n.log)
+	if err != nil {
 		return nil, err
 	}
-	if n.adapter.skips, err = readSkips(cfg.DataDirectory); err != nil {
+	n.adapter.skips, err = readSkips(cfg.DataDirectory)
+	if err != nil {
 		return nil, err
 	}
 	n.peers = newPeers(&n.cfg, n)
-	if n.gossip, err = gossip.New(n.gossipConfig()); err != nil {
+	n.gossip, err = gossip.New(n.gossipConfig())
+	if err != nil {
 		return nil, err
 	}
 	n.gossip.BelongTo(n.cluster(), n.mayBeOurs)

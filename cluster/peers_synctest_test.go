@@ -127,7 +127,8 @@ func TestPeersLearnAllAboutEachOther(t *testing.T) {
 		}
 		service := &peerService{n: leader.node}
 		joined, err := service.Join(l.t.Context(), reader.node.joinRequest())
-		if prototest.Equal(l.t, joined, `cluster_id: %q leader_id: %q`, self.Cluster, leader.cfg.NodeID); err != nil {
+		prototest.Equal(l.t, joined, `cluster_id: %q leader_id: %q`, self.Cluster, leader.cfg.NodeID)
+		if err != nil {
 			l.t.Error(err)
 		}
 	})

@@ -76,7 +76,8 @@ func TestSkip(t *testing.T) {
 	}
 	a = initialised(t)
 	var err error
-	if a.skips, err = readSkips(directory); err != nil || len(a.skips) != 2 {
+	a.skips, err = readSkips(directory)
+	if err != nil || len(a.skips) != 2 {
 		t.Fatal(a.skips, err)
 	}
 	if got := a.Apply(&bad).(applied); got.err != nil || fsm.AsRefusal(got.result.Err()).Reason != "skipped" {

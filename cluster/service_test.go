@@ -236,10 +236,12 @@ func TestI15QuestionThatEndsEarly(t *testing.T) {
 // What people read when nobody leads.
 func TestWhatIsSaidWithoutALeader(t *testing.T) {
 	n := quiet()
-	if n.waitsFor("the others are away"); n.waiting() != "the others are away" {
+	n.waitsFor("the others are away")
+	if n.waiting() != "the others are away" {
 		t.Errorf("it waits for %q", n.waiting())
 	}
-	if n.waitsFor(""); n.obstacle.Load() != nil {
+	n.waitsFor("")
+	if n.obstacle.Load() != nil {
 		t.Errorf("nothing is in the way, and it still waits: %+v", n.obstacle.Load())
 	}
 	for want, err := range map[string]error{

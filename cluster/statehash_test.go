@@ -15,7 +15,8 @@ func TestRecordsThatDiffer(t *testing.T) {
 		"gossip": func(r *pb.JoinRequest) { r.GossipAddress = "b" }, "voter": func(r *pb.JoinRequest) { r.Voter = false }, "version": func(r *pb.JoinRequest) { r.Version = "v2" },
 	} {
 		r := &pb.JoinRequest{Incarnation: "1", RaftAddress: "a:1", GrpcAddress: "a:2", HttpAddress: "a:3", GossipAddress: "a:4", Voter: true, Version: "v1"}
-		if spoil(r); recorded(record, r) != (name == "") {
+		spoil(r)
+		if recorded(record, r) != (name == "") {
 			t.Errorf("with another %q it is on record: %t", name, name != "")
 		}
 	}

@@ -279,7 +279,8 @@ func (s *streamLayer) ended(conn net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	host := remote.Host(conn.RemoteAddr().String())
-	if s.waiting[host]--; s.waiting[host] <= 0 {
+	s.waiting[host]--
+	if s.waiting[host] <= 0 {
 		delete(s.waiting, host)
 	}
 }

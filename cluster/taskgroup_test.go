@@ -9,7 +9,8 @@ func TestNothingStartsAfterTheEnd(t *testing.T) {
 	if !g.start(func() {}) {
 		t.Error("nothing starts")
 	}
-	if g.close(); g.start(func() { t.Error("it runs after the end") }) {
+	g.close()
+	if g.start(func() { t.Error("it runs after the end") }) {
 		t.Error("it starts after the end")
 	}
 }

@@ -13,7 +13,8 @@ func TestWhatIsAHeartbeat(t *testing.T) {
 		"a commit": func(r *raft.AppendEntriesRequest) { r.LeaderCommitIndex = 1 },
 	} {
 		var r raft.AppendEntriesRequest
-		if spoil(&r); isHeartbeat(&r) != (name == "") {
+		spoil(&r)
+		if isHeartbeat(&r) != (name == "") {
 			t.Errorf("with %q it is one: %t", name, name != "")
 		}
 	}

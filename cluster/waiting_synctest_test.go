@@ -23,7 +23,8 @@ func TestWhenAnObstacleIsLogged(t *testing.T) {
 		} {
 			time.Sleep(step.after)
 			log.Reset()
-			if n.waitsFor("%s", step.reason); (log.Len() > 0) != step.logged || n.waiting() != step.reason {
+			n.waitsFor("%s", step.reason)
+			if (log.Len() > 0) != step.logged || n.waiting() != step.reason {
 				t.Errorf("step %d: it waits for %q, and logs %q", i, n.waiting(), log.String())
 			}
 		}

@@ -289,7 +289,8 @@ func TestUnusedDataOutlastsOneTerm(t *testing.T) {
 	hash := l.storeData([]byte("roads"))
 	for _, kept := range []bool{true, false} {
 		l.newTerm()
-		if l.observe("a", true); (l.state.DataFile(hash) != nil) != kept {
+		l.observe("a", true)
+		if (l.state.DataFile(hash) != nil) != kept {
 			t.Errorf("in term %d it is kept: %t", l.term, !kept)
 		}
 	}

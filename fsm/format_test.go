@@ -42,11 +42,13 @@ func TestI11GoldenLogs(t *testing.T) {
 				if err := fsm.WriteSnapshot(&snapshot, s); err != nil {
 					t.Fatal(err)
 				}
-				if s, err = fsm.ReadSnapshot(&snapshot); err != nil {
+				s, err = fsm.ReadSnapshot(&snapshot)
+				if err != nil {
 					t.Fatal(err)
 				}
 			}
-			if s, _, err = fsm.Apply(s, e); err != nil {
+			s, _, err = fsm.Apply(s, e)
+			if err != nil {
 				t.Fatalf("%s: %v", file, err)
 			}
 		}
@@ -100,7 +102,8 @@ func readLog(t *testing.T, file string) []fsm.Entry {
 		if _, err := fmt.Sscan(line, &e.Index, &e.Term, &data); err != nil {
 			t.Fatal(err)
 		}
-		if e.Data, err = base64.StdEncoding.DecodeString(data); err != nil {
+		e.Data, err = base64.StdEncoding.DecodeString(data)
+		if err != nil {
 			t.Fatal(err)
 		}
 		entries = append(entries, e)
@@ -183,7 +186,8 @@ func TestNewClusterKeepsItsOwnLimitOfData(t *testing.T) {
 		l := empty(t)
 		l.ok(l.lead(&pb.InitCluster{ClusterId: "id", Settings: settings(environment("production", plainPolicy()))}))
 		l.state.Settings().MaxDataBytes = own
-		if l.ok(l.lead(&pb.RaiseFormat{Format: fsm.FourthFormat})); l.state.MaxDataBytes() != want {
+		l.ok(l.lead(&pb.RaiseFormat{Format: fsm.FourthFormat}))
+		if l.state.MaxDataBytes() != want {
 			t.Errorf("%d became %d", own, l.state.MaxDataBytes())
 		}
 	}

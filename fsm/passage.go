@@ -223,7 +223,8 @@ func (e *Evidence) ReplacedNames() (names []string) {
 func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
 	var unaided, approved, replaced string
 	for _, d := range slices.SortedFunc(c.waiting(env), byOrdinal) {
-		switch p := c.rules().passage(d, c.now()); {
+		p := c.rules().passage(d, c.now())
+		switch {
 		case p.Lost || p.Unfit:
 		case p.Replaced || d.AfterReplaced && d.State != Pending:
 			replaced = orText(replaced, d.ID)

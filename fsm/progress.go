@@ -26,7 +26,8 @@ func (c *change) recordProgress(command *pb.RecordProgress) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	switch reserved := c.reservations.get(env.Name); {
+	reserved := c.reservations.get(env.Name)
+	switch {
 	case command.GetOperation() == 0 && reserved.Granted():
 		r := *reserved
 		r.Progress = c.withProgress(r.Progress, command)

@@ -68,7 +68,8 @@ func describeResult(r fsm.Result) string {
 func TestI11ResultsOfTheThirdRelease(t *testing.T) {
 	t.Parallel()
 	replayRecorded(t, "testdata/log/v3.jsonl.bz2", func(line int, want recorded, got outcome) {
-		if got.Result = ""; got != want.outcome {
+		got.Result = ""
+		if got != want.outcome {
 			t.Fatalf("line %d, %q: %q, want %q", line, want.Data, got, want.outcome)
 		}
 	})

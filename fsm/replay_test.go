@@ -56,7 +56,8 @@ func TestI11ReplayLeadsToTheSameState(t *testing.T) {
 		if i%7 == 0 && replay(restored, i).Hash() != l.state.Hash() {
 			t.Fatalf("after a snapshot at entry %d the hash is another", i)
 		}
-		if s, _, err = fsm.Apply(restored, l.history[i]); err != nil {
+		s, _, err = fsm.Apply(restored, l.history[i])
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

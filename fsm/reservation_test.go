@@ -234,7 +234,8 @@ func TestVersionsAtHandAreTheActiveAndThePreviousOne(t *testing.T) {
 	for _, b := range l.state.BundlesAtHand(l.env("production")) {
 		got = append(got, b.Digest)
 	}
-	if slices.Sort(want); !slices.Equal(slices.Compact(slices.Sorted(slices.Values(got))), want) {
+	slices.Sort(want)
+	if !slices.Equal(slices.Compact(slices.Sorted(slices.Values(got))), want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -151,7 +151,8 @@ func (r *dataPartReader) Read(p []byte) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		if r.raw, err = bundle.Decompress(packed, min(DataPart, r.left), DataPart); err != nil {
+		r.raw, err = bundle.Decompress(packed, min(DataPart, r.left), DataPart)
+		if err != nil {
 			return 0, damaged("a part of a data file cannot be unpacked: %v", err)
 		}
 		r.left -= int64(len(r.raw))

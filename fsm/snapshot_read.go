@@ -77,7 +77,8 @@ func (t *table[T]) load(l *loader, body []byte) error {
 	if err := t.schema.codec.read(body, record, l.shared); err != nil {
 		return err
 	}
-	if l.encoded = t.schema.codec.append(l.encoded[:0], record); !bytes.Equal(l.encoded, body) {
+	l.encoded = t.schema.codec.append(l.encoded[:0], record)
+	if !bytes.Equal(l.encoded, body) {
 		return damaged("it is not encoded as this build encodes it")
 	}
 	r := row{key: t.schema.key(record), value: record}

@@ -90,13 +90,15 @@ func (in *frameReader) records(info *SnapshotInfo, f snapshotFormats, each func(
 			}
 			return trailerOf(body, total)
 		}
-		if last = kind; kind == pb.SnapshotKind_SNAPSHOT_KIND_DATA_PART {
+		last = kind
+		if kind == pb.SnapshotKind_SNAPSHOT_KIND_DATA_PART {
 			if err := in.readDataFile(body); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		if body, err = f.migrate(info.Format, kind, body); err == nil {
+		body, err = f.migrate(info.Format, kind, body)
+		if err == nil {
 			err = each(kind, body)
 		}
 		if err != nil {
@@ -128,7 +130,8 @@ func (in *frameReader) end() error {
 	if !bytes.Equal(got, want) {
 		return damaged("its checksum does not match")
 	}
-	switch _, err := in.in.ReadByte(); {
+	_, err = in.in.ReadByte()
+	switch {
 	case err == nil:
 		return damaged("something follows its end")
 	case errors.Is(err, io.EOF):

@@ -136,7 +136,8 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 		op.Services = command.GetServices()
 	}
 	late := command.GetDeadline() && c.now() >= op.Deadline
-	switch code, problems := c.stagingFault(op, late); {
+	code, problems := c.stagingFault(op, late)
+	switch {
 	case code != "":
 		err = c.stagingFailed(env, op, code, problems)
 	case op.Phase == Activating || !c.allStaged(op):
@@ -181,7 +182,8 @@ func (c *change) reinforce(op *Operation, answers []*pb.AnswerValue) {
 		if !a.GetAccepted() || !c.rules().counts(&joined) {
 			continue
 		}
-		switch i := slices.IndexFunc(op.Participants, func(p Participant) bool { return p.NodeID == joined.NodeID }); {
+		i := slices.IndexFunc(op.Participants, func(p Participant) bool { return p.NodeID == joined.NodeID })
+		switch {
 		case i < 0:
 			op.Participants = append(op.Participants, joined)
 		case op.Participants[i].Incarnation != joined.Incarnation:
@@ -230,7 +232,8 @@ func (c *change) stagingFault(op *Operation, late bool) (code string, problems [
 			silent = append(silent, p.NodeID)
 		}
 	}
-	switch full := c.abstentions(op); {
+	full := c.abstentions(op)
+	switch {
 	case code != "":
 		return code, problems
 	case len(full) > 0:

@@ -295,11 +295,13 @@ func TestAnswersOfOneNode(t *testing.T) {
 	}
 	l.ok(l.begin("production", l.commit("production", "c1")))
 	for _, id := range []string{"a", "b"} {
-		if l.ok(l.stage("production", id)); l.env("production").Operation.Phase != fsm.Staging {
+		l.ok(l.stage("production", id))
+		if l.env("production").Operation.Phase != fsm.Staging {
 			t.Fatalf("it goes on after the answer of %s", id)
 		}
 	}
-	if l.ok(l.stage("production", "c")); l.env("production").Operation.Phase != fsm.Activating {
+	l.ok(l.stage("production", "c"))
+	if l.env("production").Operation.Phase != fsm.Activating {
 		t.Error("it does not go on")
 	}
 }

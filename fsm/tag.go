@@ -18,7 +18,8 @@ func (c *change) recordTag(env *Environment, d *Deployment, tag string) {
 	if c.meta.Format < FourthFormat {
 		return
 	}
-	if d.Tag = tag; tag == "" || env.Active == nil {
+	d.Tag = tag
+	if tag == "" || env.Active == nil {
 		return
 	}
 	active := c.deployments.get(env.Active.DeploymentID)

@@ -80,7 +80,8 @@ func (c *change) admitted() error {
 	if id == "" {
 		return nil
 	}
-	switch token := c.tokens.get(id); {
+	token := c.tokens.get(id)
+	switch {
 	case token == nil:
 		return refuse(ClassDenied, "token_revoked", "token %s was revoked", id)
 	case token.Expires <= c.now():

@@ -199,7 +199,8 @@ func TestReportsOfNodes(t *testing.T) {
 	l.bring("production", l.commit("production", "c1"))
 	l.ok(l.finishLate("production", "a", "b"))
 	want := l.env("production").HealthMessage
-	if l.observe("a", true); want == "" || l.env("production").HealthMessage != want {
+	l.observe("a", true)
+	if want == "" || l.env("production").HealthMessage != want {
 		t.Errorf("%q became %q", want, l.env("production").HealthMessage)
 	}
 }

@@ -26,10 +26,12 @@ func (o *objects) treesOf(c commit, environment string) (t trees, err error) {
 	if err != nil {
 		return t, err
 	}
-	if t.environment, err = o.folder(environments, environmentsFolder, environment); err != nil {
+	t.environment, err = o.folder(environments, environmentsFolder, environment)
+	if err != nil {
 		return t, err
 	}
-	if t.common, err = o.folder(environments, environmentsFolder, commonFolder); err != nil {
+	t.common, err = o.folder(environments, environmentsFolder, commonFolder)
+	if err != nil {
 		return t, err
 	}
 	t.policy, err = o.folder(root, "", policyFolder)

@@ -31,7 +31,8 @@ func runWorker(ctx context.Context, c *confined.Process, executable string, j jo
 		if c == nil {
 			c = startChild(executable)
 		}
-		switch err := w.run(ctx, c); {
+		err := w.run(ctx, c)
+		switch {
 		case err == nil:
 		case !w.ready || ctx.Err() != nil:
 			to.failRest(err)
@@ -128,10 +129,12 @@ func (w *worker) listen(in io.Writer, out io.Reader) error {
 
 // reply answers a question of the child.
 func (w *worker) reply(question frameHeader, out io.Reader) (r reply, err error) {
-	switch request := w.to.requests[w.to.next]; {
+	request := w.to.requests[w.to.next]
+	switch {
 	case question.Kind == frameChoose && request.Selector != nil:
 		var files []File
-		if files, err = question.files(out, w.job.Limits); err == nil {
+		files, err = question.files(out, w.job.Limits)
+		if err == nil {
 			r.Selection, err = w.to.choose(files)
 		}
 	case question.Kind == frameStored && request.Store != nil:

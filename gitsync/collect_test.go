@@ -146,7 +146,8 @@ func TestDataFilesOnTheirWayToTheStore(t *testing.T) {
 			}
 		})
 		second := commit("two")
-		if read(t, m, dataRequest(second, store)); !slices.Equal(store.puts, []string{"same", "one", "two"}) {
+		read(t, m, dataRequest(second, store))
+		if !slices.Equal(store.puts, []string{"same", "one", "two"}) {
 			t.Errorf("stored: %v", store.puts)
 		}
 		loose := func(content string) string {

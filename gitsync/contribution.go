@@ -65,7 +65,8 @@ func (o *objects) touch(ctx context.Context, c commit, t *touched, left *int) er
 	}
 	sides := make([]map[string]object.TreeEntry, max(1, len(c.parents))) // a commit without parents changes an empty folder
 	for i, parent := range c.parents {
-		if sides[i], err = o.areasOf(parent); err != nil {
+		sides[i], err = o.areasOf(parent)
+		if err != nil {
 			return err
 		}
 	}
@@ -77,7 +78,8 @@ func (o *objects) touch(ctx context.Context, c commit, t *touched, left *int) er
 		}
 		if len(c.parents) > 1 {
 			if m == nil {
-				if m, err = o.merge(ctx, c.parents, left); err != nil {
+				m, err = o.merge(ctx, c.parents, left)
+				if err != nil {
 					return err
 				}
 			}
@@ -223,7 +225,8 @@ func (m *merge) folder(entry object.TreeEntry) (names map[string]object.TreeEntr
 	if entry.Hash.IsZero() {
 		return nil, true
 	}
-	if m.left--; m.left < 0 || entry.Mode != filemode.Dir {
+	m.left--
+	if m.left < 0 || entry.Mode != filemode.Dir {
 		return nil, false
 	}
 	list, err := m.store.tree(entry.Hash, "")

@@ -41,7 +41,8 @@ func (d *differ) count(ctx context.Context, from, to plumbing.Hash, depth int) (
 			return n, nil
 		}
 	}
-	if d.left--; d.left < 0 || depth > maxDiffDepth {
+	d.left--
+	if d.left < 0 || depth > maxDiffDepth {
 		d.truncated = true
 		return 0, nil
 	}

@@ -103,7 +103,8 @@ func TestManyEnvironmentsAreFoundInOneFolder(t *testing.T) {
 	next := 0
 	allocations := testing.AllocsPerRun(900, func() {
 		found, err := store.roots(commit.tree, fmt.Sprint("e", next))
-		if next++; err != nil || found.environment.IsZero() {
+		next++
+		if err != nil || found.environment.IsZero() {
 			t.Fatal(next, err)
 		}
 	})

@@ -51,7 +51,8 @@ func eachServer(t *testing.T, test func(t *testing.T, s *site, url string, login
 func readsContent(t *testing.T, m *Mirror, commit, content string) {
 	t.Helper()
 	store := &memoryStore{}
-	if read(t, m, dataRequest(commit, store)); !store.Has(sum(content)) {
+	read(t, m, dataRequest(commit, store))
+	if !store.Has(sum(content)) {
 		t.Fatal("another content was read")
 	}
 }
@@ -65,7 +66,8 @@ func TestOldContentsAreNotFetched(t *testing.T) {
 		s.nightly(2)
 		last, content := s.nightly(3)
 		m := s.open(url, login)
-		if readsContent(t, m, last, content); mirrorSize(m) > 2*nightlyBytes {
+		readsContent(t, m, last, content)
+		if mirrorSize(m) > 2*nightlyBytes {
 			t.Errorf("%d bytes were fetched", mirrorSize(m))
 		}
 		readsContent(t, m, first, old)
@@ -85,7 +87,8 @@ func TestDataFilesAreFetchedApart(t *testing.T) {
 			}
 			before, store := s.http.Requests(gitserver.Fetch), &memoryStore{}
 			read(t, s.open(s.httpURL()), dataRequest(s.repo.Commit(gitserver.Change{Files: sample(files)}), store))
-			if requests[count] = s.http.Requests(gitserver.Fetch) - before; count > 0 && !store.Has(sum(fmt.Sprint("file ", count-1))) {
+			requests[count] = s.http.Requests(gitserver.Fetch) - before
+			if count > 0 && !store.Has(sum(fmt.Sprint("file ", count-1))) {
 				t.Errorf("the last of %d files is missing", count)
 			}
 		}
@@ -107,7 +110,8 @@ func TestMirrorDoesNotGrowWithEachVersion(t *testing.T) {
 		clone := currentMirror(t, m)
 		for night := range byte(4) {
 			commit, content := s.nightly(night + 1)
-			if readsContent(t, m, commit, content); mirrorSize(m) > 2*nightlyBytes || currentMirror(t, m) != clone {
+			readsContent(t, m, commit, content)
+			if mirrorSize(m) > 2*nightlyBytes || currentMirror(t, m) != clone {
 				t.Fatalf("filters %v, night %d: %d bytes in %s, first in %s", filters, night, mirrorSize(m), currentMirror(t, m), clone)
 			}
 		}
@@ -122,7 +126,8 @@ func TestServerThatOnlyClaimsFilters(t *testing.T) {
 			commit := s.repo.Head("main")
 			s.http.Behave(gitserver.Fetch, func(w http.ResponseWriter, r *http.Request, normal http.Handler, closing <-chan struct{}) {
 				body, _ := io.ReadAll(r.Body)
-				if r.Body = io.NopCloser(bytes.NewReader(body)); bytes.Contains(body, []byte(commit)) {
+				r.Body = io.NopCloser(bytes.NewReader(body))
+				if bytes.Contains(body, []byte(commit)) {
 					normal.ServeHTTP(w, r)
 					return
 				}
@@ -177,7 +182,8 @@ func TestUnpackingIsProgress(t *testing.T) {
 	login, err := m.login()
 	must(t, err)
 	to := &progressCounter{caller: caller{requests: requests, answers: func(_ int, _ *Reading, err error) { must(t, err) }}}
-	if must(t, newJob(m.config, login, requests).run(t.Context(), to, m.log)); to.count != 4 {
+	must(t, newJob(m.config, login, requests).run(t.Context(), to, m.log))
+	if to.count != 4 {
 		t.Errorf("progress was reported %d times", to.count)
 	}
 }

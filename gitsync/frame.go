@@ -144,10 +144,12 @@ func (h frameHeader) answer(from io.Reader, limits Limits) (reading *Reading, er
 	if h.Error != nil {
 		return nil, h.Error.unpack()
 	}
-	if reading = h.Reading; reading == nil {
+	reading = h.Reading
+	if reading == nil {
 		return nil, fmt.Errorf("%w: incomplete header", ErrWorker)
 	}
-	if reading.Files, err = h.files(from, limits); err == nil && h.Policy {
+	reading.Files, err = h.files(from, limits)
+	if err == nil && h.Policy {
 		reading.Policy, err = readContent(from, h.Size, maxPolicyBytes)
 	}
 	if err != nil {
@@ -168,7 +170,8 @@ func (h frameHeader) files(from io.Reader, limits Limits) (files []File, err err
 			file.SHA256, file.Size = f.SHA256, f.Size
 		}
 		if !f.Stored {
-			if file.Content, err = readContent(from, f.Size, min(left, limits.MaxFileBytes)); err != nil {
+			file.Content, err = readContent(from, f.Size, min(left, limits.MaxFileBytes))
+			if err != nil {
 				return nil, err
 			}
 			left -= f.Size
@@ -206,7 +209,8 @@ func (r *chunkReader) Read(p []byte) (int, error) {
 		return 0, r.err
 	}
 	n, err := r.from.Read(p[:min(int64(len(p)), r.inChunk)])
-	if r.inChunk -= int64(n); err != nil {
+	r.inChunk -= int64(n)
+	if err != nil {
 		r.err = errCutOff
 	}
 	return n, r.err

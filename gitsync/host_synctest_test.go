@@ -20,7 +20,8 @@ func TestProgressExtendsTheTimeUpToALimit(t *testing.T) {
 				synctest.Wait()
 				c.progress()
 			}
-			if <-ctx.Done(); time.Since(begun) != want || !errors.Is(context.Cause(ctx), ErrTimeout) {
+			<-ctx.Done()
+			if time.Since(begun) != want || !errors.Is(context.Cause(ctx), ErrTimeout) {
 				t.Errorf("%d steps: %v after %s", steps, context.Cause(ctx), time.Since(begun))
 			}
 		})

@@ -107,7 +107,8 @@ func (j job) each(ctx context.Context, open objectStore, doubtful func(error) bo
 		if again && doubtful(err) {
 			again = false
 			var fresh *objects
-			if fresh, err = j.open(ctx, open, err); err == nil {
+			fresh, err = j.open(ctx, open, err)
+			if err == nil {
 				store.Close()
 				store = fresh
 				reading, err = j.read(ctx, store, request, to)
@@ -126,7 +127,8 @@ func (j job) open(ctx context.Context, open objectStore, doubt error) (*objects,
 	if err != nil {
 		return nil, err
 	}
-	if store.directory = j.Directory; store.fetchBlobs == nil {
+	store.directory = j.Directory
+	if store.fetchBlobs == nil {
 		return store, nil
 	}
 	if err := store.fetch(ctx, j.configuration(ctx, store)); err != nil && !needsClone(err) {
@@ -166,7 +168,8 @@ func (j job) configuration(ctx context.Context, store *objects) []entry {
 func progressTo(h host) repository.Progress {
 	pending := 0
 	return func(bytes int) {
-		if pending += bytes; pending >= progressBytes {
+		pending += bytes
+		if pending >= progressBytes {
 			pending = 0
 			h.progress()
 		}

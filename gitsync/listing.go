@@ -50,7 +50,8 @@ func (l *listing) folder(ctx context.Context, folder entry, depth int) error {
 	if depth > maxDepth {
 		return reject(folder.path, fmt.Sprintf("is nested deeper than %d folders", maxDepth))
 	}
-	if l.folders++; depth > 1 && l.folders > l.limits.MaxFiles { // empty folders take time as well
+	l.folders++
+	if depth > 1 && l.folders > l.limits.MaxFiles { // empty folders take time as well
 		return reject(folder.path, fmt.Sprintf("is one of more than %d folders (GitOps.Limits.MaxFiles)", l.limits.MaxFiles))
 	}
 	names := map[string]string{}
@@ -75,7 +76,8 @@ func (l *listing) add(file entry, mode filemode.FileMode) error {
 	if !isFile(mode) {
 		return reject(file.path, kindProblem(mode))
 	}
-	if l.count++; l.count > l.limits.MaxFiles {
+	l.count++
+	if l.count > l.limits.MaxFiles {
 		return reject(file.path, fmt.Sprintf("is one of more than %d files (GitOps.Limits.MaxFiles)", l.limits.MaxFiles))
 	}
 	l.files = append(l.files, file)
@@ -84,7 +86,8 @@ func (l *listing) add(file entry, mode filemode.FileMode) error {
 
 // search lists the files outside the folders of environments that patterns match.
 func (l *listing) search(ctx context.Context, root entry, patterns []string) error {
-	if patterns = outside(patterns); len(patterns) == 0 {
+	patterns = outside(patterns)
+	if len(patterns) == 0 {
 		return nil
 	}
 	return l.searchIn(ctx, root, glob.NewSet(patterns...))
@@ -98,7 +101,8 @@ func (l *listing) searchIn(ctx context.Context, folder entry, wanted *glob.Set) 
 	if err != nil {
 		return err
 	}
-	if l.searched += len(entries); l.searched > maxSearched {
+	l.searched += len(entries)
+	if l.searched > maxSearched {
 		return reject(folder.path, fmt.Sprintf("is searched after %d other files and folders; begin the patterns with the folder of their files", maxSearched))
 	}
 	seen := map[string]bool{}
@@ -121,7 +125,8 @@ func (l *listing) searchIn(ctx context.Context, folder entry, wanted *glob.Set) 
 		default:
 			err = l.add(child, e.Mode)
 		}
-		if seen[e.Name] = true; err != nil {
+		seen[e.Name] = true
+		if err != nil {
 			return err
 		}
 	}

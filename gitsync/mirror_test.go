@@ -172,12 +172,14 @@ func TestMirrorDirOfSomeoneElse(t *testing.T) {
 		t.Errorf("Place of a clone: %q %q %v", dir, origin, err)
 	}
 	missing := filepath.Join(t.TempDir(), "missing")
-	if dir, origin, err = Place(missing, fallback); err != nil || dir != missing || origin != "" {
+	dir, origin, err = Place(missing, fallback)
+	if err != nil || dir != missing || origin != "" {
 		t.Errorf("Place of nothing: %q %q %v", dir, origin, err)
 	}
 	m = s.open(s.httpURL(), func(c *Config) { c.MirrorDir = missing })
 	read(t, m, Request{Commit: sha})
-	if dir, _, err = Place(missing, fallback); err != nil || dir != missing {
+	dir, _, err = Place(missing, fallback)
+	if err != nil || dir != missing {
 		t.Errorf("Place of a mirror: %q %v", dir, err)
 	}
 }

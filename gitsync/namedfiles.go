@@ -24,7 +24,8 @@ type namedFiles struct {
 
 func newNamedFiles(store *objects, patterns []string) *namedFiles {
 	n := &namedFiles{store: store, commits: maxMergeHistory}
-	if patterns = outside(patterns); len(patterns) > 0 {
+	patterns = outside(patterns)
+	if len(patterns) > 0 {
 		n.wanted = glob.NewSet(patterns...)
 	}
 	return n
@@ -77,13 +78,15 @@ func (n *namedFiles) compare(ctx context.Context, trees []plumbing.Hash, sides i
 var errTooManyFolders = errors.New("a commit changes more folders than are compared")
 
 func (n *namedFiles) compareFolder(ctx context.Context, path string, versions []object.TreeEntry, sides int, counts func([]object.TreeEntry) bool) (changed bool, err error) {
-	if n.folders--; n.folders < 0 || len(path) > maxPathBytes {
+	n.folders--
+	if n.folders < 0 || len(path) > maxPathBytes {
 		return false, errTooManyFolders
 	}
 	folders := make([]named, len(versions))
 	for i, version := range versions {
 		if version.Mode == filemode.Dir {
-			if folders[i], err = n.store.names(version.Hash, path); err != nil {
+			folders[i], err = n.store.names(version.Hash, path)
+			if err != nil {
 				return false, err
 			}
 		}

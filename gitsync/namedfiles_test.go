@@ -58,7 +58,8 @@ func TestContributorsOfDataFilesElsewhere(t *testing.T) {
 					authors = append(authors, person.Name)
 				}
 			}
-			if slices.Sort(authors); strings.Join(authors, " ") != c.authors || got.RelevantFiles != c.relevant || len(got.Commits) != len(authors) {
+			slices.Sort(authors)
+			if strings.Join(authors, " ") != c.authors || got.RelevantFiles != c.relevant || len(got.Commits) != len(authors) {
 				t.Errorf("%q, %s: authors %v, %d relevant files, %d commits", folder, name, authors, got.RelevantFiles, len(got.Commits))
 			}
 		}

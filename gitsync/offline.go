@@ -63,7 +63,8 @@ func readDisk(ctx context.Context, dir string, request Request, limits Limits) (
 // Locate returns the repository that a folder is in, and the folder's path there, which is "" for its root. It fails
 // with ErrConfig if there is none.
 func Locate(dir string) (root, directory string, err error) {
-	if root, err = filepath.Abs(dir); err == nil {
+	root, err = filepath.Abs(dir)
+	if err == nil {
 		root, err = filepath.EvalSymlinks(root)
 	}
 	for err == nil {
@@ -126,7 +127,8 @@ func readRevision(ctx context.Context, dir string, request Request, limits Limit
 		dir = root
 	}
 	revision := request.Commit
-	if request.Commit, err = resolveRevision(dir, revision); err != nil {
+	request.Commit, err = resolveRevision(dir, revision)
+	if err != nil {
 		return nil, err
 	}
 	if err := request.validate(); err != nil {

@@ -47,7 +47,8 @@ func TestRead(t *testing.T) {
 			if diff := cmp.Diff(people, got.Contributors); diff != "" {
 				t.Errorf("contributors (-want +got):\n%s", diff)
 			}
-			if got = read(t, m, Request{Commit: second, Deployed: second}); got.Relation != Same || got.ChangedFiles != 0 {
+			got = read(t, m, Request{Commit: second, Deployed: second})
+			if got.Relation != Same || got.ChangedFiles != 0 {
 				t.Errorf("same: relation %s, %d files", got.Relation, got.ChangedFiles)
 			}
 

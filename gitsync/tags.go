@@ -25,7 +25,8 @@ func (m *Mirror) highestTag(ctx context.Context, login protocol.Login) (commit, 
 		return "", "", err
 	}
 	maps.DeleteFunc(tags, func(name, _ string) bool { return validateBranch(name) != nil })
-	if tag = wanted.Highest(maps.Keys(tags)); tag == "" {
+	tag = wanted.Highest(maps.Keys(tags))
+	if tag == "" {
 		return "", "", fmt.Errorf("%w: none of the repository's %d tags matches %q", ErrTagNotFound, len(tags), m.config.Tag)
 	}
 	commit = tags[tag]

@@ -68,13 +68,16 @@ func (o *objects) roots(tree plumbing.Hash, environment string) (roots, error) {
 	if err != nil {
 		return r, err
 	}
-	if r.environment, err = o.folder(environments, environmentsFolder, environment); err != nil {
+	r.environment, err = o.folder(environments, environmentsFolder, environment)
+	if err != nil {
 		return r, err
 	}
-	if r.common, err = o.folder(environments, environmentsFolder, commonFolder); err != nil {
+	r.common, err = o.folder(environments, environmentsFolder, commonFolder)
+	if err != nil {
 		return r, err
 	}
-	if r.environments, err = o.environmentNames(environments); err != nil {
+	r.environments, err = o.environmentNames(environments)
+	if err != nil {
 		return r, err
 	}
 	gitops, err := o.folder(tree, "", policyFolder)
@@ -177,7 +180,8 @@ func inEnvironments(path string) bool {
 func (o *objects) root(tree plumbing.Hash) (root plumbing.Hash, err error) {
 	root, above := tree, ""
 	for name := range strings.FieldsFuncSeq(o.directory, func(r rune) bool { return r == '/' }) {
-		if root, err = o.folder(root, above, name); err != nil {
+		root, err = o.folder(root, above, name)
+		if err != nil {
 			break
 		}
 		above = joinPath(above, name)

@@ -59,7 +59,8 @@ func (p *parent) send(header frameHeader, contents ...[]byte) {
 // ask sends a frame, and waits for the reply.
 func (p *parent) ask(header frameHeader, contents ...[]byte) (reply, error) {
 	r := reply{Stored: map[string]storedBlob{}}
-	if p.send(header, contents...); p.failed == nil {
+	p.send(header, contents...)
+	if p.failed == nil {
 		p.failed = p.from.Decode(&r)
 	}
 	if r.Error != nil {
@@ -99,7 +100,8 @@ func (p *parent) put(id string, size int64, content io.Reader) (string, error) {
 	var err error
 	for err == nil && p.failed == nil {
 		var n int
-		if n, err = content.Read(p.chunk); n > 0 {
+		n, err = content.Read(p.chunk)
+		if n > 0 {
 			p.send(frameHeader{Kind: frameChunk, Size: int64(n)}, p.chunk[:n])
 		}
 	}

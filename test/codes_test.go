@@ -43,7 +43,8 @@ func codesOf(t *testing.T, folders ...string) map[string]string {
 			if strings.HasSuffix(name, "_test.go") {
 				continue
 			}
-			if files[name], err = parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution); err != nil {
+			files[name], err = parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+			if err != nil {
 				t.Fatal(err)
 			}
 			ast.Inspect(files[name], c.declaration)

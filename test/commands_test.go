@@ -103,7 +103,8 @@ func TestEveryBlockHasATypist(t *testing.T) {
 	for _, block := range pages.All(t) {
 		mark, console := block.Console()
 		language, _, _ := strings.Cut(block.Info, " ")
-		switch _, typed := known[mark]; {
+		_, typed := known[mark]
+		switch {
 		case block.Indented || language == "" || !slices.Contains(languages, language):
 			t.Errorf("%s: put the block between ```LANGUAGE and ```, with one of %v; commands are in ```console MARK", block.Place(), languages[1:])
 		case !console && strings.Contains("\n"+block.Text, "\n$ "):

@@ -30,7 +30,8 @@ func readAudit(t *testing.T, a *api, request *pb.ListAuditRecordsRequest) []uint
 				t.Errorf("a record of %q", r.GetEnvironment())
 			}
 		}
-		if request.PageToken = page.GetNextPageToken(); request.PageToken == "" {
+		request.PageToken = page.GetNextPageToken()
+		if request.PageToken == "" {
 			return sequences
 		}
 	}

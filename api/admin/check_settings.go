@@ -51,7 +51,8 @@ func (c *check) settings(m *pb.Settings) *pb.SettingsValue {
 	v.MaxMirrorBytes = c.number("settings.max_mirror_bytes", m.GetMaxMirrorBytes(), 0, maxSettingsBytes)
 	v.MaxHistoryBytes = c.number("settings.max_history_bytes", m.GetMaxHistoryBytes(), 0, maxSettingsBytes)
 	c.optionalName("settings.directory", m.GetDirectory())
-	if v.Directory = m.GetDirectory(); v.Directory == "." || v.Directory != "" && !fs.ValidPath(v.Directory) {
+	v.Directory = m.GetDirectory()
+	if v.Directory == "." || v.Directory != "" && !fs.ValidPath(v.Directory) {
 		c.add("settings.directory", "must be a folder within the repository, such as gis/config")
 	}
 	for name, identity := range m.GetIdentities() {

@@ -93,7 +93,8 @@ func TestCommandsOfTheLeader(t *testing.T) {
 	a := serve(t)
 	root := withIdentity(t.Context(), Identity{Name: "root", Authentication: "token", Roles: map[string]Role{AllEnvironments: Admin}})
 	_, _, err := a.server.core.execute(root, change{payload: &pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n1", Incarnation: "i1"}}}})
-	if wantCode(t, err, codes.PermissionDenied, "PERMISSION_DENIED"); !a.node.Store().State().Node("n1").Available {
+	wantCode(t, err, codes.PermissionDenied, "PERMISSION_DENIED")
+	if !a.node.Store().State().Node("n1").Available {
 		t.Error("the command was executed, and the node counts as unavailable")
 	}
 }

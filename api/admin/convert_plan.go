@@ -27,7 +27,8 @@ func storedPlan(d *fsm.Deployment) (plan catalog.Plan, err error) {
 	if len(d.Plan) == 0 {
 		return plan, nil
 	}
-	if plan, err = content.DecodePlan(d.Plan); err != nil {
+	plan, err = content.DecodePlan(d.Plan)
+	if err != nil {
 		return plan, fmt.Errorf("deployment %s: %w", d.ID, err)
 	}
 	return plan, nil

@@ -22,7 +22,8 @@ func collected(t *testing.T, a *api, sample bool) (parts []*pb.CollectDebugRespo
 	stream, err := pb.NewDebugServiceClient(a.conn).CollectDebug(t.Context(), &pb.CollectDebugRequest{Sample: sample})
 	for err == nil {
 		var part *pb.CollectDebugResponse
-		if part, err = stream.Recv(); err == nil {
+		part, err = stream.Recv()
+		if err == nil {
 			parts = append(parts, part)
 		}
 	}

@@ -130,7 +130,8 @@ func (s *deployments) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRe
 			return nil, err
 		}
 		answer.Commits = nil
-		if answer.Plan, err = promotion(state, d, r.GetConfigurationOf(), s.features(ctx, state)); err != nil {
+		answer.Plan, err = promotion(state, d, r.GetConfigurationOf(), s.features(ctx, state))
+		if err != nil {
 			return nil, s.readFailed(err)
 		}
 	case r.GetAgainst() != "":

@@ -41,7 +41,8 @@ func TestListDeploymentsPagesTheNewestFirst(t *testing.T) {
 			t.Errorf("applied index %d", page.GetAppliedIndex())
 		}
 		got, pages = append(got, ids(page.GetDeployments())...), pages+1
-		if token = page.GetNextPageToken(); token == "" {
+		token = page.GetNextPageToken()
+		if token == "" {
 			break
 		}
 	}

@@ -51,7 +51,8 @@ func TestActivations(t *testing.T) {
 				t.Errorf("%v", activation)
 			}
 		}
-		if token = page.GetNextPageToken(); token == "" {
+		token = page.GetNextPageToken()
+		if token == "" {
 			break
 		}
 	}

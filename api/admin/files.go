@@ -55,7 +55,8 @@ func compare(answer *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deploym
 	}
 	before := &content.Bundle{}
 	if base != nil {
-		if before, err = bundleOf(state, base.Digest); err != nil || before == nil {
+		before, err = bundleOf(state, base.Digest)
+		if err != nil || before == nil {
 			return err
 		}
 		answer.Replaces = activationMessage(base)

@@ -101,7 +101,8 @@ func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInf
 		defer cancel()
 		admitted = bounded
 	}
-	if answer, err = handle(admitted, request); err != nil {
+	answer, err = handle(admitted, request)
+	if err != nil {
 		return nil, err
 	}
 	return c.withoutOtherEnvironments(identityOf(admitted), answer), nil

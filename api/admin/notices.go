@@ -31,7 +31,8 @@ func (v serverView) notices() []string {
 	if other := v.answer.GetIncarnation(); other != "" && other != n.Incarnation {
 		return append(found, "answers with another data directory than the one on record: it has nothing of the cluster until a leader admits it again")
 	}
-	switch since := time.UnixMilli(n.Since).UTC().Format(time.RFC3339); {
+	since := time.UnixMilli(n.Since).UTC().Format(time.RFC3339)
+	switch {
 	case v.asked && v.answer == nil && n.Available:
 		add("did not answer %s within %s: start it, or look at its log messages; %s has to be reachable", v.status.NodeID, inspectionTime, n.GRPCAddress)
 	case v.asked && v.answer == nil:
@@ -46,7 +47,8 @@ func (v serverView) notices() []string {
 		add("unavailable since %s although it answers: look at its log messages, and check whether the leader reaches %s; until then it takes no part in deployments",
 			since, v.member.RaftAddress)
 	}
-	switch keys, known := v.ownFile(); {
+	keys, known := v.ownFile()
+	switch {
 	case v.followed() || known && len(keys) == 0:
 	case known:
 		add("%s in %s: make the files equal and restart it", SettingsNotice, someOf(keys))

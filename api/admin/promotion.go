@@ -38,7 +38,8 @@ func promotion(state *fsm.State, d *fsm.Deployment, from string, features featur
 
 // digestAt returns the content of an environment at the commit of another one's deployment, or "" if that is not known.
 func digestAt(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) string {
-	switch known := state.DeploymentByContent(env.Name, d.Commit, ""); {
+	known := state.DeploymentByContent(env.Name, d.Commit, "")
+	switch {
 	case known != nil:
 		return known.Digest
 	case env.LatestCommit == d.Commit: // nothing was to be deployed, because the content was active

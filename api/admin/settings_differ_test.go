@@ -78,7 +78,8 @@ func TestDifferingSettingsLookAtEveryField(t *testing.T) {
 	for i := range fields.Len() {
 		file := whole()
 		message := file.ProtoReflect()
-		switch field := fields.Get(i); {
+		field := fields.Get(i)
+		switch {
 		case field.Kind() == protoreflect.BoolKind:
 			message.Set(field, protoreflect.ValueOfBool(true))
 		case !message.Has(field) && field.Kind() == protoreflect.StringKind:

@@ -70,7 +70,8 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 		command.Voters = []string{s.Membership.Status().NodeID}
 	default:
 		defer s.releaseBackup(ctx, command.GetDigest())
-		if command.Voters, err = s.replicate(ctx, command.GetDigest(), files); err != nil {
+		command.Voters, err = s.replicate(ctx, command.GetDigest(), files)
+		if err != nil {
 			return err
 		}
 	}
@@ -107,7 +108,8 @@ func readBackup(h *pb.RestoreSnapshotHeader, file io.Reader, lease *blobstore.Le
 	if _, err := io.Copy(sum, in); err != nil { // to tell damage on the way from damage in the file
 		return nil, err
 	}
-	switch got := hex.EncodeToString(sum.Sum(nil)); {
+	got := hex.EncodeToString(sum.Sum(nil))
+	switch {
 	case in.N > 0:
 		return refuse(Invalid, "cut_off", "the file ended %d bytes early", in.N)
 	case got != h.GetDigest():

@@ -325,7 +325,8 @@ func TestFilesWithoutCertificates(t *testing.T) {
 
 func TestLeaderKeepsWhatTheCallerCameWith(t *testing.T) {
 	got, err := (&Authenticator{}).Again(&pb.Caller{Identity: "job", Authentication: ByWorkload, Source: "192.0.2.1:9", TokenId: "t1", Groups: []string{"gis"}})
-	if got.Roles = nil; err != nil || !reflect.DeepEqual(got, admin.Identity{Name: "job", Authentication: ByWorkload, Source: "192.0.2.1:9", TokenID: "t1", Groups: []string{"gis"}}) {
+	got.Roles = nil
+	if err != nil || !reflect.DeepEqual(got, admin.Identity{Name: "job", Authentication: ByWorkload, Source: "192.0.2.1:9", TokenID: "t1", Groups: []string{"gis"}}) {
 		t.Errorf("%+v, %v", got, err)
 	}
 }

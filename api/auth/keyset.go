@@ -81,7 +81,8 @@ func (k *keySet) find(ctx context.Context, id string) []jose.JSONWebKey {
 	if (len(found) == 0 || now.Sub(k.fetched) >= keysKept) && now.Sub(k.asked) >= issuerPause {
 		k.asked = now
 		keys, err := k.fetch(context.WithoutCancel(ctx)) // for all callers, also if this one leaves
-		if k.failed = err != nil; k.failed {
+		k.failed = err != nil
+		if k.failed {
 			k.log.WarnContext(ctx, "the OIDC issuer's keys cannot be fetched", "url", k.url, "error", err)
 			return found
 		}

@@ -559,7 +559,8 @@ func TestWhatTheUserInfoEndpointMayAnswer(t *testing.T) {
 		for _, after := range []time.Duration{0, time.Minute - 1, 1} {
 			now = now.Add(after)
 			claims := claimSet{"sub": json.RawMessage(strconv.Quote(test.subject))}
-			switch err := o.askUserInfo(t.Context(), claims, test.access, time.Minute); {
+			err := o.askUserInfo(t.Context(), claims, test.access, time.Minute)
+			switch {
 			case errors.Is(err, ErrIssuerUnavailable):
 				got = unavailable
 			case err != nil:
@@ -568,7 +569,8 @@ func TestWhatTheUserInfoEndpointMayAnswer(t *testing.T) {
 				got = asked
 			}
 		}
-		if server.Close(); got != test.want || got == asked && calls != 2 {
+		server.Close()
+		if got != test.want || got == asked && calls != 2 {
 			t.Errorf("%s: %q, after %d calls", name, got, calls)
 		}
 	}

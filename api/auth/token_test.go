@@ -118,7 +118,8 @@ func TestTokensAreComparedWhole(t *testing.T) {
 
 func TestNoSecretIsNoAdminToken(t *testing.T) {
 	r := newRig(t)
-	if r.admin = ""; r.isAdminToken("") {
+	r.admin = ""
+	if r.isAdminToken("") {
 		t.Error("an empty secret makes everybody an admin")
 	}
 }

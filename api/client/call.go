@@ -45,7 +45,8 @@ func newCall(method string, message any, newID func() string) call {
 		return c
 	}
 	c.effect = keyed
-	if c.requestID = m.ProtoReflect().Get(field).String(); c.requestID == "" {
+	c.requestID = m.ProtoReflect().Get(field).String()
+	if c.requestID == "" {
 		c.requestID = newID()
 		copied := proto.Clone(m)
 		copied.ProtoReflect().Set(field, protoreflect.ValueOfString(c.requestID))

@@ -97,7 +97,8 @@ func (c *Client) authorize(ctx context.Context) (context.Context, error) {
 	token := c.config.Token
 	if c.config.TokenSource != nil {
 		var err error
-		if token, err = c.config.TokenSource(ctx); err != nil {
+		token, err = c.config.TokenSource(ctx)
+		if err != nil {
 			return nil, status.Error(codes.Unauthenticated, err.Error())
 		}
 	}

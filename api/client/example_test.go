@@ -64,7 +64,8 @@ func exampleClient() (c *client.Client, stop func()) {
 	server := grpc.NewServer()
 	pb.RegisterEnvironmentServiceServer(server, exampleNode{})
 	go func() { _ = server.Serve(listener) }()
-	if c, err = client.New(client.Config{Addresses: []string{listener.Addr().String()}}); err != nil {
+	c, err = client.New(client.Config{Addresses: []string{listener.Addr().String()}})
+	if err != nil {
 		panic(err)
 	}
 	return c, func() { c.Close(); server.Stop() }

@@ -14,7 +14,8 @@ func (c *Client) NewStream(ctx context.Context, desc *grpc.StreamDesc, method st
 	if err != nil {
 		return nil, err
 	}
-	if ctx, err = c.authorize(ctx); err != nil {
+	ctx, err = c.authorize(ctx)
+	if err != nil {
 		return nil, &Error{Method: method, Reason: ErrRefused, Cause: err}
 	}
 	stream, err := conn.NewStream(ctx, desc, method, opts...)

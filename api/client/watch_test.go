@@ -38,7 +38,8 @@ func TestWatchResumesWithoutAGap(t *testing.T) {
 	c := newTestClient(t, Config{Addresses: []string{first.address, second.address}})
 	var got []uint64
 	err := connection.Each(c.WatchDeployments(withDeadline(t, 5*time.Second), &pb.WatchDeploymentsRequest{}), func(m *pb.WatchDeploymentsResponse) error {
-		if got = append(got, m.GetIndex()); len(got) == events {
+		got = append(got, m.GetIndex())
+		if len(got) == events {
 			return errEnough
 		}
 		return nil

@@ -17,10 +17,12 @@ func TestLocalConsoleRefusesProxies(t *testing.T) {
 		for _, sign := range []string{"Accept", "X-Forwarded-For", "Forwarded", "X-Real-IP", "Via", "Origin", "HTTP/1.0"} {
 			w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "http://127.0.0.1:5000/ui/api/session", nil)
 			r.Header.Set("Origin", "http://127.0.0.1:5000")
-			if r.Header.Set(sign, "https://gis.example.org"); sign == "HTTP/1.0" {
+			r.Header.Set(sign, "https://gis.example.org")
+			if sign == "HTTP/1.0" {
 				r.ProtoMinor = 0
 			}
-			if s.handler.ServeHTTP(w, r); (w.Code == http.StatusForbidden) != (localOnly && sign != "Accept") {
+			s.handler.ServeHTTP(w, r)
+			if (w.Code == http.StatusForbidden) != (localOnly && sign != "Accept") {
 				t.Errorf("local only %t, with %s: %d", localOnly, sign, w.Code)
 			}
 		}

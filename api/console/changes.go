@@ -28,7 +28,8 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 	var box *geo.BBox
 	if text := r.URL.Query().Get("bbox"); text != "" {
 		var err error
-		if box, err = ogc.ParseBBox(text); err != nil {
+		box, err = ogc.ParseBBox(text)
+		if err != nil {
 			fail(w, http.StatusBadRequest, err.Error())
 			return
 		}
@@ -110,7 +111,8 @@ func (b base) layer(id string) (layer *registry.Layer) {
 func (h *Handler) baseOf(w http.ResponseWriter, r *http.Request, environment string) (b base, ok bool) {
 	id := r.URL.Query().Get("against")
 	if id == "" {
-		if b.catalog, b.release, ok = h.config.Catalogs.Current(environment); !ok {
+		b.catalog, b.release, ok = h.config.Catalogs.Current(environment)
+		if !ok {
 			b = base{release: func() {}}
 		}
 		return b, true
@@ -120,7 +122,8 @@ func (h *Handler) baseOf(w http.ResponseWriter, r *http.Request, environment str
 		return b, false
 	}
 	b.withheld = other.withheld
-	if b.catalog, b.release, ok = other.Current(""); !ok {
+	b.catalog, b.release, ok = other.Current("")
+	if !ok {
 		fail(w, http.StatusConflict, previewEnded)
 	}
 	return b, ok

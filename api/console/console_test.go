@@ -670,7 +670,8 @@ func TestHome(t *testing.T) {
 		if test.token != "" {
 			r.Header.Set("Authorization", "Bearer "+test.token)
 		}
-		if s.handler.Home(recorder, r); recorder.Header().Get("Location") != test.to {
+		s.handler.Home(recorder, r)
+		if recorder.Header().Get("Location") != test.to {
 			t.Errorf("%s with the token %q leads to %s", test.host, test.token, recorder.Header().Get("Location"))
 		}
 	}

@@ -54,7 +54,8 @@ func (h *Handler) layers(w http.ResponseWriter, r *http.Request) {
 			if !mentions(d, wanted) {
 				continue
 			}
-			if total++; total > skip && len(found) < layersAtOnce {
+			total++
+			if total > skip && len(found) < layersAtOnce {
 				found = append(found, listedLayer{Environment: environment, ID: d.ID, Title: d.Title, Description: d.Description, Private: private(d)})
 			}
 		}

@@ -32,7 +32,8 @@ func TestSessionsAreNotRenewedInVain(t *testing.T) {
 	}{{"GET", "/ui/api/session", true}, {"GET", "/ui/static/app.js", false}, {"DELETE", "/ui/api/session", false}} {
 		sessions := &renewals{}
 		s := newSite(t, func(c *Config) { c.SignIn, c.Sessions = sessions, sessions })
-		if s.ask(test.method, test.path, "", "Cookie", "honua-c1-0=old"); len(sessions.asked) > 0 != test.renewed {
+		s.ask(test.method, test.path, "", "Cookie", "honua-c1-0=old")
+		if len(sessions.asked) > 0 != test.renewed {
 			t.Errorf("%s %s renews %q", test.method, test.path, sessions.asked)
 		}
 	}

@@ -120,7 +120,8 @@ func (s *stream) follow(ctx context.Context, cancel func(), identity admin.Ident
 	listed := after
 	if after == 0 {
 		var err error
-		if listed, err = s.list(ctx); err != nil {
+		listed, err = s.list(ctx)
+		if err != nil {
 			return errors.Join(s.send(ending(err)), s.flush())
 		}
 	}
@@ -240,12 +241,14 @@ func (h *Handler) pump(ctx context.Context, to chan<- event, source int, open fu
 	for err == nil {
 		var message proto.Message
 		e := event{source: source}
-		if e.name, message, e.index, err = next(); err != nil {
+		e.name, message, e.index, err = next()
+		if err != nil {
 			break
 		}
 		// While a watch sends the current data, only the last message has an index.
 		e.present = e.name == eventDeployment && e.index > 0
-		if e.data, err = protojson.Marshal(message); err == nil {
+		e.data, err = protojson.Marshal(message)
+		if err == nil {
 			pass(ctx, to, e)
 		}
 	}
@@ -290,7 +293,8 @@ func (s *stream) send(e event) error {
 	if !e.present || s.awaited == 0 {
 		return nil
 	}
-	if s.awaited--; s.awaited > 0 {
+	s.awaited--
+	if s.awaited > 0 {
 		return nil
 	}
 	return s.send(event{name: eventReady, data: []byte("{}"), source: -1})

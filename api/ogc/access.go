@@ -127,7 +127,8 @@ func (x *exchange) authenticate(required, public bool) bool {
 		header["Vary"] = x.documents.varyByReader
 	}
 	x.view.reader = reader
-	if x.view.personal = reader != nil && (required || !public) || len(header["Set-Cookie"]) > 0; x.view.personal {
+	x.view.personal = reader != nil && (required || !public) || len(header["Set-Cookie"]) > 0
+	if x.view.personal {
 		header.Set("Cache-Control", noStore)
 	}
 	return true
@@ -184,7 +185,8 @@ func (x *exchange) offerSignIn(data *pageData, w http.ResponseWriter, r *http.Re
 	if x.view.reader != nil || len(w.Header()["Set-Cookie"]) > 0 {
 		x.w.Header().Set("Cache-Control", noStore)
 	}
-	switch page := x.h.config.Pages.SignIn; {
+	page := x.h.config.Pages.SignIn
+	switch {
 	case x.view.reader != nil:
 	case page != "":
 		data.SignIn = x.h.originOf(r).Path + page + "?next=" + url.QueryEscape(r.URL.RequestURI())

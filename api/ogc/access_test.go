@@ -100,7 +100,8 @@ func TestRestrictionsHoldAtOnce(t *testing.T) {
 		t.Helper()
 		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/ogc/collections/towns", nil)
 		r.Header.Set("Authorization", who)
-		if b.handler.ServeHTTP(w, r); w.Code != status {
+		b.handler.ServeHTTP(w, r)
+		if w.Code != status {
 			t.Errorf("%q with %q: %d, not %d", who, restrictions, w.Code, status)
 		}
 	}
@@ -155,7 +156,8 @@ func TestLoginParameterAsksForCredentials(t *testing.T) {
 				marked = append(marked, l.Rel)
 			}
 		}
-		if slices.Sort(marked); !slices.Equal(marked, want) {
+		slices.Sort(marked)
+		if !slices.Equal(marked, want) {
 			t.Errorf("%s: %q", path, marked)
 		}
 	}

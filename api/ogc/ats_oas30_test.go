@@ -135,7 +135,8 @@ func (s *suite) oasImplementation() {
 			}
 			value, known := values[p.Name]
 			if p.Name == cursorParameter {
-				if value = s.cursor("/ogc" + path); value == "" {
+				value = s.cursor("/ogc" + path)
+				if value == "" {
 					continue // the pages of this collection are numbered by offsets
 				}
 				known = true

@@ -63,7 +63,8 @@ func (x *exchange) admit(ctx context.Context, layer *registry.Layer) bool {
 		return true
 	}
 	var err error
-	if x.release, err = x.h.slots.Acquire(ctx, x.collection); err != nil {
+	x.release, err = x.h.slots.Acquire(ctx, x.collection)
+	if err != nil {
 		x.busy()
 	}
 	return err == nil
@@ -116,7 +117,8 @@ func (p *page) pin(quota *admission.Quota, client string) bool {
 func (p *page) unpin(quota *admission.Quota) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.senders--; p.senders == 0 {
+	p.senders--
+	if p.senders == 0 {
 		quota.Return(p.payer, int64(p.size()))
 	}
 }

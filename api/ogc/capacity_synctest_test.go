@@ -175,7 +175,8 @@ func TestBusyDatabaseIsNoBadRequest(t *testing.T) {
 		for _, path := range []string{"/towns/items?sortby=name", "/towns/tiles/WebMercatorQuad/0/0/0"} {
 			synctest.Test(t, func(t *testing.T) {
 				v := visit(t, crowdHandler(t, catalog.TypePostgreSQL, &borders{hang: cause}), 1, path)
-				if time.Sleep(time.Hour); v.read().Code != want {
+				time.Sleep(time.Hour)
+				if v.read().Code != want {
 					t.Errorf("%s: status %d, want %d", path, v.Code, want)
 				}
 			})

@@ -44,7 +44,8 @@ func where(p params, layer *catalog.Layer, q *geo.Query) error {
 	filter, err := parse(text, schema)
 	if err == nil {
 		parameters := q.Where
-		if q.Where = filter; parameters != nil {
+		q.Where = filter
+		if parameters != nil {
 			also(q, parameters.Root)
 		}
 		return nil

@@ -19,7 +19,8 @@ func TestFilterPages(t *testing.T) {
 				t.Errorf("%s has %s", path, f.ID)
 			}
 		}
-		if seen += len(page.Features); *page.NumberMatched != 50 || seen > 50 {
+		seen += len(page.Features)
+		if *page.NumberMatched != 50 || seen > 50 {
 			t.Fatalf("%s: %d matched, %d seen", path, *page.NumberMatched, seen)
 		}
 		next, _ := find(page.Links, "next")

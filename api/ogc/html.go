@@ -355,7 +355,8 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 	x.resolve(r.Context(), func(ctx context.Context) {
 		facts.web = x.documents.cors.settings.Enabled
 		about := x.documents.catalog.Model().About
-		if facts.catalog = about.Title; x.at.route == routeLanding {
+		facts.catalog = about.Title
+		if x.at.route == routeLanding {
 			facts.terms = about.Terms
 		}
 		layer := x.view.layer

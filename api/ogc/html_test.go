@@ -223,7 +223,8 @@ func TestWhoGetsAPage(t *testing.T) {
 	h := &Handler{config: Config{Pages: &Pages{}}}
 	for accept, want := range map[string]bool{"*/*": false, "*/*\ntext/html": true, "text/html, application/json": true, "*/*;q=0.5": false, "text/html;q=0.5, application/json": false} {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ogc", nil)
-		if r.Header["Accept"] = strings.Split(accept, "\n"); h.wantsPage(r) != want {
+		r.Header["Accept"] = strings.Split(accept, "\n")
+		if h.wantsPage(r) != want {
 			t.Errorf("%q: %t", accept, !want)
 		}
 	}
@@ -268,7 +269,8 @@ func TestFormKeepsTheAddressWithoutPositionAndFault(t *testing.T) {
 	query := url.Values{"width": {"wide"}, "kind": {"road"}, "limit": {"5"}, "offset": {"9"}, cursorParameter: {"c"}, fieldValue: {"v"}}
 	for status, want := range map[int][]field{200: {{"kind", "road"}, {"limit", "5"}, {"width", "wide"}}, 400: {{"kind", "road"}, {"limit", "5"}}} {
 		d := pageData{Route: routeItems, Status: status, Document: map[string]any{"detail": "width has no limit"}}
-		if d.complete(query, properties); !slices.Equal(d.Form.Kept, want) || len(d.Form.Comparisons) == 0 {
+		d.complete(query, properties)
+		if !slices.Equal(d.Form.Kept, want) || len(d.Form.Comparisons) == 0 {
 			t.Errorf("status %d: %+v", status, d.Form)
 		}
 	}

@@ -66,13 +66,15 @@ func itemQuery(p params, layer *catalog.Layer, settings catalog.OgcSettings) (ge
 	}
 	var err error
 	if text, given := p.lookup("limit"); given {
-		if q.Limit, err = count(text); err != nil || q.Limit < 1 {
+		q.Limit, err = count(text)
+		if err != nil || q.Limit < 1 {
 			return q, badParameter("limit", "an integer of at least 1")
 		}
 		q.Limit = min(q.Limit, settings.MaxLimit)
 	}
 	if text, given := p.lookup("offset"); given {
-		if q.Offset, err = count(text); err != nil {
+		q.Offset, err = count(text)
+		if err != nil {
 			return q, badParameter("offset", "an integer of at least 0")
 		}
 	}
@@ -80,11 +82,13 @@ func itemQuery(p params, layer *catalog.Layer, settings catalog.OgcSettings) (ge
 		if q.Offset > 0 {
 			return q, badParameter(cursorParameter, "without an offset")
 		}
-		if q.From, err = geo.ParseCursor(text); err != nil {
+		q.From, err = geo.ParseCursor(text)
+		if err != nil {
 			return q, err
 		}
 	}
-	if q.CRS, q.BBox, err = place(p, layer); err != nil {
+	q.CRS, q.BBox, err = place(p, layer)
+	if err != nil {
 		return q, err
 	}
 	if text, given := p.lookup("datetime"); given {
@@ -92,7 +96,8 @@ func itemQuery(p params, layer *catalog.Layer, settings catalog.OgcSettings) (ge
 		if err != nil {
 			return q, err
 		}
-		if interval.Property = temporalProperty(layer); interval.Property != "" {
+		interval.Property = temporalProperty(layer)
+		if interval.Property != "" {
 			also(&q, &interval)
 		}
 	}

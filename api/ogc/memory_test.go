@@ -20,7 +20,8 @@ func (w *weighing) Header() http.Header { return w.header }
 func (w *weighing) WriteHeader(int)     {}
 
 func (w *weighing) Write(part []byte) (int, error) {
-	if w.parts++; w.parts <= 4 {
+	w.parts++
+	if w.parts <= 4 {
 		w.peak = max(w.peak, living())
 	}
 	return len(part), nil

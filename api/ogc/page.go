@@ -130,7 +130,8 @@ func (x *exchange) send(offers []format, render func() (*page, error)) {
 }
 
 func (x *exchange) sendRendered(chosen format, render func() (*page, error)) {
-	switch p, err := render(); {
+	p, err := render()
+	switch {
 	case errors.Is(err, admission.ErrBusy):
 		x.busy()
 	case err != nil:

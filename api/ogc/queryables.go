@@ -76,7 +76,8 @@ func geometryName(layer *catalog.Layer) string {
 // geometryFormat returns the last part of the name of a geometry format, such as point, multipolygon or any. Layers of lines
 // or polygons may also contain multi-geometries (see geo.FitsType).
 func geometryFormat(geometryType string) string {
-	switch name := strings.ToLower(geometryType); name {
+	name := strings.ToLower(geometryType)
+	switch name {
 	case "", "geometry":
 		return "any"
 	case "linestring", "polygon":

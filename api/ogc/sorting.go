@@ -49,7 +49,8 @@ func parseSort(text string, layer *catalog.Layer) ([]geo.Sort, error) {
 		if slices.ContainsFunc(keys, func(k geo.Sort) bool { return k.Property == key.Property }) {
 			return nil, badParameter(sortParameter, "different properties")
 		}
-		if keys = append(keys, key); len(keys) > maxSortKeys {
+		keys = append(keys, key)
+		if len(keys) > maxSortKeys {
 			return nil, badParameter(sortParameter, fmt.Sprintf("%d properties at most", maxSortKeys))
 		}
 	}
@@ -63,7 +64,8 @@ func sorted(p params, layer *catalog.Layer, q *geo.Query) error {
 		return nil
 	}
 	var err error
-	if q.Sort, err = parseSort(text, layer); err != nil && byValue(q, sortParameter, text, layer) {
+	q.Sort, err = parseSort(text, layer)
+	if err != nil && byValue(q, sortParameter, text, layer) {
 		return nil
 	}
 	return err

@@ -66,7 +66,8 @@ func (x *exchange) sendBody(body []byte) {
 	if err == nil {
 		err = s.finish()
 	}
-	if x.aborted = err != nil && s.started; !s.started {
+	x.aborted = err != nil && s.started
+	if !s.started {
 		x.busy()
 	}
 }

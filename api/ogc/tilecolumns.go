@@ -65,7 +65,8 @@ func ofColumns(layer []byte, columns map[string]bool) []byte {
 				}
 				left = protowire.AppendVarint(protowire.AppendVarint(left, keys[key]), place)
 			}
-			if part = left; len(part) == 0 {
+			part = left
+			if len(part) == 0 {
 				return out
 			}
 		}

@@ -52,7 +52,8 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 	if !x.onlyParams(known...) {
 		return
 	}
-	if t.Query, err = itemQuery(x.params, definition, x.documents.catalog.Model().Settings.Ogc); err != nil {
+	t.Query, err = itemQuery(x.params, definition, x.documents.catalog.Model().Settings.Ogc)
+	if err != nil {
 		x.problem(http.StatusBadRequest, err.Error())
 		return
 	}

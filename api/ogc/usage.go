@@ -35,7 +35,8 @@ func PrivateUsages(base, layer string) []Usage {
 	const bearer = "{Authorization: 'Bearer ' + token}"
 	usages := Usages(base, layer)
 	for i := range usages {
-		switch text := &usages[i].Text; usages[i].Program {
+		text := &usages[i].Text
+		switch usages[i].Program {
 		case "QGIS":
 			*text += "\nAuthentication, Basic: any user name, and your token as the password"
 		case "curl":

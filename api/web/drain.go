@@ -32,7 +32,8 @@ func (d *drainer) serve(l net.Listener, accept func(net.Listener) error) error {
 	err := accept(l)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if delete(d.listeners, l); d.stopping {
+	delete(d.listeners, l)
+	if d.stopping {
 		return http.ErrServerClosed
 	}
 	return err

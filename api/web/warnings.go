@@ -27,7 +27,8 @@ func (v view) warnings(now time.Time) []notice {
 	for _, certificate := range v.contact.Certificates {
 		add("certificate-expires", certificate, "make another one with honua tls server, and replace the file; nothing has to be restarted")
 	}
-	switch keys := strings.Join(v.contact.DifferingSettings, ", "); {
+	keys := strings.Join(v.contact.DifferingSettings, ", ")
+	switch {
 	case keys == "":
 	case v.contact.Overruled:
 		add("settings-overruled", "`honua settings apply` has overruled this node's settings file in "+keys,

@@ -153,7 +153,8 @@ func (h *Handler) believed(r *http.Request, sender *provider, body []byte) outco
 	}
 	branches := []string{""}
 	if !p.any {
-		if branches = h.watched(p); len(branches) == 0 {
+		branches = h.watched(p)
+		if len(branches) == 0 {
 			return ignored(sender, "no environment watches "+p.subject())
 		}
 	}
@@ -187,7 +188,8 @@ func (h *Handler) store(r *http.Request, sender *provider, body []byte, branches
 	for _, branch := range branches {
 		payload := &pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Branch: branch}}}
 		result, err := h.Proposer.Propose(ctx, requestID(sender.name, number, branch, body), h.Now().UnixMilli(), caller, payload)
-		switch refused := result.Refusal; {
+		refused := result.Refusal
+		switch {
 		case err != nil:
 			return outcome{
 				provider: sender.name, status: http.StatusServiceUnavailable, result: ResultUnavailable,

@@ -49,7 +49,8 @@ func TestGoodDeliveriesAreStoredOnce(t *testing.T) {
 				if code != http.StatusAccepted || got.Result != ResultStored || got.Generation != 1 || !slices.Equal(got.Branches, []string{"main"}) {
 					t.Fatalf("%d %+v\n%s", code, got, &r.log)
 				}
-				if code, got = r.send(s.delivery); code != http.StatusAccepted || got.Result != ResultDuplicate || r.generation() != 1 {
+				code, got = r.send(s.delivery)
+				if code != http.StatusAccepted || got.Result != ResultDuplicate || r.generation() != 1 {
 					t.Errorf("again: %d %+v", code, got)
 				}
 				for _, e := range []string{"development", "production"} {

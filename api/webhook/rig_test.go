@@ -48,7 +48,8 @@ func newRig(t testing.TB, alter ...func(*Config)) *rig {
 		a(&cfg)
 	}
 	var err error
-	if r.handler, err = New(cfg); err != nil {
+	r.handler, err = New(cfg)
+	if err != nil {
 		t.Fatal(err)
 	}
 	return r

@@ -35,7 +35,8 @@ type received struct {
 // single returns a header that may be there only once. If there are two, a
 // proxy may have used the other one.
 func (r received) single(name string) (value string, sent bool) {
-	switch values := r.header.Values(name); len(values) {
+	values := r.header.Values(name)
+	switch len(values) {
 	case 0:
 		return "", false
 	case 1:

@@ -140,7 +140,8 @@ func (s *Saver) saveIfDue(ctx context.Context) (newest time.Time, size int64, er
 	if !newest.IsZero() && now.Sub(newest) < s.cfg.Interval {
 		return newest, 0, nil
 	}
-	if size, err = s.save(ctx, now); err != nil {
+	size, err = s.save(ctx, now)
+	if err != nil {
 		return newest, 0, err
 	}
 	return now, size, s.retain()

@@ -68,7 +68,8 @@ func nodesAttention(o overview) (lines []string, explained map[string]bool) {
 	for _, server := range o.Cluster.Servers {
 		for _, notice := range server.Notices {
 			environment, message, _ := strings.Cut(notice, ": ")
-			switch late := behindNotice.FindStringSubmatch(notice); {
+			late := behindNotice.FindStringSubmatch(notice)
+			switch {
 			case late != nil:
 				explained[late[1]+late[2]] = true
 				behind.add(server.ID, server.ID, late[1]+late[2], "")

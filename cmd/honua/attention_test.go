@@ -70,7 +70,8 @@ func TestAttentionForAHeldContent(t *testing.T) {
 			t.Errorf("%q lacks %q", lines, want)
 		}
 	}
-	if e.LatestDigest = "d2"; len(environmentAttention(e)) != 0 {
+	e.LatestDigest = "d2"
+	if len(environmentAttention(e)) != 0 {
 		t.Errorf("another content: %q", environmentAttention(e))
 	}
 }
@@ -118,7 +119,8 @@ func TestGatesInStatus(t *testing.T) {
 			t.Errorf("%s: %q", code, lines)
 		}
 		var shown bytes.Buffer
-		if printPending(&shown, []view.Deployment{d}); !strings.HasPrefix(shown.String(), "\n"+want.heading) || !strings.Contains(shown.String(), want.begins) {
+		printPending(&shown, []view.Deployment{d})
+		if !strings.HasPrefix(shown.String(), "\n"+want.heading) || !strings.Contains(shown.String(), want.begins) {
 			t.Errorf("%s: %s", code, shown.String())
 		}
 	}

@@ -43,7 +43,8 @@ func TestRestoreBeginsAgain(t *testing.T) {
 				if file != want.String() {
 					t.Errorf("%d bytes arrived of %d", len(file), want.Len())
 				}
-				if ids = append(ids, id); len(ids) <= len(test.reasons) {
+				ids = append(ids, id)
+				if len(ids) <= len(test.reasons) {
 					return nil, refusal(codes.Aborted, test.reasons[len(ids)-1], "the leader changed meanwhile, begin again")
 				}
 				return &pb.RestoreSnapshotResponse{AppliedIndex: 42, Epoch: 2}, nil
@@ -54,7 +55,8 @@ func TestRestoreBeginsAgain(t *testing.T) {
 			if got.code != test.code || len(ids) != test.sent {
 				t.Fatalf("exit code %d after %d were sent, not %d after %d: %s", got.code, len(ids), test.code, test.sent, got.err)
 			}
-			if slices.Sort(ids); len(slices.Compact(ids)) != test.sent {
+			slices.Sort(ids)
+			if len(slices.Compact(ids)) != test.sent {
 				t.Errorf("it sent %d times, under %q", test.sent, ids)
 			}
 			if again := strings.Count(got.err, "sending it again"); again != test.sent-1 {

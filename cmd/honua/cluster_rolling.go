@@ -129,7 +129,8 @@ func (r *rolling) until(ctx context.Context, problem func(view.ClusterStatus) st
 	for {
 		status, err := r.status(ctx)
 		if err == nil {
-			if found = problem(status); found == "" {
+			found = problem(status)
+			if found == "" {
 				return status, nil
 			}
 		} else if ctx.Err() == nil {

@@ -103,7 +103,8 @@ The first context becomes the current one.`,
 				if all.ByName[name] != nil {
 					return fmt.Errorf("the context %s exists: choose another name, or first: honua context remove %[1]s", name)
 				}
-				if first = len(all.ByName) == 0; first {
+				first = len(all.ByName) == 0
+				if first {
 					all.Current = name
 				}
 				all.ByName[name] = added

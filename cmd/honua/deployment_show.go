@@ -35,7 +35,8 @@ func newDeploymentShowCommand(s *session) *cobra.Command {
 				return err
 			}
 			d := view.NewDeployment(found)
-			if d.Warnings, err = s.checkWarnings(cmd.Context(), d, read.consistency()); err != nil {
+			d.Warnings, err = s.checkWarnings(cmd.Context(), d, read.consistency())
+			if err != nil {
 				return err
 			}
 			return s.print(d, func(w io.Writer) error {

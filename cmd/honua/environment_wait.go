@@ -58,7 +58,8 @@ func (s *session) waitFor(ctx context.Context, name, commit string) error {
 	if err := s.watched(ctx, err, state); err != nil {
 		return err
 	}
-	if commit = strings.ToLower(commit); !strings.HasPrefix(last.GetDeployedCommit(), commit) && !strings.HasPrefix(last.GetSyncedCommit(), commit) {
+	commit = strings.ToLower(commit)
+	if !strings.HasPrefix(last.GetDeployedCommit(), commit) && !strings.HasPrefix(last.GetSyncedCommit(), commit) {
 		state += ", a later commit that includes " + view.Short(commit)
 	}
 	return s.print(view.NewEnvironment(last), func(w io.Writer) error {

@@ -68,7 +68,8 @@ func (s *session) initExisting(dir string) error {
 	}
 	made := initView{Directory: dir, Environments: scaffold.Environments()}
 	made.Branch, _ = gitsync.CheckedOutBranch(root)
-	if made.Files, err = scaffold.Extend(dir); err != nil {
+	made.Files, err = scaffold.Extend(dir)
+	if err != nil {
 		return err
 	}
 	flag := ""

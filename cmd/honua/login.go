@@ -61,7 +61,8 @@ func (s *session) loginContext(name string) (string, *connection.Context, error)
 	o := s.flags.WithEnvironment(s.env)
 	name = cmp.Or(name, s.flags.Context)
 	if o.Address == "" {
-		if name = cmp.Or(name, s.contextName(all)); name == "" {
+		name = cmp.Or(name, s.contextName(all))
+		if name == "" {
 			return "", nil, errors.New("name the cluster: honua login ADDRESS")
 		}
 		known, err := all.Get(name)
@@ -99,11 +100,13 @@ func (s *session) login(ctx context.Context, flags loginFlags) error {
 	}
 	var token string
 	target := connection.Target{Context: name, Addresses: saved.Addresses, TokenSource: func(context.Context) (string, error) { return token, nil }}
-	if target.TLS, err = saved.LoadTLS(); err != nil {
+	target.TLS, err = saved.LoadTLS()
+	if err != nil {
 		return err
 	}
 	s.resolving.Do(func() { s.resolved = target })
-	if saved.Login, err = s.signIn(ctx, flags); err != nil {
+	saved.Login, err = s.signIn(ctx, flags)
+	if err != nil {
 		return err
 	}
 	token = saved.Login.Token
@@ -178,10 +181,12 @@ func newLogoutCommand(s *session) *cobra.Command {
 			var name string
 			var before *connection.Context
 			err := connection.NewStore(s.env).Update(func(all *connection.Contexts) (err error) {
-				if name = s.contextName(all); name == "" {
+				name = s.contextName(all)
+				if name == "" {
 					return errors.New("there is no current context: name one with --context")
 				}
-				if before, err = all.Get(name); err == nil {
+				before, err = all.Get(name)
+				if err == nil {
 					all.ByName[name] = &connection.Context{Addresses: before.Addresses, TLS: before.TLS || before.Cert != "", CA: before.CA}
 				}
 				return err

@@ -124,7 +124,8 @@ func checkPlanFlags(cmd *cobra.Command) error {
 	}
 	var missing []string
 	for _, name := range []string{"environment", "from"} {
-		switch given := cmd.Flags().Changed(name); {
+		given := cmd.Flags().Changed(name)
+		switch {
 		case compares && given:
 			return &usageError{cmd, fmt.Errorf("--between names both environments, and compares them at one revision (--to): leave out --%s", name)}
 		case !compares && !given && (name == "environment" || cmd.Flags().Changed("to")):
@@ -171,7 +172,8 @@ func (s *session) planBetween(ctx context.Context, local *checkout.Checkout, at,
 	var found [2]planning.Version
 	for i, environment := range []string{source, target} {
 		var err error
-		if found[i], err = s.revision(ctx, local, at, environment); err != nil {
+		found[i], err = s.revision(ctx, local, at, environment)
+		if err != nil {
 			return catalog.Plan{}, err
 		}
 		if found[i].Model == nil {

@@ -77,7 +77,8 @@ func settingsFromFile(path string) (*pb.Settings, error) {
 			return nil, err
 		}
 	}
-	if repository, _, _, err = gitsync.SplitLogin(repository); err != nil { // each node has its own login
+	repository, _, _, err = gitsync.SplitLogin(repository)
+	if err != nil { // each node has its own login
 		return nil, fmt.Errorf("GitOps.RepositoryUrl: %w", err)
 	}
 	found, err := server.ClusterSettings(loaded, repository)
@@ -125,7 +126,8 @@ func (s *session) applySettings(ctx context.Context, request *pb.ApplySettingsRe
 		*limit = fsm.InitialMaxDataBytes // the cluster has stored the default
 	}
 	shown := settingsApplied{}
-	if shown.Changes, err = inForce.Changes(wanted); err != nil {
+	shown.Changes, err = inForce.Changes(wanted)
+	if err != nil {
 		return err
 	}
 	if !dryRun && len(shown.Changes) > 0 {

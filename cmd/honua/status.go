@@ -32,7 +32,8 @@ func newStatusCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			switch err := s.print(o, func(w io.Writer) error { return s.printOverview(w, o) }); {
+			err = s.print(o, func(w io.Writer) error { return s.printOverview(w, o) })
+			switch {
 			case err != nil || !withExitCode:
 				return err
 			case !o.Cluster.Led() || o.Stale && !read.stale:

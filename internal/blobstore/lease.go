@@ -40,7 +40,8 @@ func (l *Lease) Release() {
 	l.store.mu.Lock()
 	defer l.store.mu.Unlock()
 	for hash := range l.hashes {
-		if l.store.pins[hash]--; l.store.pins[hash] == 0 {
+		l.store.pins[hash]--
+		if l.store.pins[hash] == 0 {
 			delete(l.store.pins, hash)
 		}
 	}

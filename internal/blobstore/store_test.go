@@ -52,7 +52,8 @@ func onDisk(t *testing.T, s *Store, want ...string) {
 		must(t, err)
 		got = append(got, string(content))
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		t.Errorf("the disk has %q, want %q", got, want)
 	}
 }

@@ -51,10 +51,12 @@ func sends(text string) func(io.Writer, int64) error {
 func TestLargeFileIsSyncedInPartsAndItsNameOnce(t *testing.T) {
 	disk := &countingDisk{}
 	s, text := open(t, Config{Files: disk}), strings.Repeat("x", syncEvery+1<<20)
-	if must(t, s.Receive(hashOf(text), int64(len(text)), sends(text))); disk.syncs != 2 {
+	must(t, s.Receive(hashOf(text), int64(len(text)), sends(text)))
+	if disk.syncs != 2 {
 		t.Errorf("%d syncs of the file", disk.syncs)
 	}
-	if must(t, errors.Join(s.Sync(), s.Sync())); disk.syncs != 3 {
+	must(t, errors.Join(s.Sync(), s.Sync()))
+	if disk.syncs != 3 {
 		t.Errorf("%d syncs with those of its name", disk.syncs)
 	}
 }
@@ -75,7 +77,8 @@ func TestWhatIsNotReceived(t *testing.T) {
 			asked++
 			return sends(test.sent)(w, offset)
 		})
-		if onDisk(t, s); !errors.Is(err, test.want) || asked > 1 || asked > 0 != (len(test.hash) == 64 && name != "a path") {
+		onDisk(t, s)
+		if !errors.Is(err, test.want) || asked > 1 || asked > 0 != (len(test.hash) == 64 && name != "a path") {
 			t.Errorf("%s: asked %d times, %v", name, asked, err)
 		}
 	}

@@ -19,7 +19,8 @@ func TestPublicAddress(t *testing.T) {
 	if diff := cmp.Diff([]string{"10.0.0.0/8", "::1/128"}, []string{c.API.TrustedProxies[0].String(), c.API.TrustedProxies[1].String()}); diff != "" {
 		t.Errorf("proxies (-want +got):\n%s", diff)
 	}
-	if c, err = parse("Api__PublicUrl=https://gis.example.org", "Ui__PublicUrl=https://console.example.org"); err != nil || c.UI.PublicURL != "https://console.example.org" {
+	c, err = parse("Api__PublicUrl=https://gis.example.org", "Ui__PublicUrl=https://console.example.org")
+	if err != nil || c.UI.PublicURL != "https://console.example.org" {
 		t.Errorf("the console's own address does not count: %v", err)
 	}
 	for _, variable := range []string{"Api__PublicUrl=gis.example.org", "Api__PublicUrl=https://gis.example.org/?a", "Api__TrustedProxies__0=nginx", "Api__TrustedProxies__0=10.0.0.0/40"} {

@@ -26,7 +26,8 @@ func (c *Config) derive() Problems {
 	if c.API.MetricsAddress == "" {
 		c.API.MetricsAddress = c.API.HTTPAddress
 	}
-	if c.GitOps.Directory = path.Clean(strings.Trim(c.GitOps.Directory, "/")); c.GitOps.Directory == "." {
+	c.GitOps.Directory = path.Clean(strings.Trim(c.GitOps.Directory, "/"))
+	if c.GitOps.Directory == "." {
 		c.GitOps.Directory = ""
 	}
 	if c.GitOps.ApprovalDirectory == "" && c.GitOps.StateDirectory != "" {

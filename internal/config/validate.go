@@ -75,7 +75,8 @@ func (c *Config) checkEnvironments() (problems Problems) {
 func (c *Config) checkTags() (problems Problems) {
 	for _, name := range slices.Sorted(maps.Keys(c.GitOps.Environments)) {
 		e, key := c.GitOps.Environments[name], "GitOps.Environments."+name+".Tag"
-		switch _, err := tagrange.Parse(e.Tag); {
+		_, err := tagrange.Parse(e.Tag)
+		switch {
 		case c.Source(key) == "" && e.Tag == "", e.Tag == "" && e.Branch != "":
 		case e.Branch != "":
 			problems = append(problems, c.problem(key, "is set together with Branch; keep one of them"))

@@ -154,7 +154,8 @@ func (m *meter) noRoom(err error) error {
 }
 
 func (m *meter) Write(part []byte) (int, error) {
-	if m.written += int64(len(part)); m.written > maxIndexBytes {
+	m.written += int64(len(part))
+	if m.written > maxIndexBytes {
 		m.err = m.job.invalid("its index would be larger than %d GiB; split it into several layers", maxIndexBytes>>30)
 	} else if err := m.write(part); err != nil {
 		m.err = m.noRoom(err)
@@ -165,7 +166,8 @@ func (m *meter) Write(part []byte) (int, error) {
 // advance estimates how far the import is. Most read and write four times the size of their files. For those that need more,
 // the estimate grows ever more slowly, so that it shows progress until the end.
 func (m *meter) advance(bytes int) error {
-	if m.work += int64(bytes); m.progress != nil && m.size > 0 {
+	m.work += int64(bytes)
+	if m.progress != nil && m.size > 0 {
 		passes := float64(m.work) / float64(m.size)
 		share := passes / 5
 		if passes > 4 {

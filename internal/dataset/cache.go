@@ -161,7 +161,8 @@ func (c *Cache) open(ctx context.Context, r request) (*index.Index, error) {
 func (c *Cache) claim(key string, mine *entry) (x *index.Index, pending *entry, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch e := c.entries[key]; {
+	e := c.entries[key]
+	switch {
 	case c.entries == nil:
 		return nil, nil, ErrClosed
 	case mine.spec.has(c.removed):
@@ -218,7 +219,8 @@ func (c *Cache) Close() {
 	c.mu.Lock()
 	entries := c.entries
 	for _, e := range slices.AppendSeq(c.retired, maps.Values(entries)) {
-		if e.cancel(ErrClosed); e.index != nil {
+		e.cancel(ErrClosed)
+		if e.index != nil {
 			e.index.Close()
 		}
 	}

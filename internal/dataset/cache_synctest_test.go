@@ -24,7 +24,8 @@ func TestPruneKeepsWhatIsNeeded(t *testing.T) {
 		l.expectOnDisk(previous, served, planned)
 		time.Sleep(grace)
 		l.must(c.Prune([]Spec{previous}, nil))
-		if l.expectOnDisk(previous, served); x.Revoked() {
+		l.expectOnDisk(previous, served)
+		if x.Revoked() {
 			t.Error("the served index is revoked")
 		}
 	})
@@ -72,7 +73,8 @@ func TestOneHeavyJobAtATime(t *testing.T) {
 		}
 		l.open(c, small)
 		l.expectOnDisk(small)
-		if cancel(); !errors.Is(<-outcomes, context.Canceled) {
+		cancel()
+		if !errors.Is(<-outcomes, context.Canceled) {
 			t.Error("the first caller was not cancelled")
 		}
 		release()
@@ -87,7 +89,8 @@ func TestRemovalSparesTheSameFileInTheDataDirectory(t *testing.T) {
 	moved := Spec{Type: committed.Type, Files: committed.Files}
 	gone, served := l.open(c, committed), l.open(c, moved)
 	l.must(c.Prune(nil, func(string) bool { return true }))
-	if l.expectOnDisk(moved); !gone.Revoked() || served.Revoked() {
+	l.expectOnDisk(moved)
+	if !gone.Revoked() || served.Revoked() {
 		t.Errorf("revoked: %t, %t", gone.Revoked(), served.Revoked())
 	}
 }

@@ -92,7 +92,8 @@ func TestCallersShareOneImport(t *testing.T) {
 			}
 		})
 	}
-	if callers.Wait(); l.reads.Load() != 1 {
+	callers.Wait()
+	if l.reads.Load() != 1 {
 		t.Errorf("%d imports", l.reads.Load())
 	}
 }
@@ -101,7 +102,8 @@ func TestStartUsesTheIndexUnlessItIsDamaged(t *testing.T) {
 	l := newLab(t)
 	spec := l.commit(pointsFile(3))
 	path := l.open(l.start(Config{}), spec).Path()
-	if l.open(l.start(Config{}), spec); l.reads.Load() != 1 {
+	l.open(l.start(Config{}), spec)
+	if l.reads.Load() != 1 {
 		t.Fatal("the file was imported again")
 	}
 	content, err := os.ReadFile(path)

@@ -47,7 +47,8 @@ func (l *lab) start(config Config) *Cache {
 }
 
 func (l *lab) must(err error) {
-	if l.Helper(); err != nil {
+	l.Helper()
+	if err != nil {
 		l.Fatal(err)
 	}
 }

@@ -48,7 +48,8 @@ func (p *pipeline) Add(f *reader.Feature) error {
 	if len(b.memory) < batchBytes && len(b.features) < batchFeatures {
 		return nil
 	}
-	if p.adder.Wait(); p.err != nil {
+	p.adder.Wait()
+	if p.err != nil {
 		return p.err
 	}
 	p.filling, p.adding = p.adding, p.filling
@@ -104,7 +105,8 @@ func (l *lockedDestination) Write(part []byte) (int, error) {
 
 // advance does not make the reader wait for a write.
 func (l *lockedDestination) advance(bytes int) error {
-	if l.read += bytes; !l.mu.TryLock() {
+	l.read += bytes
+	if !l.mu.TryLock() {
 		return nil
 	}
 	defer l.mu.Unlock()

@@ -44,14 +44,16 @@ func TestBatchesAreBoundedInBytesAndFeatures(t *testing.T) {
 	for size, held := range map[int]int{1: batchFeatures - 1, batchBytes / 4: 3, batchBytes + 1: 0} {
 		added := 0
 		p := &pipeline{sink: sinkFunc{add: func(f *reader.Feature) error {
-			if added++; len(f.WKB) != size || f.Line != 7 {
+			added++
+			if len(f.WKB) != size || f.Line != 7 {
 				t.Errorf("%d bytes in line %d", len(f.WKB), f.Line)
 			}
 			return nil
 		}}}
 		for i := range held + 1 {
 			err := p.Add(&reader.Feature{WKB: make([]byte, size), Line: 7})
-			if p.adder.Wait(); err != nil || (added > 0) != (i == held) {
+			p.adder.Wait()
+			if err != nil || (added > 0) != (i == held) {
 				t.Fatalf("%d of %d features of %d bytes were passed on: %v", added, i+1, size, err)
 			}
 		}

@@ -99,7 +99,8 @@ func (c *Cache) Discard(spec Spec) {
 	if e == nil || e.building() {
 		return
 	}
-	if delete(c.entries, key); e.index != nil {
+	delete(c.entries, key)
+	if e.index != nil {
 		_ = os.Remove(e.index.Path()) // Prune tries again
 		e.index.Close()
 	}

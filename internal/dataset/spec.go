@@ -85,7 +85,8 @@ func (s Spec) groups() (groups [][]int) {
 			groups[len(groups)-1] = append(groups[len(groups)-1], i)
 			continue
 		}
-		if groups, stem = append(groups, []int{i}), ""; s.Type == catalog.TypeShapefile && ending == ".shp" {
+		groups, stem = append(groups, []int{i}), ""
+		if s.Type == catalog.TypeShapefile && ending == ".shp" {
 			stem = strings.TrimSuffix(name, ending)
 		}
 	}

@@ -64,7 +64,8 @@ func (p *pipe) Write(part []byte) (int, error) {
 }
 
 func (p *pipe) advance(bytes int) (err error) {
-	if p.read += bytes; p.read >= 4<<20 {
+	p.read += bytes
+	if p.read >= 4<<20 {
 		_, err = p.Write(nil)
 	}
 	return err

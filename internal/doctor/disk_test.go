@@ -20,7 +20,8 @@ func TestLimitsAreComparedWithTheDisk(t *testing.T) {
 	} {
 		d := doctor{config: &config.Config{}}
 		d.config.GitOps.Limits = test.limits
-		if d.compareWithDisk(diskspace.Space{Size: test.gib << 30}); len(d.warnings) != test.warnings {
+		d.compareWithDisk(diskspace.Space{Size: test.gib << 30})
+		if len(d.warnings) != test.warnings {
 			t.Errorf("%+v: %v", test, d.warnings)
 		}
 	}

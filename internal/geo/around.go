@@ -55,7 +55,8 @@ func OnMap(b *BBox) *BBox {
 	}
 	shifted := *b
 	turns := 360 * math.Ceil((b.MinX-180)/360)
-	if shifted.MinX, shifted.MaxX = b.MinX-turns, b.MaxX-turns; shifted.MaxX > 180 {
+	shifted.MinX, shifted.MaxX = b.MinX-turns, b.MaxX-turns
+	if shifted.MaxX > 180 {
 		shifted.MinX, shifted.MaxX = -180, 180
 	}
 	return &shifted

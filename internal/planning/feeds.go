@@ -26,7 +26,8 @@ func UnlistedFeeds(state *fsm.State, environment string, gate *fsm.Gate) (feeds 
 	for layer, times := range modifications(state, gate.Environment) {
 		run := 1
 		for i := 1; i < len(times) && run < feedChanges; i++ {
-			if run++; times[i-1]-times[i] >= gate.HealthyFor {
+			run++
+			if times[i-1]-times[i] >= gate.HealthyFor {
 				run = 1
 			}
 		}
@@ -46,7 +47,8 @@ func UnlistedFeeds(state *fsm.State, environment string, gate *fsm.Gate) (feeds 
 func modifications(state *fsm.State, environment string) map[string][]int64 {
 	times, seen := map[string][]int64{}, 0
 	for d := range state.Deployments(environment) {
-		if seen++; seen > feedHistory {
+		seen++
+		if seen > feedHistory {
 			break
 		}
 		plan, err := content.DecodePlan(d.Plan)

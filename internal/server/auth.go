@@ -36,20 +36,24 @@ func (srv *Server) authenticator() (admin.Authenticator, error) {
 		c.AdminToken = srv.config.Auth.AdminToken.Expand
 	}
 	var err error
-	if c.Identities, err = grants(srv.config.Auth.Identities); err != nil {
+	c.Identities, err = grants(srv.config.Auth.Identities)
+	if err != nil {
 		return nil, fmt.Errorf("Auth.Identities: %w", err)
 	}
 	if srv.config.Auth.OIDC.Issuer != "" {
-		if c.Groups, err = grants(srv.config.Auth.OIDC.Groups); err != nil {
+		c.Groups, err = grants(srv.config.Auth.OIDC.Groups)
+		if err != nil {
 			return nil, fmt.Errorf("Auth.Oidc.Groups: %w", err)
 		}
-		if srv.issuer, err = issuer(srv.config.Auth.OIDC, srv.component("admin")); err != nil {
+		srv.issuer, err = issuer(srv.config.Auth.OIDC, srv.component("admin"))
+		if err != nil {
 			return nil, err
 		}
 		c.OIDC, c.Sessions = srv.issuer, srv.openSessions(c.Groups)
 		srv.sessions = c.Sessions
 	}
-	if c.Workloads, err = workloads(srv.config.Auth.Workloads, c.Logger); err != nil {
+	c.Workloads, err = workloads(srv.config.Auth.Workloads, c.Logger)
+	if err != nil {
 		return nil, err
 	}
 	found, err := auth.New(c)

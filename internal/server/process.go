@@ -48,7 +48,8 @@ func Serve(ctx context.Context, file string, log io.Writer) error {
 		return err
 	}
 	process := Process{File: file, Recent: logging.NewRecent(recentBytes), Started: time.Now()}
-	if process.Executable, err = ownProgram(); err != nil {
+	process.Executable, err = ownProgram()
+	if err != nil {
 		return err
 	}
 	logger, err := logging.New(logging.Config{

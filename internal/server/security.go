@@ -19,7 +19,8 @@ import (
 // those that clients see.
 func (srv *Server) openSecurity() (err error) {
 	if srv.config.Cluster.TLS.Enabled() {
-		if srv.nodeFiles, err = srv.openTLS(srv.config.Cluster.TLS, srv.role()); err != nil {
+		srv.nodeFiles, err = srv.openTLS(srv.config.Cluster.TLS, srv.role())
+		if err != nil {
 			return err
 		}
 		srv.clientFiles = srv.nodeFiles

@@ -174,7 +174,8 @@ func ask(ctx context.Context, at *client.Client, sample bool) (id string, files 
 		if err != nil {
 			return id, files, err
 		}
-		if held += len(part.GetData()); held > maxAnswer {
+		held += len(part.GetData())
+		if held > maxAnswer {
 			return id, files, errTooMuch
 		}
 		id = part.GetNodeId()

@@ -183,7 +183,8 @@ func unpack(t *testing.T, packed io.Reader) map[string][]byte {
 		if header.Mode != 0o600 {
 			t.Errorf("%s has mode %o", header.Name, header.Mode)
 		}
-		if found[header.Name], err = io.ReadAll(files); err != nil {
+		found[header.Name], err = io.ReadAll(files)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -151,7 +151,8 @@ func withoutPlaces(t *testing.T, m *Model) string {
 		t.Fatal(err)
 	}
 	clean(tree)
-	if text, err = json.MarshalIndent(tree, "", " "); err != nil {
+	text, err = json.MarshalIndent(tree, "", " ")
+	if err != nil {
 		t.Fatal(err)
 	}
 	return string(text)

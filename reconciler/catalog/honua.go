@@ -110,7 +110,8 @@ func (p *parser) storage(v value, l *Layer) {
 		}
 	}
 	if l.SRID == 0 && crs.doc != nil && !v.has("srid") {
-		if l.SRID = crsCode(crs.text()); l.SRID == 0 {
+		l.SRID = crsCode(crs.text())
+		if l.SRID == 0 {
 			crs.fail(CodeUnknownValue, "%s is not a reference system that is known here; write it like EPSG:3857", shorten(crs.text()))
 		}
 	}
@@ -176,7 +177,8 @@ func (p *parser) query(v value, l *Layer) {
 		if p.problems.dialect < WithAccess {
 			l.Filter = "" // the last one counts
 		}
-		if l.filter(member); l.Filter != "" {
+		l.filter(member)
+		if l.Filter != "" {
 			member.must("query.autoFilter")
 		}
 	}

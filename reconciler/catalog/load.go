@@ -42,7 +42,8 @@ func load(file File, problems *problems) (doc *document, ok bool) {
 		}
 	} else if problems.dialect >= Lenient {
 		var first int
-		if doc.content, first = relax(doc.content); first >= 0 {
+		doc.content, first = relax(doc.content)
+		if first >= 0 {
 			problems.need(doc.position(int32(first)), "", "a comment or a trailing comma")
 		}
 	}

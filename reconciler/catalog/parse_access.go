@@ -35,7 +35,8 @@ func (s Settings) HasAccess() bool {
 func (v value) mustAccessDialect(what string) {
 	v.needAccessDialect(what)
 	p := v.doc.problems
-	if p.must = true; p.ignored.Message == "" {
+	p.must = true
+	if p.ignored.Message == "" {
 		p.ignored = Problem{Position: v.position(), Field: v.path(), Message: what, Code: CodeDialect}
 	}
 }

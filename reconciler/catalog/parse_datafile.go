@@ -85,7 +85,8 @@ func (p *parser) requirePlace(v value) {
 	if v.kind() != kindObject {
 		return
 	}
-	switch file, connection := v.get("path"), v.get("connectionString"); {
+	file, connection := v.get("path"), v.get("connectionString")
+	switch {
 	case file.doc != nil && connection.doc != nil:
 		file.fail(CodeInvalid, "is given together with connectionString; keep path for a file of this repository, or connectionString for other data")
 	case file.doc == nil && connection.doc == nil:

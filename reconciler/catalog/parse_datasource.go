@@ -88,7 +88,8 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 		case "type":
 			s.Type = p.sourceType(member)
 		case "provider":
-			if member.need("provider"); !v.has("type") {
+			member.need("provider")
+			if !v.has("type") {
 				s.Type = p.sourceType(member)
 			}
 		case "connectionString":

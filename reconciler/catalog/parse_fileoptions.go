@@ -51,7 +51,8 @@ func (p *parser) fileOptions(v value, s *DataSource) {
 		v.needAccessDialect("a " + fileNoun(s.Type) + " in the repository")
 	}
 	for _, option := range s.Options.all() {
-		switch member := v.get(option.name); {
+		member := v.get(option.name)
+		switch {
 		case member.doc == nil:
 		case inRepository && slices.Contains(option.types, s.Type):
 			member.needAccessDialect(option.name)
@@ -63,7 +64,8 @@ func (p *parser) fileOptions(v value, s *DataSource) {
 			s.Extra = p.keep(member, s.Extra, nil)
 		}
 	}
-	switch o := s.Options; {
+	o := s.Options
+	switch {
 	case o.WKT != "" && (o.X != "" || o.Y != ""):
 		v.get("wkt").fail(CodeInvalid, "is given together with x and y; keep what names the geometry")
 	case o.X != "" && !v.has("y"):

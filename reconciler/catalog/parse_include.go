@@ -36,7 +36,8 @@ func (p *parser) includePatterns() (patterns []string) {
 
 // openIncludes reads the included files as documents, and returns the patterns that name them.
 func (p *parser) openIncludes() (patterns []string) {
-	if patterns = p.includePatterns(); len(patterns) == 0 {
+	patterns = p.includePatterns()
+	if len(patterns) == 0 {
 		return nil
 	}
 	wanted := glob.NewSet(patterns...)
@@ -50,7 +51,8 @@ func (p *parser) openIncludes() (patterns []string) {
 			continue
 		}
 		delete(p.data, name)
-		switch doc, ok := load(file, &p.problems); {
+		doc, ok := load(file, &p.problems)
+		switch {
 		case !ok:
 			p.complete = false
 		case strings.HasPrefix(name, commonFolder):

@@ -83,7 +83,8 @@ func (p *parser) service(v value) {
 	for name, member := range v.fields(p.known.service) {
 		switch name {
 		case "id":
-			if s.ID = p.uniqueID(member, p.services, "service"); s.ID != "" {
+			s.ID = p.uniqueID(member, p.services, "service")
+			if s.ID != "" {
 				p.parts[fold(s.ID)] = parts
 			}
 		case "title":
@@ -176,7 +177,8 @@ func (p *parser) topLayer(v value) {
 func (p *parser) serviceIDs() []string {
 	var ids []string
 	for id := range p.parts {
-		if ids = append(ids, id); len(ids) == 200 {
+		ids = append(ids, id)
+		if len(ids) == 200 {
 			break
 		}
 	}

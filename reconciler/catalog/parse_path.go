@@ -81,7 +81,8 @@ func (p *parser) readPath(v value, s *DataSource) {
 // placeProblem says why a path leads to where the environment must not read, or returns "".
 func (p *parser) placeProblem(name string) string {
 	rest, rooted := strings.CutPrefix(name, "/")
-	switch rest = path.Clean(rest); {
+	rest = path.Clean(rest)
+	switch {
 	case !isRelative(rest):
 		return "must be a path like data/cities.geojson, in the folder of the environment or in " + commonFolder +
 			", or like /maps/cities.geojson, from the root of the configuration; it cannot leave these"
@@ -124,7 +125,8 @@ func (p *parser) admitPattern(v value, name string) bool {
 	if p.problems.dialect < WithAccess || !glob.IsPattern(name) {
 		return true
 	}
-	if p.patterns++; p.patterns > maxPatterns || p.matches > maxMatches {
+	p.patterns++
+	if p.patterns > maxPatterns || p.matches > maxMatches {
 		v.fail(CodeTooLarge, "an environment can have %d patterns, with %d matches in all", maxPatterns, maxMatches)
 		return false
 	}
@@ -219,7 +221,8 @@ func (p *parser) summary(name string, s *DataSource) DataFile {
 func (p *parser) suggestFile(name string) string {
 	known := slices.AppendSeq(slices.Clone(p.unread), maps.Keys(p.data))
 	for i, file := range known {
-		if known[i] = p.shortName(file); known[i] == file || path.IsAbs(name) {
+		known[i] = p.shortName(file)
+		if known[i] == file || path.IsAbs(name) {
 			known[i] = "/" + file
 		}
 	}

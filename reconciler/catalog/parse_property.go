@@ -96,7 +96,8 @@ func (p *parser) propertyType(v value, field bool) string {
 	text := v.text()
 	known := propertyType(text)
 	if known == "" && v.lenient() {
-		if known = fieldType(text); known == typeGeometry && !field {
+		known = fieldType(text)
+		if known == typeGeometry && !field {
 			known = ""
 		}
 		if known != "" {

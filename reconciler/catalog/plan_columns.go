@@ -165,7 +165,8 @@ func listChanges(old, next []Property) (changes []fieldChange, words string) {
 		return nil, ""
 	}
 	columns := DiffColumns(old, next)
-	if changes = columns.risks(true); len(changes) > 0 {
+	changes = columns.risks(true)
+	if len(changes) > 0 {
 		return changes, strings.Join(columns.clauses(), "; ")
 	}
 	sorted := func(list []Property) []Property {

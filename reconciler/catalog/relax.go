@@ -20,7 +20,8 @@ func relax(content []byte) ([]byte, int) {
 	}
 	comma, before := -1, byte('[') // the offset of the last comma if it can be a trailing one, or -1; the last sign that was read
 	for i := 0; i < len(content); i++ {
-		switch c := content[i]; c {
+		c := content[i]
+		switch c {
 		case ' ', '\t', '\r', '\n':
 			continue
 		case '"':
@@ -67,7 +68,8 @@ func stringEnd(content []byte, i int) int {
 
 // commentEnd returns the offset after the comment that begins at i, or -1 if there is none, or if it does not end.
 func commentEnd(content []byte, i int) int {
-	switch rest := content[i:]; {
+	rest := content[i:]
+	switch {
 	case bytes.HasPrefix(rest, []byte("//")):
 		if end := bytes.IndexAny(rest, "\r\n"); end >= 0 {
 			return i + end

@@ -64,7 +64,8 @@ func (s *scanner) value() *syntaxError {
 	if len(s.nodes) >= maxValues {
 		return s.fail(s.pos, fmt.Sprintf("more than %d values in one file", maxValues))
 	}
-	switch c := s.content[s.pos]; {
+	c := s.content[s.pos]
+	switch {
 	case c == '{':
 		return s.container(kindObject, '}', s.member)
 	case c == '[':
@@ -84,7 +85,8 @@ func (s *scanner) value() *syntaxError {
 
 // container reads the items between the opening character at pos and the closing one.
 func (s *scanner) container(k kind, closing byte, item func() *syntaxError) *syntaxError {
-	if s.depth++; s.depth > maxDepth {
+	s.depth++
+	if s.depth > maxDepth {
 		return s.fail(s.pos, fmt.Sprintf("nested deeper than %d levels", maxDepth))
 	}
 	self := s.push(k, s.pos, s.pos)

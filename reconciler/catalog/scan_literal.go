@@ -9,7 +9,8 @@ import (
 func (s *scanner) string() *syntaxError {
 	escaped := false
 	for i := s.pos + 1; i < len(s.content); i++ {
-		switch c := s.content[i]; {
+		c := s.content[i]
+		switch {
 		case c == '"':
 			self := s.push(kindString, s.pos, i+1)
 			s.nodes[self].escaped = escaped

@@ -63,7 +63,8 @@ func (p *stateFileParser) file(root value) {
 	for name, v := range root.members() {
 		switch string(name) {
 		case "environment":
-			if p.parsed.Environment = v.text(); p.parsed.Environment == "" && v.kind() == kindString {
+			p.parsed.Environment = v.text()
+			if p.parsed.Environment == "" && v.kind() == kindString {
 				v.fail(CodeInvalid, "must name the environment")
 			}
 		case "deployedCommit":

@@ -82,7 +82,8 @@ func parseYAML(content []byte) (*yaml.Node, error) {
 	if len(document.Content) == 0 {
 		return nil, &yamlError{1, 1, "the file is empty"}
 	}
-	switch err := decoder.Decode(&second); {
+	err := decoder.Decode(&second)
+	switch {
 	case errors.Is(err, io.EOF):
 		return document.Content[0], nil
 	case err != nil:
@@ -102,7 +103,8 @@ func syntaxOf(err error) error {
 }
 
 func (c *converter) value(n *yaml.Node) error {
-	if c.depth++; c.depth > maxDepth {
+	c.depth++
+	if c.depth > maxDepth {
 		return failNode(n, "nested deeper than %d levels", maxDepth)
 	}
 	defer func() { c.depth-- }()

@@ -22,7 +22,8 @@ func TestBacklogCountsOvertakenHeads(t *testing.T) {
 		{"c7", "c3", Candidate{Environment: "prod"}, 0},
 	} {
 		r.env().LatestCommit = step.recorded
-		if b.polled(r.store.State(), Poll{Head: step.head}, []*Candidate{&step.found}); b.overtaken != step.want {
+		b.polled(r.store.State(), Poll{Head: step.head}, []*Candidate{&step.found})
+		if b.overtaken != step.want {
 			t.Errorf("step %d: %d", i, b.overtaken)
 		}
 	}

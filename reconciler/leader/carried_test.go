@@ -56,7 +56,8 @@ func TestEverythingThatANodeReportsIsNews(t *testing.T) {
 	}
 	// alter changes the value of a field. Numbers grow, like the index of a later activation.
 	alter := func(m protoreflect.Message, field protoreflect.FieldDescriptor) {
-		switch before := m.Get(field); field.Kind() {
+		before := m.Get(field)
+		switch field.Kind() {
 		case protoreflect.BoolKind:
 			m.Set(field, protoreflect.ValueOfBool(!before.Bool()))
 		case protoreflect.StringKind:

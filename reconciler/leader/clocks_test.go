@@ -171,7 +171,8 @@ func TestJumpOfAllClocksHasToLastWithoutABreak(t *testing.T) {
 		{time.Second, start, 0, time.Second}, {2 * time.Second, start + hour, jumpPause, time.Second}, {3 * time.Second, start + 2*hour, jumpPause, time.Second},
 		{4 * time.Second, 0, 0, time.Second}, {5 * time.Second, start + 2*hour, jumpPause, time.Second}, {5*time.Second + jumpPause, start + 2*hour, 0, 5 * time.Second},
 	} {
-		if clear(c.voters); step.clock != 0 {
+		clear(c.voters)
+		if step.clock != 0 {
 			c.voters["a"] = step.clock
 		}
 		if wait := c.judge([]string{"a"}, step.uptime); wait != step.wait || c.since != step.since {

@@ -29,7 +29,8 @@ func commitOf(sha, metadata string) *gitsync.Reading {
 func find(t *testing.T, l *BranchWatcher, r *rig, reading *gitsync.Reading, asked int) *Candidate {
 	t.Helper()
 	found := l.Find(r.store.State(), r.env(), reading.Commit.SHA, func(gitsync.Request) (*gitsync.Reading, error) {
-		if asked--; asked < 0 {
+		asked--
+		if asked < 0 {
 			return nil, errors.New("the repository is asked again")
 		}
 		return reading, nil
@@ -62,7 +63,8 @@ func TestCommitWaitsForTheFormat(t *testing.T) {
 		t.Fatalf("it does not wait for the node c: %q %q", c.Code, c.Err)
 	}
 	r.says("c", 2)
-	if c = find(t, l, r, reading, 0); !strings.HasSuffix(c.Err, "run `honua cluster finish-upgrade`") {
+	c = find(t, l, r, reading, 0)
+	if !strings.HasSuffix(c.Err, "run `honua cluster finish-upgrade`") {
 		t.Fatalf("it does not name the command: %q", c.Err)
 	}
 	if l.Failures(Poll{}, []*Candidate{c}) != 0 {
@@ -156,11 +158,13 @@ func TestPolicyOfNoEnvironment(t *testing.T) {
 		t.Error("the same files without a policy would be held")
 	}
 	plain := prepare("prod", "main", baseline{}, readingOf(emptyCatalog, ""))
-	if c = prepare("prod", "main", baseline{digest: plain.Digest}, reading); len(c.Problems) > 0 {
+	c = prepare("prod", "main", baseline{digest: plain.Digest}, reading)
+	if len(c.Problems) > 0 {
 		t.Errorf("a commit that changes nothing is refused: %q", c.Problems)
 	}
 	reading.Environments = []string{"test"}
-	if c = prepare("prod", "main", baseline{environments: map[string]policy.Follower{"Prod": {}}}, reading); len(c.Problems) > 0 {
+	c = prepare("prod", "main", baseline{environments: map[string]policy.Follower{"Prod": {}}}, reading)
+	if len(c.Problems) > 0 {
 		t.Errorf("an environment of the settings is taken for none: %q", c.Problems)
 	}
 }
@@ -182,7 +186,8 @@ func TestWarningsAreBounded(t *testing.T) {
 	if len(c.Warnings) != maxWarnings+1 || !strings.HasPrefix(c.Warnings[maxWarnings], "and 3 more") {
 		t.Errorf("%d warnings, the last: %s", len(c.Warnings), c.Warnings[len(c.Warnings)-1])
 	}
-	if c.needs = catalog.WithData; c.waits(newRig(t).store.State()) {
+	c.needs = catalog.WithData
+	if c.waits(newRig(t).store.State()) {
 		t.Error("a commit that was read waits for a format")
 	}
 }

@@ -151,7 +151,8 @@ func TestComparisonRunsBesideThePoller(t *testing.T) {
 		if len(begun) != 1 {
 			t.Errorf("%d comparisons followed, and not only that of the newest commit", len(begun))
 		}
-		switch d := decide(c); {
+		d := decide(c)
+		switch {
 		case broken && (len(d.Proposals) != 1 || d.Proposals[0].Payload.GetCreateDeployment().GetReasonCode() != "validation_failed"):
 			t.Errorf("a broken file: %+v", d)
 		case !broken && (len(d.Uploads) != 1 || c.compared().plan.Added[1].Summary() != "3 added"):

@@ -80,10 +80,12 @@ func TestPlanLeavesADayToGoBack(t *testing.T) {
 	if raises() {
 		t.Error("the last node has not run for a day")
 	}
-	if r.in.Now++; !raises() {
+	r.in.Now++
+	if !raises() {
 		t.Error("a day after the last start the format is not raised")
 	}
-	if r.in.ClockTrusted = false; raises() {
+	r.in.ClockTrusted = false
+	if raises() {
 		t.Error("it is raised by a clock that is not trusted")
 	}
 }

@@ -30,7 +30,8 @@ func newDataRig(t *testing.T, format uint32) *dataRig {
 	}}}})
 	r.watcher = NewBranchWatcher(r.store.State().Settings(), "main")
 	var err error
-	if r.watcher.Blobs, err = blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")}); err != nil {
+	r.watcher.Blobs, err = blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")})
+	if err != nil {
 		t.Fatal(err)
 	}
 	return r
@@ -155,10 +156,12 @@ func TestFilesOfACandidateStayOrAreReadAgain(t *testing.T) {
 	if os.Remove(blobs.Path(wells)) != nil || blobs.Verify(wells) == nil {
 		t.Fatal("the file is still there")
 	}
-	if r.poll("c2", "roads", "wells"); r.reads != 3 || left() != 2 {
+	r.poll("c2", "roads", "wells")
+	if r.reads != 3 || left() != 2 {
 		t.Errorf("after the loss: %d reads, %d files", r.reads, left())
 	}
-	if r.watcher.Close(); left() != 0 {
+	r.watcher.Close()
+	if left() != 0 {
 		t.Error("files outlast the watcher")
 	}
 }
@@ -186,7 +189,8 @@ func TestReservationEndsWithItsCandidate(t *testing.T) {
 		r.poll("c1", "roads")
 		r.carryOut()
 		change(r)
-		if r.carryOut(); r.store.State().Reservation("prod") != nil {
+		r.carryOut()
+		if r.store.State().Reservation("prod") != nil {
 			t.Errorf("%s: the reservation stays", name)
 		}
 	}

@@ -39,7 +39,8 @@ func TestOneEnvironmentThatWaitsForTheFormatIsItsOwnFinding(t *testing.T) {
 	for _, retired := range []bool{false, true} {
 		r.store.State().Environment("next").Retired = retired
 		m := &pb.ObservePoll{Branch: "main", Findings: []*pb.PollFinding{{ErrorCode: codeFormat, Error: "it waits"}}}
-		if countWaiting(r.store.State(), m); (m.GetError() != "") != retired {
+		countWaiting(r.store.State(), m)
+		if (m.GetError() != "") != retired {
 			t.Errorf("the other one is retired: %t: %v", retired, m)
 		}
 	}

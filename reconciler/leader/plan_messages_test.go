@@ -63,10 +63,12 @@ func TestPlanReportsOutages(t *testing.T) {
 		return slices.ContainsFunc(r.plan().Proposals, func(p Proposal) bool { return p.Payload.GetObserveOutages() != nil })
 	}
 	r.in.Now += 3_600_000
-	if r.in.steadyAt = r.in.Now + 1; proposes() {
+	r.in.steadyAt = r.in.Now + 1
+	if proposes() {
 		t.Error("a new leader reports the node at once")
 	}
-	if r.in.Now++; !proposes() {
+	r.in.Now++
+	if !proposes() {
 		t.Error("the node is not reported")
 	}
 }

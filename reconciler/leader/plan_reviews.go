@@ -16,7 +16,8 @@ func planReviews(in Inputs, env *fsm.Environment, d *Decisions) {
 		return
 	}
 	for _, id := range env.Waiting {
-		switch waiting := in.State.Deployment(id); {
+		waiting := in.State.Deployment(id)
+		switch {
 		case waiting == nil:
 		case waiting.AncestryUnknown(env) && in.headRecorded(env):
 			d.Reviews = append(d.Reviews, Review{Branch: env.Branch, kind: reviewAncestry, environment: env.Name, object: id})

@@ -460,7 +460,8 @@ func TestWhatExpiresIsNamed(t *testing.T) {
 
 func TestNoTimeIsNoReasonToWake(t *testing.T) {
 	d := Decisions{now: start, Wake: start + 5000}
-	if d.wakeAt(0); d.Wake != start+5000 {
+	d.wakeAt(0)
+	if d.Wake != start+5000 {
 		t.Errorf("it wakes after %d ms", d.Wake-start)
 	}
 }

@@ -25,7 +25,8 @@ func TestActionsRest(t *testing.T) {
 	}
 	p.Finish("k", 0, false)
 	var actions Actions
-	if p.begin(&actions, retryPause/2, Action{Key: "k"}); !actions.Resting || len(actions.Begin) != 0 {
+	p.begin(&actions, retryPause/2, Action{Key: "k"})
+	if !actions.Resting || len(actions.Begin) != 0 {
 		t.Errorf("it does not rest: %+v", actions)
 	}
 	if p.Begin("k", retryPause-1) || !p.Begin("k", retryPause) {

@@ -16,10 +16,12 @@ func TestNewerPollIsRecordedToo(t *testing.T) {
 		p := NewPlanner()
 		p.Polled(older, nil)
 		p.Polled(newer, nil)
-		if p.Executed(recorded(older)); p.polls["main"] != newer {
+		p.Executed(recorded(older))
+		if p.polls["main"] != newer {
 			t.Errorf("%+v is lost", newer)
 		}
-		if p.Executed(recorded(newer)); len(p.polls) != 0 {
+		p.Executed(recorded(newer))
+		if len(p.polls) != 0 {
 			t.Errorf("%+v is recorded again", newer)
 		}
 	}

@@ -133,7 +133,8 @@ func TestI18PlanFollowsTheActiveVersion(t *testing.T) {
 	if !slices.ContainsFunc(d.History, func(line fsm.Transition) bool { return strings.Contains(line.Message, "lacked: Layer wells") }) {
 		t.Errorf("nothing names the new risk: %+v", d.History)
 	}
-	if r.deploy(); r.env().DeployedCommit() != "c3" {
+	r.deploy()
+	if r.env().DeployedCommit() != "c3" {
 		t.Errorf("%s is deployed", r.env().DeployedCommit())
 	}
 }
@@ -154,13 +155,16 @@ func TestGateGetsManifestsAndTheTime(t *testing.T) {
 		observes := func() bool {
 			return slices.ContainsFunc(r.plan().Proposals, func(p Proposal) bool { return p.Payload.GetObserveGates().GetDueMs() == r.in.Now })
 		}
-		if r.in.Now += gateHeartbeat - 1; observes() || timed && r.plan().Wake != r.in.Now+1 {
+		r.in.Now += gateHeartbeat - 1
+		if observes() || timed && r.plan().Wake != r.in.Now+1 {
 			t.Errorf("healthy for %d, too early: %s", healthyFor, r.show(r.plan()))
 		}
-		if r.in.Now++; observes() != timed {
+		r.in.Now++
+		if observes() != timed {
 			t.Errorf("healthy for %d: %s", healthyFor, r.show(r.plan()))
 		}
-		if r.in.ClockTrusted = false; observes() {
+		r.in.ClockTrusted = false
+		if observes() {
 			t.Error("a clock that no majority confirms moves the gate")
 		}
 	}

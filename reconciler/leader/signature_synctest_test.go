@@ -50,7 +50,8 @@ func checkHeld(t *testing.T, f *fakes, status gitsync.SignatureStatus) {
 	}
 	id := ""
 	for d := range state.Deployments("prod") {
-		if id = d.ID; d.State != fsm.Failed || d.ReasonCode != "signature_"+string(status) || !strings.Contains(d.Error, "grace@example.com SHA256:x") ||
+		id = d.ID
+		if d.State != fsm.Failed || d.ReasonCode != "signature_"+string(status) || !strings.Contains(d.Error, "grace@example.com SHA256:x") ||
 			d.Signature.Status != string(status) || d.Message == "" || d.Digest == "" {
 			t.Errorf("%s: %+v", status, d)
 		}

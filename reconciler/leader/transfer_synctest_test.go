@@ -35,7 +35,8 @@ func TestLeaderWithoutRoomHandsOverOnceForEachCommit(t *testing.T) {
 			c.Transfer = func(_ context.Context, id string) error {
 				f.mu.Lock()
 				defer f.mu.Unlock()
-				if asked = append(asked, f.head+">"+id); len(asked) == 2 {
+				asked = append(asked, f.head+">"+id)
+				if len(asked) == 2 {
 					return errors.New("another change is under way")
 				}
 				return nil

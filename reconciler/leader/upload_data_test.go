@@ -71,7 +71,8 @@ func TestUploadThroughTheLogContinuesWhereItStopped(t *testing.T) {
 	}
 	var offsets []int64
 	for _, part := range proposer.parts {
-		if offsets = append(offsets, part.GetOffset()); len(part.GetTogether()) > 0 {
+		offsets = append(offsets, part.GetOffset())
+		if len(part.GetTogether()) > 0 {
 			t.Errorf("%s makes room although there is enough", part.GetPath())
 		}
 	}

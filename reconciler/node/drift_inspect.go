@@ -148,7 +148,8 @@ func (n *Node) inspectCatalog(ctx context.Context, s Serving, encoded []byte) []
 		return nil
 	}
 	drift := Drift{Kind: DriftCatalog, Object: s.Environment, Message: difference}
-	switch rebuilt, err := n.rebuild(ctx, s, model, want); {
+	rebuilt, err := n.rebuild(ctx, s, model, want)
+	switch {
 	case err != nil:
 		drift.Message += "; it cannot be built anew: " + err.Error()
 	case !rebuilt:

@@ -41,7 +41,8 @@ func (m *driftMeter) record(environment string, found inspection) {
 	}
 	for _, d := range found.drift {
 		count := m.count(environment, d.Kind)
-		switch key := (openKey{d.Kind, d.Object}); {
+		key := (openKey{d.Kind, d.Object})
+		switch {
 		case d.Kind == DriftFile && d.Corrected: // counted by the files' writer
 		case d.Corrected:
 			count.Found++

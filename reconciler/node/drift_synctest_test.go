@@ -19,7 +19,8 @@ func TestDriftIsFoundOnTheInterval(t *testing.T) {
 			time.Sleep(2*defaultProbeInterval + time.Second)
 			synctest.Wait()
 		}
-		if wait(); n.Serves()[0].Drift != "" {
+		wait()
+		if n.Serves()[0].Drift != "" {
 			t.Errorf("drift %q although everything works", n.Serves()[0].Drift)
 		}
 		file, state := filepath.Join(l.dir, "data", "points.geojson"), filepath.Join(l.dir, "state", labEnvironment+".json")
@@ -43,7 +44,8 @@ func TestDriftIsFoundOnTheInterval(t *testing.T) {
 		if err := os.Rename(file+".away", file); err != nil {
 			t.Fatal(err)
 		}
-		if wait(); n.Serves()[0].Drift != "" {
+		wait()
+		if n.Serves()[0].Drift != "" {
 			t.Errorf("drift %q after it was mended", n.Serves()[0].Drift)
 		}
 	})

@@ -293,7 +293,8 @@ func TestDriftIsToldOnce(t *testing.T) {
 		new   bool
 	}{{broken, true}, {broken, false}, {inspection{}, false}, {inspection{complete: true}, true}, {inspection{complete: true}, false}} {
 		before := log.Len()
-		if n.report(t.Context(), served, step.found); (log.Len() > before) != step.new {
+		n.report(t.Context(), served, step.found)
+		if (log.Len() > before) != step.new {
 			t.Errorf("%+v is new: %t", step.found, !step.new)
 		}
 	}

@@ -229,7 +229,8 @@ func TestStartWithABrokenJournal(t *testing.T) {
 func TestJournalLinesWithoutADigest(t *testing.T) {
 	for _, spoil := range []func(*Entry){func(e *Entry) { e.Digest = "" }, func(e *Entry) { e.Environment = "" }, func(e *Entry) { e.ActivationIndex = 0 }} {
 		e := entry("production", 1, Active)
-		if spoil(&e); e.Phase != Active {
+		spoil(&e)
+		if e.Phase != Active {
 			t.Fatal(e)
 		}
 		line, err := e.line()

@@ -93,7 +93,8 @@ func (p *prefetcher) start(ctx context.Context, state *fsm.State, env *fsm.Envir
 	p.workers.Go(func() {
 		defer cancel()
 		err := p.node.loadActive(ctx, state, env, p.node.data.Fetch)
-		if next.result <- err; err != nil {
+		next.result <- err
+		if err != nil {
 			return
 		}
 		select {

@@ -84,7 +84,8 @@ func TestNodeThatLacksAFileServesWhatItHas(t *testing.T) {
 		t.Errorf("what is served was pruned: %v", err)
 	}
 	put(text)
-	if catchUp(false, newest); blobs.Has(oldFile) {
+	catchUp(false, newest)
+	if blobs.Has(oldFile) {
 		t.Error("the old file stays")
 	}
 }

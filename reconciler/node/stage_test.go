@@ -102,14 +102,16 @@ func TestAnswerOfStagingNamesTheNode(t *testing.T) {
 	defer n.Close()
 	l.begin("points.geojson", "cities")
 	answer, err := n.Stage(t.Context(), l.question())
-	if prototest.Has(t, answer, `node_id: "n1" incarnation: "i1" accepted: true services: 1`); err != nil || answer.GetDurationMs() == 0 {
+	prototest.Has(t, answer, `node_id: "n1" incarnation: "i1" accepted: true services: 1`)
+	if err != nil || answer.GetDurationMs() == 0 {
 		t.Errorf("%v, %v", answer, err)
 	}
 	digest := l.environment().Operation.Digest
 	if n.stages.has(labEnvironment, "other") || n.stages.take(labEnvironment, "other") != nil || !n.stages.has(labEnvironment, digest) {
 		t.Error("the staged catalog is found by another digest, or not by its own")
 	}
-	if n.stages.take(labEnvironment, digest).Release(); n.stages.has(labEnvironment, digest) {
+	n.stages.take(labEnvironment, digest).Release()
+	if n.stages.has(labEnvironment, digest) {
 		t.Error("it is there although it was taken")
 	}
 }
@@ -127,7 +129,8 @@ func TestStagingEndsWithItsOperationOrItsNode(t *testing.T) {
 			running.workers.Wait()
 
 			st, _ = late.begin("production", 1, "d1")
-			if end(late); late.closed {
+			end(late)
+			if late.closed {
 				st, _ = late.begin("production", 3, "d3")
 			}
 			late.start(t.Context(), st, func(context.Context) { t.Errorf("it begins after the end of %s", name) })

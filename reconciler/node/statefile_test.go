@@ -74,13 +74,15 @@ func TestStormWritesWhatHasEnded(t *testing.T) {
 	l.focus = names[7]
 	l.activate()
 	l.finish()
-	if due, _ = n.views.due(l.store.State()); len(due) != 1 || due[0].Name != names[7] {
+	due, _ = n.views.due(l.store.State())
+	if len(due) != 1 || due[0].Name != names[7] {
 		t.Errorf("%d files are due, not the one of the deployment that ended", len(due))
 	}
 	for name, since := range n.views.behind {
 		n.views.behind[name] = since.Add(-viewInterval)
 	}
-	if due, later = n.views.due(l.store.State()); len(due) != len(names) || later {
+	due, later = n.views.due(l.store.State())
+	if len(due) != len(names) || later {
 		t.Errorf("%d files are due after %v", len(due), viewInterval)
 	}
 }
@@ -132,7 +134,8 @@ func TestFirstOfTheFilesThatCannotBeWrittenIsReported(t *testing.T) {
 		if step[1] != "" {
 			err = errors.New(step[1])
 		}
-		if v.note(step[0], err); v.node.Unwritten() != step[2] {
+		v.note(step[0], err)
+		if v.node.Unwritten() != step[2] {
 			t.Errorf("step %d: %q", i, v.node.Unwritten())
 		}
 	}

@@ -84,7 +84,8 @@ func TestNodeVerifiesOnlyWhatItServes(t *testing.T) {
 		n.note(labEnvironment, s)
 		request := &pb.VerifyRequest{Environment: labEnvironment, ActivationIndex: test.index, Digest: test.digest}
 		got, err := n.Probe(t.Context(), request)
-		if prototest.Equal(t, got, `node_id: "n1" incarnation: "i1" served: %t`, name == "served"); err != nil || n.Reached(request) != (test.index == 1) {
+		prototest.Equal(t, got, `node_id: "n1" incarnation: "i1" served: %t`, name == "served")
+		if err != nil || n.Reached(request) != (test.index == 1) {
 			t.Errorf("%s: reached: %t, %v", name, n.Reached(request), err)
 		}
 	}

@@ -40,7 +40,8 @@ type planSummary struct {
 func summarize(plan catalog.Plan) planSummary {
 	var layers, values []string
 	add := func(i catalog.Item) {
-		switch summary := i.Summary(); {
+		summary := i.Summary()
+		switch {
 		case summary == "":
 		case i.Kind == catalog.KindLayer:
 			layers = append(layers, i.ID+": "+summary)

@@ -35,7 +35,8 @@ func TestApprovalSaysWhatWasNotTried(t *testing.T) {
 		all := r.server(ok(""))
 		r.send("hook")
 		_, said, _ := strings.Cut((*all)[0].body, `"warnings":"`)
-		if said, _, _ = strings.Cut(said, `"`); said != test.warnings {
+		said, _, _ = strings.Cut(said, `"`)
+		if said != test.warnings {
 			t.Errorf("%s: %q", name, said)
 		}
 	}

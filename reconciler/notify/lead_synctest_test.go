@@ -121,7 +121,8 @@ func TestRefusalsAndPauses(t *testing.T) {
 		got := &receiver{}
 		first, busy := "", false
 		got.answer = func(q *http.Request) (*http.Response, error) {
-			switch id := q.Header.Get("webhook-id"); {
+			id := q.Header.Get("webhook-id")
+			switch {
 			case first == "" || id == first:
 				first = id
 				return status(http.StatusBadRequest), nil

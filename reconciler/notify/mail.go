@@ -72,7 +72,8 @@ func (s *sender) mail(ctx context.Context, to *fsm.Notification, m *message) err
 	var refused *failure
 	accepted := 0
 	for _, recipient := range recipients {
-		switch err := client.Rcpt(recipient.Address); {
+		err := client.Rcpt(recipient.Address)
+		switch {
 		case err == nil:
 			accepted++
 		case !errors.As(err, new(*textproto.Error)):

@@ -175,7 +175,8 @@ func TestMailThatMayHaveArrived(t *testing.T) {
 		lines := bufio.NewScanner(conn)
 		_, _ = io.WriteString(conn, "220 relay\r\n")
 		for lines.Scan() && lines.Text() != "." {
-			switch verb, _, _ := strings.Cut(lines.Text(), " "); verb {
+			verb, _, _ := strings.Cut(lines.Text(), " ")
+			switch verb {
 			case "EHLO", "MAIL", "RCPT":
 				_, _ = io.WriteString(conn, "250 ok\r\n")
 			case "DATA":

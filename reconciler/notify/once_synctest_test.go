@@ -91,7 +91,8 @@ func TestANewMessageForALostOneIsNotRepeated(t *testing.T) {
 		defer r.lead(transport(func(q *http.Request) (*http.Response, error) {
 			answer := status(http.StatusOK)
 			text := `{"ok":true,"channel":"C1","ts":"17.5"}`
-			switch edit := strings.HasSuffix(q.URL.Path, "chat.update"); {
+			edit := strings.HasSuffix(q.URL.Path, "chat.update")
+			switch {
 			case archived.Load() && edit:
 				text = `{"ok":false,"error":"is_inactive"}`
 			case archived.Load():

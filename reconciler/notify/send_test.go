@@ -399,7 +399,8 @@ func TestEachPartIsNeeded(t *testing.T) {
 		"Now": func(c *Config) { c.Now = nil }, "Random": func(c *Config) { c.Random = nil }, "Logger": func(c *Config) { c.Logger = nil },
 	} {
 		config := newRig(t).config
-		if leave(&config); !errors.Is(config.Validate(), ErrConfig) || !strings.HasSuffix(config.Validate().Error(), name) {
+		leave(&config)
+		if !errors.Is(config.Validate(), ErrConfig) || !strings.HasSuffix(config.Validate().Error(), name) {
 			t.Errorf("without %s: %v", name, config.Validate())
 		}
 	}
@@ -488,7 +489,8 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _ = answer.Body.Close(); answer.StatusCode != code {
+		_ = answer.Body.Close()
+		if answer.StatusCode != code {
 			t.Errorf("after %d, the message went to %s", code, answer.Request.URL)
 		}
 	}

@@ -148,7 +148,8 @@ func (s *sender) slackCall(ctx context.Context, to *fsm.Notification, method str
 	}
 	base := slackAPI
 	if to.URL != "" {
-		if base, err = s.secret("Url", to.URL); err != nil {
+		base, err = s.secret("Url", to.URL)
+		if err != nil {
 			return err
 		}
 	}

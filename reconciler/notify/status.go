@@ -216,7 +216,8 @@ func (s *sender) statusTarget(repository string, to *fsm.Notification) (host sta
 	}
 	configured := ""
 	if to.URL != "" {
-		if configured, err = s.secret("Url", to.URL); err != nil {
+		configured, err = s.secret("Url", to.URL)
+		if err != nil {
 			return host, "", "", nil, err
 		}
 	}

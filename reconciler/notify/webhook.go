@@ -91,7 +91,8 @@ func (s *sender) postWebhook(ctx context.Context, to *fsm.Notification, m *messa
 		if err != nil {
 			return err
 		}
-		if header["webhook-signature"], err = sign(secret, m.id, at, body); err != nil {
+		header["webhook-signature"], err = sign(secret, m.id, at, body)
+		if err != nil {
 			return err
 		}
 	}

@@ -174,7 +174,8 @@ func (f field) integer(least, limit int) (int, bool) {
 // share reads a number from 0 to 1.
 func (f field) share() (float64, bool) {
 	share, err := strconv.ParseFloat(f.node.Value, 64)
-	switch tag := f.node.ShortTag(); {
+	tag := f.node.ShortTag()
+	switch {
 	case f.node.Kind != yaml.ScalarNode || tag != "!!float" && tag != "!!int":
 		f.wrongType("a number")
 	case err != nil || !(share >= 0 && share <= 1):

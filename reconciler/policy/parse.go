@@ -114,7 +114,8 @@ func (r *reader) root(content []byte) (field, bool) {
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(content))
 	var document, second yaml.Node
-	switch err := decoder.Decode(&document); {
+	err := decoder.Decode(&document)
+	switch {
 	case errors.Is(err, io.EOF):
 		return field{}, false
 	case err != nil && !utf8.Valid(content):
@@ -124,7 +125,8 @@ func (r *reader) root(content []byte) (field, bool) {
 		r.syntax(err)
 		return field{}, false
 	}
-	switch err := decoder.Decode(&second); {
+	err = decoder.Decode(&second)
+	switch {
 	case errors.Is(err, io.EOF):
 	case err != nil:
 		r.syntax(err)

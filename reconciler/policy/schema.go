@@ -39,7 +39,8 @@ func schemaOf(value any) catalog.Schema {
 	if err != nil {
 		return catalog.Schema{}
 	}
-	switch first := encoded[0]; {
+	first := encoded[0]
+	switch {
 	case first == '"':
 		return catalog.Schema{"type": "string"}
 	case first == 't' || first == 'f':

@@ -60,7 +60,8 @@ func (c *Catalog) Acquire() bool {
 
 // Release removes a user. The last one closes the data sources that no other catalog uses.
 func (c *Catalog) Release() {
-	switch users := c.users.Add(-1); {
+	users := c.users.Add(-1)
+	switch {
 	case users < 0:
 		panic("registry: catalog released more often than acquired")
 	case users == 0:

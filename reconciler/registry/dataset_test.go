@@ -32,7 +32,8 @@ func TestPrepareContinuesUnlessCancelled(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		imports := 0
 		r := &Registry{config: Config{Importer: failingImporter{before: func() {
-			if imports++; want == context.Canceled {
+			imports++
+			if want == context.Canceled {
 				cancel()
 			}
 		}}}}
@@ -52,7 +53,8 @@ type notingImporter struct {
 func (*notingImporter) Identify(d Dataset) (string, int64) { return d.Source.ID, 10 }
 
 func (n *notingImporter) Import(_ context.Context, d Dataset, _ func(int64)) error {
-	if n.imported = append(n.imported, d.Source.ID); strings.HasPrefix(d.Source.ID, "bad") {
+	n.imported = append(n.imported, d.Source.ID)
+	if strings.HasPrefix(d.Source.ID, "bad") {
 		return errors.New(d.Source.ID)
 	}
 	return nil

@@ -56,7 +56,8 @@ func TestExtentFollowsTheData(t *testing.T) {
 			t.Fatalf("version %d, %v, asked %d times", version, layer.Extent(), driver.asked.Load())
 		}
 		now.Store(&geo.BBox{MinX: 1, MaxX: 2})
-		if c.Locate(t.Context(), c.Layers()...); layer.Extent() != nil || driver.asked.Load() != 1 {
+		c.Locate(t.Context(), c.Layers()...)
+		if layer.Extent() != nil || driver.asked.Load() != 1 {
 			t.Error("looked again at once")
 		}
 		time.Sleep(extentRest)
@@ -92,7 +93,8 @@ func TestExtentsOfASourceThatHangs(t *testing.T) {
 		r.Swap("production", c)
 		begun := time.Now()
 		took := func() time.Duration { defer func() { begun = time.Now() }(); return time.Since(begun) }
-		if c.Locate(t.Context(), c.Layers()...); took() != extentPatience || c.Layers()[1].Extent() == nil {
+		c.Locate(t.Context(), c.Layers()...)
+		if took() != extentPatience || c.Layers()[1].Extent() == nil {
 			t.Error("the other source's extent is missing, or was waited for too long")
 		}
 		time.Sleep(extentLimit)
@@ -103,10 +105,12 @@ func TestExtentsOfASourceThatHangs(t *testing.T) {
 		took()
 		c.Locate(t.Context(), c.Layers()[0])
 		waited := took()
-		if synctest.Wait(); waited != 0 || driver.asked.Load() != 3 {
+		synctest.Wait()
+		if waited != 0 || driver.asked.Load() != 3 {
 			t.Error("waited again for what had not come in time")
 		}
-		if mustClose(t, r); took() != 0 {
+		mustClose(t, r)
+		if took() != 0 {
 			t.Error("the replaced catalog waits for extents that nobody needs")
 		}
 	})

@@ -94,7 +94,8 @@ func TestFixedFilterHidesFeatures(t *testing.T) {
 			if err != nil || len(description.Properties) != 3 {
 				t.Errorf("%s: the description tells of hidden features: %+v, %v", filter, description, err)
 			}
-			if c.Locate(t.Context(), layer); layer.Extent() != nil {
+			c.Locate(t.Context(), layer)
+			if layer.Extent() != nil {
 				t.Errorf("%s: the extent tells of hidden features: %+v", filter, layer.Extent())
 			}
 		})

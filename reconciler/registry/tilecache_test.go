@@ -129,7 +129,8 @@ func TestKeptTilesHaveALimit(t *testing.T) {
 	if _, first := k.tiles.Get(tileKey{row: 0}); !first || k.tiles.Bytes() > limit || k.tiles.Len() != 10 {
 		t.Errorf("%d tiles with %d bytes; the one in use is kept: %v", k.tiles.Len(), k.tiles.Bytes(), first)
 	}
-	if k.add(tileKey{row: 101}, make([]byte, limit)); k.tiles.Bytes() > limit {
+	k.add(tileKey{row: 101}, make([]byte, limit))
+	if k.tiles.Bytes() > limit {
 		t.Errorf("one large tile takes %d bytes", k.tiles.Bytes())
 	}
 }

@@ -49,7 +49,8 @@ func TestDecisionsShowOnEveryNode(t *testing.T) {
 	d = await(t, c, production, second, awaiting)
 	c.CLI("deployment", "reject", d.GetId(), "--approver", "grace", "--reason", "the rivers are wrong").Expect(t, 0)
 	everywhere(t, c, d, "Failed", "Rejected", "deployment.reject")
-	if d = await(t, c, production, second, failed); !strings.Contains(d.GetErrorMessage(), "the rivers are wrong") {
+	d = await(t, c, production, second, failed)
+	if !strings.Contains(d.GetErrorMessage(), "the rivers are wrong") {
 		t.Errorf("the reason is lost: %q", d.GetErrorMessage())
 	}
 	if times, _ := activated(t, c, d); times != 0 {

@@ -202,7 +202,8 @@ func awaitFailed(t *testing.T, c *harness.Cluster, commit string) (d deployment)
 		if len(list) == 0 {
 			return fmt.Errorf("no deployment of %s", commit)
 		}
-		if d = list[0]; d.State != "Failed" && d.State != "Completed" {
+		d = list[0]
+		if d.State != "Failed" && d.State != "Completed" {
 			return fmt.Errorf("%s is %s", d.ID, d.State)
 		}
 		return nil

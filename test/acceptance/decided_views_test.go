@@ -41,7 +41,8 @@ func await(t *testing.T, c *harness.Cluster, environment, commit string, states 
 	t.Helper()
 	var d *pb.Deployment
 	harness.Eventually(t, harness.DeployWithin, func() (err error) {
-		if d, err = recordOf(c, environment, commit); err != nil {
+		d, err = recordOf(c, environment, commit)
+		if err != nil {
 			return err
 		}
 		if !slices.Contains(states, d.GetState()) {

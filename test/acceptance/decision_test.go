@@ -20,7 +20,8 @@ func awaitState(t *testing.T, c *harness.Cluster, environment, commit, state str
 		if len(list) != 1 {
 			return fmt.Errorf("%d deployments of %s", len(list), commit)
 		}
-		if d = list[0]; d.State != state {
+		d = list[0]
+		if d.State != state {
 			return fmt.Errorf("%s is %s (%s), not %s", d.ID, d.State, d.ErrorMessage, state)
 		}
 		return nil

@@ -108,7 +108,8 @@ func (w way) run(t *testing.T, c *harness.Cluster, k int) []record {
 			return errors.New(r.Err)
 		})
 	}
-	if d = await(t, c, w.environment, commit, w.ends); d.GetReasonCode() != w.reason {
+	d = await(t, c, w.environment, commit, w.ends)
+	if d.GetReasonCode() != w.reason {
 		t.Errorf("%s: reason %q, not %q", d.GetId(), d.GetReasonCode(), w.reason)
 	}
 	if err := <-killed; err != nil {
@@ -148,7 +149,8 @@ func killAfter(ctx context.Context, environment, commit string, leader *harness.
 		if m.GetEvent() == nil || m.GetDeployment().GetCommit() != commit || slices.Contains(seen, index) {
 			continue
 		}
-		if seen = append(seen, index); len(seen) == k {
+		seen = append(seen, index)
+		if len(seen) == k {
 			leader.Kill()
 			return nil
 		}

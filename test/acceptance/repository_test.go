@@ -126,7 +126,8 @@ func TestTagsOfASubFolder(t *testing.T) {
 	for _, d := range c.CheckDeployments(development) {
 		tags = append(tags, d.GetTag())
 	}
-	if slices.Sort(tags); !slices.Equal(tags, []string{"v1.10.0", "v1.9.0"}) {
+	slices.Sort(tags)
+	if !slices.Equal(tags, []string{"v1.10.0", "v1.9.0"}) {
 		t.Errorf("on record: %v", tags)
 	}
 	if plan := c.CLI("plan", filepath.Join(c.Repo.Dir, "maps"), "--from", ten, "--to", moved, "-e", development).Expect(t, 0).Out; !strings.Contains(plan, "Layer: trails") {

@@ -127,7 +127,8 @@ func failVerification(t *testing.T, c *harness.Cluster, commit string) *pb.Deplo
 		r, err := pb.NewNodeServiceClient(conn).Stage(t.Context(), &pb.StageRequest{
 			Environment: production, DeploymentId: d.GetId(), Digest: d.GetDigest(), Operation: index, Index: index,
 		})
-		if staged = r.GetAccepted(); err == nil {
+		staged = r.GetAccepted()
+		if err == nil {
 			err = errStaged
 		}
 		return err

@@ -42,7 +42,8 @@ func startBare(ctx context.Context, dir string) (*bareCluster, error) {
 	c := &bareCluster{}
 	for i, address := range rafts {
 		n := &bareNode{}
-		if n.clients, err = freeAddress(); err != nil {
+		n.clients, err = freeAddress()
+		if err != nil {
 			return nil, err
 		}
 		folder := filepath.Join(dir, fmt.Sprintf("bare%d", i+1))

@@ -69,7 +69,8 @@ func compareExports(ctx context.Context, b *bench, e treeExport) error {
 		c := compare.Comparer{Executable: b.program, Indexes: indexes, MaxMemory: comparisonMB * 1e6}
 		begun := time.Now()
 		change := c.Models(ctx, models[0], models[1], func(string) io.WriterTo { return nil })[0].Change
-		if seconds = append(seconds, time.Since(begun).Seconds()); change.Edited != grownTrees {
+		seconds = append(seconds, time.Since(begun).Seconds())
+		if change.Edited != grownTrees {
 			return fmt.Errorf("%d trees grew, and the plan says: %v", grownTrees, change)
 		}
 	}

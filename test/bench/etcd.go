@@ -127,7 +127,8 @@ func (b *bench) failoverBeside(ctx context.Context, cluster *running, peer *etcd
 		if err != nil {
 			return err
 		}
-		if took, err = replaceLeader(ctx, leader, peer.write); err != nil {
+		took, err = replaceLeader(ctx, leader, peer.write)
+		if err != nil {
 			return err
 		}
 		others = append(others, milliseconds(took))
@@ -152,7 +153,8 @@ func startEtcd(ctx context.Context, program, dir string) (*etcdCluster, error) {
 	for i, peer := range peers {
 		n := &etcdNode{}
 		var err error
-		if n.clients, err = freeAddress(); err != nil {
+		n.clients, err = freeAddress()
+		if err != nil {
 			return nil, err
 		}
 		name := fmt.Sprintf("etcd%d", i+1)
@@ -162,7 +164,8 @@ func startEtcd(ctx context.Context, program, dir string) (*etcdCluster, error) {
 			"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
 			"--initial-cluster", strings.Join(members, ","),
 		}}
-		if n.conn, err = grpc.NewClient("passthrough:///"+n.clients, grpc.WithTransportCredentials(insecure.NewCredentials())); err != nil {
+		n.conn, err = grpc.NewClient("passthrough:///"+n.clients, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		if err != nil {
 			return nil, err
 		}
 		c.nodes = append(c.nodes, n)
@@ -240,7 +243,8 @@ func (n *etcdNode) responds(ctx context.Context) bool {
 func (n *etcdNode) hammer(ctx context.Context, clients int) (perSecond float64, err error) {
 	conns := make([]*grpc.ClientConn, clients)
 	for i := range conns {
-		if conns[i], err = grpc.NewClient("passthrough:///"+n.clients, grpc.WithTransportCredentials(insecure.NewCredentials())); err != nil {
+		conns[i], err = grpc.NewClient("passthrough:///"+n.clients, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		if err != nil {
 			return 0, err
 		}
 		defer conns[i].Close() //nolint:revive // they are used until the function ends

@@ -36,7 +36,8 @@ func failover(ctx context.Context, b *bench) error {
 			return err
 		}
 		honua = append(honua, milliseconds(took))
-		if took, err = killBareLeader(ctx, bare); err != nil {
+		took, err = killBareLeader(ctx, bare)
+		if err != nil {
 			return err
 		}
 		alone = append(alone, milliseconds(took))

@@ -85,7 +85,8 @@ func importOnce(ctx context.Context, b *bench, spec dataset.Spec, count int) (to
 			peak, looked = max(peak, peakOfChildren()), time.Now()
 		}
 	})
-	if took = milliseconds(time.Since(begun)); err != nil {
+	took = milliseconds(time.Since(begun))
+	if err != nil {
 		return 0, 0, err
 	}
 	x, err := cache.Open(ctx, spec)

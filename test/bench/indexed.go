@@ -88,11 +88,13 @@ func (b *bench) inTurns(ctx context.Context, name string, pair []*running, ask f
 			after, _ := cpuOf(n.PID)
 			cpu[i] = milliseconds(after-before) / float64(count)
 		}
-		if times = append(times, took[1]/took[0]); cpu[0] > 0 {
+		times = append(times, took[1]/took[0])
+		if cpu[0] > 0 {
 			cpus = append(cpus, cpu[1]/cpu[0])
 		}
 	}
-	if b.add("indexed/"+name, "times", atMost(1), times...); len(cpus) > 0 {
+	b.add("indexed/"+name, "times", atMost(1), times...)
+	if len(cpus) > 0 {
 		b.add("indexed/"+name+"/cpu", "times", goal{}, cpus...)
 	}
 	return nil

@@ -173,7 +173,8 @@ func parcelsOn(ctx context.Context, b *bench, nodes, rounds int, speed goal) err
 	last := first
 	for range rounds {
 		var took time.Duration
-		if took, last, err = r.deploy(ctx, c, 0); err != nil {
+		took, last, err = r.deploy(ctx, c, 0)
+		if err != nil {
 			return err
 		}
 		memory = append(memory, c.largestMemory())

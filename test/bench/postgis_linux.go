@@ -35,7 +35,8 @@ func pointServer(ctx context.Context) (server *postgres.Server, end func() error
 	if err != nil {
 		return nil, nil, err
 	}
-	if server, err = postgres.New(ctx, dir, 0); err != nil {
+	server, err = postgres.New(ctx, dir, 0)
+	if err != nil {
 		return nil, nil, errors.Join(err, os.RemoveAll(dir))
 	}
 	end = func() error { return errors.Join(server.Stop(), os.RemoveAll(dir)) }

@@ -76,7 +76,8 @@ func (w *wire) header() (int, error) {
 		name, value, _ := strings.Cut(line, ": ")
 		switch name {
 		case "Content-Length":
-			if length, err = strconv.Atoi(value); err != nil {
+			length, err = strconv.Atoi(value)
+			if err != nil {
 				return 0, fmt.Errorf("%w: %s", errAnswer, line)
 			}
 		case "Transfer-Encoding":

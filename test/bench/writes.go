@@ -128,7 +128,8 @@ func cpuWithNodes() (time.Duration, error) { return cpuOf(os.Getpid()) }
 func hammer(ctx context.Context, c *running, rounds, clients int, first func(int) int, do operation) (rates, latencies []float64, err error) {
 	all := make([]*client.Client, clients)
 	for w := range all {
-		if all[w], err = c.client(first(w)); err != nil {
+		all[w], err = c.client(first(w))
+		if err != nil {
 			return nil, nil, err
 		}
 		defer all[w].Close() //nolint:revive // they are used until the function ends
@@ -153,7 +154,8 @@ func volley(ctx context.Context, workers int, until time.Time, do func(ctx conte
 		all.Go(func() {
 			for n := 0; time.Now().Before(until) && ctx.Err() == nil; n++ {
 				begun := time.Now()
-				if errs[w] = do(ctx, w, n); errs[w] != nil {
+				errs[w] = do(ctx, w, n)
+				if errs[w] != nil {
 					return
 				}
 				took[w] = append(took[w], milliseconds(time.Since(begun)))

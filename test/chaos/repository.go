@@ -28,7 +28,8 @@ func (r *repository) Commit(environment string, random *rand.Rand) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.commits++
-	switch chance := random.IntN(15); {
+	chance := random.IntN(15)
+	switch {
 	case chance == 0:
 		r.repo.Write("environments/"+environment+"/metadata.json", fmt.Sprintf("{\n  \"services\": [ broken %d\n", r.commits))
 		commit := r.repo.Commit(fmt.Sprintf("Break %s, %d", environment, r.commits))

@@ -126,7 +126,8 @@ func (r *round) open() error {
 // start starts the network, the repository and the cluster. It approves the deployments that wait until every node
 // serves.
 func (r *round) start(ctx context.Context) (err error) {
-	if r.network, err = cell.NewNetwork(ctx, r.Nodes, r.Seed); err != nil {
+	r.network, err = cell.NewNetwork(ctx, r.Nodes, r.Seed)
+	if err != nil {
 		return err
 	}
 	listener, err := net.Listen("tcp", net.JoinHostPort(cell.Host(cell.Hub), "0"))

@@ -75,7 +75,8 @@ func Walk(t *testing.T, source registry.Source, q geo.Query) string {
 		}
 		q.From = page.Previous
 		var ids []string
-		if ids, page = read(q); !slices.Equal(ids, pages[i]) || page.Next == nil {
+		ids, page = read(q)
+		if !slices.Equal(ids, pages[i]) || page.Next == nil {
 			t.Errorf("%v: going back, page %d has %v, not %v", q.Sort, i+1, ids, pages[i])
 		}
 	}

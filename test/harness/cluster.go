@@ -312,7 +312,8 @@ func (c *Cluster) AwaitServed(environment, commit string) *pb.Environment {
 	var e *pb.Environment
 	var failed error
 	Eventually(c.t, DeployWithin, func() (err error) {
-		if e, err = c.Environment(environment); err != nil {
+		e, err = c.Environment(environment)
+		if err != nil {
 			return err
 		}
 		if d := e.GetCurrentDeployment(); d.GetCommit() == commit && d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_FAILED {
@@ -345,10 +346,12 @@ func (c *Cluster) AwaitSettled(environment string) *pb.Environment {
 	c.t.Helper()
 	var e *pb.Environment
 	Eventually(c.t, DeployWithin, func() (err error) {
-		if e, err = c.Environment(environment); err != nil {
+		e, err = c.Environment(environment)
+		if err != nil {
 			return err
 		}
-		switch d := e.GetCurrentDeployment(); d.GetState() {
+		d := e.GetCurrentDeployment()
+		switch d.GetState() {
 		case pb.DeploymentState_DEPLOYMENT_STATE_PENDING, pb.DeploymentState_DEPLOYMENT_STATE_APPLYING:
 			return fmt.Errorf("%s is %v", d.GetId(), d.GetState())
 		}

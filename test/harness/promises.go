@@ -23,7 +23,8 @@ func (c *Cluster) Activations(environment string) ([]*pb.Activation, error) {
 		for _, a := range page.GetActivations() {
 			all = append([]*pb.Activation{a}, all...)
 		}
-		if request.PageToken = page.GetNextPageToken(); request.PageToken == "" {
+		request.PageToken = page.GetNextPageToken()
+		if request.PageToken == "" {
 			return all, nil
 		}
 	}
@@ -39,7 +40,8 @@ func (c *Cluster) Deployments(environment string) ([]*pb.Deployment, error) {
 			return nil, err
 		}
 		all = append(all, page.GetDeployments()...)
-		if request.PageToken = page.GetNextPageToken(); request.PageToken == "" {
+		request.PageToken = page.GetNextPageToken()
+		if request.PageToken == "" {
 			return all, nil
 		}
 	}

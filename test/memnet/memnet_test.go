@@ -60,7 +60,8 @@ func TestConnectionsOpenedAtOnce(t *testing.T) {
 				}
 			})
 		}
-		if group.Wait(); opened.Load() != 2000 {
+		group.Wait()
+		if opened.Load() != 2000 {
 			t.Errorf("%d of 2000 were opened", opened.Load())
 		}
 	})

@@ -112,7 +112,8 @@ func checkRecords(before, after *fsm.State, env *fsm.Environment, event Event) e
 		return fmt.Errorf("%d deployments are being applied to %s", applying, env.Name)
 	}
 	line := slices.Sorted(slices.Values(env.Waiting))
-	if slices.Sort(waiting); !slices.Equal(line, waiting) {
+	slices.Sort(waiting)
+	if !slices.Equal(line, waiting) {
 		return fmt.Errorf("in line are %v, waiting are %v", line, waiting)
 	}
 	return checkOperation(after, env)

@@ -112,7 +112,8 @@ func (m *machine) env() *fsm.Environment { return m.state.Environment(env) }
 func (m *machine) any() string {
 	var ids []string
 	for d := range m.state.Deployments(env) {
-		if ids = append(ids, d.ID); len(ids) == 5 {
+		ids = append(ids, d.ID)
+		if len(ids) == 5 {
 			break
 		}
 	}
@@ -199,7 +200,8 @@ func (m *machine) begin(e *fsm.Environment) {
 func (m *machine) answers(op *fsm.Operation) []*pb.AnswerValue {
 	var answers []*pb.AnswerValue
 	for _, p := range op.Participants {
-		switch word := rapid.IntRange(0, 9).Draw(m.t, "answer"); {
+		word := rapid.IntRange(0, 9).Draw(m.t, "answer")
+		switch {
 		case word == 0:
 		default:
 			answers = append(answers, &pb.AnswerValue{NodeId: p.NodeID, Incarnation: p.Incarnation, Accepted: word > 1})

@@ -50,7 +50,8 @@ func run(ctx context.Context, out io.Writer, args []string) (left int, err error
 	patterns := flags.Args()
 	var touched lines
 	if *since != "" {
-		if touched, err = changedSince(ctx, *since); err != nil {
+		touched, err = changedSince(ctx, *since)
+		if err != nil {
 			return 0, err
 		}
 		if len(patterns) == 0 {
@@ -67,7 +68,8 @@ func run(ctx context.Context, out io.Writer, args []string) (left int, err error
 	}
 	chosen := choice{touched: touched, wanted: wanted, known: known, tests: *tests, workers: *workers}
 	if *size > 0 {
-		if chosen.drawn, err = chosen.sample(packages, *size, *seed); err != nil {
+		chosen.drawn, err = chosen.sample(packages, *size, *seed)
+		if err != nil {
 			return 0, err
 		}
 	}
@@ -123,7 +125,8 @@ func (o choice) try(ctx context.Context, out io.Writer, p pkg) (int, error) {
 				fmt.Fprintf(out, "  %s (reached by %d tests)\n", c, reached)
 			}
 		}
-		if missed, err = o.tryWith(ctx, out, testers[i], p, changed, len(all), missed, report); err != nil {
+		missed, err = o.tryWith(ctx, out, testers[i], p, changed, len(all), missed, report)
+		if err != nil {
 			return 0, err
 		}
 	}

@@ -56,7 +56,8 @@ func New(ctx context.Context, dir string, port int) (*Server, error) {
 	}
 	if port == 0 {
 		var err error
-		if port, err = freePort(ctx); err != nil {
+		port, err = freePort(ctx)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -72,7 +72,8 @@ func TestRestoreOnAnEmptyCluster(t *testing.T) {
 
 	var after *pb.Environment
 	harness.Eventually(t, harness.DeployWithin, func() (err error) {
-		if after, err = to.Environment(production); err != nil {
+		after, err = to.Environment(production)
+		if err != nil {
 			return err
 		}
 		for _, n := range to.Nodes {

@@ -141,7 +141,8 @@ func standIns(t *testing.T, n *harness.Node, programs, requests string) (do func
 		write(t, filepath.Join(programs, name), "#!/bin/sh\n"+script+"\n", 0o755)
 	}
 	return func(n *harness.Node) {
-		switch asked := strings.TrimSpace(read(t, verb)); asked {
+		asked := strings.TrimSpace(read(t, verb))
+		switch asked {
 		case "stop":
 			n.Stop()
 		case "start":

@@ -100,7 +100,8 @@ func TestDocumentedRollingRestarts(t *testing.T) {
 				want = append([]string{"127.0.0.1 sudo install"}, want...)
 				r.checkInstalled()
 			case strings.Contains(command, " node2 node3"):
-				if slices.Sort(restarted); !slices.Equal(restarted, []string{"node2", "node3"}) {
+				slices.Sort(restarted)
+				if !slices.Equal(restarted, []string{"node2", "node3"}) {
 					t.Errorf("%s restarted %v", command, restarted)
 				}
 				continue

@@ -79,7 +79,8 @@ func everyMethod(t *testing.T) (reading, changing []protoreflect.MethodDescripto
 		for i := range file.Services().Len() {
 			methods := file.Services().Get(i).Methods()
 			for j := range methods.Len() {
-				switch m := methods.Get(j); {
+				m := methods.Get(j)
+				switch {
 				case slices.Contains(strings.Fields(readingMethods), string(m.Name())):
 					reading = append(reading, m)
 				case slices.Contains(strings.Fields(changingMethods), string(m.Name())):
@@ -120,7 +121,8 @@ func lookUpRoutes(t *testing.T, table map[string][]string, pattern string, packa
 			}
 			for _, match := range regexp.MustCompile(pattern).FindAllSubmatch(source, -1) {
 				route, _ := strconv.Unquote(string(match[1]))
-				if _, seen[route] = table[route]; !seen[route] {
+				_, seen[route] = table[route]
+				if !seen[route] {
 					t.Errorf("the test does not know the route %s of %s", match[1], file)
 				}
 			}

@@ -116,7 +116,8 @@ func TestNoMarkerLeaks(t *testing.T) {
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if messages = m.messages.String(); !strings.Contains(messages, m.draft["blue"]) {
+		messages = m.messages.String()
+		if !strings.Contains(messages, m.draft["blue"]) {
 			return fmt.Errorf("no message about %s", m.draft["blue"])
 		}
 		return nil
@@ -170,7 +171,8 @@ func startMarked(t *testing.T) *markedCluster {
 	m.web = &http.Client{Transport: &http.Transport{TLSClientConfig: m.TLS(harness.Credentials{}), MaxIdleConnsPerHost: 64}}
 	t.Cleanup(m.web.CloseIdleConnections)
 	var err error
-	if m.conn, err = grpc.NewClient(m.Nodes[0].GRPC, grpc.WithTransportCredentials(credentials.NewTLS(m.TLS(harness.Credentials{})))); err != nil {
+	m.conn, err = grpc.NewClient(m.Nodes[0].GRPC, grpc.WithTransportCredentials(credentials.NewTLS(m.TLS(harness.Credentials{}))))
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { m.conn.Close() })

@@ -126,7 +126,8 @@ func TestLayerStaysPrivate(t *testing.T) {
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		e, err := c.Environment(development)
 		for _, d := range e.GetWaiting() {
-			if id = d.GetId(); d.GetCommit() == published {
+			id = d.GetId()
+			if d.GetCommit() == published {
 				return nil
 			}
 		}

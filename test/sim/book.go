@@ -232,7 +232,8 @@ func (b *book) announced(n *node, environment, digest string) half.Entry {
 	var e half.Entry
 	for line := range backwards(n.disk.journal()) {
 		var err error
-		if e, err = half.ParseEntry(line); err != nil || e.Environment == environment {
+		e, err = half.ParseEntry(line)
+		if err != nil || e.Environment == environment {
 			break
 		}
 	}

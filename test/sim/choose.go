@@ -29,7 +29,8 @@ func (cs *choices) pick() *pb.Payload {
 	}
 	at := cs.w.random.Float64() * total
 	for _, c := range cs.list {
-		if at -= c.weight; at < 0 {
+		at -= c.weight
+		if at < 0 {
 			return c.payload
 		}
 	}
@@ -74,7 +75,8 @@ func (cs *choices) environment(s *fsm.State, env *fsm.Environment) {
 	}
 	seen := 0
 	for d := range s.Deployments(env.Name) {
-		if seen++; seen > 4 {
+		seen++
+		if seen > 4 {
 			break
 		}
 		if d.State == fsm.Failed || d.State == fsm.RolledBack {

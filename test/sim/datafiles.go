@@ -87,7 +87,8 @@ func (n *node) replicate() {
 	if !n.w.withData() || n.half == nil || !n.member || n.applied < n.catchUpTo {
 		return
 	}
-	if n.replicateAgain = true; n.replicating {
+	n.replicateAgain = true
+	if n.replicating {
 		return
 	}
 	n.replicating = true

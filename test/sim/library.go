@@ -77,7 +77,8 @@ func NewLibrary() (*Library, error) {
 		if i%4 == 2 {
 			gated.After.Feeds = "roads"
 		}
-		if value, err = gated.Value(); err != nil {
+		value, err = gated.Value()
+		if err != nil {
 			return nil, err
 		}
 		l.gated = append(l.gated, value)

@@ -85,7 +85,8 @@ func (t *transition) noteLayers(was, is *fsm.Environment) {
 		}
 		log.rejected = marks
 	}
-	switch hold := t.next.Hold(is.Name, op.Digest); {
+	hold := t.next.Hold(is.Name, op.Digest)
+	switch {
 	case is.LastActivation != was.LastActivation:
 		log.activations = append(slices.Clip(log.activations), trial{op.Digest, t.next.Now()})
 		mark(digestOf(was.Active), op.Digest, false)
@@ -117,7 +118,8 @@ func (t *transition) planIsTrue(env *fsm.Environment, d *fsm.Deployment) {
 	for _, v := range t.b.w.library.changedLayers(digestOf(env.Active), d.Digest) {
 		happens, removes = append(happens, v.name), removes || v.title == ""
 	}
-	if slices.Sort(said); err != nil || !slices.Equal(said, happens) || removes && d.Risk < fsm.High {
+	slices.Sort(said)
+	if err != nil || !slices.Equal(said, happens) || removes && d.Risk < fsm.High {
 		t.broken("I18", "deployment %s changes %q, and its plan has %q with the risk %s (%v)", d.ID, happens, said, d.Risk, err)
 	}
 }
@@ -133,7 +135,8 @@ func (t *transition) passesByContent(env *fsm.Environment, d *fsm.Deployment, ga
 	}
 	tried = true
 	for _, v := range w.library.changedLayers(digestOf(env.Active), d.Digest) {
-		switch first, _, longest := t.b.service(v, now); {
+		first, _, longest := t.b.service(v, now)
+		switch {
 		case w.alwaysGated && t.b.layers.rejected[v]:
 			t.broken("gates", "deployment %s begins with %v, which staging rolled back or refused", d.ID, v)
 		case first == 0:

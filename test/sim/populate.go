@@ -187,7 +187,8 @@ func (w *world) changedSettings(old *pb.SettingsValue) *pb.SettingsValue {
 func (w *world) changeEnvironments(s *pb.SettingsValue) {
 	last := environmentNames[len(environmentNames)-1]
 	branch := pick(w, slices.Sorted(maps.Keys(w.git.branches)))
-	switch list := s.GetEnvironments(); {
+	list := s.GetEnvironments()
+	switch {
 	case w.alwaysGated:
 	case len(list) == len(environmentNames) && w.chance(0.1):
 		s.Environments = list[:len(list)-1]

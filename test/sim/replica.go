@@ -100,7 +100,8 @@ func (w *world) reply(n *node, p *proposal, result fsm.Result) {
 func (n *node) moved() {
 	n.store.Replace(n.state)
 	life := n.lives
-	if n.wake(); n.lives != life {
+	n.wake()
+	if n.lives != life {
 		return // something that had waited ended the process
 	}
 	n.follow()

@@ -104,7 +104,8 @@ func told(harms []harm) string {
 	counts := map[string]int{}
 	var order []string
 	for _, h := range harms {
-		if counts[h.what]++; counts[h.what] == 1 {
+		counts[h.what]++
+		if counts[h.what] == 1 {
 			order = append(order, h.what)
 		}
 	}

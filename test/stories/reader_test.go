@@ -101,7 +101,8 @@ func (c changes) ofLayer(id string, was, is collection) {
 	}
 	var added, moved, changed int
 	for key, now := range is.features {
-		switch then, existed := was.features[key]; {
+		then, existed := was.features[key]
+		switch {
 		case !existed:
 			added++
 		case encode(then.Geometry) != encode(now.Geometry):

@@ -79,7 +79,8 @@ func (s *story) edit(before config) (config, string) {
 		"policy":      func() { c.Policy = s.newPolicy() },
 	}
 	what := pick(s, slices.Sorted(maps.Keys(edits)))
-	if edits[what](); len(c.Layers) == 0 || encode(c) == encode(before) {
+	edits[what]()
+	if len(c.Layers) == 0 || encode(c) == encode(before) {
 		return s.edit(before)
 	}
 	return c, what + " of " + id

@@ -113,7 +113,8 @@ func (s *story) change(call func(ctx context.Context, requestID string) error) (
 	id := fmt.Sprint("request-", rand.Uint64())
 	harness.Eventually(s.t, harness.DeployWithin, func() error {
 		err := call(s.t.Context(), id)
-		if executed = err == nil; errors.Is(err, client.ErrRefused) {
+		executed = err == nil
+		if errors.Is(err, client.ErrRefused) {
 			s.t.Log("refused:", err)
 			return nil
 		}
@@ -231,7 +232,8 @@ func (s *story) release() {
 func (s *story) await(name string, drained bool) (e *pb.Environment) {
 	s.t.Helper()
 	harness.Eventually(s.t, harness.DeployWithin, func() (err error) {
-		if e, err = s.Environment(name); err != nil {
+		e, err = s.Environment(name)
+		if err != nil {
 			return err
 		}
 		if e.GetLatestCommit() != s.head || e.GetOperation() != nil {
@@ -272,7 +274,8 @@ func (s *story) check(e *pb.Environment) {
 	var activations []*pb.Activation
 	var now view
 	harness.Eventually(s.t, harness.DeployWithin, func() (err error) {
-		if activations, err = s.Activations(name); err == nil {
+		activations, err = s.Activations(name)
+		if err == nil {
 			now, err = read(s.t.Context(), s.Nodes[int(e.GetActivationIndex())%len(s.Nodes)], name, e.GetActiveDigest())
 		}
 		return err

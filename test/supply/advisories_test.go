@@ -77,7 +77,8 @@ func modules(t *testing.T) map[string]string {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		switch m := p.Module; {
+		m := p.Module
+		switch {
 		case m == nil || m.Main:
 		case m.Replace != nil:
 			t.Errorf("%s is replaced by %s: what is checked is not what is linked", m.Path, m.Replace.Path)

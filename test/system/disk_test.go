@@ -295,7 +295,8 @@ func recorded(t *testing.T, c *harness.Cluster) map[string]int {
 		for _, r := range page.GetRecords() {
 			found[r.GetReason()]++
 		}
-		if request.PageToken = page.GetNextPageToken(); request.PageToken == "" {
+		request.PageToken = page.GetNextPageToken()
+		if request.PageToken == "" {
 			return found
 		}
 	}

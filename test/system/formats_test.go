@@ -87,7 +87,8 @@ func importedFeatures(t *testing.T, dir, kind string, names []string, srid int) 
 	for i := range x.Len() {
 		var properties jsonObject
 		var geometry any
-		if must(t, json.Unmarshal(x.Properties(i), &properties)); len(x.Geometry(i)) > 0 {
+		must(t, json.Unmarshal(x.Properties(i), &properties))
+		if len(x.Geometry(i)) > 0 {
 			must(t, json.Unmarshal(x.Geometry(i), &geometry))
 		}
 		maps.DeleteFunc(properties, func(name string, _ any) bool { return name == "fid" || name == "X" || name == "Y" }) // GDAL adds them
@@ -134,7 +135,8 @@ func randomFeatures(seed uint64) (features []jsonObject) {
 			"day": time.Unix(random.Int64N(2e9), 0).UTC().Format(time.DateOnly),
 		}
 		properties[slices.Sorted(maps.Keys(properties))[random.IntN(len(properties))]] = nil
-		if features = append(features, jsonObject{"type": "Feature", "properties": properties, "geometry": geometry}); i%10 == 9 {
+		features = append(features, jsonObject{"type": "Feature", "properties": properties, "geometry": geometry})
+		if i%10 == 9 {
 			features[i]["geometry"] = nil
 		}
 	}

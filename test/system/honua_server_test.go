@@ -80,7 +80,8 @@ CREATE ROLE honua LOGIN PASSWORD '`+readerPassword+`'; GRANT SELECT ON public.st
 			t.Errorf("%s: the first feature is %s", node.ID, got)
 		}
 		for id, status := range map[string]int{"2": http.StatusOK, "3": http.StatusNotFound} {
-			if r, err = node.Get(t.Context(), "/ogc/collections/streets-open/items/"+id); err != nil || r.Code != status {
+			r, err = node.Get(t.Context(), "/ogc/collections/streets-open/items/"+id)
+			if err != nil || r.Code != status {
 				t.Errorf("%s: feature %s: status %d, %v", node.ID, id, r.Code, err)
 			}
 		}

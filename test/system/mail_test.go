@@ -144,7 +144,8 @@ func TestMailThroughExim(t *testing.T) {
 	c.CLI("environment", "pause", development, "--reason", "Straßenzählung").Expect(t, 0)
 	var arrived *mail.Message
 	harness.Eventually(t, harness.DeployWithin, func() (err error) {
-		if arrived, err = e.newest(); err == nil && arrived.Header.Get("Subject") != "Paused: "+development {
+		arrived, err = e.newest()
+		if err == nil && arrived.Header.Get("Subject") != "Paused: "+development {
 			err = fmt.Errorf("the newest mail is %v", arrived.Header)
 		}
 		return err

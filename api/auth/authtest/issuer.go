@@ -216,9 +216,10 @@ func (i *Issuer) token(w http.ResponseWriter, r *http.Request) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	id, secret, _ := r.BasicAuth()
+	id, _ = url.QueryUnescape(id)
 	if r.PostFormValue("client_id") == CLIClientID {
 		id = CLIClientID
-	} else if id, _ = url.QueryUnescape(id); id != ClientID || secret != url.QueryEscape(ClientSecret) {
+	} else if id != ClientID || secret != url.QueryEscape(ClientSecret) {
 		i.answer(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
 		return
 	}

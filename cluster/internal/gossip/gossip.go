@@ -132,7 +132,8 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 	c.DNSConfigPath = os.DevNull
 	c.Delegate, c.Events, c.Alive, c.Conflict = delegate{g}, delegate{g}, delegate{g}, delegate{g}
 	var err error
-	if c.BindAddr, c.BindPort, err = splitAddress(g.cfg.Bind); err != nil {
+	c.BindAddr, c.BindPort, err = splitAddress(g.cfg.Bind)
+	if err != nil {
 		return nil, err
 	}
 	if c.BindAddr == "" {
@@ -142,7 +143,8 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.AdvertiseAddr, err = g.resolve(ctx, host); err != nil {
+	c.AdvertiseAddr, err = g.resolve(ctx, host)
+	if err != nil {
 		// The DNS may not know a new node yet, or may be out of order. Rejoin asks again.
 		c.AdvertiseAddr = provisional(ownAddresses()).String()
 		g.log.Warn("this node's name has no address yet: others get one of this machine", "host", host, "address", c.AdvertiseAddr, "error", err)
@@ -366,7 +368,8 @@ func preferred(found, own []netip.Addr) netip.Addr {
 	}
 	best := found[0].Unmap()
 	for _, a := range found[1:] {
-		if a = a.Unmap(); rank(a) > rank(best) {
+		a = a.Unmap()
+		if rank(a) > rank(best) {
 			best = a
 		}
 	}

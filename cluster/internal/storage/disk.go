@@ -79,7 +79,8 @@ func OpenWith(entries raft.LogStore, votes raft.StableStore, directory string, l
 		return nil, err
 	}
 	var err error
-	if d.HasState, err = raft.HasExistingState(d.Log, d.Votes, d.Snapshots); err != nil {
+	d.HasState, err = raft.HasExistingState(d.Log, d.Votes, d.Snapshots)
+	if err != nil {
 		return nil, fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
 	stop.end = end
@@ -133,7 +134,8 @@ func (d *Disk) Position() (term, index uint64, err error) {
 	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return 0, 0, fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
-	if index, err = d.Log.LastIndex(); err != nil {
+	index, err = d.Log.LastIndex()
+	if err != nil {
 		return 0, 0, fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
 	snapshots, err := d.Snapshots.List()

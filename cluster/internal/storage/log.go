@@ -84,7 +84,8 @@ func fromDisk(log *raft.Log) bool {
 	if end != own || !bytes.Equal(entryChecksum(log, log.Extensions[:end]), log.Extensions[end:]) {
 		return false
 	}
-	if log.Extensions = log.Extensions[:end]; end == 0 {
+	log.Extensions = log.Extensions[:end]
+	if end == 0 {
 		log.Extensions = nil
 	}
 	return Intact(log)

@@ -104,7 +104,8 @@ func copyLog(to, from *raftboltdb.BoltStore) error {
 		} else if err != nil {
 			return err
 		}
-		if batch = append(batch, entry); len(batch) == copyBatch {
+		batch = append(batch, entry)
+		if len(batch) == copyBatch {
 			if err := to.StoreLogs(batch); err != nil {
 				return err
 			}

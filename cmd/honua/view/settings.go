@@ -138,7 +138,8 @@ func (s Settings) Flat() ([]Setting, error) {
 		if err := json.Unmarshal(encoded, &tree); err != nil {
 			return nil, fmt.Errorf("read the settings: %w", err)
 		}
-		if list, err = flatten(part.name, tree, list); err != nil {
+		list, err = flatten(part.name, tree, list)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -148,7 +149,8 @@ func (s Settings) Flat() ([]Setting, error) {
 func flatten(path string, value any, to []Setting) (_ []Setting, err error) {
 	if object, nested := value.(map[string]any); nested {
 		for _, key := range slices.Sorted(maps.Keys(object)) {
-			if to, err = flatten(path+"."+key, object[key], to); err != nil {
+			to, err = flatten(path+"."+key, object[key], to)
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -152,7 +152,8 @@ func (h *HTTPRemote) list(ctx context.Context, branch string, login Login) (refS
 	if err != nil || ad.version != 2 {
 		return scan, err
 	}
-	if scan, err = listRefs(ctx, ad, h.asker(base, login), branch); err == nil {
+	scan, err = listRefs(ctx, ad, h.asker(base, login), branch)
+	if err == nil {
 		h.remember(&Discovery{Base: base, Capabilities: ad.capabilities})
 	}
 	return scan, err

@@ -29,7 +29,8 @@ type Login struct {
 // not quote the address.
 func SplitLogin(address string) (clean, username, password string, err error) {
 	r, err := Parse(address)
-	switch shown := Redact(address); {
+	shown := Redact(address)
+	switch {
 	case err != nil && shown != address:
 		return "", "", "", err
 	case shown == Redacted:

@@ -44,7 +44,8 @@ func (s *refScan) add(sha, name string) error {
 		s.addTag(sha, strings.TrimPrefix(name, tagsPrefix))
 	case !isBranch:
 	case short != s.branch:
-		if s.otherCount++; len(s.others) < maxNamed && !slices.Contains(s.others, short) {
+		s.otherCount++
+		if len(s.others) < maxNamed && !slices.Contains(s.others, short) {
 			s.others = append(s.others, short)
 		}
 	case s.commit != "" && s.commit != sha:
@@ -116,7 +117,8 @@ func readAdvertisement(from io.Reader, scan *refScan) (advertisement, error) {
 	ad := advertisement{capabilities: map[string]string{}}
 	line, kind, err := lines.next()
 	if err == nil && strings.HasPrefix(string(line), "# service=") {
-		if _, kind, err = lines.next(); err == nil && kind != pktFlush {
+		_, kind, err = lines.next()
+		if err == nil && kind != pktFlush {
 			err = fmt.Errorf("%w: no flush after the service line", failure.ErrGarbage)
 		}
 		if err == nil {

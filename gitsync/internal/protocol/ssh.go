@@ -86,14 +86,17 @@ func (s *sshSession) start(auth *sshAuth, r Remote) error {
 		return auth.explain(err)
 	}
 	s.client = ssh.NewClient(transport, channels, requests)
-	if s.session, err = s.client.NewSession(); err != nil {
+	s.session, err = s.client.NewSession()
+	if err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 	}
 	s.session.Stderr = s.stderr
-	if s.in, err = s.session.StdinPipe(); err != nil {
+	s.in, err = s.session.StdinPipe()
+	if err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 	}
-	if s.out, err = s.session.StdoutPipe(); err != nil {
+	s.out, err = s.session.StdoutPipe()
+	if err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 	}
 	_ = s.session.Setenv("GIT_PROTOCOL", "version=2") // refused by many servers, which is fine

@@ -34,7 +34,8 @@ func newDelta(script io.Reader, base *scratchFile, buffer []byte) (*delta, error
 
 // deltaSizes reads the two sizes at the beginning of a delta: that of its base, and that of the result.
 func deltaSizes(script *bufio.Reader) (from, to int64, err error) {
-	if from, err = deltaSize(script); err == nil {
+	from, err = deltaSize(script)
+	if err == nil {
 		to, err = deltaSize(script)
 	}
 	return from, to, err
@@ -77,7 +78,8 @@ func (d *delta) apply(to io.Writer, check func() error) error {
 			part, length = d.script, int64(op)
 		default:
 			var offset int64
-			if offset, length, err = d.place(op); err != nil {
+			offset, length, err = d.place(op)
+			if err != nil {
 				return err
 			}
 			part = io.NewSectionReader(d.base.at, offset, length)

@@ -52,7 +52,8 @@ func Open(l Layout, folderForScratch string, progress Progress) (*Objects, error
 		if seen[folder] || !IsDir(folder) {
 			continue
 		}
-		if seen[folder] = true; len(seen) > maxAlternates || filepath.Base(folder) != "objects" {
+		seen[folder] = true
+		if len(seen) > maxAlternates || filepath.Base(folder) != "objects" {
 			o.Close()
 			return nil, fmt.Errorf("%w: it borrows objects from %s", failure.ErrUnsupported, folder)
 		}
@@ -86,7 +87,8 @@ func alternates(folder string) ([]string, error) {
 	}
 	var found []string
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") {
 			found = append(found, resolvePath(folder, line))
 		}
 	}
@@ -141,7 +143,8 @@ func (o *Objects) Read(hash plumbing.Hash, kind plumbing.ObjectType, limit int64
 		}
 		defer content.Close()
 		found.kind = kind
-		if found.content, err = ReadAll(content, size); err != nil {
+		found.content, err = ReadAll(content, size)
+		if err != nil {
 			return nil, err
 		}
 		o.remember(hash, found)

@@ -132,7 +132,8 @@ func (x *packIndex) find(name plumbing.Hash) (offset int64, ok bool, err error) 
 		if _, err := x.file.ReadAt(found[:], int64(indexNames)+int64(middle)*nameBytes); err != nil {
 			return 0, false, err
 		}
-		switch order := bytes.Compare(found[:], name[:]); {
+		order := bytes.Compare(found[:], name[:])
+		switch {
 		case order == 0:
 			offset, err = x.offset(middle)
 			return offset, err == nil, err

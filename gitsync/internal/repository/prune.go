@@ -63,7 +63,8 @@ func (p *storedPack) survivors(needed func(plumbing.Hash) bool) (kept []packedOb
 		case err != nil:
 			return nil, false, err
 		case root.Type != plumbing.BlobObject || size < largeBlob:
-			if left -= size; left < 0 {
+			left -= size
+			if left < 0 {
 				return nil, false, nil
 			}
 			kept = append(kept, packedObject{name: name, place: placed(root.Type, offset)})

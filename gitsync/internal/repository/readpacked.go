@@ -40,10 +40,12 @@ func (s *objectFolder) openPacked(p *storedPack, offset, limit int64) (stream, e
 
 // describe is chain with the size of the object. If that is no delta, the scanner stands at its content afterwards.
 func (p *storedPack) describe(offset int64) (chain []int64, root *packfile.ObjectHeader, size int64, err error) {
-	if chain, root, err = p.chain(offset); err != nil {
+	chain, root, err = p.chain(offset)
+	if err != nil {
 		return nil, nil, 0, err
 	}
-	if size = root.Length; len(chain) > 0 {
+	size = root.Length
+	if len(chain) > 0 {
 		size, err = p.resultSize(chain[0])
 	}
 	return chain, root, size, err
@@ -61,9 +63,11 @@ func (p *storedPack) chain(offset int64) (differences []int64, root *packfile.Ob
 			return differences, header, nil
 		}
 		differences = append(differences, offset)
-		if offset = header.OffsetReference; header.Type == plumbing.REFDeltaObject {
+		offset = header.OffsetReference
+		if header.Type == plumbing.REFDeltaObject {
 			var ok bool
-			if offset, ok, err = p.index.find(header.Reference); err != nil || !ok {
+			offset, ok, err = p.index.find(header.Reference)
+			if err != nil || !ok {
 				return nil, nil, ErrNoBase
 			}
 		}
@@ -163,10 +167,12 @@ func (s *stream) readLooseHeader(file io.Reader) error {
 		return fmt.Errorf("it has no header: %w", err)
 	}
 	word, number, _ := strings.Cut(string(header[:len(header)-1]), " ")
-	if s.kind, err = plumbing.ParseObjectType(word); err != nil {
+	s.kind, err = plumbing.ParseObjectType(word)
+	if err != nil {
 		return err
 	}
-	if s.size, err = strconv.ParseInt(number, 10, 64); err != nil || s.size < 0 {
+	s.size, err = strconv.ParseInt(number, 10, 64)
+	if err != nil || s.size < 0 {
 		return errors.New("its size is no number")
 	}
 	s.Reader = content

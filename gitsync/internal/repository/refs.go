@@ -45,7 +45,8 @@ func (l Layout) Ref(name string) (string, error) {
 	for range maxSymbolicRefs {
 		text, err := l.looseRef(name)
 		if err == nil && text == "" {
-			if text, err = l.packedRef(name); err == nil && text == "" {
+			text, err = l.packedRef(name)
+			if err == nil && text == "" {
 				text, err = l.looseRef(name)
 			}
 		}
@@ -59,7 +60,8 @@ func (l Layout) Ref(name string) (string, error) {
 			}
 			return text, nil
 		}
-		if name = strings.TrimSpace(target); !plainRef(name) {
+		name = strings.TrimSpace(target)
+		if !plainRef(name) {
 			return "", fmt.Errorf("%w: a symbolic ref points to %q", failure.ErrGarbage, untrusted.Printable(name))
 		}
 	}
@@ -114,7 +116,8 @@ func (l Layout) Tags() (map[string]string, error) {
 	}
 	for name, target := range tags {
 		if target == "" {
-			if tags[name], err = l.Ref("refs/tags/" + name); err != nil {
+			tags[name], err = l.Ref("refs/tags/" + name)
+			if err != nil {
 				return nil, err
 			}
 		}

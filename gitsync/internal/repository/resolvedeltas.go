@@ -184,7 +184,8 @@ func (u *unpacking) apply(scanner *packfile.Scanner, kind plumbing.ObjectType, b
 	hasher := u.newNamer(kind, p.size)
 	to := io.Writer(hasher)
 	if keep {
-		if content, err = u.scratch.room(p.size); err != nil {
+		content, err = u.scratch.room(p.size)
+		if err != nil {
 			return name, nil, err
 		}
 		to = io.MultiWriter(hasher, content)

@@ -82,7 +82,8 @@ type watchedReader struct {
 
 func (w *watchedReader) Read(p []byte) (int, error) {
 	n, err := w.from.Read(p)
-	if w.left -= int64(n); w.left < 0 {
+	w.left -= int64(n)
+	if w.left < 0 {
 		n, err = 0, ErrFull
 	}
 	if err != nil && !errors.Is(err, io.EOF) {

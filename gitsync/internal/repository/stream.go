@@ -53,7 +53,8 @@ func (v *verifier) Read(p []byte) (int, error) {
 	n, err := io.ReadFull(v.from, p[:min(int64(len(p)), v.left)])
 	_, _ = v.hasher.Write(p[:n]) // never fails
 	v.progress.add(n)
-	if v.left -= int64(n); err == nil && v.left == 0 {
+	v.left -= int64(n)
+	if err == nil && v.left == 0 {
 		v.err, err = io.EOF, v.end()
 	}
 	if errors.Is(err, io.EOF) {

@@ -62,7 +62,8 @@ func Open(k Keys, now time.Time) (*Keyring, error) {
 		if err != nil {
 			return nil, err
 		}
-		if ring.ssh, err = parseAllowedSigners(string(content)); err != nil {
+		ring.ssh, err = parseAllowedSigners(string(content))
+		if err != nil {
 			return nil, fmt.Errorf("%w: %s: %w", failure.ErrKeys, k.SSHAllowedSigners, err)
 		}
 	}
@@ -71,7 +72,8 @@ func Open(k Keys, now time.Time) (*Keyring, error) {
 		if err != nil {
 			return nil, err
 		}
-		if ring.revoked, err = parseRevokedKeys(string(content)); err != nil {
+		ring.revoked, err = parseRevokedKeys(string(content))
+		if err != nil {
 			return nil, fmt.Errorf("%w: %s: %w", failure.ErrKeys, k.SSHRevokedKeys, err)
 		}
 	}

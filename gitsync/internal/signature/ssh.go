@@ -188,7 +188,8 @@ func (s allowedSigner) valid(at time.Time) bool {
 func (s *Verdict) describeSSH(signer allowedSigner) {
 	s.Signer, s.People = signer.principals, nil
 	for principal := range strings.SplitSeq(signer.principals, ",") {
-		if principal = strings.TrimSpace(principal); principal != "" && !strings.HasPrefix(principal, "!") && len(s.People) < maxIdentities {
+		principal = strings.TrimSpace(principal)
+		if principal != "" && !strings.HasPrefix(principal, "!") && len(s.People) < maxIdentities {
 			s.People = append(s.People, Person{Name: principal, Email: principal})
 		}
 	}

@@ -161,7 +161,8 @@ func (r *Replicator) sources(state *fsm.State, f *fsm.DataFile) []string {
 	var available, others []string
 	holders := state.Holders(f)
 	for i := range holders {
-		switch id := holders[(i+r.attempts)%len(holders)]; {
+		id := holders[(i+r.attempts)%len(holders)]
+		switch {
 		case id == r.config.NodeID:
 		case state.Node(id).Available:
 			available = append(available, id)

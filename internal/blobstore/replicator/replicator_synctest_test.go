@@ -169,7 +169,8 @@ func TestNodeWithoutRoomSaysSoAndStillBacksUp(t *testing.T) {
 			l.t.Errorf("it passes on %q, %v", &copied, err)
 		}
 		l.full.Store(false)
-		if l.heldBy(parcels, "a", "b"); len(b.Warnings()) > 0 {
+		l.heldBy(parcels, "a", "b")
+		if len(b.Warnings()) > 0 {
 			l.t.Error(b.Warnings())
 		}
 	})
@@ -185,7 +186,8 @@ func TestOnlyProgressIsReported(t *testing.T) {
 		if p := state.Reservation("prod").Progress; len(p) != 1 || p[0].NodeID != "b" || p[0].Done != 4 || p[0].Total != 10 {
 			l.t.Errorf("%+v", p)
 		}
-		if time.Sleep(time.Minute); l.store.State() != state {
+		time.Sleep(time.Minute)
+		if l.store.State() != state {
 			l.t.Error("a node that is stuck reports")
 		}
 	})
@@ -199,7 +201,8 @@ func TestFilesOutlastTheirReservationForAWhile(t *testing.T) {
 		l.commit()
 		time.Sleep(time.Minute)
 		l.commit(served, parcels)
-		if l.heldBy(parcels, "a", "b"); l.sent.Load() != int64(len(served+parcels)) {
+		l.heldBy(parcels, "a", "b")
+		if l.sent.Load() != int64(len(served+parcels)) {
 			l.t.Errorf("%d bytes were sent", l.sent.Load())
 		}
 		l.commit()
@@ -277,7 +280,8 @@ func TestOnlyTheAdmittedDiskReports(t *testing.T) {
 			if holders := state.Holders(state.DataFile(hashOf(parcels))); slices.Contains(holders, "c") != (name == "admitted") {
 				t.Errorf("%s: %q", name, holders)
 			}
-			if l.must(c.Report(l.t.Context())); l.store.State() != state {
+			l.must(c.Report(l.t.Context()))
+			if l.store.State() != state {
 				t.Errorf("%s: it reports the same again", name)
 			}
 		})
@@ -296,7 +300,8 @@ func (f *flaky) Download(_ context.Context, w io.Writer, node, _ string, offset 
 	if f.lies {
 		text = strings.ToUpper(text)
 	}
-	if f.asked = append(f.asked, fmt.Sprint(node, offset)); len(f.asked) == 1 {
+	f.asked = append(f.asked, fmt.Sprint(node, offset))
+	if len(f.asked) == 1 {
 		_, _ = io.WriteString(w, text[:4])
 		return io.ErrUnexpectedEOF
 	}
@@ -347,12 +352,14 @@ func TestEnsureFetchesWhatItCan(t *testing.T) {
 			done int64
 			news bool
 		}{{fsm.StepTransfer, 16, false}, {fsm.StepImport, 16, true}, {fsm.StepImport, 17, true}} {
-			if task.Advance(step.name, step.done, 20); (len(c.dueReports()) > 0) != step.news {
+			task.Advance(step.name, step.done, 20)
+			if (len(c.dueReports()) > 0) != step.news {
 				t.Errorf("%+v", step)
 			}
 		}
 		task.Advance(fsm.StepImport, 20, 20)
-		if task.End(); len(c.dueReports()) > 0 {
+		task.End()
+		if len(c.dueReports()) > 0 {
 			t.Error("a task that ended is reported")
 		}
 		if c.File(l.t.Context(), hashOf("unknown")) != nil || c.File(l.t.Context(), hashOf(parcels)) == nil {
@@ -374,14 +381,16 @@ func TestRetainedFilesAreFetchedApartFromReservedOnes(t *testing.T) {
 		l.commit(parcels)
 		l.heldBy(parcels, "a", "b")
 		c := l.third(func(*Config) {})
-		if l.must(c.FetchRetained(l.t.Context())); c.Blobs().Has(hashOf(parcels)) {
+		l.must(c.FetchRetained(l.t.Context()))
+		if c.Blobs().Has(hashOf(parcels)) {
 			t.Error("it is only reserved")
 		}
 		encoded, err := bundle.Encode([]bundle.File{bundle.Reference{Path: parcels, SHA256: hashOf(parcels), Size: int64(len(parcels))}.File()})
 		l.must(err)
 		l.apply(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}}})
 		l.commit()
-		if l.must(errors.Join(c.FetchRetained(l.t.Context()), c.prune(0))); !c.Blobs().Has(hashOf(parcels)) {
+		l.must(errors.Join(c.FetchRetained(l.t.Context()), c.prune(0)))
+		if !c.Blobs().Has(hashOf(parcels)) {
 			t.Error("a retained file is missing")
 		}
 	})

@@ -43,7 +43,8 @@ func (r *Replicator) Send(w io.Writer, hash string, offset int64) error {
 // FetchBlob is Send over gRPC.
 func (r *Replicator) FetchBlob(request *pb.FetchBlobRequest, out grpc.ServerStreamingServer[pb.FetchBlobResponse]) error {
 	messages := bufio.NewWriterSize(streamWriter{out}, messageBytes)
-	switch err := r.Send(messages, request.GetSha256(), request.GetOffset()); {
+	err := r.Send(messages, request.GetSha256(), request.GetOffset())
+	switch {
 	case err == nil:
 		return messages.Flush()
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, blobstore.ErrBanned), errors.Is(err, blobstore.ErrDamaged):
@@ -70,7 +71,8 @@ func Download(ctx context.Context, w io.Writer, conn grpc.ClientConnInterface, h
 	stream, err := pb.NewBlobServiceClient(conn).FetchBlob(ctx, &pb.FetchBlobRequest{Sha256: hash, Offset: offset})
 	for err == nil {
 		var part *pb.FetchBlobResponse
-		if part, err = stream.Recv(); errors.Is(err, io.EOF) {
+		part, err = stream.Recv()
+		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err == nil {
 			stalled.Stop() // a slow writer is not the other node's fault

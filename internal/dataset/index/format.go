@@ -139,7 +139,8 @@ func (o *output) write(data []byte) {
 	o.offset += uint64(len(data))
 	for len(data) > 0 {
 		n := min(len(data), bufferBytes-len(o.buffer))
-		if o.buffer, data = append(o.buffer, data[:n]...), data[n:]; len(o.buffer) == bufferBytes {
+		o.buffer, data = append(o.buffer, data[:n]...), data[n:]
+		if len(o.buffer) == bufferBytes {
 			o.flush()
 		}
 	}

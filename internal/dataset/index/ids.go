@@ -113,7 +113,8 @@ func (ids *IDs) findDuplicates() {
 		}
 		feature := int(uint32(key))
 		ids.own[feature/64] &^= 1 << (feature % 64)
-		if ids.made++; ids.duplicate == 0 || feature < ids.duplicate {
+		ids.made++
+		if ids.duplicate == 0 || feature < ids.duplicate {
 			ids.duplicate = feature + 1
 		}
 	}

@@ -46,7 +46,8 @@ func (x *Index) named(ids *IDs, text string) (at int, exists bool, err error) {
 	if !found || err != nil || ordinal < 1 {
 		return 0, false, geo.ErrCursor
 	}
-	if at, exists = ids.find(id); !exists {
+	at, exists = ids.find(id)
+	if !exists {
 		at = min(ordinal-1, x.Len())
 	}
 	return at, exists, nil

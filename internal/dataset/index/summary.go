@@ -124,7 +124,8 @@ func (c *column) add(feature int, value []byte) {
 // bitsOf returns how many bits a whole number needs: 32, 53 or 64.
 func bitsOf(value []byte) int {
 	const exact = 1 << 53
-	switch number, err := strconv.ParseInt(string(value), 10, 64); {
+	number, err := strconv.ParseInt(string(value), 10, 64)
+	switch {
 	case err != nil || number > exact || number < -exact:
 		return 64
 	case number < math.MinInt32 || number > math.MaxInt32:
@@ -210,7 +211,8 @@ func textKind(text []byte) kind {
 	if len(text) < len(time.DateOnly) || text[4] != text[7] || text[4] != '-' && text[4] != '/' {
 		return kindText
 	}
-	switch _, _, ok := instant.Parse(string(text)); {
+	_, _, ok := instant.Parse(string(text))
+	switch {
 	case !ok:
 		return kindText
 	case len(text) == len(time.DateOnly):
@@ -224,7 +226,8 @@ func (s *seen) natural() string {
 	has := func(k kind) bool { return s[k] > 0 }
 	text, day, at := has(kindText), has(kindDate), has(kindDateTime)
 	whole, number, boolean := has(kindInteger), has(kindNumber), has(kindBoolean)
-	switch texts, numbers := text || day || at, whole || number; {
+	texts, numbers := text || day || at, whole || number
+	switch {
 	case has(kindCompound), texts && (numbers || boolean), numbers && boolean:
 		return "json"
 	case number:

@@ -40,7 +40,8 @@ type system struct {
 // in a way that is not understood.
 func newSystem(named reader.System, srid int) *system {
 	s := &system{code: named.EPSG, name: named.Name}
-	if s.known, _ = projection.ByCode(s.code); s.known == nil && named.Definition != "" && s.code != geo.WGS84Heights {
+	s.known, _ = projection.ByCode(s.code)
+	if s.known == nil && named.Definition != "" && s.code != geo.WGS84Heights {
 		if known, err := projection.Parse(named.Definition); err == nil {
 			s.code, s.known = 0, known
 		}
@@ -68,7 +69,8 @@ func newSystem(named reader.System, srid int) *system {
 		return s
 	}
 	s.options.Transform = s.trace
-	if s.wrap = s.code == 0 || geo.Turn(s.code) == 0; s.wrap {
+	s.wrap = s.code == 0 || geo.Turn(s.code) == 0
+	if s.wrap {
 		s.options.Turn = geo.Turn(geo.WGS84)
 	}
 	return s

@@ -121,7 +121,8 @@ func (t *tree) search(area box, found func(item uint32, inside bool)) {
 func (t *tree) searchNode(level, from int, area box, found func(item uint32, inside bool)) {
 	boxes := t.levels[level]
 	for at := from; at < min(from+fanout, len(boxes)); at++ {
-		switch b := boxes[at].wide(); {
+		b := boxes[at].wide()
+		switch {
 		case !b.meets(area):
 		case b.inside(area):
 			below := level * fanoutBits

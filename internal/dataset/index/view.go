@@ -83,12 +83,14 @@ func (v *view) appendProperties(out, object []byte) []byte {
 	for key, value := range rawjson.Members(object) {
 		at := next // most layers list their columns in the order of the file
 		if at == len(v.names) || v.names[at] != string(key) {
-			if at = slices.IndexFunc(v.names, func(name string) bool { return name == string(key) }); at < 0 {
+			at = slices.IndexFunc(v.names, func(name string) bool { return name == string(key) })
+			if at < 0 {
 				continue
 			}
 		}
 		v.values[at], next = value, at+1
-		if missing--; missing == 0 {
+		missing--
+		if missing == 0 {
 			break
 		}
 	}

@@ -86,7 +86,8 @@ func (w *Writer) Begin(schema reader.Schema) error {
 		w.meta.Detected = maps.Clone(schema.Detected)
 	}
 	maps.DeleteFunc(w.meta.Detected, func(option, value string) bool { return schema.Detected[option] != value })
-	if w.system = w.systems[schema.System]; w.system == nil {
+	w.system = w.systems[schema.System]
+	if w.system == nil {
 		w.system = newSystem(schema.System, w.options.SRID)
 		w.system.file = w.inFile("")
 		w.systems[schema.System], w.used = w.system, append(w.used, w.system)
@@ -114,7 +115,8 @@ func (w *Writer) inFile(message string) string {
 
 func (w *Writer) remark(message string) {
 	const shown = 10
-	if w.meta.Remarks.Count++; w.meta.Remarks.Count <= shown {
+	w.meta.Remarks.Count++
+	if w.meta.Remarks.Count <= shown {
 		w.meta.Remarks.First = append(w.meta.Remarks.First, message)
 	}
 }
@@ -125,7 +127,8 @@ func (w *Writer) here() string { return w.meta.place(w.meta.Count, w.line) }
 // note records something about the present feature.
 func (w *Writer) note(n *notes, message string) {
 	const shown = 3
-	if n.Count++; n.Count <= shown {
+	n.Count++
+	if n.Count <= shown {
 		n.First = append(n.First, w.here()+": "+message)
 	}
 }
@@ -199,7 +202,8 @@ func (w *Writer) store(id, geometry, properties []byte, bounds box) {
 		w.placeless = append(w.placeless, uint32(w.meta.Count))
 	}
 	w.extent = w.extent.union(bounds)
-	if w.meta.Count++; len(w.block) == blockFeatures {
+	w.meta.Count++
+	if len(w.block) == blockFeatures {
 		w.endBlock()
 	}
 }

@@ -36,7 +36,8 @@ func (w *Writer) geometry(f *reader.Feature) (text []byte, bounds box, err error
 	if w.repairs {
 		if separated := geojson.SeparateIslands(text, shape); separated != nil {
 			w.note(&w.meta.Repairs, "a hole outside its polygon became a part of its own")
-			if text, shape, err = w.parse(separated); err != nil {
+			text, shape, err = w.parse(separated)
+			if err != nil {
 				return nil, nowhere(), err
 			}
 		}
@@ -46,8 +47,11 @@ func (w *Writer) geometry(f *reader.Feature) (text []byte, bounds box, err error
 		bounds = boxOf(bound)
 		if bounds.mayBeDegrees() {
 			w.system.placed++
-		} else if w.misplace(bounds); w.repairs {
-			return nil, nowhere(), fmt.Errorf("%w are not all longitudes and latitudes", errMisplaced)
+		} else {
+			w.misplace(bounds)
+			if w.repairs {
+				return nil, nowhere(), fmt.Errorf("%w are not all longitudes and latitudes", errMisplaced)
+			}
 		}
 	}
 	if _, known := w.meta.Types[shape.GeoJSONType()]; !known {
@@ -66,7 +70,8 @@ func (w *Writer) parse(text []byte) ([]byte, orb.Geometry, error) {
 	if text == nil {
 		return nil, nil, err
 	}
-	if shape, err = geojson.Parse(text); err == nil {
+	shape, err = geojson.Parse(text)
+	if err == nil {
 		w.note(&w.meta.Repairs, strings.Join(done, ", and "))
 	}
 	return text, shape, err
@@ -115,7 +120,8 @@ func (w *Writer) unconvertible(original box) error {
 
 // misplace counts a feature that is not on the earth.
 func (w *Writer) misplace(b box) {
-	if w.system.misplaced++; w.system.misplaced > 1 {
+	w.system.misplaced++
+	if w.system.misplaced > 1 {
 		return
 	}
 	if (box{b.minX, b.minY, b.minX, b.minY}).mayBeDegrees() {
@@ -133,7 +139,8 @@ func (w *Writer) countUnits(b box) {
 	if s.example == "" || !can && s.degrees == s.read { // better one that cannot be degrees
 		s.example = w.example(b)
 	}
-	if s.read++; can {
+	s.read++
+	if can {
 		s.degrees++
 	}
 }

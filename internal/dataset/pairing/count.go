@@ -35,7 +35,8 @@ func (r *Result) count() {
 			continue
 		}
 		c.Moved++
-		switch a, b := m.old.geometry(i), m.next.geometry(j); {
+		a, b := m.old.geometry(i), m.next.geometry(j)
+		switch {
 		case b.empty():
 			c.LostGeometry++
 		case !a.empty() && !a.near(b):
@@ -65,7 +66,8 @@ func (m *matcher) countValues(i, j int32, counts []columnCount) []int {
 		if blank(a.values[column]) {
 			continue
 		}
-		if counts[column].had++; blank(b.values[column]) {
+		counts[column].had++
+		if blank(b.values[column]) {
 			counts[column].lost++
 		}
 	}
@@ -115,7 +117,8 @@ func (r *Result) countDisplaced(ways []float32) {
 	extent, _ := Extent(r.matcher.old.Side)
 	far := diagonal(extent) / 10
 	ways = slices.DeleteFunc(ways, func(way float32) bool { return float64(way) < far })
-	if slices.Sort(ways); len(ways) > 0 {
+	slices.Sort(ways)
+	if len(ways) > 0 {
 		r.Change.Displaced, r.Change.Distance = len(ways), math.Round(float64(ways[len(ways)/2]))
 	}
 }
@@ -124,7 +127,8 @@ func (r *Result) countDisplaced(ways []float32) {
 func Extent(s Side) (extent orb.Bound, ok bool) {
 	var g shape
 	for _, row := range s.Rows {
-		if g.read(s.Table.Geometry(int(row))); g.empty() {
+		g.read(s.Table.Geometry(int(row)))
+		if g.empty() {
 			continue
 		}
 		if b := g.bound(); ok {

@@ -26,7 +26,8 @@ func (m *matcher) pairByPlace(ctx context.Context, r rule) {
 			narrow.key, narrow.skipCrowds = m.valuesKey(m.changingColumns()), false
 			m.pairBy(ctx, narrow)
 		}
-		if work += left; len(m.old.unpaired) == left {
+		work += left
+		if len(m.old.unpaired) == left {
 			r.skipCrowds = false
 			m.pairBy(ctx, r)
 			return
@@ -78,7 +79,8 @@ func (m *matcher) mostSimilar(sample []int32) []int32 {
 		for _, column := range r.filled {
 			for rest := holders[m.hashCell(column, r.values[column])]; rest != 0; rest &= rest - 1 {
 				probe := bits.TrailingZeros64(rest)
-				if equal[probe]++; equal[probe] > maxEqual[probe] {
+				equal[probe]++
+				if equal[probe] > maxEqual[probe] {
 					maxEqual[probe], similar[probe] = equal[probe], i
 				}
 			}

@@ -66,14 +66,16 @@ type Movement struct {
 func Measure(before, after []byte) *Movement {
 	var a, b shape
 	a.read(before)
-	if b.read(after); a.empty() || b.empty() {
+	b.read(after)
+	if a.empty() || b.empty() {
 		return nil
 	}
 	from, to := a.bound().Center(), b.bound().Center()
 	m := &Movement{Distance: distance(from, to)}
 	m.Reshaped = within(from, to, tolerance) || !a.congruent(&b, orb.Point{to[0] - from[0], to[1] - from[1]}, 2*tolerance)
 	oldArea, oldLength := a.size()
-	switch area, length := b.size(); {
+	area, length := b.size()
+	switch {
 	case !m.Reshaped:
 	case oldArea+area > 0:
 		m.Areas = []float64{oldArea, area}

@@ -55,7 +55,8 @@ func (m *matcher) pairBy(ctx context.Context, r rule) (crowded bool) {
 	waiting := m.old.unpaired
 	for round := 0; r.cost != nil && round < maxRounds && len(waiting) > 0; round++ {
 		before := len(waiting)
-		if waiting = x.compete(waiting); len(waiting) > before-before/8 {
+		waiting = x.compete(waiting)
+		if len(waiting) > before-before/8 {
 			break // they all want the same few
 		}
 	}
@@ -144,7 +145,8 @@ func (x *join) compete(features []int32) (losers []int32) {
 func (x *join) best(i int32) (best int32, least float64) {
 	best = none
 	if !x.search(i) {
-		if x.crowded = true; x.skipCrowds {
+		x.crowded = true
+		if x.skipCrowds {
 			return none, 0
 		}
 	}
@@ -186,7 +188,8 @@ func (x *join) search(i int32) (complete bool) {
 func (x *join) collect(i int32, key uint64) (complete bool) {
 	previous, seen := int32(none), 0
 	for entry := *x.slot(key); entry != none; entry = x.chain[entry] {
-		switch j := x.next.unpaired[entry]; {
+		j := x.next.unpaired[entry]
+		switch {
 		case x.next.partner[j] != none && previous != none:
 			x.chain[previous] = x.chain[entry]
 			continue

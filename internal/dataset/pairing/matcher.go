@@ -139,7 +139,8 @@ func (m *matcher) pairs(limit int) iter.Seq2[int32, int32] {
 			if j == none {
 				continue
 			}
-			if seen++; seen%stride == 0 && !yield(int32(i), j) {
+			seen++
+			if seen%stride == 0 && !yield(int32(i), j) {
 				return
 			}
 		}

@@ -83,7 +83,8 @@ func (e export) side(features []feature) Side {
 		for name, value := range values {
 			types[name] = "string"
 			if number, ok := value.(int); ok {
-				if types[name] = "integer"; e.converted {
+				types[name] = "integer"
+				if e.converted {
 					values[name] = json.Number(fmt.Sprintf("%d.0", number))
 				}
 			}
@@ -205,7 +206,8 @@ func checkNothingIsLost(t *testing.T, result *Result, old, next []feature) {
 		if d.Edited {
 			edited++
 		}
-		switch f := applied[d.Before]; {
+		f := applied[d.Before]
+		switch {
 		case d.Before < 0:
 			applied[len(old)+d.After] = next[d.After]
 		case d.After < 0:
@@ -266,7 +268,8 @@ func TestCrowds(t *testing.T) {
 		want map[string]int
 	}{
 		"row numbers": {func(row int, v map[string]any) {
-			if v["row"] = n + row; row < 3 {
+			v["row"] = n + row
+			if row < 3 {
 				v["a"] = -1
 			}
 		}, map[string]int{"row": n, "a": 3}},

@@ -57,7 +57,8 @@ const maxDepth = 8
 
 // hashValue is the same for all spellings of a value: 1.0 and 1, with and without escapes, members in any order.
 func hashValue(seed maphash.Seed, value []byte, depth int) uint64 {
-	switch first := value[0]; {
+	first := value[0]
+	switch {
 	case first == '"':
 		return mix('"', maphash.Bytes(seed, rawjson.Text(value)))
 	case (first == '[' || first == '{') && depth < maxDepth:

@@ -69,7 +69,8 @@ func (r renames) fromPairs(m *matcher) bool {
 			holders[hash] = append(holders[hash], from)
 		})
 		r.each(r.after, r.after.Rows[j], added, func(to int, hash uint64) {
-			if has[to]++; len(holders[hash]) <= maxHolders {
+			has[to]++
+			if len(holders[hash]) <= maxHolders {
 				for _, from := range holders[hash] {
 					agreeing[[2]int{from, to}]++
 				}

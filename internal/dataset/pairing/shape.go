@@ -93,7 +93,8 @@ func (s *shape) addParts(text []byte, first partKind, partDepth int) {
 		switch text[i] {
 		case ',':
 		case '[':
-			if depth++; depth < partDepth {
+			depth++
+			if depth < partDepth {
 				kind = first
 			}
 		case ']':
@@ -103,7 +104,8 @@ func (s *shape) addParts(text []byte, first partKind, partDepth int) {
 			}
 			if depth == partDepth && len(s.positions) > start {
 				s.parts = append(s.parts, part{kind, start, len(s.positions)})
-				if start = len(s.positions); kind == shellPart {
+				start = len(s.positions)
+				if kind == shellPart {
 					kind = holePart
 				}
 			}

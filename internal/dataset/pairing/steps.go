@@ -57,7 +57,8 @@ func (m *matcher) pairByContent(ctx context.Context) {
 func (m *matcher) pairByValues(ctx context.Context) {
 	pairs, renumbered, changed := 0, 0, make([]int, len(m.columns))
 	for i, j := range m.pairs(sampleSize) {
-		if pairs++; !m.sameID(i, j) {
+		pairs++
+		if !m.sameID(i, j) {
 			renumbered++
 		}
 		for _, column := range m.diffValues(i, j) {

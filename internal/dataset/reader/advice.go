@@ -108,7 +108,8 @@ func identifyArchive(f File) (sourceType, advice string) {
 		advice = "it is an empty ZIP archive; export the data again"
 	}
 	for _, member := range archive.File {
-		switch name := strings.ToLower(member.Name); {
+		name := strings.ToLower(member.Name)
+		switch {
 		case strings.HasSuffix(name, ".shp"):
 			return catalog.TypeShapefile, ""
 		case name == "xl/workbook.xml", name == "content.xml":

@@ -50,7 +50,8 @@ func (b *builder) area(at int, geometry orb.Geometry) (operand, error) {
 	positions := func(points []orb.Point, least int) []orb.Point {
 		turned := make([]orb.Point, len(points))
 		for i, p := range points {
-			if turned[i] = b.east(p); math.IsNaN(p[0]-p[0]) || math.IsNaN(p[1]-p[1]) {
+			turned[i] = b.east(p)
+			if math.IsNaN(p[0]-p[0]) || math.IsNaN(p[1]-p[1]) {
 				problem = "a coordinate is no number"
 			} else if !b.onEarth(turned[i]) {
 				problem = outside
@@ -64,7 +65,8 @@ func (b *builder) area(at int, geometry orb.Geometry) (operand, error) {
 	polygon := func(rings orb.Polygon) orb.Polygon {
 		turned := make(orb.Polygon, len(rings))
 		for i, ring := range rings {
-			if turned[i] = positions(ring, 4); len(ring) > 0 && ring[0] != ring[len(ring)-1] {
+			turned[i] = positions(ring, 4)
+			if len(ring) > 0 && ring[0] != ring[len(ring)-1] {
 				problem = "the last position of a ring is its first one"
 			}
 		}

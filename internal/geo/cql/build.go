@@ -61,7 +61,8 @@ func (b *builder) errorf(at int, format string, args ...any) error {
 
 // enter counts how deep the filter is nested. The caller must call leave afterwards.
 func (b *builder) enter(at int) error {
-	if b.depth++; b.depth > maxDepth {
+	b.depth++
+	if b.depth > maxDepth {
 		return b.errorf(at, "more than %d levels inside each other", maxDepth)
 	}
 	return nil
@@ -70,7 +71,8 @@ func (b *builder) enter(at int) error {
 func (b *builder) leave() { b.depth-- }
 
 func (b *builder) count(at int) error {
-	if b.values++; b.values > maxValues {
+	b.values++
+	if b.values > maxValues {
 		return b.errorf(at, "more than %d values", maxValues)
 	}
 	return nil

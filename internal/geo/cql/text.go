@@ -125,7 +125,8 @@ func (p *textParser) predicate() (Node, error) {
 		return nil, err
 	}
 	if p.token.kind == tokenSign {
-		switch operator := Operator(p.token.text); operator {
+		operator := Operator(p.token.text)
+		switch operator {
 		case Equal, NotEqual, Less, Greater, LessOrEqual, GreaterOrEqual:
 			if err := p.advance(); err != nil {
 				return nil, err

@@ -126,7 +126,8 @@ func (p *parser) open() bool {
 		p.fail(errCoordinates)
 		return false
 	}
-	if p.at++; p.text[p.at] == ']' {
+	p.at++
+	if p.text[p.at] == ']' {
 		p.at++
 		return false
 	}

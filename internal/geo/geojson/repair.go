@@ -14,7 +14,8 @@ import (
 // done, or nil if that does not help or leaves nothing. The caller parses the result, which may have other faults.
 func Repair(object []byte) (repaired []byte, done []string) {
 	var r repair
-	if repaired = r.geometry(object, 0); r.failed || len(r.done) == 0 {
+	repaired = r.geometry(object, 0)
+	if r.failed || len(r.done) == 0 {
 		return nil, nil
 	}
 	return repaired, r.done
@@ -62,7 +63,8 @@ func (r *repair) each(array []byte, mend func([]byte) []byte) []byte {
 	r.failed = r.failed || len(array) == 0 || array[0] != '['
 	var kept [][]byte
 	for part := range rawjson.Elements(array) {
-		if part = mend(part); part != nil {
+		part = mend(part)
+		if part != nil {
 			kept = append(kept, part)
 		}
 	}

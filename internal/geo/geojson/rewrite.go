@@ -54,7 +54,8 @@ func number(text []byte) float64 {
 // Append appends a geometry with converted coordinates, or null if the other system does not reach there.
 func (w Rewrite) Append(out, object []byte) []byte {
 	begin := len(out)
-	if out = w.object(out, object); bytes.ContainsAny(out[begin:], "NI") { // NaN and Inf, which are no JSON
+	out = w.object(out, object)
+	if bytes.ContainsAny(out[begin:], "NI") { // NaN and Inf, which are no JSON
 		return append(out[:begin], "null"...)
 	}
 	return out
@@ -109,7 +110,8 @@ func ToWGS84(geometry orb.Geometry, transform projection.Function, wrap bool) Re
 	shift, turn := 0.0, geo.Turn(geo.WGS84)
 	corner := geometry.Bound().Min
 	if west, _ := transform(corner[0], corner[1]); wrap && !(math.Abs(west) < 90) { // most are far from it
-		switch box := projection.Geometry(orb.Clone(geometry), transform).Bound(); {
+		box := projection.Geometry(orb.Clone(geometry), transform).Bound()
+		switch {
 		case box.Min[0] > turn/2:
 			shift = -turn
 		case box.Max[0] < -turn/2:

@@ -65,7 +65,8 @@ func (c *Crowd) Add(key uint64, box orb.Bound) bool {
 	}
 	centre := box.Center()
 	x := int64(math.Floor(centre[0]/c.pixel)) + c.around/2
-	if x %= c.around; x < 0 { // longitudes may continue beyond the antimeridian
+	x %= c.around
+	if x < 0 { // longitudes may continue beyond the antimeridian
 		x += c.around
 	}
 	c.small = append(c.small, Small{Place: PlaceOf(x, int64(math.Floor(centre[1]/c.pixel))), Hash: Hash(key), Key: key})
@@ -107,7 +108,8 @@ func OnePerSpot(all iter.Seq[Small], limit int) []Small {
 	count, last := 0, uint64(0)
 	var differ [65]int // the number of neighbours whose places differ in that many bits at the end
 	for one := range all {
-		if count++; count > 1 {
+		count++
+		if count > 1 {
 			differ[bits.Len64(last^one.Place)]++
 		}
 		last = one.Place

@@ -119,7 +119,8 @@ func (t *Tile) tag(name string, encoded []byte) {
 		t.keys[name] = key
 		t.heads = protowire.AppendString(protowire.AppendTag(t.heads, layerKeys, protowire.BytesType), name)
 	}
-	if t.one = encoded; len(encoded) > 0 {
+	t.one = encoded
+	if len(encoded) > 0 {
 		t.tags = protowire.AppendVarint(protowire.AppendVarint(t.tags, key), uint64(t.intern(encoded)))
 	}
 }
@@ -162,7 +163,8 @@ func appendValue(out []byte, value any) []byte {
 func (t *Tile) Add(id any, geometry orb.Geometry) {
 	defer func() { t.tags = t.tags[:0] }()
 	var kind uint64
-	if t.shape, kind = t.appendGeometry(t.shape[:0], geometry); len(t.shape) == 0 {
+	t.shape, kind = t.appendGeometry(t.shape[:0], geometry)
+	if len(t.shape) == 0 {
 		return
 	}
 	out := t.one[:0]

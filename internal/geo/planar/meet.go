@@ -61,7 +61,8 @@ const pairsAtOnce = 1 << 15
 
 // goesOn counts pairs of sides, and reports whether to continue.
 func (c *comparison) goesOn(pairs int) bool {
-	if c.pairs += pairs; c.pairs >= pairsAtOnce {
+	c.pairs += pairs
+	if c.pairs >= pairsAtOnce {
 		c.pairs = 0
 		c.stopped = c.stopped || c.ended()
 	}

@@ -84,7 +84,8 @@ func numbers(fields []string) []float64 {
 	values := make([]float64, len(fields))
 	for i, field := range fields {
 		var err error
-		if values[i], err = strconv.ParseFloat(field, 64); err != nil {
+		values[i], err = strconv.ParseFloat(field, 64)
+		if err != nil {
 			panic(err)
 		}
 	}

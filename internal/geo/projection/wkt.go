@@ -123,7 +123,8 @@ func Parse(definition string) (*System, error) {
 		return nil, err
 	}
 	angle := base.part("UNIT").number(1)
-	if s.unit = angle; root == base {
+	s.unit = angle
+	if root == base {
 		return s, s.validate()
 	}
 	s.unit = root.part("UNIT").number(1)
@@ -136,7 +137,8 @@ func Parse(definition string) (*System, error) {
 		s.project = webMercator{}
 		return s, s.validate()
 	}
-	if s.project, err = d.method(s.ellipsoid); err != nil {
+	s.project, err = d.method(s.ellipsoid)
+	if err != nil {
 		return nil, fmt.Errorf("%w (%s)", err, s.name)
 	}
 	return s, s.validate()
@@ -167,7 +169,8 @@ func (s *System) readDatum(base *node) error {
 	spheroid := d.part("SPHEROID", "ELLIPSOID")
 	s.ellipsoid = newEllipsoid(spheroid.number(1), spheroid.number(2))
 	if known := findDatum(d, base.epsg(), s.ellipsoid.a); known != nil {
-		if s.shifts = known.shifts; len(known.shifts) == 1 && known.shifts[0].isNull() {
+		s.shifts = known.shifts
+		if len(known.shifts) == 1 && known.shifts[0].isNull() {
 			s.shifts = nil
 		}
 		return nil

@@ -84,7 +84,8 @@ func Members(object []byte) iter.Seq2[[]byte, []byte] {
 
 // keyAt returns the content of the string that begins at i, and the index after it.
 func keyAt(b []byte, i int) (key []byte, end int) {
-	if end = special(b, i+1); b[end] == '"' {
+	end = special(b, i+1)
+	if b[end] == '"' {
 		return b[i+1 : end], end + 1
 	}
 	end = skipString(b, i)
@@ -153,7 +154,8 @@ func Member(object []byte, name string) []byte {
 	}
 	for i := 1; i < len(object); i++ {
 		key, colon := keyAt(object, i)
-		if i = Skip(object, colon+1); string(key) == name {
+		i = Skip(object, colon+1)
+		if string(key) == name {
 			return object[colon+1 : i]
 		}
 	}

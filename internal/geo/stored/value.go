@@ -119,7 +119,8 @@ const (
 // shownTime returns the time for a number in a column of times, or nil if it is in no year that a text can name.
 func shownTime(declared string, v float64) any {
 	seconds := v
-	switch magnitude := math.Abs(v); {
+	magnitude := math.Abs(v)
+	switch {
 	case declared == "date" && magnitude < maxDays:
 		seconds = v * secondsPerDay
 	case v >= firstJulianDay && v < lastJulianDay:

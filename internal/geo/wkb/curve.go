@@ -107,7 +107,8 @@ func (l *linearizer) nested(as kind, h header, depth int) {
 	n := l.count(5)
 	l.number(n)
 	for range n {
-		if l.geometry(depth + 1); l.err != nil {
+		l.geometry(depth + 1)
+		if l.err != nil {
 			return
 		}
 	}

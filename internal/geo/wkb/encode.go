@@ -43,7 +43,8 @@ func appendObject(out, text []byte, depth int) ([]byte, error) {
 		out = start(out, collection, len(o.Geometries))
 		var err error
 		for _, part := range o.Geometries {
-			if out, err = appendObject(out, part, depth+1); err != nil {
+			out, err = appendObject(out, part, depth+1)
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -22,7 +22,8 @@ type Options struct {
 // null. The error wraps ErrMalformed; the caller must then discard the output.
 func AppendGeoJSON(out, geometry []byte, o Options) ([]byte, error) {
 	w := writer{reader: reader{rest: geometry}, options: o, out: out, west: math.Inf(1), east: math.Inf(-1)}
-	if w.geometry(0); w.curved { // convert curves to lines and begin again
+	w.geometry(0)
+	if w.curved { // convert curves to lines and begin again
 		lines, err := linear(geometry)
 		if err != nil {
 			return out, err
@@ -135,7 +136,8 @@ func (w *writer) point(h header) {
 func (w *writer) parts() {
 	w.out = append(w.out, '[')
 	w.each(w.count(5), func() {
-		switch h := w.header(); h.kind {
+		h := w.header()
+		switch h.kind {
 		case point:
 			x, y, z := w.position(h)
 			w.write(h, x, y, z)
@@ -226,7 +228,8 @@ func (w *writer) each(n int, item func()) {
 		if i > 0 {
 			w.out = append(w.out, ',')
 		}
-		if item(); w.err != nil {
+		item()
+		if w.err != nil {
 			return
 		}
 	}

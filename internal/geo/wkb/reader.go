@@ -90,7 +90,8 @@ func (r *reader) count(least int) int {
 }
 
 func (r *reader) header() header {
-	switch b := r.take(1); {
+	b := r.take(1)
+	switch {
 	case b == nil:
 		return header{}
 	case b[0] == 0:

@@ -126,7 +126,8 @@ func (p *wktReader) geometry(out []byte, unnamed kind, depth int) []byte {
 	if token := p.next(); token != "(" && !strings.EqualFold(token, "EMPTY") && !isNumeral(token) {
 		name := strings.ToUpper(p.take())
 		bare := strings.TrimRight(name, "ZM")
-		if found = wktKind(name); found == 0 {
+		found = wktKind(name)
+		if found == 0 {
 			found, letters = wktKind(bare), name[len(bare):]
 		}
 		if next := strings.ToUpper(p.next()); next == "Z" || next == "M" || next == "ZM" {

@@ -117,7 +117,8 @@ func (l *Limiter) leave(name string, w *waiter) {
 	} else {
 		l.running--
 		c.running--
-		if l.uses[w.use]--; l.uses[w.use] == 0 {
+		l.uses[w.use]--
+		if l.uses[w.use] == 0 {
 			delete(l.uses, w.use)
 		}
 	}

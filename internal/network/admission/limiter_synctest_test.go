@@ -70,10 +70,12 @@ func TestWaitingIsBounded(t *testing.T) {
 		}
 		synctest.Wait()
 		go ask("b")
-		if time.Sleep(59 * time.Second); busy.Load() != 2 {
+		time.Sleep(59 * time.Second)
+		if busy.Load() != 2 {
 			t.Errorf("%d requests are refused before the timeout, want 2", busy.Load())
 		}
-		if time.Sleep(2 * time.Second); busy.Load() != maxQueued+3 {
+		time.Sleep(2 * time.Second)
+		if busy.Load() != maxQueued+3 {
 			t.Errorf("%d requests are refused after the timeout", busy.Load())
 		}
 	})

@@ -35,7 +35,8 @@ func (q *Quota) Return(client string, size int64) {
 
 func (q *Quota) add(client string, size int64) {
 	q.used += size
-	if q.clients[client] += size; q.clients[client] == 0 {
+	q.clients[client] += size
+	if q.clients[client] == 0 {
 		delete(q.clients, client)
 	}
 }

@@ -98,7 +98,8 @@ func (s Store) Load() (*Contexts, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
-	if content = bytes.TrimSpace(bytes.TrimPrefix(content, []byte("\ufeff"))); len(content) > 0 {
+	content = bytes.TrimSpace(bytes.TrimPrefix(content, []byte("\ufeff")))
+	if len(content) > 0 {
 		if err := json.Unmarshal(content, all); err != nil {
 			return nil, fmt.Errorf("%w: %s: %w; correct the file, or delete it and sign in again", ErrConfig, s.path, err)
 		}
@@ -154,7 +155,8 @@ func (s Store) tokenSource(name string, saved *Context) func(context.Context) (s
 		mu.Lock()
 		defer mu.Unlock()
 		if session.Due() {
-			switch renewed, err := s.renew(ctx, name, saved.Addresses); {
+			renewed, err := s.renew(ctx, name, saved.Addresses)
+			switch {
 			case err == nil:
 				session = renewed
 			case session.Expired():
@@ -174,7 +176,8 @@ func (s Store) renew(ctx context.Context, name string, addresses []string) (sess
 		if saved == nil || saved.Login == nil || !containsAll(saved.Addresses, addresses) {
 			return login.ErrEnded
 		}
-		if session = saved.Login; session.Due() {
+		session = saved.Login
+		if session.Due() {
 			refusal = session.Renew(ctx) // the session is stored in any case, because its refresh token may have changed
 		}
 		return nil

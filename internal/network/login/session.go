@@ -47,7 +47,8 @@ func (c *Client) httpClient() (*http.Client, error) {
 		if err != nil {
 			return nil, err
 		}
-		if config.RootCAs, err = x509.SystemCertPool(); err != nil {
+		config.RootCAs, err = x509.SystemCertPool()
+		if err != nil {
 			return nil, err
 		}
 		if !config.RootCAs.AppendCertsFromPEM(pem) {

@@ -118,7 +118,8 @@ func parseForwarded(text string) ([]map[string]string, bool) {
 	for {
 		text = strings.TrimLeft(text, " \t")
 		name := token(text)
-		if text = text[len(name):]; name != "" {
+		text = text[len(name):]
+		if name != "" {
 			if text == "" || text[0] != '=' {
 				return nil, false
 			}
@@ -164,7 +165,8 @@ func valueOf(text string) (value, rest string, ok bool) {
 		case '"':
 			return out.String(), text[i+1:], true
 		case '\\':
-			if i++; i == len(text) {
+			i++
+			if i == len(text) {
 				return "", "", false
 			}
 		}

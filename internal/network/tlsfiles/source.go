@@ -97,7 +97,8 @@ func (s *Source) Notice() string {
 // NoticeOf is like Notice, for any certificate and the file that it is in.
 func NoticeOf(file string, leaf *x509.Certificate, now time.Time) string {
 	date := func(t time.Time) string { return t.UTC().Format(time.RFC3339) }
-	switch left := leaf.NotAfter.Sub(now); {
+	left := leaf.NotAfter.Sub(now)
+	switch {
 	case left < 0:
 		return fmt.Sprintf("the certificate %s expired at %s: connections with it are refused", file, date(leaf.NotAfter))
 	case now.Before(leaf.NotBefore):

@@ -46,10 +46,12 @@ func Start(executable, command string, environment []string) *Process {
 }
 
 func (p *Process) start() (err error) {
-	if p.in, err = p.cmd.StdinPipe(); err != nil {
+	p.in, err = p.cmd.StdinPipe()
+	if err != nil {
 		return err
 	}
-	if p.out, err = p.cmd.StdoutPipe(); err != nil {
+	p.out, err = p.cmd.StdoutPipe()
+	if err != nil {
 		return err
 	}
 	return p.cmd.Start()
@@ -58,7 +60,8 @@ func (p *Process) start() (err error) {
 // Pipes waits until the process runs, and returns its input and its output. If it could not be started, it returns why, and
 // the process needs no End.
 func (p *Process) Pipes() (in io.WriteCloser, out io.Reader, err error) {
-	if <-p.started; p.err != nil {
+	<-p.started
+	if p.err != nil {
 		p.cancel()
 		return nil, nil, p.err
 	}

@@ -71,7 +71,8 @@ func (l *Levels) Set(fallback string, overrides map[string]string) error {
 	}
 	parsed := make(map[string]slog.Level, len(overrides))
 	for prefix, name := range overrides {
-		if parsed[strings.ToLower(prefix)], err = ParseLevel(name); err != nil {
+		parsed[strings.ToLower(prefix)], err = ParseLevel(name)
+		if err != nil {
 			return fmt.Errorf("component %s: %w", prefix, err)
 		}
 	}
@@ -116,7 +117,8 @@ func (l *Levels) resolve(component string) slog.Level {
 // dotNetNames returns the names that a .NET configuration uses for the work of a component.
 func dotNetNames(component string) []string {
 	names := []string{"honua.server.core." + component}
-	switch root, _, _ := strings.Cut(strings.ReplaceAll(component, "/", "."), "."); root {
+	root, _, _ := strings.Cut(strings.ReplaceAll(component, "/", "."), ".")
+	switch root {
 	case "gitsync", "reconciler":
 		names = append(names, "honua.server.core.gitops."+component)
 	case "fsm", "cluster", "registry":

@@ -80,7 +80,8 @@ func (l *listener) release(host string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.total--
-	if l.hosts[host]--; l.hosts[host] == 0 {
+	l.hosts[host]--
+	if l.hosts[host] == 0 {
 		delete(l.hosts, host)
 	}
 }

@@ -61,7 +61,8 @@ func (p *Port) Next() net.Listener {
 func (p *Port) leave() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.servers--; p.servers > 0 {
+	p.servers--
+	if p.servers > 0 {
 		return nil
 	}
 	close(p.closed)

@@ -33,7 +33,8 @@ func (d *Detector) Add(text []byte) int {
 			d.valid++
 			continue
 		}
-		if d.invalid++; first < 0 {
+		d.invalid++
+		if first < 0 {
 			first = begin
 		}
 		if !isWestern(text[begin:end], begin > 0 && isLetter(text[begin-1]) && end < len(text) && isLetter(text[end])) {
@@ -53,7 +54,8 @@ func isWestern(run []byte, inWord bool) bool {
 	}
 	letters := 0
 	for _, c := range run {
-		switch r := charmap.Windows1252.DecodeByte(c); {
+		r := charmap.Windows1252.DecodeByte(c)
+		switch {
 		case r == utf8.RuneError, unicode.IsControl(r), strings.ContainsRune("ƒ‚ˆ˜¸¯¨¤¦¬", r), inWord && r == 'Ÿ':
 			return false
 		case unicode.IsLetter(r):

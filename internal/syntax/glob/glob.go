@@ -78,7 +78,8 @@ func matchName(pattern, name string) bool {
 	}
 	name, found := strings.CutPrefix(name, piece)
 	for found {
-		if piece, pattern, more = strings.Cut(pattern, "*"); !more {
+		piece, pattern, more = strings.Cut(pattern, "*")
+		if !more {
 			return strings.HasSuffix(name, piece)
 		}
 		_, name, found = strings.Cut(name, piece)

@@ -51,7 +51,8 @@ func query(ctx context.Context, layer *registry.Layer, o Options) (*queried, err
 }
 
 func (q *queried) add(feature []byte) error {
-	if q.size += len(feature); q.size > maxQueriedBytes {
+	q.size += len(feature)
+	if q.size > maxQueriedBytes {
 		return ErrMany
 	}
 	var compact bytes.Buffer

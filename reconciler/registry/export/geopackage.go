@@ -124,7 +124,8 @@ func (g *GeoPackage) begin(ctx context.Context) error {
 		return err
 	}
 	var err error
-	if g.tx, err = g.db.BeginTx(ctx, nil); err != nil {
+	g.tx, err = g.db.BeginTx(ctx, nil)
+	if err != nil {
 		return err
 	}
 	for _, code := range slices.Compact([]int{geo.WGS84, g.srid}) {
@@ -322,7 +323,8 @@ func fitting(propertyType string, value json.RawMessage) string {
 		return propertyType
 	}
 	number, err := strconv.ParseFloat(string(value), 64)
-	switch whole := number == math.Trunc(number); {
+	whole := number == math.Trunc(number)
+	switch {
 	case err != nil:
 		return "string"
 	case whole && math.Abs(number) < 1<<53 && len(value) <= 18:

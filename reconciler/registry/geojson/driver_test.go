@@ -224,7 +224,8 @@ func TestExtentAndWidths(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(directory, "cities.geojson"), []byte(changed), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if box, description = look(); box.MinX != -190 || description.Bits["population"] != want {
+		box, description = look()
+		if box.MinX != -190 || description.Bits["population"] != want {
 			t.Errorf("%s: %v, %v bits", number, box, description.Bits)
 		}
 	}

@@ -47,7 +47,8 @@ func newSite(t *testing.T, content string) *site {
 }
 
 func (s *site) must(err error) {
-	if s.t.Helper(); err != nil {
+	s.t.Helper()
+	if err != nil {
 		s.t.Fatal(err)
 	}
 }

@@ -362,7 +362,8 @@ func TestBoxesAndOrders(t *testing.T) {
 	for q := (geo.Query{Limit: 1, Sort: byUse}); ; {
 		ids, page := idsOf(t, s, q)
 		forwards += ids
-		if q.From = page.Next; q.From == nil {
+		q.From = page.Next
+		if q.From == nil {
 			q.From = page.Previous
 			for q.From != nil {
 				ids, page = idsOf(t, s, q)

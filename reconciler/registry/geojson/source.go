@@ -82,7 +82,8 @@ func (s *source) refreshLocked(ctx context.Context) (err error) {
 		err = s.refreshFile(ctx, usable)
 	case !usable:
 		var next *index.Index
-		if next, err = s.config.Indexes.Open(ctx, s.spec); err != nil {
+		next, err = s.config.Indexes.Open(ctx, s.spec)
+		if err != nil {
 			return unavailable(err)
 		}
 		s.replace(next)

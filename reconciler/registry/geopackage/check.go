@@ -88,7 +88,8 @@ func (t *table) suggestGeometry(wanted string) string {
 
 func (t *table) checkID(layer *catalog.Layer) []geo.Finding {
 	finding := geo.Finding{Field: "idColumn", Code: geo.CodeID}
-	switch c := t.column(t.idColumn(layer)); {
+	c := t.column(t.idColumn(layer))
+	switch {
 	case layer.IDColumn == "" && c == nil:
 		finding.Message = fmt.Sprintf("found no integer primary key in %q; expected one, or idColumn to name a unique column", t.name)
 	case c == nil:

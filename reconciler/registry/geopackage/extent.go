@@ -38,7 +38,8 @@ func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*geo.BBox, e
 			return nil
 		}
 		var err error
-		if extent, err = f.extent(ctx, p.table); err != nil {
+		extent, err = f.extent(ctx, p.table)
+		if err != nil {
 			return s.failed(ctx, err)
 		}
 		f.mu.Lock()

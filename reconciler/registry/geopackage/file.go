@@ -47,7 +47,8 @@ func locate(directory, path string) (string, datadir.Stamp, error) {
 	if err := errors.Join(baseErr, realErr, relErr); err != nil || !filepath.IsLocal(inside) {
 		return "", datadir.Stamp{}, fmt.Errorf("%w: %q leaves the data directory", geo.ErrUnavailable, path)
 	}
-	if real, err = filepath.Abs(real); err != nil {
+	real, err = filepath.Abs(real)
+	if err != nil {
 		return "", datadir.Stamp{}, datadir.FileError(path, err)
 	}
 	return real, stamp, nil

@@ -37,7 +37,8 @@ func parseCursorValue(text string) any {
 	if text == "" {
 		return nil
 	}
-	switch rest := text[1:]; text[0] {
+	rest := text[1:]
+	switch text[0] {
 	case 'i':
 		if v, err := strconv.ParseInt(rest, 10, 64); err == nil {
 			return v
@@ -76,7 +77,8 @@ func (r *reader) seek(ctx context.Context, db *sql.DB) error {
 	before := ""
 	err = r.each(ctx, db, r.plan.selectRows(r.terms...)+r.where()+r.orderBy(true), r.args(), func(row []any) (bool, error) {
 		if r.matches(row) {
-			if found++; found > r.query.Limit {
+			found++
+			if found > r.query.Limit {
 				before = r.place(row)
 				return false, nil
 			}
@@ -87,7 +89,8 @@ func (r *reader) seek(ctx context.Context, db *sql.DB) error {
 		return err
 	}
 	r.before = true
-	if at, err = r.parsePlace(before); err == nil {
+	at, err = r.parsePlace(before)
+	if err == nil {
 		r.bounds.beside(r, at, false)
 	}
 	return err

@@ -168,7 +168,8 @@ func TestValuesFromTables(t *testing.T) {
 	g := &gpkg{t: t}
 	dir := t.TempDir()
 	var err error
-	if g.db, err = sql.Open("sqlite", filepath.Join(dir, "sheet.db")); err != nil {
+	g.db, err = sql.Open("sqlite", filepath.Join(dir, "sheet.db"))
+	if err != nil {
 		t.Fatal(err)
 	}
 	g.run(`CREATE TABLE sheet (id INTEGER PRIMARY KEY, size INTEGER, share REAL, open BOOLEAN, day DATE, seen DATETIME, notes JSON, name TEXT, geom TEXT);

@@ -138,7 +138,8 @@ func (p *plan) append(out []byte, row []any, o wkb.Options, note func(row []any,
 		}
 		out = append(out, shown.key...)
 		var altered error
-		if out, altered = stored.AppendJSON(out, shown.declared, row[i+2]); altered != nil {
+		out, altered = stored.AppendJSON(out, shown.declared, row[i+2])
+		if altered != nil {
 			note(row, shown.name, altered)
 		}
 	}

@@ -86,13 +86,15 @@ func (r *reader) args(more ...any) []any {
 func (r *reader) paged(ctx context.Context, f *file) (geo.Page, error) {
 	var page geo.Page
 	var err error
-	if page.Matched, err = f.count(ctx, r.plan.table, r.conditions); err != nil {
+	page.Matched, err = f.count(ctx, r.plan.table, r.conditions)
+	if err != nil {
 		return page, r.source.failed(ctx, err)
 	}
 	more := false
 	statement := r.plan.selectRows(r.terms...) + r.where() + r.orderBy(false) + " LIMIT ? OFFSET ?"
 	err = r.each(ctx, f.db, statement, r.args(r.query.Limit+1, r.query.Offset), func(row []any) (bool, error) {
-		if more = page.Returned == r.query.Limit; more {
+		more = page.Returned == r.query.Limit
+		if more {
 			return false, nil
 		}
 		page.Returned++
@@ -149,10 +151,12 @@ func (r *reader) matches(row []any) bool {
 // write emits a row as a feature. If its geometry cannot be shown, the feature has none.
 func (r *reader) write(row []any) error {
 	var problem error
-	if r.buffer, problem = r.plan.append(r.buffer[:0], row, r.options, r.note); problem != nil {
+	r.buffer, problem = r.plan.append(r.buffer[:0], row, r.options, r.note)
+	if problem != nil {
 		r.source.damaged.Note(r.source.config.Logger, r.layer, idText(row[0]), problem.Error())
 	}
-	if r.last = r.place(row); r.first == "" {
+	r.last = r.place(row)
+	if r.first == "" {
 		r.first = r.last
 	}
 	return r.emit(r.buffer)

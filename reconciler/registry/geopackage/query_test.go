@@ -302,7 +302,8 @@ func TestPagesOfSortedFeatures(t *testing.T) {
 		for more := true; more; more = q.From != nil {
 			ids, page := idsOf(t, s, q)
 			forwards += ids
-			if q.From = page.Next; q.From == nil {
+			q.From = page.Next
+			if q.From == nil {
 				q.From = page.Previous
 				break
 			}

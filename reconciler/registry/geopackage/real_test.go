@@ -93,10 +93,12 @@ func TestWriteAheadLog(t *testing.T) {
 	seen := 0
 	for q := (geo.Query{Limit: 2}); ; {
 		features, page := collect(t, source, townLayer(), q)
-		if seen += len(features); page.Matched != 9 {
+		seen += len(features)
+		if page.Matched != 9 {
 			t.Errorf("%+v", page)
 		}
-		if q.From = page.Next; page.Next == nil {
+		q.From = page.Next
+		if page.Next == nil {
 			break
 		}
 	}

@@ -28,7 +28,8 @@ func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) 
 	var transform projection.Function
 	if !direct {
 		var err error
-		if transform, err = p.table.transform(filter.EPSG); err != nil {
+		transform, err = p.table.transform(filter.EPSG)
+		if err != nil {
 			return err
 		}
 	}
@@ -52,7 +53,8 @@ func (c *conditions) near(p *plan, box geo.BBox, direct bool, turns int) {
 	if !direct {
 		parts = p.table.images(parts)
 	}
-	if parts = geo.Around(parts, turns); len(parts) > 0 {
+	parts = geo.Around(parts, turns)
+	if len(parts) > 0 {
 		c.in(p, parts)
 	}
 }

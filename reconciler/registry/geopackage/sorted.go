@@ -85,7 +85,8 @@ func (r *reader) parsePlace(text string) ([]any, error) {
 	p := geo.Place{&text}
 	if len(r.terms) > 0 {
 		var err error
-		if p, err = geo.ParsePlace(text, len(r.terms)); err != nil {
+		p, err = geo.ParsePlace(text, len(r.terms))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -94,7 +95,8 @@ func (r *reader) parsePlace(text string) ([]any, error) {
 		if one == nil {
 			continue
 		}
-		if values[i] = parseCursorValue(*one); values[i] == nil {
+		values[i] = parseCursorValue(*one)
+		if values[i] == nil {
 			return nil, geo.ErrCursor
 		}
 	}

@@ -158,7 +158,8 @@ func (s *source) readSome(ctx context.Context, f *file, t *table, layer *catalog
 				if example == "" || !can && degrees == seen {
 					example = fmt.Sprintf("position [%g, %g] in feature %s", b.Min[0], b.Min[1], idText(row[0]))
 				}
-				if seen++; can {
+				seen++
+				if can {
 					degrees++
 				}
 			}

@@ -135,7 +135,8 @@ func (t *table) setSystem(srid int, definition string, layer *catalog.Layer) {
 		t.srid, t.assumed, definition = geo.CRS{SRID: layer.SRID}.EPSG(), true, ""
 	}
 	var err error
-	if t.system, err = projection.ByCode(t.srid); err != nil && definition != "" {
+	t.system, err = projection.ByCode(t.srid)
+	if err != nil && definition != "" {
 		t.system, err = projection.Parse(definition)
 	}
 	if err != nil {

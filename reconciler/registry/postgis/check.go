@@ -289,7 +289,8 @@ func (t *table) checkGroups(c *column, layer *catalog.Layer, groups []sample) []
 		if example == "" || !g.Degrees && degrees == placed { // better one that cannot be degrees
 			example = fmt.Sprintf("position [%g, %g] in row %s", g.X, g.Y, g.ID)
 		}
-		if placed += g.Count; g.Degrees {
+		placed += g.Count
+		if g.Degrees {
 			degrees += g.Count
 		}
 	}

@@ -35,7 +35,8 @@ func TestConditionsThatNothingMeets(t *testing.T) {
 		"a value in a column that is shown": {&cql.Presence{Property: "name", Not: true}, p.quoted(p.column("name")) + " IS NOT NULL"},
 	} {
 		s := newStatement()
-		if (&selection{s, p, geo.WGS84, false}).add(test.node); string(s.sql) != test.want || len(s.values) > 0 {
+		(&selection{s, p, geo.WGS84, false}).add(test.node)
+		if string(s.sql) != test.want || len(s.values) > 0 {
 			t.Errorf("%s: %s", name, s.sql)
 		}
 	}
@@ -51,7 +52,8 @@ func TestIDsThatNoRowHas(t *testing.T) {
 		other := &plan{id: &id}
 		for i, text := range ids {
 			c := &conditions{}
-			if c.id(other, text); c.none != (i > 0) {
+			c.id(other, text)
+			if c.none != (i > 0) {
 				t.Errorf("%s %q: no row has it: %t", kind, text, c.none)
 			}
 		}

@@ -51,7 +51,8 @@ func parseConnection(text string) (*pgxpool.Config, error) {
 		if err != nil {
 			return nil, err
 		}
-		if dsn, err = translate(pairs); err != nil {
+		dsn, err = translate(pairs)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -175,7 +176,8 @@ func refusesSettings(err error) bool {
 }
 
 func try(ctx context.Context, config *pgxpool.Config) (pool *pgxpool.Pool, readOnly bool, err error) {
-	if pool, err = pgxpool.NewWithConfig(ctx, config.Copy()); err != nil {
+	pool, err = pgxpool.NewWithConfig(ctx, config.Copy())
+	if err != nil {
 		return nil, false, err
 	}
 	var value string

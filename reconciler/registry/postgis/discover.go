@@ -35,7 +35,8 @@ func (s *source) Discover(ctx context.Context, layer catalog.Layer) (registry.Di
 	if err != nil || len(d.Findings) > 0 {
 		return d, err
 	}
-	if d.Findings, err = s.Check(ctx, &d.Layer); err != nil || slices.ContainsFunc(d.Findings, isError) {
+	d.Findings, err = s.Check(ctx, &d.Layer)
+	if err != nil || slices.ContainsFunc(d.Findings, isError) {
 		return d, err
 	}
 	d.Extent, _ = s.Extent(ctx, &d.Layer) // a layer works without it
@@ -46,7 +47,8 @@ func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Di
 	layer := &d.Layer
 	var geometries []string
 	for _, c := range t.columns {
-		switch kind := c.natural(); {
+		kind := c.natural()
+		switch {
 		case c.is("geometry", "geography"):
 			geometries = append(geometries, c.name)
 		case kind != "":
@@ -79,7 +81,8 @@ func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Di
 		return nil
 	}
 	err := conn.QueryRow(ctx, "SELECT count(*) FROM (SELECT FROM "+t.quoted+" LIMIT $1) s", maxCounted).Scan(&d.Count)
-	if d.Estimated = d.Count == maxCounted; d.Estimated {
+	d.Estimated = d.Count == maxCounted
+	if d.Estimated {
 		d.Count = max(d.Count, int(t.rows))
 	}
 	return err

@@ -52,11 +52,13 @@ func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*geo.BBox, e
 			return s.classify(ctx, err)
 		}
 		if box != nil {
-			if extent = projection.Extent(*box, func(points []orb.Point) bool { return p.inDegrees(ctx, conn, points) }); extent != nil {
+			extent = projection.Extent(*box, func(points []orb.Point) bool { return p.inDegrees(ctx, conn, points) })
+			if extent != nil {
 				return nil
 			}
 		}
-		if box, err = p.passExtent(ctx, conn); err != nil {
+		box, err = p.passExtent(ctx, conn)
+		if err != nil {
 			return s.classify(ctx, err)
 		}
 		if box != nil {

@@ -129,7 +129,8 @@ func (t *fairLimiter) done(table string, err error) {
 
 func (t *fairLimiter) release(table string) {
 	t.taken--
-	if t.held[table]--; t.held[table] == 0 {
+	t.held[table]--
+	if t.held[table] == 0 {
 		delete(t.held, table)
 	}
 	t.next()

@@ -156,7 +156,8 @@ func TestClientsTakeTurns(t *testing.T) {
 		ask("aaaaabb")
 		order := ""
 		for i := range 9 {
-			if order += string(<-admitted); i == 4 {
+			order += string(<-admitted)
+			if i == 4 {
 				ask("cc") // a newcomer gets no credit for the rounds before it
 			}
 			limiter.done("towns", nil)

@@ -162,7 +162,8 @@ func (ps *points) row(at uint32, row [][]byte) [][]byte {
 			continue
 		}
 		length, n := binary.Uvarint(rest)
-		if rest = rest[n:]; length == 0 {
+		rest = rest[n:]
+		if length == 0 {
 			row = append(row, nil)
 			continue
 		}

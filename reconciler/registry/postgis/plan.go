@@ -143,7 +143,8 @@ func (p *plan) append(out []byte, row [][]byte, o wkb.Options) ([]byte, error) {
 		out = appendNull(out)
 	} else {
 		begin := len(out)
-		if out, problem = wkb.AppendGeoJSON(out, row[1], o); problem != nil {
+		out, problem = wkb.AppendGeoJSON(out, row[1], o)
+		if problem != nil {
 			out = appendNull(out[:begin])
 		}
 	}

@@ -47,7 +47,8 @@ func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *catalog.La
 			read.counted = int(binary.BigEndian.Uint64(row[p.width()]))
 		}
 		var problem error
-		if *buffer, problem = p.append((*buffer)[:0], row, wkb.Options{NorthFirst: crs.NorthFirst}); problem != nil {
+		*buffer, problem = p.append((*buffer)[:0], row, wkb.Options{NorthFirst: crs.NorthFirst})
+		if problem != nil {
 			s.damaged.Note(s.config.Logger, layer, p.idText(row[0]), problem.Error())
 		} else if row[1] != nil && s.damaged.Any() {
 			s.damaged.Repaired(layer, p.idText(row[0]))
@@ -56,7 +57,8 @@ func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *catalog.La
 			s.noteEncoding(layer, p, row)
 		}
 		var goOn bool
-		if goOn, stopped = take(*buffer); !goOn {
+		goOn, stopped = take(*buffer)
+		if !goOn {
 			read.more = stopped == nil
 			break
 		}
@@ -64,7 +66,8 @@ func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *catalog.La
 		if st.placed {
 			place = row[p.width()]
 		}
-		if taken++; taken == 1 {
+		taken++
+		if taken == 1 {
 			read.first = append(read.first, place...)
 		}
 		read.last = append(read.last[:0], place...)

@@ -152,7 +152,8 @@ func (s *server) serve(conn net.Conn) {
 			for _, row := range now.rows {
 				b.Send(&pgproto3.DataRow{Values: row})
 			}
-			if failed = now.code != ""; failed {
+			failed = now.code != ""
+			if failed {
 				b.Send(&pgproto3.ErrorResponse{Severity: "ERROR", Code: now.code, Message: now.text})
 			} else {
 				b.Send(&pgproto3.CommandComplete{CommandTag: []byte("SELECT")})

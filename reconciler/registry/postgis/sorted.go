@@ -32,7 +32,8 @@ func (p *plan) terms(by []geo.Sort) []term {
 			continue
 		}
 		t := term{sql: p.quoted(column), cast: "::" + column.cast, nullable: !column.notNull, descending: one.Descending}
-		switch declared := p.declared(column); {
+		declared := p.declared(column)
+		switch {
 		case declared == "uuid" && !column.is("uuid"):
 			t.sql, t.cast = "pg_catalog.lower("+t.sql+asText+")"+byCodePoint, asText
 		case declared == "string", declared == "time" && !column.is("time"):
@@ -223,12 +224,14 @@ func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *cata
 		if p.key() == "" || q.From.Key != q.Order(p.key()) {
 			return read, false, geo.ErrCursor
 		}
-		if after, err = geo.ParsePlace(q.From.Value, len(q.Sort)); err != nil {
+		after, err = geo.ParsePlace(q.From.Value, len(q.Sort))
+		if err != nil {
 			return read, false, err
 		}
 		if q.From.Before {
 			before = after
-			if after, err = s.placeBefore(ctx, conn, parts, c, before, q.Limit); err != nil {
+			after, err = s.placeBefore(ctx, conn, parts, c, before, q.Limit)
+			if err != nil {
 				return read, false, err
 			}
 			c.before = after != nil
@@ -269,7 +272,8 @@ func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *cata
 		if err != nil {
 			return read, false, err
 		}
-		if read.more = one.more; read.more {
+		read.more = one.more
+		if read.more {
 			break
 		}
 		if one.last != nil {

@@ -29,7 +29,8 @@ func mapPlan(t *testing.T, kind string, srid int) *plan {
 	for i := range changed.columns {
 		c := &changed.columns[i]
 		c.quoted, c.cast = rowName+quote(c.name), "pg_catalog."+c.typeName
-		if c.notNull = c.name == "id"; c.name == "geom" {
+		c.notNull = c.name == "id"
+		if c.name == "geom" {
 			c.geometry, c.srid = kind, srid
 		}
 	}
@@ -211,7 +212,8 @@ func TestHowTilesSelectRows(t *testing.T) {
 	}
 	for name, spoil := range map[string]func(*plan){"": func(*plan) {}, "its ids are not unique": func(p *plan) { p.table.unique = nil }, "its ids are texts": func(p *plan) { p.id.typeName = "text" }} {
 		p := mapPlan(t, "Point", geo.WGS84)
-		if spoil(p); p.hasKeys() != (name == "") {
+		spoil(p)
+		if p.hasKeys() != (name == "") {
 			t.Errorf("%q: rows are found by their keys: %t", name, p.hasKeys())
 		}
 	}

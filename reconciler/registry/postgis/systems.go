@@ -57,7 +57,8 @@ func (ts *tables) systemsOf(ctx context.Context, q rowQuerier, p *plan) error {
 	ts.mu.Unlock()
 	if !recent {
 		var err error
-		if known, err = p.lookForSystems(ctx, q); err != nil {
+		known, err = p.lookForSystems(ctx, q)
+		if err != nil {
 			return err
 		}
 		known.until = time.Now().Add(max(ts.refresh, factShare*time.Since(begun)))
@@ -73,7 +74,8 @@ func (ts *tables) systemsOf(ctx context.Context, q rowQuerier, p *plan) error {
 func (p *plan) lookForSystems(ctx context.Context, q rowQuerier) (systems, error) {
 	var s systems
 	var err error
-	if s.turns, err = p.lookForTurns(ctx, q); err != nil || !p.isUntyped() {
+	s.turns, err = p.lookForTurns(ctx, q)
+	if err != nil || !p.isUntyped() {
 		return s, err
 	}
 	srid := p.function("ST_SRID") + "(" + p.quoted(p.geometry) + ")"

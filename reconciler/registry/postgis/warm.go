@@ -105,7 +105,8 @@ func (s *source) warm(ctx context.Context, conn *pgxpool.Conn, layer *catalog.La
 		return err
 	}
 	q.BBox = &geo.BBox{MaxX: 1, MaxY: 1}
-	if c, err = s.conditions(ctx, conn, layer, p, q, true); err != nil || c.fresh || s.shared.Load() != nil {
+	c, err = s.conditions(ctx, conn, layer, p, q, true)
+	if err != nil || c.fresh || s.shared.Load() != nil {
 		return err
 	}
 	_, err = preparedOf(conn.Conn().PgConn()).get(ctx, conn.Conn().PgConn(), p.selectPage(q, c).sql)

@@ -202,7 +202,8 @@ func (n *Network) apply(ctx context.Context, from int) error {
 	rules.WriteString("add table inet chaos\ndelete table inet chaos\n" +
 		"table inet chaos {\n chain out {\n  type filter hook output priority 0; policy accept;\n")
 	for _, to := range n.hosts() {
-		switch percent := n.loss[Way{from, to}]; {
+		percent := n.loss[Way{from, to}]
+		switch {
 		case percent >= 100:
 			fmt.Fprintf(&rules, "  ip daddr %s drop\n", Host(to))
 		case percent > 0:

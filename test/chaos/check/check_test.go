@@ -188,11 +188,13 @@ func TestRates(t *testing.T) {
 	}
 	e.Polls = []history.Poll{{Node: "node1", Count: 100}}
 	v := &Verdict{}
-	if rates(v, e); len(v.Findings) > 0 {
+	rates(v, e)
+	if len(v.Findings) > 0 {
 		t.Errorf("%v", v.Findings)
 	}
 	e.Calls, e.Polls = e.Calls[:4], nil
-	if rates(v, e); len(v.Findings) != 2 {
+	rates(v, e)
+	if len(v.Findings) != 2 {
 		t.Errorf("%v", v.Findings)
 	}
 	if !slices.ContainsFunc(v.Findings, func(f Finding) bool { return f.Promise == "rate" }) {

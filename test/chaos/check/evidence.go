@@ -73,7 +73,8 @@ func (e *Evidence) State() *fsm.State {
 func Load(dir string) (*Evidence, error) {
 	e := &Evidence{Dir: dir}
 	var err error
-	if e.Round, err = history.ReadRound(dir); err != nil {
+	e.Round, err = history.ReadRound(dir)
+	if err != nil {
 		return nil, err
 	}
 	var errs [3]error
@@ -115,7 +116,8 @@ func (e *Evidence) end() uint64 {
 func loadNode(dir string) (*Node, error) {
 	n := &Node{ID: filepath.Base(dir), LogFile: filepath.Join(dir, "honua.log"), Log: map[uint64]LogEntry{}}
 	var err error
-	if n.Journal, err = readJournal(filepath.Join(dir, "cluster", "journal.jsonl")); err != nil {
+	n.Journal, err = readJournal(filepath.Join(dir, "cluster", "journal.jsonl"))
+	if err != nil {
 		return nil, err
 	}
 	store, err := raftboltdb.New(raftboltdb.Options{
@@ -130,7 +132,8 @@ func loadNode(dir string) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if n.Last, err = store.LastIndex(); err != nil {
+	n.Last, err = store.LastIndex()
+	if err != nil {
 		return nil, err
 	}
 	for i := first; i != 0 && i <= n.Last; i++ {
@@ -172,7 +175,8 @@ func (e *Evidence) committed() uint64 {
 		for _, n := range e.Nodes {
 			if entry, ok := n.Log[i]; ok {
 				key := fmt.Sprintf("%d %x", entry.Term, entry.Sum)
-				if votes[key]++; votes[key] > len(e.Nodes)/2 {
+				votes[key]++
+				if votes[key] > len(e.Nodes)/2 {
 					return i
 				}
 			}

@@ -106,7 +106,8 @@ func newWorker(c Config, number int, name string, known *known) (*worker, error)
 		addresses = append(addresses, c.Nodes[(i+number)%len(c.Nodes)].GRPC)
 	}
 	var err error
-	if w.all, err = client.New(client.Config{Addresses: addresses, AttemptTimeout: time.Second}); err != nil {
+	w.all, err = client.New(client.Config{Addresses: addresses, AttemptTimeout: time.Second})
+	if err != nil {
 		return nil, err
 	}
 	for _, n := range c.Nodes {

@@ -92,7 +92,8 @@ func keptFiles(t *testing.T, c *harness.Cluster) map[string][]byte {
 				t.Fatal(err)
 			}
 			for _, file := range found {
-				if files[file], err = os.ReadFile(file); err != nil {
+				files[file], err = os.ReadFile(file)
+				if err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -120,7 +120,8 @@ func extract(source, commit string) error {
 	}
 	archive.Dir = strings.TrimSpace(string(top)) // git archives the current folder only
 	unpack := exec.Command("tar", "-x", "-C", source)
-	if unpack.Stdin, err = archive.StdoutPipe(); err != nil {
+	unpack.Stdin, err = archive.StdoutPipe()
+	if err != nil {
 		return err
 	}
 	if err := archive.Start(); err != nil {

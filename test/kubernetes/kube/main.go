@@ -26,7 +26,8 @@ import (
 
 func main() {
 	var command *cobra.Command
-	switch name := filepath.Base(os.Args[0]); name {
+	name := filepath.Base(os.Args[0])
+	switch name {
 	case "etcd":
 		etcdmain.Main(os.Args)
 		return

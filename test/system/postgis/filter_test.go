@@ -35,7 +35,8 @@ func TestPostGISFilters(t *testing.T) {
 			t.Fatalf("%s: %v", text, err)
 		}
 		layer := filters.Layer()
-		if layer.Table = table; table == "zone" {
+		layer.Table = table
+		if table == "zone" {
 			layer.SRID = 32631
 		}
 		features, _ := ask(t, s, layer, geo.Query{Where: where})
@@ -233,7 +234,8 @@ func TestPostGISSortsByIndexes(t *testing.T) {
 			q := geo.Query{Limit: 100, Sort: []geo.Sort{{Property: test.column, Descending: descending}}}
 			for range 20 {
 				features, page := ask(t, source, layer, q)
-				if q.From = page.Next; len(features) != 100 || page.Next == nil {
+				q.From = page.Next
+				if len(features) != 100 || page.Next == nil {
 					t.Fatalf("%s: %d features, %+v", table, len(features), page)
 				}
 			}

@@ -126,7 +126,8 @@ INSERT INTO public.deep_%[1]s SELECT %[2]s, ST_SetSRID(ST_Point(1, 2), 4326), re
 		before := d.reads("deep_"+kind, func(r reads) bool { return r.entries > 15_000 })
 		source = d.open()
 		for range 5 {
-			if _, page = ask(t, source, layer, geo.Query{Limit: 10, From: page.Next}); page.Returned != 10 {
+			_, page = ask(t, source, layer, geo.Query{Limit: 10, From: page.Next})
+			if page.Returned != 10 {
 				t.Errorf("%s: %+v", kind, page)
 			}
 		}

@@ -84,13 +84,15 @@ func (b *Buffer) addChunk() bool {
 
 func (b *Buffer) writeFile(p []byte) (n int, err error) {
 	if need := b.onDisk + int64(len(p)) - b.reserved; need > 0 {
-		if need = max(need, diskStep); need > b.pool.Available() || !b.pool.Disk.Take(b.client, need) {
+		need = max(need, diskStep)
+		if need > b.pool.Available() || !b.pool.Disk.Take(b.client, need) {
 			return 0, errors.New("the disk, or the share of it for responses, is full")
 		}
 		b.reserved += need
 	}
 	if b.file == nil {
-		if b.file, err = b.pool.createFile(); err != nil {
+		b.file, err = b.pool.createFile()
+		if err != nil {
 			return 0, err
 		}
 	}
@@ -118,7 +120,8 @@ func (p *Pool) createFile() (*os.File, error) {
 func (b *Buffer) WriteTo(w io.Writer) (n int64, err error) {
 	for i, c := range b.chunks {
 		written, err := w.Write(c[:min(chunkBytes, b.inMemory-i*chunkBytes)])
-		if n += int64(written); err != nil {
+		n += int64(written)
+		if err != nil {
 			return n, err
 		}
 	}

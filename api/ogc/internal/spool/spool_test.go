@@ -41,7 +41,8 @@ func TestWhereAResponseIsHeld(t *testing.T) {
 			written := 0
 			for part := range slices.Chunk(response, 10_000) {
 				n, err := b.Write(part)
-				if written, failure = written+n, err; err != nil {
+				written, failure = written+n, err
+				if err != nil {
 					break
 				}
 			}

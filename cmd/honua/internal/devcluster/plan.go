@@ -63,7 +63,8 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 		branch, _ := gitsync.CheckedOutBranch(layout.repo)
 		layout.ownRepo, layout.branch = false, cmp.Or(branch, scaffold.Branch)
 	}
-	if layout.nodes, err = layNodes(dir, o); err != nil {
+	layout.nodes, err = layNodes(dir, o)
+	if err != nil {
 		return Layout{}, err
 	}
 	layout.record = record{Nodes: o.Nodes, BaseHTTP: o.BaseHTTP, BasePort: o.BasePort, Scaffolded: layout.scaffolded}

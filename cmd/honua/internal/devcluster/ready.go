@@ -29,7 +29,8 @@ func (c *Cluster) awaitReady(ctx context.Context) error {
 	var waiting sync.WaitGroup
 	for i, node := range c.layout.nodes {
 		waiting.Go(func() {
-			if reasons[i] = untilReady(bounded, node); reasons[i] == "" {
+			reasons[i] = untilReady(bounded, node)
+			if reasons[i] == "" {
 				c.say("%s is ready after %s", node.id, seconds(time.Since(began)))
 			}
 		})

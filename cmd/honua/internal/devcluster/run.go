@@ -72,7 +72,8 @@ func (c *Cluster) prepare() error {
 	case !l.ownRepo:
 		return fmt.Errorf("--repo %s is not a Git working tree; 'honua init' makes one", l.repo)
 	default:
-		if l.scaffolded, err = scaffold.CreateRepository(l.repo, scaffold.Author{Name: devIdentity, Email: "dev@localhost"}, l.content()); err != nil {
+		l.scaffolded, err = scaffold.CreateRepository(l.repo, scaffold.Author{Name: devIdentity, Email: "dev@localhost"}, l.content())
+		if err != nil {
 			return err
 		}
 		c.say("made a configuration repository with an example in %s", l.repo)

@@ -86,11 +86,13 @@ func about(name string, err error) error {
 // prepareFile names the layer and its data source.
 func (e *Editor) prepareFile(ctx context.Context, d *draft, argument string) (source catalog.DataSource, err error) {
 	var files []catalog.DataFile
-	if d.path, files, err = e.match(ctx, argument); err != nil {
+	d.path, files, err = e.match(ctx, argument)
+	if err != nil {
 		return source, err
 	}
 	if d.Type == "" {
-		if d.Type, err = e.identify(files[0]); err != nil {
+		d.Type, err = e.identify(files[0])
+		if err != nil {
 			return source, err
 		}
 	}
@@ -126,7 +128,8 @@ func (e *Editor) prepareFile(ctx context.Context, d *draft, argument string) (so
 // prepareTable names the layer, and returns the database as the first environment has it.
 func (e *Editor) prepareTable(_ context.Context, d *draft, table string) (catalog.DataSource, error) {
 	source, _ := e.models[e.environments[0]].DataSource(d.DataSource)
-	switch having := e.environmentsWith(d.DataSource); {
+	having := e.environmentsWith(d.DataSource)
+	switch {
 	case len(having) == 0:
 		return source, fmt.Errorf("there is no data source %q; add it to %s first", d.DataSource, catalog.DataSourcesPath(e.environments[0]))
 	case len(having) < len(e.environments):

@@ -118,7 +118,8 @@ func splitComments(between hujson.Extra) (comments, rest hujson.Extra) {
 func appendElement(list *hujson.Array, value hujson.Literal) {
 	element := hujson.Value{Value: value}
 	if n := len(list.Elements); n > 0 {
-		if element.BeforeExtra = indentOf(list.Elements[n-1].BeforeExtra); element.BeforeExtra[0] == '\n' {
+		element.BeforeExtra = indentOf(list.Elements[n-1].BeforeExtra)
+		if element.BeforeExtra[0] == '\n' {
 			comments, rest := splitComments(list.AfterExtra)
 			element.BeforeExtra, list.AfterExtra = slices.Concat(comments, element.BeforeExtra), rest
 		}
@@ -137,7 +138,8 @@ func removeElement(list *hujson.Array, i int) {
 		before = bytes.TrimRight(before, " \t\n")
 	}
 	*next = slices.Concat(before, bytes.TrimLeft(*next, " "))
-	if list.Elements = slices.Delete(list.Elements, i, i+1); i > 0 && i == len(list.Elements) { // blanks after the last value would keep its comma
+	list.Elements = slices.Delete(list.Elements, i, i+1)
+	if i > 0 && i == len(list.Elements) { // blanks after the last value would keep its comma
 		last := &list.Elements[i-1]
 		list.AfterExtra, last.AfterExtra = slices.Concat(last.AfterExtra, list.AfterExtra), nil
 	}

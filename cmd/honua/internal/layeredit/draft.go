@@ -29,7 +29,8 @@ func (d *draft) yaml() []byte {
 		indent += "    "
 	}
 	set := func(key, value string) {
-		if value = cmp.Or(value, d.detected[key]); value != "" {
+		value = cmp.Or(value, d.detected[key])
+		if value != "" {
 			fmt.Fprintf(&out, "%s%s: %s\n", indent, key, scalar(value))
 		}
 	}

@@ -71,13 +71,16 @@ func Open(ctx context.Context, tree *checkout.Checkout, dir, environment string)
 		return nil, fmt.Errorf("there is no environment %q, only %s", environment, strings.Join(all, ", "))
 	}
 	var err error
-	if e.dir, err = realPath(dir); err != nil {
+	e.dir, err = realPath(dir)
+	if err != nil {
 		return nil, err
 	}
-	if e.models, err = e.readModels(ctx); err != nil {
+	e.models, err = e.readModels(ctx)
+	if err != nil {
 		return nil, fmt.Errorf("correct the configuration first: %w", err)
 	}
-	if e.scratch, err = os.MkdirTemp("", "honua-index-"); err != nil {
+	e.scratch, err = os.MkdirTemp("", "honua-index-")
+	if err != nil {
 		return nil, err
 	}
 	e.indexes = dataset.NewCache(dataset.Config{Directory: e.scratch, Locate: tree.Locate})
@@ -159,7 +162,8 @@ func (e *Editor) apply(ctx context.Context, files map[string][]byte, results []R
 		}
 	}()
 	for name, content := range files {
-		switch old, err := root.ReadFile(name); {
+		old, err := root.ReadFile(name)
+		switch {
 		case err == nil:
 			undo = append(undo, func() error { return replaceFile(root, name, old) })
 		case errors.Is(err, fs.ErrNotExist):
@@ -200,7 +204,8 @@ func (e *Editor) findServed(after map[string]*catalog.Model, results []Result) e
 		for _, service := range after[environment].Services {
 			for _, layer := range service.Layers {
 				if i := slices.IndexFunc(results, func(r Result) bool { return r.File == layer.Pos.File && r.ID == layer.ID }); i >= 0 {
-					if results[i].Environments = append(results[i].Environments, environment); layer.Private {
+					results[i].Environments = append(results[i].Environments, environment)
+					if layer.Private {
 						results[i].Private = append(results[i].Private, environment)
 					}
 				} else if _, known := e.models[environment].Layer(layer.ID); !known {

@@ -34,7 +34,8 @@ func (e *Editor) match(ctx context.Context, argument string) (string, []catalog.
 			candidates = append(candidates, inside)
 		}
 	}
-	switch info, err := os.Stat(argument); {
+	info, err := os.Stat(argument)
+	switch {
 	case err != nil && filepath.IsLocal(strings.TrimPrefix(argument, "/")):
 		candidates = append(candidates, argument)
 	case len(candidates) == 0:

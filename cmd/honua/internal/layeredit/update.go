@@ -43,7 +43,8 @@ func (e *Editor) Update(ctx context.Context, id string, columns []string) ([]Res
 			continue
 		}
 		result := found.result(layer.Pos.File)
-		if result.Changes = edit.sentences; len(edit.sentences) > 0 {
+		result.Changes = edit.sentences
+		if len(edit.sentences) > 0 {
 			if err := e.edit(files, result.File, func(d document) ([]byte, error) { return d.editColumns(layer.ID, edit) }); err != nil {
 				return nil, err
 			}
@@ -69,7 +70,8 @@ func (e *Editor) compare(ctx context.Context, source catalog.DataSource, layer c
 		return found, edit, err
 	}
 	for _, p := range listed {
-		switch now, err := e.typeNow(ctx, source, layer, &found, p); {
+		now, err := e.typeNow(ctx, source, layer, &found, p)
+		switch {
 		case err != nil:
 			return found, edit, err
 		case now == "":

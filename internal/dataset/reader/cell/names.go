@@ -27,7 +27,8 @@ func Names(written []string, warn func(string)) ([]string, error) {
 	names := make([]string, len(written))
 	owner := map[string]int{} // by name in lower case: the number of its first column
 	for i := len(written) - 1; i >= 0; i-- {
-		if names[i] = Name(written[i]); names[i] == "" {
+		names[i] = Name(written[i])
+		if names[i] == "" {
 			names[i] = "field_" + strconv.Itoa(i+1)
 		}
 		owner[strings.ToLower(names[i])] = i + 1

@@ -47,7 +47,8 @@ func AppendNumber(out, text []byte, mark byte) ([]byte, Form) {
 	for len(whole) > 1 && whole[0] == '0' {
 		whole, form = whole[1:], form|Code
 	}
-	if out = append(out, whole...); count == 0 {
+	out = append(out, whole...)
+	if count == 0 {
 		out = append(out, '0')
 	} else if count <= 3 && form&Code == 0 && whole[0] != '0' {
 		for n := separator(text, mark); n > 0 && countDigits(text[n:]) == 3; n = separator(text, mark) {
@@ -93,7 +94,8 @@ func isExponent(text []byte) bool {
 	if len(text) < 2 || text[0]|0x20 != 'e' {
 		return false
 	}
-	if text = text[1:]; text[0] == '+' || text[0] == '-' {
+	text = text[1:]
+	if text[0] == '+' || text[0] == '-' {
 		text = text[1:]
 	}
 	return len(text) > 0 && countDigits(text) == len(text)
@@ -111,7 +113,8 @@ func round(out []byte, begin int, form Form) ([]byte, Form) {
 	if err != nil {
 		return out[:begin], 0
 	}
-	if form &^= Whole; value == math.Trunc(value) && math.Abs(value) <= 1<<53 {
+	form &^= Whole
+	if value == math.Trunc(value) && math.Abs(value) <= 1<<53 {
 		form |= Whole
 	}
 	if form&Decimal == 0 {

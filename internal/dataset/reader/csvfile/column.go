@@ -42,7 +42,8 @@ func (r *reading) fits() bool { return r.failedLine == 0 }
 
 // observe looks at one value.
 func (c *column) observe(text []byte, line int) {
-	if text = bytes.TrimSpace(text); cell.IsMissing(text) {
+	text = bytes.TrimSpace(text)
+	if cell.IsMissing(text) {
 		return
 	}
 	c.filled = true

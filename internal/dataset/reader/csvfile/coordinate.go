@@ -28,7 +28,8 @@ func (c *coordinate) read(text []byte, mark byte, hemispheres string) {
 	}
 	for _, c.mark = range marks {
 		var form cell.Form
-		if c.json, form = cell.AppendNumber(c.json[:0], text, c.mark); form != 0 && (mark != 0 || form&cell.Grouped == 0) {
+		c.json, form = cell.AppendNumber(c.json[:0], text, c.mark)
+		if form != 0 && (mark != 0 || form&cell.Grouped == 0) {
 			c.value, _ = strconv.ParseFloat(string(c.json), 64) // it is a JSON number
 			if form&cell.Decimal == 0 {
 				c.mark = 0

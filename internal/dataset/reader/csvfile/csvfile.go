@@ -154,7 +154,8 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 				text, mark = y.json, '.'
 			}
 			var fits bool
-			if f.Properties, fits = cell.Append(append(f.Properties, c.key...), c.kind, text, mark); !fits {
+			f.Properties, fits = cell.Append(append(f.Properties, c.key...), c.kind, text, mark)
+			if !fits {
 				return cell.Misfit("line "+strconv.Itoa(line), c.name, c.kind)
 			}
 		}

@@ -99,7 +99,8 @@ func TestTypesOfColumns(t *testing.T) {
 	} {
 		t.Run(c.values, func(t *testing.T) {
 			got := read(t, "v;x;y\n"+strings.ReplaceAll(c.values+" ", " ", ";"+c.x+";2\n"), reader.Options{Types: map[string]string{"v": c.listed}})
-			if got.Says(c.says); got.Err != nil {
+			got.Says(c.says)
+			if got.Err != nil {
 				return
 			}
 			text := got.Columns[0].Type
@@ -163,7 +164,8 @@ func TestGeometriesAndRefusals(t *testing.T) {
 	} {
 		t.Run(c.text[:min(len(c.text), 40)], func(t *testing.T) {
 			got := read(t, c.text, c.options)
-			if got.Says(c.says); strings.Join(got.Geometries, ";") != c.want || strings.Contains(fmt.Sprint(got.Err), "secret") {
+			got.Says(c.says)
+			if strings.Join(got.Geometries, ";") != c.want || strings.Contains(fmt.Sprint(got.Err), "secret") {
 				t.Errorf("got %q, %v; want %s", got.Geometries, got.Err, c.want)
 			}
 		})

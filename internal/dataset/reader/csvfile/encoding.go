@@ -45,7 +45,8 @@ func (t *table) findEncoding() error {
 	if warning != "" {
 		t.out.Warn(warning)
 	}
-	if t.charset = chosen; declared == "" && chosen.Name != charset.UTF8 {
+	t.charset = chosen
+	if declared == "" && chosen.Name != charset.UTF8 {
 		t.detected["encoding"] = chosen.Name
 	}
 	return nil

@@ -38,7 +38,8 @@ func (t *table) findHeader() error {
 	var failure error
 	for _, delimiter := range []byte(cmp.Or(t.in.Delimiter, ",;\t|")) {
 		h, err := t.headerWith(delimiter)
-		if failure = cmp.Or(failure, err); h.better(t.header) {
+		failure = cmp.Or(failure, err)
+		if h.better(t.header) {
 			t.header = h
 		}
 	}
@@ -70,7 +71,8 @@ func (t *table) headerWith(delimiter byte) (best header, err error) {
 		if best.locates && (h.hasValues || len(h.names) == len(best.names)) {
 			break
 		}
-		if h.locates = t.namesGeometry(h.names); h.better(best) && (h.locates || !h.hasValues || best.line == 0) {
+		h.locates = t.namesGeometry(h.names)
+		if h.better(best) && (h.locates || !h.hasValues || best.line == 0) {
 			best = h
 		}
 	}

@@ -42,7 +42,8 @@ func (t *table) findLocation(names []string) error {
 		}
 		t.out.Warn(fmt.Sprintf("the geometry is read from %s, not from %s; to choose, %s", first, second, options))
 	}
-	if t.at = found[0]; t.at.wkt >= 0 {
+	t.at = found[0]
+	if t.at.wkt >= 0 {
 		t.detected["wkt"] = names[t.at.wkt]
 	} else {
 		t.detected["x"], t.detected["y"] = names[t.at.x], names[t.at.y]

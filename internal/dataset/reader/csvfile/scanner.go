@@ -70,7 +70,8 @@ func (s *scanner) fill() {
 	kept := copy(s.buffer, s.rest)
 	n, err := io.ReadFull(s.from, s.buffer[kept:])
 	s.rest = s.buffer[:kept+n]
-	if s.eof = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF); !s.eof {
+	s.eof = errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+	if !s.eof {
 		s.err = err
 	}
 }
@@ -91,7 +92,8 @@ func (s *scanner) split() bool {
 			end = s.plain(text)
 			s.cells = append(s.cells, text[:end])
 		}
-		switch text = text[end:]; {
+		text = text[end:]
+		switch {
 		case len(text) < 2 && !s.eof: // a CR may be followed by an LF
 			return false
 		case len(text) > 0 && text[0] == s.delimiter:
@@ -136,14 +138,16 @@ func (s *scanner) quoted(text []byte, line int) (value []byte, length int) {
 			}
 			return nil, 0
 		}
-		if end += n + 1; end == len(text) || text[end] != '"' {
+		end += n + 1
+		if end == len(text) || text[end] != '"' {
 			break
 		}
 		end, escaped = end+1, true
 	}
 	value, length = text[1:end-1], end+s.blanks(text[end:])
 	if length < len(text) && !s.ends[text[length]] {
-		if length = s.plain(text); length >= end { // like "The Rock" Cafe
+		length = s.plain(text)
+		if length >= end { // like "The Rock" Cafe
 			return text[:length], length
 		}
 		s.err = fmt.Errorf(`line %d: a quote is not closed at the end of its cell; within quotes, write a quote as ""`, line)

@@ -44,7 +44,8 @@ func (t *table) survey(ctx context.Context) error {
 			}
 			t.columns[i].observe(cells[i], line)
 		}
-		if total = (tally{}); isTotal(cells[0]) {
+		total = (tally{})
+		if isTotal(cells[0]) {
 			total.add(line)
 		}
 		t.surveyPosition(&s, cells, line)
@@ -94,7 +95,8 @@ func (t *table) surveyPosition(s *survey, cells [][]byte, line int) {
 			s.unreadable.add(line)
 			return
 		}
-		if s.located.add(line); t.projected {
+		s.located.add(line)
+		if t.projected {
 			return
 		}
 		switch cmp.Or(s.x.mark, s.y.mark) {
@@ -104,7 +106,8 @@ func (t *table) surveyPosition(s *survey, cells [][]byte, line int) {
 			s.commas--
 		}
 		if x, y := math.Abs(s.x.value), math.Abs(s.y.value); x > 360 || y > 90 {
-			if s.outside.add(line); x <= 90 && y <= 180 {
+			s.outside.add(line)
+			if x <= 90 && y <= 180 {
 				s.swapped.add(line)
 			}
 		}

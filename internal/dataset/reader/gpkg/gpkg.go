@@ -119,7 +119,8 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 			kind = c.kind
 		}
 		var err error
-		if out, err = stored.AppendJSON(out, kind, v); err != nil {
+		out, err = stored.AppendJSON(out, kind, v)
+		if err != nil {
 			f.Flaws = append(f.Flaws, fmt.Sprintf("its value of %q: %v", c.name, err))
 		}
 		if c.kind == kind && kind != "json" || v == nil {
@@ -129,7 +130,8 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 			text = string(bytes.Trim(out[begin:], `"`))
 		}
 		var fits bool
-		if out, fits = cell.Convert(out[:begin], c.kind, []byte(strings.ToValidUTF8(text, "\ufffd"))); !fits {
+		out, fits = cell.Convert(out[:begin], c.kind, []byte(strings.ToValidUTF8(text, "\ufffd")))
+		if !fits {
 			return cell.Misfit("row "+strconv.FormatInt(number, 10), c.name, c.kind)
 		}
 	}

@@ -58,7 +58,8 @@ func TestRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := readertest.Read(t, Read, reader.Input{File: file, Options: c.options})
-			if got.Says(c.says); got.Err != nil {
+			got.Says(c.says)
+			if got.Err != nil {
 				return
 			}
 			if len(got.IDs) != 2 || got.IDs[0]+" "+got.Geometries[0]+" "+got.Properties[0] != c.first || got.Geometries[1] != "" || got.System.EPSG != 25832 {

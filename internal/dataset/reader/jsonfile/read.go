@@ -84,14 +84,16 @@ type document struct {
 func (d *document) read() error {
 	d.scanner, d.skipped = scanner{in: textOf(d.file), window: d.buffer[:0]}, false
 	if d.token() != '{' {
-		if d.value(0); d.token() != end {
+		d.value(0)
+		if d.token() != end {
 			d.unexpected("after top-level value")
 		}
 		return cmp.Or(d.err, fmt.Errorf("%w: it is not a JSON object", ErrFormat))
 	}
 	for more := d.open('}'); more; more = d.next('}') {
 		start := len(d.out)
-		if d.key(); d.token() == '[' && string(rawjson.Text(d.out[start:len(d.out)-1])) == "features" {
+		d.key()
+		if d.token() == '[' && string(rawjson.Text(d.out[start:len(d.out)-1])) == "features" {
 			d.features()
 		} else {
 			d.value(1)
@@ -142,7 +144,8 @@ func (d *document) features() {
 	d.crs, d.skipped = bytes.Clone(h.crs), string(h.kind) != `"FeatureCollection"`
 	for more := d.open(']'); more; more = d.next(']') {
 		d.out = d.out[:start]
-		if d.value(2); !d.skipped {
+		d.value(2)
+		if !d.skipped {
 			d.emit(d.out[start:])
 		}
 	}
@@ -209,7 +212,8 @@ func (d *document) begin() error {
 }
 
 func (d *document) emit(element []byte) {
-	if d.stop(d.begin()); d.err == nil {
+	d.stop(d.begin())
+	if d.err == nil {
 		d.feature = featureOf(element, d.dialect)
 		d.stop(d.sink.Add(&d.feature))
 	}

@@ -50,7 +50,8 @@ func (s *scanner) refill() int {
 	}
 	s.passed += int64(len(s.window))
 	n, err := io.ReadAtLeast(s.in, s.window[:cap(s.window)], 1)
-	if s.window, s.at = s.window[:n], 0; n > 0 {
+	s.window, s.at = s.window[:n], 0
+	if n > 0 {
 		return int(s.window[0])
 	}
 	if !errors.Is(err, io.EOF) {
@@ -67,7 +68,8 @@ func (s *scanner) stop(err error) {
 
 // unexpected refuses the next byte.
 func (s *scanner) unexpected(where string) {
-	switch c := s.peek(); {
+	c := s.peek()
+	switch {
 	case s.err != nil:
 	case c == end:
 		s.stop(&syntaxError{offset: s.offset(), reason: "unexpected end of JSON input"})
@@ -95,7 +97,8 @@ func (s *scanner) take() {
 
 // value copies the next value. NaN and Infinity, which Python writes for missing numbers, become null.
 func (s *scanner) value(depth int) {
-	switch c := s.token(); {
+	c := s.token()
+	switch {
 	case c == '"':
 		s.text()
 	case c == '-' || '0' <= c && c <= '9':
@@ -128,7 +131,8 @@ func (s *scanner) value(depth int) {
 
 // open enters an array or an object, and reports whether it has an element.
 func (s *scanner) open(closing int) bool {
-	if s.take(); s.token() == closing {
+	s.take()
+	if s.token() == closing {
 		s.take()
 		return false
 	}
@@ -155,7 +159,8 @@ func (s *scanner) key() {
 		s.unexpected("looking for beginning of object key string")
 		return
 	}
-	if s.text(); s.token() != ':' {
+	s.text()
+	if s.token() != ':' {
 		s.unexpected("after object key")
 		return
 	}
@@ -175,7 +180,8 @@ func (s *scanner) literal(word, meaning string) {
 
 func (s *scanner) number() {
 	if s.peek() == '-' {
-		if s.at++; s.peek() == 'I' {
+		s.at++
+		if s.peek() == 'I' {
 			s.literal("Infinity", "null")
 			return
 		}
@@ -191,7 +197,8 @@ func (s *scanner) number() {
 		s.digits()
 	}
 	if c := s.peek(); c == 'e' || c == 'E' {
-		if s.take(); s.peek() == '+' || s.peek() == '-' {
+		s.take()
+		if s.peek() == '+' || s.peek() == '-' {
 			s.take()
 		}
 		s.digits()
@@ -225,9 +232,11 @@ func (s *scanner) text() {
 			union |= rest[n]
 		}
 		s.out, s.at = append(s.out, rest[:n]...), s.at+n
-		switch c := s.peek(); {
+		c := s.peek()
+		switch {
 		case c == '"':
-			if s.take(); union >= utf8.RuneSelf && !utf8.Valid(s.out[begin:]) {
+			s.take()
+			if union >= utf8.RuneSelf && !utf8.Valid(s.out[begin:]) {
 				s.stop(&syntaxError{offset: s.offset() - 1, reason: "not valid UTF-8", encoding: true})
 			}
 			return

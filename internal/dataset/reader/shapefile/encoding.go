@@ -51,7 +51,8 @@ func (s *textSurvey) add(text []byte, width int, row int64) {
 		return
 	}
 	s.whole.Add(text)
-	switch text = withoutCutRune(text, width); {
+	text = withoutCutRune(text, width)
+	switch {
 	case utf8.Valid(text):
 		s.multibyte = s.multibyte || !isASCII(text)
 	case !s.invalid:
@@ -114,7 +115,8 @@ func (d *decoder) decode(text []byte, width int) ([]byte, bool) {
 		return text, true
 	}
 	var err error
-	if d.buffer, _, err = transform.Append(d.transformer, d.buffer[:0], text); len(text) >= width {
+	d.buffer, _, err = transform.Append(d.transformer, d.buffer[:0], text)
+	if len(text) >= width {
 		d.buffer = bytes.TrimSuffix(d.buffer, []byte("\ufffd"))
 	}
 	return d.buffer, err == nil && !bytes.Contains(d.buffer, []byte("\ufffd"))

@@ -98,7 +98,8 @@ func (c *converter) parse(shape []byte) (kind int64, err error) {
 	code := number(0)
 	var parts, count, begin int64
 	heightRange := int64(16)
-	switch kind = code % 10; {
+	kind = code % 10
+	switch {
 	case code == nullShape:
 		return kind, nil
 	case code >= multiPatch:
@@ -119,7 +120,8 @@ func (c *converter) parse(shape []byte) (kind int64, err error) {
 	if end > size {
 		return 0, errShape
 	}
-	if c.xy = shape[begin:end]; code/10 == 1 && end+heightRange+8*count <= size {
+	c.xy = shape[begin:end]
+	if code/10 == 1 && end+heightRange+8*count <= size {
 		c.z = shape[end+heightRange:][:8*count]
 	}
 	for i := range parts {

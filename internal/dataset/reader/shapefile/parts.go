@@ -102,7 +102,8 @@ func archiveParts(in reader.Input) (parts, error) {
 		if !strings.EqualFold(stem, chosen) || !slices.Contains(endings(), ending) {
 			continue
 		}
-		switch _, twice := found[ending]; {
+		_, twice := found[ending]
+		switch {
 		case twice:
 			return nil, fmt.Errorf("the archive has %.100q twice", member.Name)
 		case member.Flags&1 != 0:
@@ -137,7 +138,8 @@ func chooseShapefile(archive *zip.Reader, table string) (string, error) {
 		if table != "" && strings.EqualFold(stem, table) {
 			return stem, nil
 		}
-		if all = append(all, stem); table == "" || strings.EqualFold(path.Base(stem), table) {
+		all = append(all, stem)
+		if table == "" || strings.EqualFold(path.Base(stem), table) {
 			matches = append(matches, stem)
 		}
 	}

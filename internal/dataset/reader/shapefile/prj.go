@@ -63,7 +63,8 @@ func identify(definition string) reader.System {
 	system := reader.System{Definition: definition}
 	_, rest, _ := strings.Cut(definition, `"`)
 	system.Name, _, _ = strings.Cut(rest, `"`)
-	switch code := ownCode.FindStringSubmatch(definition); {
+	code := ownCode.FindStringSubmatch(definition)
+	switch {
 	case webMercator.MatchString(system.Name):
 		system.EPSG = geo.WebMercator
 	case code != nil:

@@ -15,13 +15,15 @@ var errRings = errors.New("its shape has too many rings within each other; split
 // nestRings finds the outer rings of a polygon and their holes. The format lists rings in any order: outer ones clockwise, and
 // holes the other way. Some programs write all of them reversed, so the largest ring, which is no hole, tells the direction.
 func (c *converter) nestRings() error {
-	if c.shells = c.shells[:0]; len(c.spans) == 1 {
+	c.shells = c.shells[:0]
+	if len(c.spans) == 1 {
 		c.shells = append(c.shells, 0)
 		return nil
 	}
 	largest := 0.0
 	for i := range c.spans {
-		if c.measure(&c.spans[i]); math.Abs(c.spans[i].area) > math.Abs(largest) {
+		c.measure(&c.spans[i])
+		if math.Abs(c.spans[i].area) > math.Abs(largest) {
 			largest = c.spans[i].area
 		}
 	}

@@ -22,14 +22,18 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	if err != nil {
 		return err
 	}
-	if schema.System, err = findSystem(parts, shapes.bound, in.SRID, out.Warn); err != nil {
+	schema.System, err = findSystem(parts, shapes.bound, in.SRID, out.Warn)
+	if err != nil {
 		return err
 	}
 	var rows *table
 	if _, found := parts[".dbf"]; !found {
 		out.Warn("there is no .dbf beside the .shp, so the features have no properties")
-	} else if rows, err = describeTable(ctx, parts, in.Options, &schema, out.Warn); err != nil {
-		return err
+	} else {
+		rows, err = describeTable(ctx, parts, in.Options, &schema, out.Warn)
+		if err != nil {
+			return err
+		}
 	}
 	if err := out.Begin(schema); err != nil {
 		return err
@@ -64,7 +68,8 @@ func emit(ctx context.Context, shapes *shapes, rows *table, out reader.Sink) err
 				return err
 			}
 		}
-		if f.WKB, err = geometry.appendWKB(f.WKB, shape); err != nil {
+		f.WKB, err = geometry.appendWKB(f.WKB, shape)
+		if err != nil {
 			f.Flaws = append(f.Flaws, err.Error())
 		}
 		if err := out.Add(&f); err != nil {

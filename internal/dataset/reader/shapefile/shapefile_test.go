@@ -113,7 +113,8 @@ func TestFilesLooseAndPacked(t *testing.T) {
 					rows = append(rows, got.Properties[i], got.Geometries[i])
 				}
 				text := strings.NewReplacer(`{"v":`, "", "}", "", "Point [", "", "]", "").Replace(strings.Join(rows, " "))
-				if got.Says(c.says); got.Err == nil && text != c.want {
+				got.Says(c.says)
+				if got.Err == nil && text != c.want {
 					t.Errorf("got %s, want %s", text, c.want)
 				}
 			}

@@ -76,7 +76,8 @@ func (s *shapes) next() ([]byte, error) {
 		return nil, s.end()
 	}
 	if s.index != nil {
-		switch _, err := io.ReadFull(s.index, s.entry[:]); {
+		_, err := io.ReadFull(s.index, s.entry[:])
+		switch {
 		case errors.Is(err, io.EOF):
 			return nil, s.end()
 		case err != nil:
@@ -118,7 +119,8 @@ func (s *shapes) end() error {
 
 func (s *shapes) seek(offset int64) error {
 	ahead := offset - s.offset
-	if s.offset = offset; offset > s.part.size {
+	s.offset = offset
+	if offset > s.part.size {
 		return io.EOF
 	}
 	if ahead >= 0 && (s.part.loose == nil || ahead <= int64(s.content.Buffered())) {

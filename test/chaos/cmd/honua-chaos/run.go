@@ -58,10 +58,12 @@ func parse(args []string) (s settings, err error) {
 		return s, err
 	}
 	s.length, s.round = time.Duration(*minutes*float64(time.Minute)), *round
-	if s.kinds, err = plan.ParseKinds(*list); err != nil {
+	s.kinds, err = plan.ParseKinds(*list)
+	if err != nil {
 		return s, err
 	}
-	if s.least, err = plan.ParseCounts(*least); err != nil {
+	s.least, err = plan.ParseCounts(*least)
+	if err != nil {
 		return s, fmt.Errorf("--least: %w", err)
 	}
 	switch {
@@ -148,7 +150,8 @@ func (s *settings) next(spent time.Duration, sum *report.Sum) (time.Duration, []
 
 // prepare makes the folder for rounds and, if it was not given, the binary under test.
 func (s *settings) prepare(ctx context.Context) (end func(), err error) {
-	if s.dir, err = filepath.Abs(s.dir); err != nil {
+	s.dir, err = filepath.Abs(s.dir)
+	if err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(s.dir, 0o755); err != nil {
@@ -167,7 +170,8 @@ func (s *settings) prepare(ctx context.Context) (end func(), err error) {
 
 // run runs one round in a cell of its own and returns the folder that it left, and its exit code.
 func (s settings) run(ctx context.Context, seed uint64, length time.Duration) (dir string, code int, err error) {
-	if dir, err = os.MkdirTemp(s.dir, fmt.Sprintf("seed-%d-", seed)); err != nil {
+	dir, err = os.MkdirTemp(s.dir, fmt.Sprintf("seed-%d-", seed))
+	if err != nil {
 		return "", 0, err
 	}
 	content, err := json.Marshal(s.config(dir, seed, length))

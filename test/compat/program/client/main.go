@@ -85,7 +85,8 @@ func approve(ctx context.Context, deployments pb.DeploymentServiceClient, enviro
 		if err != nil {
 			return "", err
 		}
-		switch d := event.GetDeployment(); d.GetState() {
+		d := event.GetDeployment()
+		switch d.GetState() {
 		case pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL:
 			if approved {
 				continue
