@@ -61,7 +61,7 @@ func TestCallsForOthersAreRefused(t *testing.T) {
 		{[]string{forNodeKey, "a", forClusterKey, "theirs"}, ErrNotLeader},
 	} {
 		err := addressedTo(metadata.NewIncomingContext(t.Context(), metadata.Pairs(c.sent...)), self)
-		if !errors.Is(err, c.want) || err != nil && !NotExecuted(err) {
+		if !errors.Is(err, c.want) || (err != nil && !NotExecuted(err)) {
 			t.Errorf("%v: %v", c.sent, err)
 		}
 	}

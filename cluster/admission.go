@@ -117,7 +117,7 @@ func (n *Node) returnsEmpty(r *pb.JoinRequest) bool {
 		return false
 	}
 	record := n.store.State().Node(r.GetNodeId())
-	return r.GetClusterId() == "" || record != nil && record.Incarnation != r.GetIncarnation()
+	return r.GetClusterId() == "" || (record != nil && record.Incarnation != r.GetIncarnation())
 }
 
 // register records the node, if its record differs.

@@ -108,7 +108,7 @@ func TestProcessesOfAnotherHistory(t *testing.T) {
 		"from after another recovery":   {identity.Lineage{Recovery: 2, RecoveryID: "r2"}, selfID{StartID: "1", Cluster: "ours", Recovery: 2, RecoveryID: "x"}, "was recovered on another node"},
 	} {
 		err := resumed(t, test.own).sameHistory(test.caller)
-		if (err == nil) != (test.says == "") || err != nil && (!errors.Is(err, ErrOtherHistory) || !strings.Contains(err.Error(), test.says)) {
+		if (err == nil) != (test.says == "") || (err != nil && (!errors.Is(err, ErrOtherHistory) || !strings.Contains(err.Error(), test.says))) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -171,7 +171,7 @@ func TestWhatOthersKnowOfADisk(t *testing.T) {
 		"a vote":  {&pb.GetPeerStateResponse{CallerTerm: 6, CallerIndex: 100, Format: fsm.FirstFormat}, ErrOldDisk}, "an entry": {&pb.GetPeerStateResponse{CallerTerm: 5, CallerIndex: 101, Format: fsm.FirstFormat}, ErrOldDisk},
 		"a later format": {&pb.GetPeerStateResponse{Format: fsm.FormatVersion + 1}, ErrFormat},
 	} {
-		if err := checkAnswer("b", test.reply, own); !errors.Is(err, test.want) || test.want == nil && err != nil {
+		if err := checkAnswer("b", test.reply, own); !errors.Is(err, test.want) || (test.want == nil && err != nil) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -295,7 +295,7 @@ func TestI14WhoIsExpendable(t *testing.T) {
 		"a learner": {learner("b"), []raft.Server{voter("a"), learner("b")}, "", nil},
 	} {
 		err := expendable(test.gone, test.servers, func(id string) bool { return strings.Contains(test.answer, id) })
-		if !errors.Is(err, test.want) || test.want == nil && err != nil {
+		if !errors.Is(err, test.want) || (test.want == nil && err != nil) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -332,7 +332,7 @@ func TestNodesOfOldBuilds(t *testing.T) {
 	} {
 		n := quiet()
 		n.identity = identity.Of(identity.Directory{Incarnation: "1", ClusterID: "ours", Founders: map[string]string{"b": "b1"}}, identity.Lineage{})
-		if err := n.admitsWithoutGreeting("b", test.reply); !errors.Is(err, test.want) || test.want == nil && err != nil {
+		if err := n.admitsWithoutGreeting("b", test.reply); !errors.Is(err, test.want) || (test.want == nil && err != nil) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

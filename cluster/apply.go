@@ -39,7 +39,7 @@ func (n *Node) proposeHere(ctx context.Context, data []byte, term uint64) (fsm.R
 	if lead == nil && term == 0 {
 		lead = n.awaitTerm(ctx)
 	}
-	if lead == nil || term != 0 && lead.number != term {
+	if lead == nil || (term != 0 && lead.number != term) {
 		return fsm.Result{}, ErrNotLeader
 	}
 	if err := checkSize(MaxSettingsBytes, data); err != nil { // the node that took the command knows which it is

@@ -179,11 +179,11 @@ func (c *Config) validateAddresses(wrong func(string, ...any)) {
 			continue
 		}
 		number, err := strconv.ParseUint(port, 10, 16)
-		if err != nil || a.advertised && number == 0 {
+		if err != nil || (a.advertised && number == 0) {
 			wrong("%s %q has no usable port", a.name, a.value)
 		}
 		ip := net.ParseIP(host)
-		if a.advertised && (host == "" || ip != nil && ip.IsUnspecified()) {
+		if a.advertised && (host == "" || (ip != nil && ip.IsUnspecified())) {
 			wrong("%s %q: peers cannot dial a wildcard, name this machine", a.name, a.value)
 		}
 	}

@@ -84,7 +84,7 @@ func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) stri
 	}
 	for _, s := range n.configuration() {
 		id, reply := string(s.ID), replies[string(s.ID)]
-		has := id == n.cfg.NodeID || reply.GetHasState() && reply.GetClusterId() == n.cluster()
+		has := id == n.cfg.NodeID || (reply.GetHasState() && reply.GetClusterId() == n.cluster())
 		if has {
 			keepers = append(keepers, id)
 		}

@@ -24,7 +24,7 @@ func TestSpeaks(t *testing.T) {
 		{2, 1, 1, "knows up to 1"}, {2, 0, 0, "knows up to 1"}, {1, 3, 2, "knows 2 and later"},
 	} {
 		err := speaks(test.inForce, test.newest, test.oldest)
-		if (err == nil) != (test.word == "") || err != nil && (!errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), test.word)) {
+		if (err == nil) != (test.word == "") || (err != nil && (!errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), test.word))) {
 			t.Errorf("%+v: %v", test, err)
 		}
 	}

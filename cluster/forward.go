@@ -75,7 +75,7 @@ func (n *Node) noLeader(cause error) error {
 	for _, s := range n.configuration() {
 		id := string(s.ID)
 		m, ok := n.gossip.Get(id)
-		if id == n.cfg.NodeID || ok && m.Status == MemberAlive {
+		if id == n.cfg.NodeID || (ok && m.Status == MemberAlive) {
 			reachable = append(reachable, id)
 		} else {
 			others = append(others, id)

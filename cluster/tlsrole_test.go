@@ -23,7 +23,7 @@ func TestCertificatesOfNodes(t *testing.T) {
 		"no certificate": {tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{{node}}}, false},
 		"nothing at all": {tls.ConnectionState{}, false},
 	} {
-		if err := checkRole(test.state, "node.gis"); (err == nil) != test.ok || err != nil && !errors.Is(err, errStranger) {
+		if err := checkRole(test.state, "node.gis"); (err == nil) != test.ok || (err != nil && !errors.Is(err, errStranger)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

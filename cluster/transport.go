@@ -220,7 +220,7 @@ func (t *transport) awaitPeer(id raft.ServerID, target raft.ServerAddress, since
 		if c.at.After(since) || c.outranked.After(since) {
 			return true
 		}
-		if !t.configured(id) || c.inFlight == 0 && time.Since(c.asked) > awaitPeerSilence {
+		if !t.configured(id) || (c.inFlight == 0 && time.Since(c.asked) > awaitPeerSilence) {
 			return false
 		}
 	}

@@ -45,7 +45,7 @@ func (n *Node) watchdog(ctx context.Context) error {
 			finished = n.proposals.finished()
 			suspicious = len(n.proposals.slots) > 0 && finished == before
 		}
-		if r.State() != raft.Leader || !suspicious && time.Since(probed) < idleProbe {
+		if r.State() != raft.Leader || (!suspicious && time.Since(probed) < idleProbe) {
 			continue
 		}
 		if n.probe(ctx, r) {

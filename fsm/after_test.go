@@ -642,7 +642,7 @@ func TestApprovalEventNamesTheEarlierDeployment(t *testing.T) {
 			t.Fatalf("%+v", last)
 		}
 		named := last.EarlierID == faulty && last.EarlierSummary == "faulty0 FAULTY" && last.EarlierBegins == l.now+hour
-		if named != (format == fsm.ThirdFormat) || !named && last.EarlierID != "" {
+		if named != (format == fsm.ThirdFormat) || (!named && last.EarlierID != "") {
 			t.Errorf("format %d: %+v", format, last)
 		}
 		l.advance(23 * hour)

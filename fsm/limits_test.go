@@ -248,7 +248,7 @@ func TestLongestHistoryOfADeployment(t *testing.T) {
 		l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: id}))
 	}
 	history := l.deployment(id).History
-	if last := history[len(history)-2]; last.To != fsm.Failed || !strings.HasSuffix(last.Message, ": 69") && !strings.HasSuffix(last.Message, ": 68") {
+	if last := history[len(history)-2]; last.To != fsm.Failed || (!strings.HasSuffix(last.Message, ": 69") && !strings.HasSuffix(last.Message, ": 68")) {
 		t.Errorf("the newest steps are not kept: %+v", last)
 	}
 }

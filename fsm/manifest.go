@@ -63,7 +63,7 @@ func ChangedComponents(before, after []Component) iter.Seq2[Component, Component
 		for before, after := before, after; len(before)+len(after) > 0; {
 			var was, is Component
 			switch {
-			case len(after) == 0 || len(before) > 0 && before[0].Name < after[0].Name:
+			case len(after) == 0 || (len(before) > 0 && before[0].Name < after[0].Name):
 				was, is, before = before[0], Component{Name: before[0].Name}, before[1:]
 			case len(before) == 0 || after[0].Name < before[0].Name:
 				was, is, after = Component{Name: after[0].Name}, after[0], after[1:]

@@ -120,7 +120,7 @@ func (n *Node) Knows(reported Served) bool {
 
 // after reports whether an activation comes after another one's.
 func (s Served) after(o Served) bool {
-	return s.Epoch > o.Epoch || s.Epoch == o.Epoch && s.Index > o.Index
+	return s.Epoch > o.Epoch || (s.Epoch == o.Epoch && s.Index > o.Index)
 }
 
 // serves returns what a node reported last about an environment, or nil.

@@ -95,7 +95,7 @@ func (n *Notification) check(inForce uint32) error {
 		}
 	}
 	for _, event := range n.Events {
-		if !slices.Contains(EventNames(), event) || inForce < FourthFormat && IsOutageEvent(event) {
+		if !slices.Contains(EventNames(), event) || (inForce < FourthFormat && IsOutageEvent(event)) {
 			return bad("there is no event %q", event)
 		}
 	}

@@ -64,7 +64,7 @@ func (c *change) restoreData(before *State) {
 func (c *change) withdrawBundle(digest string, gone *DataFile) {
 	active := false
 	for known := range c.environments.all("") {
-		active = active || known.Active != nil && known.Active.Digest == digest
+		active = active || (known.Active != nil && known.Active.Digest == digest)
 		for waiting := range c.waiting(known) {
 			if waiting.Digest != digest {
 				continue

@@ -66,7 +66,7 @@ func TestRestoreOnAnEmptyCluster(t *testing.T) {
 		}
 		for d := range saved.Deployments(env.Name) {
 			same := got.Deployment(d.ID)
-			if same == nil || len(same.Approvals) != len(d.Approvals) || same.State != d.State && d.State != fsm.Applying {
+			if same == nil || len(same.Approvals) != len(d.Approvals) || (same.State != d.State && d.State != fsm.Applying) {
 				t.Errorf("deployment %s became %+v", d.ID, same)
 			}
 		}

@@ -55,7 +55,7 @@ func (o *objects) touches(ctx context.Context, commits []*node) ([]touched, erro
 
 // touch finds out what a commit changes. A merge changes a file unless it takes it from the only side that changed it.
 func (o *objects) touch(ctx context.Context, c commit, t *touched, left *int) error {
-	if o.Shallow[c.info.SHA] && len(c.parents) > 0 || len(c.parents) > maxMergedParents {
+	if (o.Shallow[c.info.SHA] && len(c.parents) > 0) || len(c.parents) > maxMergedParents {
 		t.all = true
 		return nil
 	}

@@ -41,7 +41,7 @@ func TestMostContributors(t *testing.T) {
 				head = s.repo.Commit(gitserver.Change{Files: sample(nil), Message: message})
 			}
 			got := read(t, s.open(s.fileURL()), Request{Commit: head})
-			if got.ContributorsUnknown != test.unknown || !test.unknown && len(got.Contributors) != maxContributors {
+			if got.ContributorsUnknown != test.unknown || (!test.unknown && len(got.Contributors) != maxContributors) {
 				t.Errorf("%d contributors, unknown: %v", len(got.Contributors), got.ContributorsUnknown)
 			}
 		})

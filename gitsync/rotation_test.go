@@ -31,7 +31,7 @@ func both(t *testing.T, m *Mirror, commit string, want error) {
 	_, headErr := m.Head(t.Context())
 	_, readErr := m.Read(t.Context(), Request{Commit: commit, Environment: "production"})
 	for _, err := range []error{headErr, readErr} {
-		if want == nil && err != nil || want != nil && !errors.Is(err, want) {
+		if (want == nil && err != nil) || (want != nil && !errors.Is(err, want)) {
 			t.Fatalf("got %v, want %v", err, want)
 		}
 	}

@@ -95,7 +95,7 @@ func (c *codes) function(name string, function *ast.FuncType) {
 	for _, field := range function.Params.List {
 		for _, parameter := range field.Names {
 			// The state machine calls the code of a refusal its reason.
-			if isCode(parameter.Name) || (name == "refuse" || name == "deny") && parameter.Name == "reason" {
+			if isCode(parameter.Name) || ((name == "refuse" || name == "deny") && parameter.Name == "reason") {
 				c.parameters[name] = position
 			}
 			position++

@@ -48,7 +48,7 @@ func runsSystemTest(line []string, folder, name string) bool {
 	}
 	for _, pattern := range strings.Fields(line[2]) {
 		below, all := strings.CutSuffix(pattern, "/...")
-		if folder == below || all && strings.HasPrefix(folder, below+"/") {
+		if folder == below || (all && strings.HasPrefix(folder, below+"/")) {
 			return true
 		}
 	}

@@ -24,7 +24,7 @@ func broughtBy(state *fsm.State, env *fsm.Environment, prefix string) *fsm.Deplo
 			return d
 		}
 		base := baseOf(state, d)
-		if base == nil || d.Rewritten && (len(d.RewrittenAway)%maxCommits == 0 || slices.ContainsFunc(d.RewrittenAway, is)) {
+		if base == nil || (d.Rewritten && (len(d.RewrittenAway)%maxCommits == 0 || slices.ContainsFunc(d.RewrittenAway, is))) {
 			return nil // the commit was lost, or the list of what was lost is missing or cut
 		}
 		earlier := state.Deployment(base.DeploymentID)

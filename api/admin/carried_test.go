@@ -85,7 +85,7 @@ func TestCommandsAreWhole(t *testing.T) {
 		for _, difference := range filled.Differences(command, test.request, test.names) {
 			t.Errorf("%s: %s", method, difference)
 		}
-		if actor := cmp.Or(fields.ByName("actor"), fields.ByName("approver")); proposed.requestID != m.Get(fields.ByName("request_id")).String() || actor != nil && proposed.caller.GetIdentity() != m.Get(actor).String() {
+		if actor := cmp.Or(fields.ByName("actor"), fields.ByName("approver")); proposed.requestID != m.Get(fields.ByName("request_id")).String() || (actor != nil && proposed.caller.GetIdentity() != m.Get(actor).String()) {
 			t.Errorf("%s: request %q of %v", method, proposed.requestID, proposed.caller)
 		}
 	}

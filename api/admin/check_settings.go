@@ -52,7 +52,7 @@ func (c *check) settings(m *pb.Settings) *pb.SettingsValue {
 	v.MaxHistoryBytes = c.number("settings.max_history_bytes", m.GetMaxHistoryBytes(), 0, maxSettingsBytes)
 	c.optionalName("settings.directory", m.GetDirectory())
 	v.Directory = m.GetDirectory()
-	if v.Directory == "." || v.Directory != "" && !fs.ValidPath(v.Directory) {
+	if v.Directory == "." || (v.Directory != "" && !fs.ValidPath(v.Directory)) {
 		c.add("settings.directory", "must be a folder within the repository, such as gis/config")
 	}
 	for name, identity := range m.GetIdentities() {

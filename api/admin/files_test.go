@@ -188,7 +188,7 @@ func TestCompareTwoEnvironments(t *testing.T) {
 	}
 	production := a.commitTo(t, "production", sha, own)
 	answer := a.plan(t, &pb.PlanDeploymentRequest{Id: production, ConfigurationOf: "development"})
-	if m := answer.GetPlan().GetModified(); len(m) != 1 || m[0].GetKind() != "Layer" && m[0].GetKind() != "Service" || len(answer.GetPlan().GetAdded())+len(answer.GetPlan().GetRemoved()) > 0 {
+	if m := answer.GetPlan().GetModified(); len(m) != 1 || (m[0].GetKind() != "Layer" && m[0].GetKind() != "Service") || len(answer.GetPlan().GetAdded())+len(answer.GetPlan().GetRemoved()) > 0 {
 		t.Errorf("%v", answer.GetPlan())
 	}
 	if got := answer.GetPlan().GetModified()[0].GetData().GetReason(); got != "Roads to All roads" {

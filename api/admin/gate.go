@@ -71,7 +71,7 @@ func (c *core) permit(ctx context.Context, environment string, least Role) error
 func (c *core) mayRead(ctx context.Context, environment string) (visible func(string) bool, err error) {
 	identity := identityOf(ctx)
 	visible = func(name string) bool {
-		return identity.RoleIn(name) >= Viewer && name != "" || identity.RoleIn(AllEnvironments) >= Viewer
+		return (identity.RoleIn(name) >= Viewer && name != "") || identity.RoleIn(AllEnvironments) >= Viewer
 	}
 	if environment == "" {
 		return visible, nil

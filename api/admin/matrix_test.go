@@ -167,7 +167,7 @@ func TestMethodsRolesCredentialsEnvironments(t *testing.T) {
 				for _, in := range []string{"production", "development", AllEnvironments} {
 					calls++ // another name each time, because nobody may approve a deployment that they began
 					caller.become(Identity{Name: fmt.Sprintf("eve%d", calls), Authentication: kind, Roles: map[string]Role{in: role}}, nil)
-					held := in == AllEnvironments || row.scope == anywhere || row.scope == there && in == "production"
+					held := in == AllEnvironments || row.scope == anywhere || (row.scope == there && in == "production")
 					want := need.node || role < need.least || !held
 					if denied := a.ask(t, method, row) == codes.PermissionDenied; denied != want {
 						t.Errorf("%s by %s@%s with a %s: denied %v, want %v", method, role, in, kind, denied, want)

@@ -49,7 +49,7 @@ func (v serverView) notices() []string {
 	}
 	keys, known := v.ownFile()
 	switch {
-	case v.followed() || known && len(keys) == 0:
+	case v.followed() || (known && len(keys) == 0):
 	case known:
 		add("%s in %s: make the files equal and restart it", SettingsNotice, someOf(keys))
 	default:

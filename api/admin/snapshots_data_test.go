@@ -41,7 +41,7 @@ func TestBackupsWithDataThatAreRefused(t *testing.T) {
 		file.Truncate(file.Len() - test.missing)
 		_, err = readBackup(header, file, blobs.Lease())
 		refused := &problem{}
-		if errors.As(err, &refused) != (err != nil) || refused.reason != reason || err == nil && !blobs.Has(bundle.Digest([]byte("roads"))) {
+		if errors.As(err, &refused) != (err != nil) || refused.reason != reason || (err == nil && !blobs.Has(bundle.Digest([]byte("roads")))) {
 			t.Errorf("want %q: %v", reason, err)
 		}
 	}

@@ -137,7 +137,7 @@ func TestWhatKeepsAnEnvironment(t *testing.T) {
 		state := n.Store().State()
 		env := *state.Environment("development")
 		env.Waiting, env.Operation = test.waiting, test.op
-		if got, stands := standing(state, &env); !strings.HasPrefix(got, test.want) || test.want == "" && got != "" || stands {
+		if got, stands := standing(state, &env); !strings.HasPrefix(got, test.want) || (test.want == "" && got != "") || stands {
 			t.Errorf("%s: %q, %t", test.name, got, stands)
 		}
 	}
@@ -192,7 +192,7 @@ func TestWhyAGateWithEvidenceIsClosed(t *testing.T) {
 		d := state.Deployment(id)
 		d.Evidence = &fsm.Evidence{Since: state.Now()}
 		test.change(d, state.Environment("development"), state.Environment("production"))
-		if w := gateOf(state, d); w.code != test.code || !strings.Contains(w.words, test.words) || test.code == "gate" && w.until != state.Now()+2*time.Hour.Milliseconds() {
+		if w := gateOf(state, d); w.code != test.code || !strings.Contains(w.words, test.words) || (test.code == "gate" && w.until != state.Now()+2*time.Hour.Milliseconds()) {
 			t.Errorf("%s: %+v", test.name, w)
 		}
 	}

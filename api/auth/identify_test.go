@@ -156,7 +156,7 @@ func TestIdentify(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
 			got, err := r.Identify(test.ctx(r))
-			if !errors.Is(err, test.err) || test.err == nil && err != nil {
+			if !errors.Is(err, test.err) || (test.err == nil && err != nil) {
 				t.Fatalf("error %v, want %v", err, test.err)
 			}
 			if err != nil {
@@ -197,7 +197,7 @@ func TestTokenMadeElsewhereJustNow(t *testing.T) {
 	identify := func(token string, want error, questions int) {
 		t.Helper()
 		got, err := a.Identify(shown(token, nil))
-		if !errors.Is(err, want) || (err == nil) != (want == nil) || err == nil && got.Name != "ci" || asked != questions {
+		if !errors.Is(err, want) || (err == nil) != (want == nil) || (err == nil && got.Name != "ci") || asked != questions {
 			t.Fatalf("%+v, %v after %d questions, want %v after %d", got, err, asked, want, questions)
 		}
 	}
@@ -259,7 +259,7 @@ func TestAgain(t *testing.T) {
 				test.before(t, r)
 			}
 			got, err := r.Again(test.caller)
-			if !errors.Is(err, test.err) || test.err == nil && err != nil {
+			if !errors.Is(err, test.err) || (test.err == nil && err != nil) {
 				t.Fatalf("error %v, want %v", err, test.err)
 			}
 			for environment, role := range test.roles {

@@ -83,7 +83,7 @@ type OIDC struct {
 
 // NewOIDC returns a verifier, or an error that wraps ErrConfig.
 func NewOIDC(c OIDCConfig) (*OIDC, error) {
-	if c.Issuer == "" || c.Audience == "" && c.ClientID == "" && c.CLIClientID == "" {
+	if c.Issuer == "" || (c.Audience == "" && c.ClientID == "" && c.CLIClientID == "") {
 		return nil, fmt.Errorf("%w: OIDC needs an issuer and an audience", ErrConfig)
 	}
 	if len(c.Algorithms) == 0 {

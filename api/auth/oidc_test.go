@@ -570,7 +570,7 @@ func TestWhatTheUserInfoEndpointMayAnswer(t *testing.T) {
 			}
 		}
 		server.Close()
-		if got != test.want || got == asked && calls != 2 {
+		if got != test.want || (got == asked && calls != 2) {
 			t.Errorf("%s: %q, after %d calls", name, got, calls)
 		}
 	}

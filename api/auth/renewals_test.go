@@ -45,7 +45,7 @@ func TestRenewalsThatFail(t *testing.T) {
 				o.pass(4 * time.Minute)
 				test.harm(o.issuer)
 				fresh, lasts, err := o.nodes[node].Fresh(t.Context(), cookie)
-				if errors.Is(err, auth.ErrSession) != test.out || !test.out && (err != nil || fresh != cookie || lasts <= 0 || lasts > time.Minute) {
+				if errors.Is(err, auth.ErrSession) != test.out || (!test.out && (err != nil || fresh != cookie || lasts <= 0 || lasts > time.Minute)) {
 					t.Errorf("node %d after four minutes: %v, for %s", node, err, lasts)
 				}
 				o.pass(time.Minute)

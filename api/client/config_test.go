@@ -25,7 +25,7 @@ func TestValidate(t *testing.T) {
 	}
 	for _, test := range tests {
 		err := test.config.Validate()
-		if (err == nil) != test.fine || err != nil && !errors.Is(err, ErrConfig) {
+		if (err == nil) != test.fine || (err != nil && !errors.Is(err, ErrConfig)) {
 			t.Errorf("%s: %v", test.name, err)
 		}
 	}

@@ -149,7 +149,7 @@ func (a *attempts) failed(ctx context.Context, node *endpoint, silent bool, err 
 		return true, a.failure(ErrFailed)
 	}
 	now := time.Now()
-	a.answered = a.answered || opinion == elsewhere && status.Code(err) != codes.ResourceExhausted
+	a.answered = a.answered || (opinion == elsewhere && status.Code(err) != codes.ResourceExhausted)
 	rest := avoidUnhelpful
 	if silent {
 		rest = avoidSilent

@@ -68,7 +68,7 @@ func TestChangesOfALayer(t *testing.T) {
 			t.Errorf("%s: %d %s", test.path, status, answer)
 		}
 		var found struct{ Features []struct{ ID int } }
-		if err := json.Unmarshal([]byte(answer), &found); err != nil || test.path == "wells" && test.status == http.StatusOK && !slices.Equal(found.Features, []struct{ ID int }{{2}}) {
+		if err := json.Unmarshal([]byte(answer), &found); err != nil || (test.path == "wells" && test.status == http.StatusOK && !slices.Equal(found.Features, []struct{ ID int }{{2}})) {
 			t.Errorf("%s: %v, %v", test.path, found, err)
 		}
 		if strings.Contains(answer, "owner") {
@@ -86,7 +86,7 @@ func TestChangesAgainstAnotherEnvironment(t *testing.T) {
 		for who, refused := range map[string]bool{ada: false, lou: true} {
 			_, alone, _ := s.ask("GET", "/ui/preview/"+own+path+"?against="+own, "", "Authorization", who)
 			status, answer, _ := s.ask("GET", "/ui/preview/"+own+path+"?against="+foreign, "", "Authorization", who)
-			if (answer != alone) != refused || refused && status < http.StatusBadRequest {
+			if (answer != alone) != refused || (refused && status < http.StatusBadRequest) {
 				t.Errorf("%s at %q: %d %s", who, path, status, answer)
 			}
 		}

@@ -41,7 +41,7 @@ func (h *Handler) layers(w http.ResponseWriter, r *http.Request) {
 	wanted, only := strings.ToLower(query.Get("find")), query.Get("environment")
 	found, total := []listedLayer{}, 0
 	for _, environment := range productionFirst(h.config.Catalogs.Environments()) {
-		if only != "" && environment != only || identity.RoleIn(environment) < admin.Viewer {
+		if (only != "" && environment != only) || identity.RoleIn(environment) < admin.Viewer {
 			continue
 		}
 		current, release, ok := h.config.Catalogs.Current(environment)

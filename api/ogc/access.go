@@ -88,7 +88,7 @@ func (x *exchange) authorize() bool {
 	service, private := x.documents.private[layer]
 	public := exists && !private
 	if len(x.documents.private) > 0 || v.login {
-		if !x.authenticate(v.login || named && !public, public) {
+		if !x.authenticate(v.login || (named && !public), public) {
 			return false
 		}
 	}
@@ -96,7 +96,7 @@ func (x *exchange) authorize() bool {
 	switch {
 	case !named:
 		v.readable = slices.DeleteFunc(slices.Clone(x.documents.services), func(service string) bool { return !reads(service) })
-	case public || exists && reads(service):
+	case public || (exists && reads(service)):
 		v.layer, v.private = layer, private
 	default:
 		x.problem(http.StatusNotFound, "There is no such collection.")
@@ -127,7 +127,7 @@ func (x *exchange) authenticate(required, public bool) bool {
 		header["Vary"] = x.documents.varyByReader
 	}
 	x.view.reader = reader
-	x.view.personal = reader != nil && (required || !public) || len(header["Set-Cookie"]) > 0
+	x.view.personal = (reader != nil && (required || !public)) || len(header["Set-Cookie"]) > 0
 	if x.view.personal {
 		header.Set("Cache-Control", noStore)
 	}

@@ -173,7 +173,7 @@ func (s *suite) cqlCasei() {
 func (s *suite) cqlCaseiLike() {
 	s.eachQueryable(func(c collection, q queryable) {
 		one, other := s.selected(c, "CASEI("+q.name+") LIKE casei('tow%')"), s.selected(c, "CASEI("+q.name+") LIKE casei('TOW%')")
-		if one != other || c.ID == "towns" && q.name == `"name"` && one == "" {
+		if one != other || (c.ID == "towns" && q.name == `"name"` && one == "") {
 			s.Errorf("%s, %s: %s, %s", c.ID, q.name, one, other)
 		}
 	}, "string")

@@ -112,7 +112,7 @@ func (s *suite) schemaRoles(c collection, document schemaDocumentOf) {
 // out, because QGIS would show an empty column for them.
 func (s *suite) schemaID(c collection, document schemaDocumentOf) {
 	ids := withRole(document, "id")
-	if len(ids) > 1 || c.ID == "odd id/ä" && !slices.Equal(ids, []string{"name"}) {
+	if len(ids) > 1 || (c.ID == "odd id/ä" && !slices.Equal(ids, []string{"name"})) {
 		s.Errorf("%s: %v", c.ID, ids)
 	}
 	for _, name := range ids {

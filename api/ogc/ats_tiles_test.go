@@ -227,7 +227,7 @@ func (s *suite) tileFilters() {
 		for query, left := range map[string][]string{"?properties=": nil, "?properties=size,name": {"name", "size"}} {
 			some := tiles.Decode(s.T, s.get(path+query).body)
 			for i, f := range some.Features {
-				if !slices.Equal(slices.Sorted(maps.Keys(f.Tags)), left) || len(left) > 0 && (f.Tags["name"] != whole.Features[i].Tags["name"] || f.Tags["size"] != whole.Features[i].Tags["size"]) {
+				if !slices.Equal(slices.Sorted(maps.Keys(f.Tags)), left) || (len(left) > 0 && (f.Tags["name"] != whole.Features[i].Tags["name"] || f.Tags["size"] != whole.Features[i].Tags["size"])) {
 					s.Errorf("%s: %v instead of %v", query, f.Tags, whole.Features[i].Tags)
 				}
 				if other := whole.Features[i]; f.ID != other.ID || !reflect.DeepEqual(f.Paths, other.Paths) {

@@ -18,7 +18,7 @@ func (x *exchange) collections(ctx context.Context) {
 			continue
 		}
 		number, err := count(text)
-		if err != nil || name == "limit" && number == 0 {
+		if err != nil || (name == "limit" && number == 0) {
 			x.problem(http.StatusBadRequest, badParameter(name, "an integer of at least "+map[string]string{"limit": "1", "offset": "0"}[name]).Error())
 			return
 		}

@@ -55,7 +55,7 @@ func TestManyCollections(t *testing.T) {
 	for range 3 {
 		for _, host := range hosts {
 			kept := list(host)
-			if kept == nil || made[host] != nil && made[host] != kept {
+			if kept == nil || (made[host] != nil && made[host] != kept) {
 				t.Errorf("%s: the list was made again", host)
 			}
 			made[host] = kept

@@ -30,7 +30,7 @@ func parseInterval(text string) (cql.During, error) {
 	if !endOpen {
 		_, interval.To, endOK = parseInstant(after)
 	}
-	if startOpen && endOpen || !startOpen && !startOK || !endOpen && !endOK {
+	if (startOpen && endOpen) || (!startOpen && !startOK) || (!endOpen && !endOK) {
 		return cql.During{}, malformed
 	}
 	if startOK && endOK && interval.From.After(interval.To) {

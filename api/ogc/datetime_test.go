@@ -14,7 +14,7 @@ func TestIntervals(t *testing.T) {
 		"../0000-01-01T00:00:00Z": {To: time.Date(0, 1, 1, 0, 0, 0, 0, time.UTC)},
 		"../":                     nil, "soon/..": nil, "../soon": nil, "2026-01-03/2026-01-02": nil,
 	} {
-		if got, err := parseInterval(text); (err != nil) != (want == nil) || want != nil && (!got.From.Equal(want.From) || !got.To.Equal(want.To)) {
+		if got, err := parseInterval(text); (err != nil) != (want == nil) || (want != nil && (!got.From.Equal(want.From) || !got.To.Equal(want.To))) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}

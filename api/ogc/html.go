@@ -51,7 +51,7 @@ var pageTemplates = template.Must(template.New("").Funcs(template.FuncMap{
 
 // wantsPage reports whether a request gets an HTML page: it has f=html, or its header Accept prefers HTML to JSON.
 func (h *Handler) wantsPage(r *http.Request) bool {
-	if h.config.Pages == nil || r.Method != http.MethodGet && r.Method != http.MethodHead {
+	if h.config.Pages == nil || (r.Method != http.MethodGet && r.Method != http.MethodHead) {
 		return false
 	}
 	if strings.ContainsAny(r.URL.RawQuery, "f%") { // the name f may be percent-encoded
@@ -59,7 +59,7 @@ func (h *Handler) wantsPage(r *http.Request) bool {
 			return query.Get("f") == "html"
 		}
 	}
-	if given := r.Header["Accept"]; len(given) == 0 || len(given) == 1 && given[0] == "*/*" {
+	if given := r.Header["Accept"]; len(given) == 0 || (len(given) == 1 && given[0] == "*/*") {
 		return false // most programs send this, so it is decided without parsing
 	}
 	if at, _ := parseTarget(strings.TrimPrefix(r.URL.EscapedPath(), h.config.Mount), ""); at.route == routeTile {
@@ -67,7 +67,7 @@ func (h *Handler) wantsPage(r *http.Request) bool {
 	}
 	accept := parseAccept(strings.Join(r.Header["Accept"], ","))
 	page, other := accept.weight(typeHTML), max(accept.weight(typeJSON), accept.weight(typeGeoJSON))
-	return page > other || accept[typeHTML] > 0 && page == other
+	return page > other || (accept[typeHTML] > 0 && page == other)
 }
 
 // withPages adds to a JSON document the link to its HTML page, if there are pages.

@@ -96,7 +96,7 @@ func (x *exchange) appendPageLinks(out []byte, layer *catalog.Layer, chosen form
 	if page.Keyed {
 		l.continued(page.Next, "next", chosen.mediaType, "Next page")
 		l.continued(page.Previous, "prev", chosen.mediaType, "Previous page")
-	} else if end := q.Offset + page.Returned; page.Returned > 0 && (end < page.Matched || page.Matched < 0 && page.Returned == q.Limit) {
+	} else if end := q.Offset + page.Returned; page.Returned > 0 && (end < page.Matched || (page.Matched < 0 && page.Returned == q.Limit)) {
 		l.add("offset", strconv.Itoa(end), "next", chosen.mediaType, "Next page")
 	}
 	if q.Offset > 0 && page.Previous == nil {

@@ -16,7 +16,7 @@ func TestValuesOfTheFormAsLiterals(t *testing.T) {
 		{"datetime", "2026-01-31", "TIMESTAMP('2026-01-31T00:00:00Z')"}, {"string", " it's ", "' it''s '"},
 	} {
 		got, err := conditionForm{Property: "p", Comparison: "=", Value: test[1]}.condition([]catalog.Property{{Name: "p", Type: test[0]}})
-		if (err != nil) != (test[2] == "") || err == nil && got != `"p" = `+test[2] {
+		if (err != nil) != (test[2] == "") || (err == nil && got != `"p" = `+test[2]) {
 			t.Errorf("%q: %s, %v", test, got, err)
 		}
 	}

@@ -310,7 +310,7 @@ func (s *suite) schemaTypes(c collection, document schemaDocumentOf) {
 			s.Errorf("%s: %s is %v", c.ID, name, p)
 		}
 	}
-	if c.ID == "towns" && document.Properties["founded"]["format"] != "date" || c.ID == "places" && document.Properties["seen"]["format"] != "date-time" {
+	if (c.ID == "towns" && document.Properties["founded"]["format"] != "date") || (c.ID == "places" && document.Properties["seen"]["format"] != "date-time") {
 		s.Errorf("%s: %v", c.ID, document.Properties)
 	}
 }

@@ -52,7 +52,7 @@ func gitopsHealth(v view, now time.Time) gitopsDocument {
 		if e.lastPoll.After(last) {
 			last = e.lastPoll
 		}
-		if next.IsZero() || !e.nextPoll.IsZero() && e.nextPoll.Before(next) {
+		if next.IsZero() || (!e.nextPoll.IsZero() && e.nextPoll.Before(next)) {
 			next = e.nextPoll
 		}
 	}

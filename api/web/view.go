@@ -99,7 +99,7 @@ func (e environmentView) serves() bool { return e.served.Digest != "" }
 // behind reports whether the node serves an earlier activation than it should.
 func (e environmentView) behind() bool {
 	return e.active != nil && (e.served.Epoch < e.active.Epoch ||
-		e.served.Epoch == e.active.Epoch && e.served.Index < e.active.Index)
+		(e.served.Epoch == e.active.Epoch && e.served.Index < e.active.Index))
 }
 
 // moment converts Unix milliseconds; 0 is the zero time.

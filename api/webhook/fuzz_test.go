@@ -52,7 +52,7 @@ func FuzzHeaders(f *testing.F) {
 		}
 		recorder := httptest.NewRecorder()
 		r.handler.ServeHTTP(recorder, request)
-		if code, got := decoded(t, recorder); code != http.StatusUnauthorized && code != http.StatusRequestEntityTooLarge || r.generation() != 0 {
+		if code, got := decoded(t, recorder); (code != http.StatusUnauthorized && code != http.StatusRequestEntityTooLarge) || r.generation() != 0 {
 			t.Errorf("%d %+v", code, got)
 		}
 	})

@@ -48,7 +48,7 @@ func TestAttentionForMessages(t *testing.T) {
 		"messages for chat have waited since": {Name: "chat", Waiting: 3, Problem: "busy"},
 		"the newest message for chat: 1 of 2 recipients did not get it": {Name: "chat", Problem: "1 of 2 recipients did not get it"},
 	} {
-		if got := notificationAttention(n); want == "" && got != "" || !strings.Contains(got, want) {
+		if got := notificationAttention(n); (want == "" && got != "") || !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
 		}
 	}
@@ -115,7 +115,7 @@ func TestGatesInStatus(t *testing.T) {
 	} {
 		d := view.Deployment{ID: "production-1", State: "Pending", WaitingCode: code, WaitingFor: "waits for staging"}
 		lines := environmentAttention(view.Environment{Name: "production", Waiting: []view.Deployment{d}})
-		if len(lines) != want.attention || len(lines) == 1 && lines[0] != "production: production-1 waits for staging" {
+		if len(lines) != want.attention || (len(lines) == 1 && lines[0] != "production: production-1 waits for staging") {
 			t.Errorf("%s: %q", code, lines)
 		}
 		var shown bytes.Buffer

@@ -59,7 +59,7 @@ func (s *session) auditRecords(ctx context.Context, request *pb.ListAuditRecords
 		}
 		all = append(all, page.GetRecords()...)
 		request.PageToken = page.GetNextPageToken()
-		if request.PageToken == "" || limit > 0 && len(all) >= int(limit) {
+		if request.PageToken == "" || (limit > 0 && len(all) >= int(limit)) {
 			return view.NewAuditList(all, page.GetAppliedIndex(), page.GetNextPageToken()), nil
 		}
 	}

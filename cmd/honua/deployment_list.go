@@ -90,7 +90,7 @@ func (s *session) deployments(ctx context.Context, environment string, limit uin
 		}
 		all = append(all, page.GetDeployments()...)
 		request.PageToken = page.GetNextPageToken()
-		if request.PageToken == "" || limit > 0 && len(all) >= int(limit) {
+		if request.PageToken == "" || (limit > 0 && len(all) >= int(limit)) {
 			return view.NewDeploymentList(all, page.GetAppliedIndex(), page.GetNextPageToken()), nil
 		}
 	}

@@ -101,7 +101,7 @@ func (d documentedCommand) understand(root *cobra.Command) error {
 	if err := command.ParseFlags(rest); err != nil && !errors.Is(err, pflag.ErrHelp) {
 		return err
 	}
-	if command == root || command.HasSubCommands() && len(command.Flags().Args()) > 0 {
+	if command == root || (command.HasSubCommands() && len(command.Flags().Args()) > 0) {
 		return fmt.Errorf("no such command below %q", command.CommandPath())
 	}
 	if d.whole && !command.HasSubCommands() {

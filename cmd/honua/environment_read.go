@@ -213,7 +213,7 @@ func (s *session) activations(ctx context.Context, environment string, limit uin
 		}
 		all = append(all, page.GetActivations()...)
 		request.PageToken = page.GetNextPageToken()
-		if request.PageToken == "" || limit > 0 && len(all) >= int(limit) {
+		if request.PageToken == "" || (limit > 0 && len(all) >= int(limit)) {
 			return view.NewActivationList(all, page.GetAppliedIndex(), page.GetNextPageToken()), nil
 		}
 	}

@@ -16,7 +16,7 @@ func TestInputIsBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		content, err := readInput(path)
-		if (err == nil) != ok || ok && len(content) != size {
+		if (err == nil) != ok || (ok && len(content) != size) {
 			t.Errorf("%d bytes: %d read, %v", size, len(content), err)
 		}
 	}

@@ -53,7 +53,7 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 			current = d
 		}
 	}
-	if latest != "" && (current.GetCommit() == latest || e.GetLatestDigest() != "" && current.GetDigest() == e.GetLatestDigest()) {
+	if latest != "" && (current.GetCommit() == latest || (e.GetLatestDigest() != "" && current.GetDigest() == e.GetLatestDigest())) {
 		if result, text := currentOutcome(e, current); result != syncRunning {
 			return result, text
 		}

@@ -36,7 +36,7 @@ func newStatusCommand(s *session) *cobra.Command {
 			switch {
 			case err != nil || !withExitCode:
 				return err
-			case !o.Cluster.Led() || o.Stale && !read.stale:
+			case !o.Cluster.Led() || (o.Stale && !read.stale):
 				return errors.Join(client.ErrNoLeader, errSaid)
 			case len(o.Attention) > 0:
 				return errPending

@@ -18,7 +18,7 @@ func (c *Checkout) Exposures(ctx context.Context, revision string, version *Vers
 	}
 	var others []*catalog.Model
 	for _, name := range version.Reading.Environments {
-		if name == version.Environment || model.FirstPrivateLayer() == nil && !c.mentionsPrivate(ctx, revision, name) {
+		if name == version.Environment || (model.FirstPrivateLayer() == nil && !c.mentionsPrivate(ctx, revision, name)) {
 			continue
 		}
 		if other, err := c.Read(ctx, revision, name); err == nil {

@@ -62,7 +62,7 @@ func (o *Own) Holds(reference string) bool {
 	path, isFile := strings.CutPrefix(reference, "file:")
 	if !isFile {
 		section, _, nested := strings.Cut(reference, "__")
-		return nested && containsFold(sections, section) || slices.Contains(o.variables, reference)
+		return (nested && containsFold(sections, section)) || slices.Contains(o.variables, reference)
 	}
 	if o.inside(path) {
 		return true

@@ -91,7 +91,7 @@ func (n *node) merge(path []string, value *node) bool {
 		}
 		at = found.value
 	}
-	if at.kind != object || value.kind != object || !at.pieces && len(path) == 1 {
+	if at.kind != object || value.kind != object || (!at.pieces && len(path) == 1) {
 		return false
 	}
 	at.pieces = false

@@ -43,7 +43,7 @@ func (c *Config) ConsoleEnabled() bool {
 	if c.UI.Enabled != nil {
 		return *c.UI.Enabled
 	}
-	return c.UI.Address != "" || loopback(c.API.HTTPAddress) && (!c.API.public() || c.AuthEnabled() || c.Cluster.Insecure)
+	return c.UI.Address != "" || (loopback(c.API.HTTPAddress) && (!c.API.public() || c.AuthEnabled() || c.Cluster.Insecure))
 }
 
 // ConsoleLocalOnly reports whether the console must refuse requests through a proxy: every visitor could decide, and no
@@ -62,7 +62,7 @@ func (c *Config) ConsoleAddress() string {
 
 func (c *Config) checkUI() (problems Problems) {
 	public, err := url.Parse(c.UI.PublicURL)
-	if c.UI.PublicURL != "" && (err != nil || public.Host == "" || public.Scheme != "https" && public.Scheme != "http") {
+	if c.UI.PublicURL != "" && (err != nil || public.Host == "" || (public.Scheme != "https" && public.Scheme != "http")) {
 		problems = append(problems, c.problem("Ui.PublicUrl", `%q is not an address; write https://honua.example.org`, c.UI.PublicURL))
 	}
 	if tiles := c.UI.BaseMap.URL; tiles != "" && !(strings.Contains(tiles, "{z}") && strings.Contains(tiles, "{x}") && strings.Contains(tiles, "{y}")) {

@@ -91,8 +91,8 @@ func TestSystemOfAFile(t *testing.T) {
 		l, layer := newLab(t), &catalog.Layer{SRID: test.srid}
 		x := l.open(l.start(Config{}), SpecOf(catalog.DataSource{Type: catalog.TypeGeoJSON, Files: l.commit(test.file).Files, Dialect: test.dialect}, layer))
 		found := verdict(x, layer)
-		if test.refusal == "" && (found != "" || string(x.Geometry(0)) != shape("Point", "[10,0]")) ||
-			test.refusal != "" && (!strings.HasPrefix(found, "error:") || !strings.Contains(found, test.refusal)) {
+		if (test.refusal == "" && (found != "" || string(x.Geometry(0)) != shape("Point", "[10,0]"))) ||
+			(test.refusal != "" && (!strings.HasPrefix(found, "error:") || !strings.Contains(found, test.refusal))) {
 			t.Errorf("%+v: %s\n%s", test, x.Geometry(0), found)
 		}
 	}

@@ -39,7 +39,7 @@ func WorkerMain(ctx context.Context, in io.Reader, out io.Writer) int {
 	defer runtime.KeepAlive(make([]byte, 32<<20))
 	to := &pipe{out: out, encoder: gob.NewEncoder(out)}
 	last := message{Done: true}
-	if err := j.run(ctx, to); ctx.Err() != nil || err != nil && !errors.As(err, &last.Err) {
+	if err := j.run(ctx, to); ctx.Err() != nil || (err != nil && !errors.As(err, &last.Err)) {
 		return 1
 	}
 	if to.encoder.Encode(last) != nil {

@@ -107,7 +107,7 @@ func (d *doctor) checkSecrets() {
 		{"GitOps.Webhook.Secret", d.config.GitOps.Webhook.Secret},
 		{"Auth.AdminToken", d.config.Auth.AdminToken},
 	} {
-		if s.secret == "" || fromEnvironment(d.config.Source(s.key)) && !strings.Contains(s.secret.Reveal(), "${") {
+		if s.secret == "" || (fromEnvironment(d.config.Source(s.key)) && !strings.Contains(s.secret.Reveal(), "${")) {
 			continue
 		}
 		if strings.Contains(s.secret.Reveal(), "${") {
@@ -150,7 +150,7 @@ func (d *doctor) checkRepository() {
 	if strings.HasPrefix(url, "http://") {
 		d.weak("GitOps.RepositoryUrl", "is not encrypted: whoever is in between decides what is deployed; use https:// or ssh://")
 	}
-	ssh := strings.HasPrefix(url, "ssh://") || !strings.Contains(url, "://") && strings.Contains(url, ":")
+	ssh := strings.HasPrefix(url, "ssh://") || (!strings.Contains(url, "://") && strings.Contains(url, ":"))
 	if !ssh {
 		return
 	}

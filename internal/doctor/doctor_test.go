@@ -207,7 +207,7 @@ func (p *patient) overSSH() {
 func check(t *testing.T, what string, found []string, want string) {
 	t.Helper()
 	said := strings.Join(found, "\n")
-	if want == "" && len(found) > 0 || !strings.Contains(said, want) {
+	if (want == "" && len(found) > 0) || !strings.Contains(said, want) {
 		t.Errorf("%s %q, want %q", what, said, want)
 	}
 }

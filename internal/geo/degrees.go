@@ -25,7 +25,7 @@ func IsInDegrees(srid int) bool {
 func (b BBox) MayBeDegrees() bool {
 	const farthest = 180 + 360*MostTurns
 	return b.MinY >= -90 && b.MaxY <= 90 &&
-		(b.MinX >= -360 && b.MaxX <= 360 || b.MaxX-b.MinX <= 360 && b.MinX >= -farthest && b.MaxX <= farthest)
+		((b.MinX >= -360 && b.MaxX <= 360) || (b.MaxX-b.MinX <= 360 && b.MinX >= -farthest && b.MaxX <= farthest))
 }
 
 // degreeCodes returns the first and the last code of each group of such systems in the EPSG registry. A test in package

@@ -76,7 +76,7 @@ func (c *credentialStore) State() *fsm.State {
 // upToDate reports whether this node has had a leader recently enough to honour its tokens for private layers.
 func (c *credentialStore) upToDate() bool {
 	seen := c.leaderSeen.Load()
-	return seen != 0 && c.now().Sub(time.UnixMilli(seen)).Abs() < c.limit || c.connected()
+	return (seen != 0 && c.now().Sub(time.UnixMilli(seen)).Abs() < c.limit) || c.connected()
 }
 
 // Run keeps the file up to date until the context ends.
@@ -107,7 +107,7 @@ func (c *credentialStore) save(connected bool) {
 	}
 	state, seen := c.State(), c.leaderSeen.Load()
 	same := c.saved != nil && c.saved.SameCredentials(state) && c.saved.Meta().ClusterID == state.Meta().ClusterID
-	if seen == 0 || same && seen-c.savedSeen <= lag {
+	if seen == 0 || (same && seen-c.savedSeen <= lag) {
 		return
 	}
 	state = state.Credentials()

@@ -105,7 +105,7 @@ func (srv *Server) learnDefaultEnvironment(ctx context.Context) error {
 		e := state.Environment(state.DefaultEnvironment())
 		return e != nil && e.Active != nil && srv.cluster.Status().CaughtUp
 	})
-	if err == nil || srv.cluster.Status().CaughtUp && len(srv.node.Serves()) > 0 {
+	if err == nil || (srv.cluster.Status().CaughtUp && len(srv.node.Serves()) > 0) {
 		name := store.State().DefaultEnvironment()
 		srv.storeDefaultEnvironment(name)
 		srv.pinned.Store(&name)

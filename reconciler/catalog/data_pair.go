@@ -104,7 +104,7 @@ func (p DataPair) sameTable() bool {
 // same reports whether the layer reads the same data in the same way, and shows the same of them.
 func (p DataPair) same() bool {
 	if !p.sameTable() || p.OldSource.Options != p.NewSource.Options || p.OldSource.Dialect != p.NewSource.Dialect ||
-		p.NewSource.Options.FileColumn != "" && p.Old.Path != p.New.Path {
+		(p.NewSource.Options.FileColumn != "" && p.Old.Path != p.New.Path) {
 		return false
 	}
 	a, b := p.Before, p.After

@@ -209,7 +209,7 @@ func (p *parser) pageLimit(v value) {
 // applyPageLimit uses the limit if appsettings.json has none.
 func (p *parser) applyPageLimit() {
 	s := &p.model.Settings
-	if source, given := s.Sources["Ogc.MaxLimit"]; p.limit == 0 || given && originOf(source) == FromEnvironment {
+	if source, given := s.Sources["Ogc.MaxLimit"]; p.limit == 0 || (given && originOf(source) == FromEnvironment) {
 		return
 	}
 	p.limited.need("a limit of pages")

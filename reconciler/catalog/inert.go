@@ -54,7 +54,7 @@ func (p *parser) keep(v value, extra map[string]json.RawMessage, known []string)
 	if !found {
 		return v.keep(extra, known)
 	}
-	if v.kind() == kindNull || v.kind() >= kindArray && v.node().next == v.at+1 {
+	if v.kind() == kindNull || (v.kind() >= kindArray && v.node().next == v.at+1) {
 		return v.store(extra) // it is empty
 	}
 	seen := p.effectless[name]

@@ -44,7 +44,7 @@ func (p *parser) properties(v value, rules columnRules) []Property {
 func (p *parser) fields(v value, rules columnRules) []Property {
 	rules.fields = true
 	list := slices.DeleteFunc(p.properties(v, rules), func(property Property) bool {
-		return property.Type == typeGeometry || rules.geometry != "" && property.Name == rules.geometry
+		return property.Type == typeGeometry || (rules.geometry != "" && property.Name == rules.geometry)
 	})
 	if len(list) == 0 && v.count() > 0 && p.clean() {
 		v.fail(CodeInvalid, "names no column besides the geometry; name at least one, or leave it out to show all")

@@ -208,7 +208,7 @@ func validMethod(text string) bool {
 }
 
 func validHeader(text string) bool {
-	return text == "*" || text != "" && strings.IndexFunc(text, func(r rune) bool {
+	return text == "*" || (text != "" && strings.IndexFunc(text, func(r rune) bool {
 		return r > 0x7e || !(isLetter(byte(r)) || isDigit(byte(r)) || r == '-' || r == '_')
-	}) < 0
+	}) < 0)
 }

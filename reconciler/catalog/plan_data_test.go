@@ -105,7 +105,7 @@ func TestLossRaisesTheRisk(t *testing.T) {
 			plan.RiskReasons = []string{"other"}
 		}
 		plan.AddData([]LayerData{{Layer: &Layer{ID: "trees"}, Change: DataChange{Compared: true, Before: new(int), Risk: test.loss}}})
-		if plan.Risk != test.want || len(plan.RiskReasons) != test.reasons || test.reasons == 2 && plan.RiskReasons[1] != "other" {
+		if plan.Risk != test.want || len(plan.RiskReasons) != test.reasons || (test.reasons == 2 && plan.RiskReasons[1] != "other") {
 			t.Errorf("%v and %v: %v, %q", test.before, test.loss, plan.Risk, plan.RiskReasons)
 		}
 	}

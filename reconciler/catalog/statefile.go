@@ -175,7 +175,7 @@ func commitOf(v value) string {
 
 // deployedOf returns the commit of a deployment, and reports a missing one.
 func deployedOf(v value) string {
-	if v.kind() == kindNull || v.kind() == kindString && v.text() == "" {
+	if v.kind() == kindNull || (v.kind() == kindString && v.text() == "") {
 		v.fail(CodeInvalid, "names no commit: give the one that was deployed, as `git rev-parse` prints it")
 		return ""
 	}

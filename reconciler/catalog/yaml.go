@@ -165,7 +165,7 @@ func (c *converter) members(n *yaml.Node, written map[string]bool, merged bool, 
 		case key.ShortTag() == "!!merge":
 			merges = append(merges, value)
 			continue
-		case key.Kind != yaml.ScalarNode || key.ShortTag() != "!!str" && key.ShortTag() != "!!timestamp":
+		case key.Kind != yaml.ScalarNode || (key.ShortTag() != "!!str" && key.ShortTag() != "!!timestamp"):
 			return failNode(key, "a name must be a text; put it in quotes")
 		case merged && written[key.Value]:
 			continue
@@ -199,7 +199,7 @@ func (c *converter) merge(n *yaml.Node, written map[string]bool, depth int) erro
 		return c.members(n, written, true, depth+1)
 	case yaml.SequenceNode:
 		for _, element := range n.Content {
-			if element.Kind == yaml.SequenceNode || element.Kind == yaml.AliasNode && element.Alias.Kind == yaml.SequenceNode {
+			if element.Kind == yaml.SequenceNode || (element.Kind == yaml.AliasNode && element.Alias.Kind == yaml.SequenceNode) {
 				return failNode(element, "<< takes a mapping or a list of mappings")
 			}
 			if err := c.merge(element, written, depth+1); err != nil {

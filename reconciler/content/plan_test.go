@@ -35,7 +35,7 @@ func TestPlanSurvives(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got.Risk != want.Risk || !cmp.Equal(got.Added, want.Added) && layers > 0 {
+		if got.Risk != want.Risk || (!cmp.Equal(got.Added, want.Added) && layers > 0) {
 			t.Errorf("%d layers: %d came back with risk %v", layers, len(got.Added), got.Risk)
 		}
 	}

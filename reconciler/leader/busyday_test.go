@@ -94,7 +94,7 @@ func (b *busyDay) note() {
 	if a := staging.Active; a != nil && b.served[a.Commit] == 0 {
 		b.served[a.Commit] = b.in.Now
 	}
-	if prod.Active == nil || len(b.deployed) > 0 && b.deployed[len(b.deployed)-1] == prod.Active.Commit {
+	if prod.Active == nil || (len(b.deployed) > 0 && b.deployed[len(b.deployed)-1] == prod.Active.Commit) {
 		return
 	}
 	commit := prod.Active.Commit
@@ -144,7 +144,7 @@ func TestGateInAShortTrouble(t *testing.T) {
 		t.Errorf("the leader wakes %d ms from now", d.Wake-b.in.Now)
 	}
 	b.in.Now += 2000
-	if d := b.plan(); len(d.Proposals) > 0 || d.Wake != 0 && d.Wake <= b.in.Now {
+	if d := b.plan(); len(d.Proposals) > 0 || (d.Wake != 0 && d.Wake <= b.in.Now) {
 		t.Errorf("%v, wakes %d ms from now", d.Proposals, d.Wake-b.in.Now)
 	}
 }

@@ -161,7 +161,7 @@ func TestRemovedDataFileIsInNoContent(t *testing.T) {
 				}
 				return nil
 			}}, r)
-			if refused := c.ReasonCode == "data_removed" && c.Encoded == nil && len(c.Problems) == 1; refused != test.refused || !refused && c.Encoded == nil {
+			if refused := c.ReasonCode == "data_removed" && c.Encoded == nil && len(c.Problems) == 1; refused != test.refused || (!refused && c.Encoded == nil) {
 				t.Errorf("reason %q, problems %v, content %t", c.ReasonCode, c.Problems, c.Encoded != nil)
 			}
 		})

@@ -10,7 +10,7 @@ func (w *BranchWatcher) exposures(state *fsm.State, model *catalog.Model) []cata
 	var others []*catalog.Model
 	hasPrivate := model.FirstPrivateLayer() != nil
 	for env := range state.Environments() {
-		if env.Name == model.Environment || !hasPrivate && len(state.Restrictions(env.Name)) == 0 {
+		if env.Name == model.Environment || (!hasPrivate && len(state.Restrictions(env.Name)) == 0) {
 			continue
 		}
 		if b, err := w.baseline(state, env); err == nil && b.model != nil { // its own poll reports the error

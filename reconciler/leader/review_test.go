@@ -156,7 +156,7 @@ func TestGateGetsManifestsAndTheTime(t *testing.T) {
 			return slices.ContainsFunc(r.plan().Proposals, func(p Proposal) bool { return p.Payload.GetObserveGates().GetDueMs() == r.in.Now })
 		}
 		r.in.Now += gateHeartbeat - 1
-		if observes() || timed && r.plan().Wake != r.in.Now+1 {
+		if observes() || (timed && r.plan().Wake != r.in.Now+1) {
 			t.Errorf("healthy for %d, too early: %s", healthyFor, r.show(r.plan()))
 		}
 		r.in.Now++

@@ -119,7 +119,7 @@ func (t *tenure) traced(ctx context.Context, payload *pb.Payload) (fsm.Result, e
 // traceEnd sends the span of an operation that is over now.
 func (t *tenure) traceEnd(ctx context.Context, environment, commit string, before *fsm.Operation) {
 	state := t.Store.State()
-	if now, _, _ := commitUnderWay(state, environment); before == nil || now != nil && now.ID == before.ID {
+	if now, _, _ := commitUnderWay(state, environment); before == nil || (now != nil && now.ID == before.ID) {
 		return
 	}
 	d := state.Deployment(before.DeploymentID)

@@ -209,7 +209,7 @@ func TestVersionThatCannotBeBuiltLeavesTheNodeBehind(t *testing.T) {
 		l.beginRecorded(l.recordFiles("{}", fmt.Sprint("no JSON ", i)))
 		l.activate()
 		l.finish()
-		if behind, err := n.CatchUp(t.Context(), l.store.State()); !behind || err != nil || len(n.Serves()) != served || served > 0 && n.Serves()[0].Problem == "" {
+		if behind, err := n.CatchUp(t.Context(), l.store.State()); !behind || err != nil || len(n.Serves()) != served || (served > 0 && n.Serves()[0].Problem == "") {
 			t.Fatalf("behind: %t, %v, %+v", behind, err, n.Serves())
 		}
 		if served > 0 {

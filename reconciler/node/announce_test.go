@@ -79,7 +79,7 @@ func TestEndsOfDeployments(t *testing.T) {
 		"its record is gone":   {nil, false},
 		"it never did a thing": {&fsm.Deployment{}, false},
 	} {
-		if took, ok := reconciled(test.d, 100); ok != test.want || ok && took != 60 {
+		if took, ok := reconciled(test.d, 100); ok != test.want || (ok && took != 60) {
 			t.Errorf("%s: %t after %d ms", name, ok, took)
 		}
 	}

@@ -42,7 +42,7 @@ func TestForeignStateFileIsKept(t *testing.T) {
 				t.Errorf("the file that was just written is not as written: %v", again)
 			}
 			kept, err := os.ReadFile(path + ".kept-1")
-			if c.kept && (err != nil || string(kept) != c.found) || !c.kept && !errors.Is(err, fs.ErrNotExist) {
+			if (c.kept && (err != nil || string(kept) != c.found)) || (!c.kept && !errors.Is(err, fs.ErrNotExist)) {
 				t.Errorf("kept %q, %v", kept, err)
 			}
 			if n.Unwritten() != "" {

@@ -129,7 +129,7 @@ func TestRestrictionsOnDiskOutlastAnOlderState(t *testing.T) {
 		"unreadable":      {restrictionSet{unknown: true}, false},
 	} {
 		n.restrictions.current.Store(&test.saved)
-		if got := n.currentRestrictions(); (got != &test.saved) != test.replaced || test.replaced && (got.ClusterID != "c" || got.Index != l.index) {
+		if got := n.currentRestrictions(); (got != &test.saved) != test.replaced || (test.replaced && (got.ClusterID != "c" || got.Index != l.index)) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

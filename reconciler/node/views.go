@@ -147,7 +147,7 @@ func (v *views) environment(ctx context.Context, state *fsm.State, env *fsm.Envi
 		}
 	}
 	for d := range state.Deployments(env.Name) {
-		if err != nil || d.Updated < env.LastPoll-viewInterval.Milliseconds() && d.State.Terminal() {
+		if err != nil || (d.Updated < env.LastPoll-viewInterval.Milliseconds() && d.State.Terminal()) {
 			break
 		}
 		err = v.approval(ctx, d)
@@ -237,7 +237,7 @@ func (v *views) inspect(ctx context.Context, environment string) []Drift {
 func (v *views) note(of string, err error) {
 	before, known := v.failed[of]
 	switch {
-	case err == nil && !known || err != nil && known && before == err.Error():
+	case (err == nil && !known) || (err != nil && known && before == err.Error()):
 		return
 	case err == nil:
 		delete(v.failed, of)

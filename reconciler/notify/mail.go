@@ -181,7 +181,7 @@ func greet(client *smtp.Client, name string) error {
 	_, _, err = client.Text.ReadResponse(250)
 	client.Text.EndResponse(id)
 	var answer *textproto.Error
-	if err != nil && (!errors.As(err, &answer) || answer.Code != 500 && answer.Code != 502) { // these say that it knows only HELO
+	if err != nil && (!errors.As(err, &answer) || (answer.Code != 500 && answer.Code != 502)) { // these say that it knows only HELO
 		return err
 	}
 	return client.Hello(name)

@@ -288,7 +288,7 @@ func TestMailServerWithoutLogins(t *testing.T) {
 func TestNoPasswordInTheClear(t *testing.T) {
 	for host, want := range map[string]bool{"localhost": true, "127.0.0.1": true, "mail.example.org": false} {
 		_, _, err := (&mailLogin{user: "u", password: "p", host: host}).Start(&netsmtp.ServerInfo{Name: host, Auth: []string{"PLAIN"}})
-		if (err == nil) != want || !want && !strings.Contains(err.Error(), "STARTTLS") {
+		if (err == nil) != want || (!want && !strings.Contains(err.Error(), "STARTTLS")) {
 			t.Errorf("%s: %v", host, err)
 		}
 	}

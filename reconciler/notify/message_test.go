@@ -80,7 +80,7 @@ func TestWhatPeopleRead(t *testing.T) {
 func TestClip(t *testing.T) {
 	for _, text := range []string{"", "abc", "abcd", "abcdefgh", "🙂🙂", "🙂🙂🙂", "a🙂🙂", "ab\xff\xffcd", strings.Repeat("Straße 🙂 ", 10)} {
 		got := clip(text, 4)
-		if size := len(utf16.Encode([]rune(got))); size > 4 || len(utf16.Encode([]rune(text))) <= 4 && got != text || got != text && !strings.HasSuffix(got, "…") {
+		if size := len(utf16.Encode([]rune(got))); size > 4 || (len(utf16.Encode([]rune(text))) <= 4 && got != text) || (got != text && !strings.HasSuffix(got, "…")) {
 			t.Errorf("%q becomes %q, of %d", text, got, size)
 		}
 	}

@@ -148,7 +148,7 @@ func TestTextStaysText(t *testing.T) {
 		if block.Type == "header" {
 			limit = slackHeader
 		}
-		if len(utf16.Encode([]rune(block.Text.Text))) > limit || block.Text.Type == "mrkdwn" && strings.Contains(block.Text.Text, "evil") {
+		if len(utf16.Encode([]rune(block.Text.Text))) > limit || (block.Text.Type == "mrkdwn" && strings.Contains(block.Text.Text, "evil")) {
 			t.Errorf("a block of type %s has %d characters: %.80q", block.Type, len([]rune(block.Text.Text)), block.Text.Text)
 		}
 	}

@@ -176,7 +176,7 @@ func (f field) share() (float64, bool) {
 	share, err := strconv.ParseFloat(f.node.Value, 64)
 	tag := f.node.ShortTag()
 	switch {
-	case f.node.Kind != yaml.ScalarNode || tag != "!!float" && tag != "!!int":
+	case f.node.Kind != yaml.ScalarNode || (tag != "!!float" && tag != "!!int"):
 		f.wrongType("a number")
 	case err != nil || !(share >= 0 && share <= 1):
 		f.fail(catalog.CodeOutOfRange, "must be a number from 0 to 1")

@@ -125,7 +125,7 @@ func TestMisfit(t *testing.T) {
 		"apart": "both must follow the same", "a": "", "b": "b after c after b", "c": "c after b after c",
 		"tagged": "", "release": "does not work with tags",
 	} {
-		if got := Misfit(environment, known); want == "" && got != "" || !strings.Contains(got, want) {
+		if got := Misfit(environment, known); (want == "" && got != "") || !strings.Contains(got, want) {
 			t.Errorf("%s: %q", environment, got)
 		}
 	}

@@ -85,7 +85,7 @@ func (d drawn) open(at time.Time) bool {
 		return allowed(local.Weekday()) && minute >= d.start && minute < d.end
 	}
 	yesterday := (local.Weekday() + 6) % 7
-	return minute >= d.start && allowed(local.Weekday()) || minute < d.end && allowed(yesterday)
+	return (minute >= d.start && allowed(local.Weekday())) || (minute < d.end && allowed(yesterday))
 }
 
 func (d drawn) policy(t *rapid.T) Policy {

@@ -104,7 +104,7 @@ func fileReason(err error) string {
 
 func isVariableName(name string) bool {
 	for i, r := range name {
-		letter := r == '_' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z'
+		letter := r == '_' || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z')
 		if !letter && (i == 0 || r < '0' || r > '9') {
 			return false
 		}

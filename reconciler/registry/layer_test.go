@@ -60,7 +60,7 @@ func TestSourcesThatCannotSelect(t *testing.T) {
 	}{{"open", "1", false}, {"open", "2", false}, {"filtered", "1", false}, {"filtered", "2", true}} {
 		layer, _ := c.Layer(test.layer)
 		feature, err := layer.Get(t.Context(), test.id, geo.CRS{})
-		if errors.Is(err, geo.ErrFeatureNotFound) != test.hidden || !test.hidden && string(feature) != source.features[test.id] {
+		if errors.Is(err, geo.ErrFeatureNotFound) != test.hidden || (!test.hidden && string(feature) != source.features[test.id]) {
 			t.Errorf("%s %s: %s, %v", test.layer, test.id, feature, err)
 		}
 		if tile, err := layer.Tile(t.Context(), geo.Tile{}); !errors.Is(err, geo.ErrUnavailable) {

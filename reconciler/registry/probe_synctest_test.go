@@ -47,7 +47,7 @@ func TestProbeGivesUpAHangingSource(t *testing.T) {
 			t.Errorf("it took %v, %v", took, ctx.Err())
 		}
 		for i, want := range []bool{false, true, false} {
-			if results[i].OK != want || !want && !strings.Contains(results[i].Reason, "does not answer within 5s") {
+			if results[i].OK != want || (!want && !strings.Contains(results[i].Reason, "does not answer within 5s")) {
 				t.Errorf("%+v", results[i])
 			}
 		}

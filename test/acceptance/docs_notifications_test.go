@@ -133,7 +133,7 @@ func TestDocumentedNotifications(t *testing.T) {
 	for target, arrives := range map[string]string{
 		"chat": "/api/chat.postMessage", "slack-hook": "/slack-hook", "teams": "/teams", "mail": "gis@example.org", "hook": "/hook", "status": "/gitea/repos/" + repository,
 	} {
-		if out := c.CLI("notification", "test", target); out.Code != 0 || !box.has(arrives, "Test message") && target != "status" {
+		if out := c.CLI("notification", "test", target); out.Code != 0 || (!box.has(arrives, "Test message") && target != "status") {
 			t.Errorf("%s: %s", target, out.Err)
 		}
 	}

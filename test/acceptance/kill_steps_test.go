@@ -102,7 +102,7 @@ func (w way) run(t *testing.T, c *harness.Cluster, k int) []record {
 			// A command with an unknown outcome is repeated. That is safe, because an approver counts only once, and a second
 			// decision is refused.
 			r := w.decide(c, d.GetId())
-			if again, err := recordOf(c, w.environment, commit); r.Code == 0 || err == nil && again.GetState() != awaiting {
+			if again, err := recordOf(c, w.environment, commit); r.Code == 0 || (err == nil && again.GetState() != awaiting) {
 				return nil
 			}
 			return errors.New(r.Err)

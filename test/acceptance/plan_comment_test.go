@@ -57,9 +57,9 @@ func (h *gitHost) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case json.Unmarshal(content, &sent) != nil:
 		w.WriteHeader(http.StatusBadRequest)
-	case !found || r.Method == http.MethodPatch && (numberErr != nil || id > len(h.comments)):
+	case !found || (r.Method == http.MethodPatch && (numberErr != nil || id > len(h.comments))):
 		w.WriteHeader(http.StatusNotFound)
-	case h.readOnly || r.Method == http.MethodPatch && id <= h.others:
+	case h.readOnly || (r.Method == http.MethodPatch && id <= h.others):
 		w.WriteHeader(http.StatusForbidden)
 	case utf8.RuneCountInString(sent.Body) > longestComment:
 		w.WriteHeader(http.StatusUnprocessableEntity)

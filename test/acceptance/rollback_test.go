@@ -87,7 +87,7 @@ func TestFailedVerificationRollsBackOnce(t *testing.T) {
 	}
 	c.AwaitReady()
 	harness.Eventually(t, harness.StartWithin, func() error {
-		if r := c.CLI("environment", "sync", production); r.Code != 1 || !strings.Contains(r.Err, "rolled back") && !strings.Contains(r.Err, "held") {
+		if r := c.CLI("environment", "sync", production); r.Code != 1 || (!strings.Contains(r.Err, "rolled back") && !strings.Contains(r.Err, "held")) {
 			return fmt.Errorf("exit code %d: %s%s", r.Code, r.Out, r.Err)
 		}
 		return nil

@@ -143,7 +143,7 @@ func completeTrace(spans []receivedSpan, want map[string]int, root [8]byte) erro
 	}
 	for _, s := range spans {
 		parent := s.GetParentSpanId()
-		if isRoot := string(s.GetSpanId()) == string(root[:]); isRoot != (len(parent) == 0) || !isRoot && !ids[string(parent)] {
+		if isRoot := string(s.GetSpanId()) == string(root[:]); isRoot != (len(parent) == 0) || (!isRoot && !ids[string(parent)]) {
 			return fmt.Errorf("%s of %s is below nothing", s.GetName(), s.node)
 		}
 	}

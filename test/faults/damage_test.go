@@ -22,7 +22,7 @@ func TestSpoil(t *testing.T) {
 				t.Fatal(said, err)
 			}
 			after, err := os.ReadFile(path)
-			if err != nil || bytes.Equal(before, after) || len(after) > len(before) || len(after) < len(before) && how != Cut {
+			if err != nil || bytes.Equal(before, after) || len(after) > len(before) || (len(after) < len(before) && how != Cut) {
 				t.Errorf("%s of %d bytes: %d bytes, %v", how, len(before), len(after), err)
 			}
 		}

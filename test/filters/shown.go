@@ -86,7 +86,7 @@ func conditions(p catalog.Property, value any) []string {
 	name := `"` + p.Name + `"`
 	written, _ := value.(string)
 	_, _, isTime := instant.Parse(written)
-	if value == nil || strings.ContainsRune(written, utf8.RuneError) || (p.Type == "date" || p.Type == "datetime") && !isTime { // no filter can write it
+	if value == nil || strings.ContainsRune(written, utf8.RuneError) || ((p.Type == "date" || p.Type == "datetime") && !isTime) { // no filter can write it
 		return []string{name + " IS NULL", name + " IS NOT NULL"}
 	}
 	text := literal(p.Type, value)
@@ -158,7 +158,7 @@ func checkOne(t *testing.T, name string, source registry.Source, selector regist
 		single, err := selector.Select(t.Context(), layer, one.id(), where, geo.CRS{})
 		if err != nil && !errors.Is(err, geo.ErrFeatureNotFound) {
 			t.Errorf("%s: %v", name, err)
-		} else if got := err == nil; got != want || got && !bytes.Equal(single, one.text) {
+		} else if got := err == nil; got != want || (got && !bytes.Equal(single, one.text)) {
 			t.Errorf("%s: at its own address: %v, not %v: %s, not %s", name, got, want, single, one.text)
 		}
 	}

@@ -170,7 +170,7 @@ func (s *Server) admit(phase Phase, r *http.Request) (behaviour Behaviour, allow
 		s.authorized = append(s.authorized, header)
 	}
 	username, password, _ := r.BasicAuth()
-	allowed = s.username == "" && s.password == "" || username == s.username && password == s.password
+	allowed = (s.username == "" && s.password == "") || (username == s.username && password == s.password)
 	return s.behaviours[phase], allowed, s.version0
 }
 

@@ -91,7 +91,7 @@ func TestCheckJournalFindsBrokenPromises(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			err := CheckJournal(test.journal, "e", committed)
-			if test.broken == "" && err != nil || test.broken != "" && (err == nil || !strings.HasPrefix(err.Error(), test.broken)) {
+			if (test.broken == "" && err != nil) || (test.broken != "" && (err == nil || !strings.HasPrefix(err.Error(), test.broken))) {
 				t.Errorf("%v", err)
 			}
 		})

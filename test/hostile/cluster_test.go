@@ -149,7 +149,7 @@ func (c *siege) records(a Case) int {
 	for _, r := range list.Records {
 		code, fault := strings.CutPrefix(r.Action, "fault.")
 		failed := r.Action == "deployment.failed" && r.Environment == Environment && a.Comes(r.Reason)
-		if fault && a.Comes(code) || failed {
+		if (fault && a.Comes(code)) || failed {
 			n++
 		}
 	}

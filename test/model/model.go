@@ -131,7 +131,7 @@ func (r records) add(d *fsm.Deployment) error {
 		of = map[string]string{}
 		r[d.Commit] = of
 	}
-	if of[d.Digest] != "" || of[""] != "" || d.Digest == "" && len(of) > 0 {
+	if of[d.Digest] != "" || of[""] != "" || (d.Digest == "" && len(of) > 0) {
 		return fmt.Errorf("I12: deployment %s is of commit %s, beside %v", d.ID, d.Commit, of)
 	}
 	of[d.Digest] = d.ID

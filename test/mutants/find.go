@@ -136,9 +136,9 @@ func (f *finder) makesError(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.CallExpr:
 		name := called(e)
-		return f.refusing[name] || name == "New" || name == "Errorf" && !strings.Contains(f.text(e), "%w")
+		return f.refusing[name] || name == "New" || (name == "Errorf" && !strings.Contains(f.text(e), "%w"))
 	case *ast.Ident:
-		return strings.HasPrefix(e.Name, "Err") || strings.HasPrefix(e.Name, "err") && len(e.Name) > 3
+		return strings.HasPrefix(e.Name, "Err") || (strings.HasPrefix(e.Name, "err") && len(e.Name) > 3)
 	case *ast.UnaryExpr, *ast.CompositeLit:
 		return true
 	}

@@ -100,7 +100,7 @@ func (o choice) among(checks []check) []check {
 	if o.touched != nil {
 		checks = o.touched.in(checks)
 	}
-	return slices.DeleteFunc(slices.Clone(checks), func(c check) bool { return !o.wanted.MatchString(c.String()) || o.drawn != nil && !o.drawn[c] })
+	return slices.DeleteFunc(slices.Clone(checks), func(c check) bool { return !o.wanted.MatchString(c.String()) || (o.drawn != nil && !o.drawn[c]) })
 }
 
 // try removes the checks of one package, and returns how many no test notices.

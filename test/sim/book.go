@@ -172,7 +172,7 @@ func (b *book) newest(environment string) activation {
 
 // before reports whether an activation was decided before another one.
 func (a activation) before(o activation) bool {
-	return a.epoch < o.epoch || a.epoch == o.epoch && a.index < o.index
+	return a.epoch < o.epoch || (a.epoch == o.epoch && a.index < o.index)
 }
 
 // check runs after every step: each node serves only contents that were

@@ -74,7 +74,7 @@ func (c *caller) ask(payload *pb.Payload, then func()) {
 func (c *caller) send(r *request, then func()) {
 	w := c.w
 	n := pick(w, w.nodes)
-	if !n.up || !n.member && w.calm {
+	if !n.up || (!n.member && w.calm) {
 		w.after(w.between(100, 1000), func() { c.send(r, then) })
 		return
 	}
@@ -123,7 +123,7 @@ func (c *caller) told(r *request, at *attempt, result fsm.Result, err error, the
 			w.count("unknown outcomes")
 		}
 		w.after(w.between(50, 1500), func() {
-			if !r.done || r.result == nil && r.doubtful {
+			if !r.done || (r.result == nil && r.doubtful) {
 				c.send(r, then)
 			}
 		})

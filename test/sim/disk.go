@@ -64,7 +64,7 @@ func (d *disk) lose() {
 			continue
 		}
 		d.names[path] = file
-		if len(file.data) != len(file.safe) || len(file.data) > 0 && &file.data[0] != &file.safe[0] {
+		if len(file.data) != len(file.safe) || (len(file.data) > 0 && &file.data[0] != &file.safe[0]) {
 			file.data = w.torn(file)
 		}
 		file.safe = file.data[:len(file.data):len(file.data)]

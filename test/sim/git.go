@@ -150,7 +150,7 @@ func (g *git) contributions(n int, deployed, environment string) []gitsync.Contr
 			break
 		}
 		c := g.commits[n]
-		if c.parent >= 0 && g.commits[c.parent].content[environment] == c.content[environment] || seen[c.author] {
+		if (c.parent >= 0 && g.commits[c.parent].content[environment] == c.content[environment]) || seen[c.author] {
 			continue
 		}
 		seen[c.author] = true

@@ -47,7 +47,7 @@ func sameResult(a, b fsm.Result) bool {
 func (b *book) acknowledged(r *request, result fsm.Result) {
 	told := result
 	r.result = &told
-	if r.forgotten || result.Refusal != nil && result.Refusal.Reason == "request_id_reused" {
+	if r.forgotten || (result.Refusal != nil && result.Refusal.Reason == "request_id_reused") {
 		return
 	}
 	first, known := b.executions[r.id]
@@ -128,8 +128,8 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 
 // gated reports whether a policy asks for approvals of a deployment.
 func gated(p *fsm.Policy, env *fsm.Environment, d *fsm.Deployment) bool {
-	return p.RequiresApproval || p.MinimumRisk != fsm.RiskNone && d.Risk >= p.MinimumRisk ||
-		d.Rewritten && p.ApproveRewrite || env.AfterRollback && p.ApproveAfterRollback || d.AfterReplaced
+	return p.RequiresApproval || (p.MinimumRisk != fsm.RiskNone && d.Risk >= p.MinimumRisk) ||
+		(d.Rewritten && p.ApproveRewrite) || (env.AfterRollback && p.ApproveAfterRollback) || d.AfterReplaced
 }
 
 // involved reports whether a person wrote or requested a deployment. It compares

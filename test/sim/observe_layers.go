@@ -119,7 +119,7 @@ func (t *transition) planIsTrue(env *fsm.Environment, d *fsm.Deployment) {
 		happens, removes = append(happens, v.name), removes || v.title == ""
 	}
 	slices.Sort(said)
-	if err != nil || !slices.Equal(said, happens) || removes && d.Risk < fsm.High {
+	if err != nil || !slices.Equal(said, happens) || (removes && d.Risk < fsm.High) {
 		t.broken("I18", "deployment %s changes %q, and its plan has %q with the risk %s (%v)", d.ID, happens, said, d.Risk, err)
 	}
 }

@@ -15,7 +15,7 @@ func (t *transition) corrected() {
 			continue
 		}
 		if is.Sequence != was.Sequence || is.LastActivation != was.LastActivation || len(is.Waiting) != len(was.Waiting) ||
-			was.Active != nil && (is.Active.Index != was.Active.Index || is.Active.Digest != was.Active.Digest) {
+			(was.Active != nil && (is.Active.Index != was.Active.Index || is.Active.Digest != was.Active.Digest)) {
 			t.broken("I4", "more than the time of %s changed", name)
 		}
 	}

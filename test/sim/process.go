@@ -129,7 +129,7 @@ func (n *node) follow() {
 // catchUp brings every environment that is behind to its newest activation. It
 // does nothing until the node has caught up with the log.
 func (n *node) catchUp() {
-	if n.half == nil || !n.plantAhead() && n.applied < n.catchUpTo || n.plantStops() {
+	if n.half == nil || (!n.plantAhead() && n.applied < n.catchUpTo) || n.plantStops() {
 		n.acting = false
 		return
 	}

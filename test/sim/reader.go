@@ -68,7 +68,7 @@ func (n *node) confirm(then func(index uint64)) {
 	}
 	term, index := n.tenure.term, n.disk.stored
 	n.after(w.between(1, 60), func() {
-		if n.plantVerified() || w.raft.leader == n && w.raft.term == term && w.quorum(n) {
+		if n.plantVerified() || (w.raft.leader == n && w.raft.term == term && w.quorum(n)) {
 			then(index)
 		} else {
 			w.count("reads that a stale leader refused")

@@ -95,7 +95,7 @@ func (w *world) restless() string {
 	}
 	for _, n := range w.nodes {
 		switch {
-		case !n.up || !n.member && n.wantsIn || n.member && !n.voter:
+		case !n.up || (!n.member && n.wantsIn) || (n.member && !n.voter):
 			return n.id + " is not back"
 		case w.outage == "" && slices.ContainsFunc(n.half.Serves(), func(s half.Serving) bool { return strings.Contains(s.Drift, damage) }):
 			return n.id + " has not noticed yet that its data are mended"

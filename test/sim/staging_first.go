@@ -55,7 +55,7 @@ func (t *transition) tried() {
 		ails := false
 		for id := range trials.broken {
 			n := t.next.Node(id)
-			ails = ails || trials.broken[id] && n != nil && n.Available && n.Voter
+			ails = ails || (trials.broken[id] && n != nil && n.Available && n.Voter)
 		}
 		switch {
 		case ails && trials.ails == 0:
@@ -161,7 +161,7 @@ func opensLater(state *fsm.State, d *fsm.Deployment) bool {
 	if other := state.Environment(d.Gate().Environment); other != nil && other.Operation != nil && other.Operation.Gated {
 		return false
 	}
-	return !passage.Open && passage.Opens > 0 || passage.Open && state.MayBegin(d) == nil
+	return (!passage.Open && passage.Opens > 0) || (passage.Open && state.MayBegin(d) == nil)
 }
 
 // waitsAtGate checks that a deployment which waits at a gate has a reason, and that status names it.

@@ -100,7 +100,7 @@ func (t *tenure) after(ms int64, run func()) {
 // kick plans a look, unless an earlier one is planned.
 func (t *tenure) kick(ms int64) {
 	at := t.n.w.now + max(ms, 2)
-	if t.over || t.due != 0 && t.due <= at {
+	if t.over || (t.due != 0 && t.due <= at) {
 		return
 	}
 	t.due = at

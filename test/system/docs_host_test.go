@@ -127,7 +127,7 @@ func (h *host) typed(block pages.Block, shell *pages.Shell, line string) string 
 			err = errors.New("the file is empty")
 		}
 	}
-	if err != nil || strings.HasPrefix(line, "curl") && (strings.TrimSpace(out) == "" || strings.Contains(out, "null\n")) {
+	if err != nil || (strings.HasPrefix(line, "curl") && (strings.TrimSpace(out) == "" || strings.Contains(out, "null\n"))) {
 		h.t.Errorf("%s: %s: %v\n%s", block.Place(), line, err, out)
 	}
 	return out

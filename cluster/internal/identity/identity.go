@@ -57,7 +57,7 @@ func Open(directory string, hasState bool) (*Identity, error) {
 		return nil, damaged(path)
 	}
 	i := &Identity{directory: newFile(path, d)}
-	if !found || !hasState && d.Started {
+	if !found || (!hasState && d.Started) {
 		err := i.Update(func(d *Directory) { *d = Directory{Incarnation: uuid.NewV4(), Started: hasState} })
 		if err != nil {
 			return nil, err

@@ -139,7 +139,7 @@ func readMeta(file io.ReaderAt, offset int64) (boltMeta, error) {
 
 func (w *boltWalk) bucket(name string, value []byte) error {
 	check := func(flags uint32, key, _ []byte) error {
-		if flags != 0 || name == buckets[0] && !slices.Contains(votes[:], string(key)) {
+		if flags != 0 || (name == buckets[0] && !slices.Contains(votes[:], string(key))) {
 			return fmt.Errorf("%q does not belong into the bucket %q", key, name)
 		}
 		return nil

@@ -120,7 +120,7 @@ func TestDamagedPages(t *testing.T) {
 				s.size = int64(len(file))
 			}
 			err := walkBolt(bytes.NewReader(file), s.size)
-			if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
+			if (err == nil) != (test.want == "") || (err != nil && !strings.Contains(err.Error(), test.want)) {
 				t.Errorf("%v", err)
 			}
 		})
@@ -155,7 +155,7 @@ func TestI15DamagedVotes(t *testing.T) {
 		} else {
 			_, err = votes.GetUint64(key)
 		}
-		if (err == nil) != test.sound || err != nil && !errors.Is(err, failure.ErrDamagedLog) {
+		if (err == nil) != test.sound || (err != nil && !errors.Is(err, failure.ErrDamagedLog)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -63,7 +63,7 @@ func (v *checkedVotes) GetUint64(key []byte) (uint64, error) {
 	if len(content) > numberSize {
 		value, sum = content[:numberSize], content[numberSize:]
 	}
-	if len(value) != numberSize || len(sum) > 0 && !bytes.Equal(sum, valueChecksum(key, value)) {
+	if len(value) != numberSize || (len(sum) > 0 && !bytes.Equal(sum, valueChecksum(key, value))) {
 		return 0, v.damaged(key)
 	}
 	return binary.BigEndian.Uint64(value), nil

@@ -197,7 +197,7 @@ func checkConfiguration(t *testing.T, o *objects, w workload) {
 		t.Errorf("%s: links begin with another address than the one that clients use at the Ingress", w.name)
 	}
 	reader := strings.HasPrefix(w.name, "Deployment")
-	if c.Cluster.Voter == reader || reader && c.Cluster.BootstrapExpect != 1 || !reader && c.Cluster.BootstrapExpect != len(c.Cluster.Join) {
+	if c.Cluster.Voter == reader || (reader && c.Cluster.BootstrapExpect != 1) || (!reader && c.Cluster.BootstrapExpect != len(c.Cluster.Join)) {
 		t.Errorf("%s: voter %v, expects %d", w.name, c.Cluster.Voter, c.Cluster.BootstrapExpect)
 	}
 	for _, path := range []string{

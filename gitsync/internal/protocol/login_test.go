@@ -34,7 +34,7 @@ func TestSplitLogin(t *testing.T) {
 		if !errors.Is(err, failure.ErrConfig) {
 			t.Errorf("%s: %v", address, err)
 		}
-		if clean+username+password != "" && err != nil || err != nil && strings.Contains(err.Error(), "secret") {
+		if (clean+username+password != "" && err != nil) || (err != nil && strings.Contains(err.Error(), "secret")) {
 			t.Errorf("%s: %q, %v", address, clean+username+password, err)
 		}
 	}

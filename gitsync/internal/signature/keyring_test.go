@@ -84,7 +84,7 @@ func FuzzAllowedSigners(f *testing.F) {
 			t.Error("accepted, and names nobody")
 		}
 		for _, s := range signers {
-			if s.key == nil || s.principals == "" && s.forGit() && s.key == nil {
+			if s.key == nil || (s.principals == "" && s.forGit() && s.key == nil) {
 				t.Errorf("%+v", s)
 			}
 			s.valid(time.Unix(1, 0))

@@ -39,7 +39,7 @@ func (r *Replicator) recentlyReserved(within time.Duration) map[string]time.Time
 		if f == nil && at.IsZero() {
 			at, r.releasedAt[hash] = now, now
 		}
-		if f == nil && now.Sub(at) >= within || f != nil && f.Reservations == 0 {
+		if (f == nil && now.Sub(at) >= within) || (f != nil && f.Reservations == 0) {
 			delete(r.releasedAt, hash)
 		}
 	}

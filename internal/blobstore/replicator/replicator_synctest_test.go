@@ -320,10 +320,10 @@ func TestAnotherHolderContinuesABrokenTransfer(t *testing.T) {
 				c := l.third(func(c *Config) { c.Cluster, c.Room = cluster, func() int64 { return room } })
 				var got strings.Builder
 				err := c.Copy(l.t.Context(), &got, l.store.State().DataFile(hashOf(parcels)))
-				if lies != errors.Is(err, blobstore.ErrDamaged) || !lies && (got.String() != parcels || !slices.Equal(cluster.asked, []string{"b0", "a4"})) {
+				if lies != errors.Is(err, blobstore.ErrDamaged) || (!lies && (got.String() != parcels || !slices.Equal(cluster.asked, []string{"b0", "a4"}))) {
 					t.Errorf("room %d, lies %t: %q from %q, %v", room, lies, &got, cluster.asked, err)
 				}
-				if said := strings.Join(c.Warnings(), ""); room == 0 && !strings.Contains(said, "free space") || room > 0 && lies && !strings.Contains(said, "from node a") {
+				if said := strings.Join(c.Warnings(), ""); (room == 0 && !strings.Contains(said, "free space")) || (room > 0 && lies && !strings.Contains(said, "from node a")) {
 					t.Error(said)
 				}
 			})

@@ -229,7 +229,7 @@ func (x *Index) Extent() *geo.BBox {
 // GeometryType returns the narrowest of catalog.GeometryTypes that all geometries have.
 func (x *Index) GeometryType() string {
 	found := slices.SortedFunc(maps.Keys(x.meta.Types), func(a, b string) int { return len(b) - len(a) })
-	if len(found) == 1 || len(found) == 2 && found[0] == "Multi"+found[1] {
+	if len(found) == 1 || (len(found) == 2 && found[0] == "Multi"+found[1]) {
 		return found[0]
 	}
 	return "Geometry"

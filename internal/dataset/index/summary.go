@@ -64,7 +64,7 @@ func (s *summary) declare(columns []catalog.Property) {
 			c.Declared = p.Type
 		}
 	}
-	s.Irregular = s.Irregular || s.round > 0 && len(s.Columns) > known
+	s.Irregular = s.Irregular || (s.round > 0 && len(s.Columns) > known)
 }
 
 // add records the properties of a feature. If one of them occurs twice, it records no value and returns false.
@@ -208,7 +208,7 @@ func kindOf(value []byte) kind {
 
 func textKind(text []byte) kind {
 	// This quick check comes first, because most strings are not dates.
-	if len(text) < len(time.DateOnly) || text[4] != text[7] || text[4] != '-' && text[4] != '/' {
+	if len(text) < len(time.DateOnly) || text[4] != text[7] || (text[4] != '-' && text[4] != '/') {
 		return kindText
 	}
 	_, _, ok := instant.Parse(string(text))

@@ -136,7 +136,7 @@ func (w *Writer) countUnits(b box) {
 		return
 	}
 	s, can := w.system, b.mayBeDegrees()
-	if s.example == "" || !can && s.degrees == s.read { // better one that cannot be degrees
+	if s.example == "" || (!can && s.degrees == s.read) { // better one that cannot be degrees
 		s.example = w.example(b)
 	}
 	s.read++

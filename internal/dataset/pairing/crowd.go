@@ -55,7 +55,7 @@ func (m *matcher) changingColumns() (best []int) {
 				count++
 			}
 		}
-		if len(set) > 0 && (best == nil || len(set) < len(best) || len(set) == len(best) && count > bestCount) {
+		if len(set) > 0 && (best == nil || len(set) < len(best) || (len(set) == len(best) && count > bestCount)) {
 			best, bestCount = set, count
 		}
 	}

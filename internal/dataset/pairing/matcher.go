@@ -172,7 +172,7 @@ func (m *matcher) diffValues(i, j int32) []int {
 	m.differing = m.differing[:0]
 	for _, column := range a.filled {
 		was, is := a.values[column], b.values[column]
-		if is == nil || !bytes.Equal(was, is) && m.hashCell(column, was) != m.hashCell(column, is) {
+		if is == nil || (!bytes.Equal(was, is) && m.hashCell(column, was) != m.hashCell(column, is)) {
 			m.differing = append(m.differing, column)
 		}
 	}

@@ -30,7 +30,7 @@ func Identify(f File) (sourceType, advice string) {
 	case magic("PK\x03\x04"), magic("PK\x05\x06"):
 		return identifyArchive(f)
 	case magic("SQLite format 3\x00"):
-		if ending == ".gpkg" || n >= 70 && string(start[68:70]) == "GP" {
+		if ending == ".gpkg" || (n >= 70 && string(start[68:70]) == "GP") {
 			return catalog.TypeGeoPackage, ""
 		}
 		return "", convert(f, "an SQLite database, but no GeoPackage")

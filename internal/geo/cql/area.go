@@ -17,7 +17,7 @@ func (b *builder) box(at int, numbers []float64) (operand, error) {
 	if !b.onEarth(low) || !b.onEarth(high) {
 		return operand{}, b.errorf(at, "%s", outside)
 	}
-	if low[1] > high[1] || low[0] > high[0] && !b.schema.Degrees {
+	if low[1] > high[1] || (low[0] > high[0] && !b.schema.Degrees) {
 		return operand{}, b.errorf(at, "the first corner of a box is its lower left one")
 	}
 	if low[0] > high[0] {
@@ -33,7 +33,7 @@ const outside = "a latitude is from -90 to 90, and a longitude from -360 to 360"
 // onEarth returns false for numbers that cannot be degrees. Longitudes may continue beyond the
 // antimeridian.
 func (b *builder) onEarth(p orb.Point) bool {
-	return !b.schema.Degrees || math.Abs(p[0]) <= 360 && math.Abs(p[1]) <= 90
+	return !b.schema.Degrees || (math.Abs(p[0]) <= 360 && math.Abs(p[1]) <= 90)
 }
 
 // east returns a position with the easting or longitude first.

@@ -67,7 +67,7 @@ func TestUnknownValues(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if f.Holds(test.yes) == opposite || test.no != nil && f.Holds(test.no) != opposite || f.Holds(test.never) {
+			if f.Holds(test.yes) == opposite || (test.no != nil && f.Holds(test.no) != opposite) || f.Holds(test.never) {
 				t.Errorf("%s selects something else", text)
 			}
 		}
@@ -226,7 +226,7 @@ func TestBound(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}
-		if got, has := f.Bound(); has && got != want || has == (want == orb.Bound{}) {
+		if got, has := f.Bound(); (has && got != want) || has == (want == orb.Bound{}) {
 			t.Errorf("%s: %v, %v", text, got, has)
 		}
 	}
@@ -266,7 +266,7 @@ func TestValuesOfDifferentKindsHaveNoOrder(t *testing.T) {
 	for i, a := range values {
 		for j, b := range values {
 			numbers := i >= 1 && i <= 3 && j >= 1 && j <= 3
-			if order, ok := compare(keyed(a), keyed(b)); ok != (numbers || i == j) || ok && order != sign(i-j) {
+			if order, ok := compare(keyed(a), keyed(b)); ok != (numbers || i == j) || (ok && order != sign(i-j)) {
 				t.Errorf("%v and %v: %d, %t", a, b, order, ok)
 			}
 		}

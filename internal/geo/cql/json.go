@@ -126,7 +126,7 @@ func (p *jsonParser) condition(v jsonValue) (Node, error) {
 }
 
 func (p *jsonParser) logical(name string, args jsonValue) (Node, error) {
-	if len(args.items) == 0 || name == "not" && len(args.items) != 1 {
+	if len(args.items) == 0 || (name == "not" && len(args.items) != 1) {
 		return nil, p.errorf(args.at, "%q has another number of arguments", name)
 	}
 	var parts []Node

@@ -72,7 +72,7 @@ func (p Pattern) matches(text string) bool {
 		case at < len(p.parts) && p.parts[at].wildcard && p.parts[at].char == '%':
 			star, resume = at, i
 			at++
-		case at < len(p.parts) && (p.parts[at].wildcard || p.parts[at].char == c || p.folded && slices.Contains(p.letters(c), p.parts[at].char)):
+		case at < len(p.parts) && (p.parts[at].wildcard || p.parts[at].char == c || (p.folded && slices.Contains(p.letters(c), p.parts[at].char))):
 			at++
 			i += size
 		case star >= 0:

@@ -68,7 +68,7 @@ func (p *textParser) advance() error {
 		if c == '"' {
 			p.token.kind = tokenName
 		}
-	case isWordPart(c) || strings.ContainsRune("+-.", c) && len(rest) > size && isNumberStart(rest[size:]):
+	case isWordPart(c) || (strings.ContainsRune("+-.", c) && len(rest) > size && isNumberStart(rest[size:])):
 		length := wordLength(rest)
 		p.token.kind, p.token.text, p.token.end = tokenWord, rest[:length], at+length
 		if isNumber(p.token.text) {
@@ -121,7 +121,7 @@ func isWordPart(c rune) bool {
 	return c == '_' || c == ':' || unicode.IsLetter(c) || unicode.IsDigit(c) || unicode.IsMark(c)
 }
 
-func isNumberStart(rest string) bool { return rest[0] == '.' || '0' <= rest[0] && rest[0] <= '9' }
+func isNumberStart(rest string) bool { return rest[0] == '.' || ('0' <= rest[0] && rest[0] <= '9') }
 
 // wordLength returns the length of the word or number at the beginning of a text. Names may begin with digits, because
 // QGIS writes such names without quotes. A sign is part of a number at its beginning and after its e.

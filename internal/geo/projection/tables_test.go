@@ -46,7 +46,7 @@ func TestEverySystemIsFound(t *testing.T) {
 		if found, ok := Definition(code); !ok || found != definition {
 			t.Errorf("EPSG:%d has the definition %.60q", code, found)
 		}
-		if s, err := ByCode(code); err != nil && !errors.Is(err, ErrUnknown) || err == nil && s == nil {
+		if s, err := ByCode(code); (err != nil && !errors.Is(err, ErrUnknown)) || (err == nil && s == nil) {
 			t.Errorf("EPSG:%d: %v", code, err)
 		}
 		systems++

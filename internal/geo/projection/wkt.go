@@ -148,7 +148,7 @@ func Parse(definition string) (*System, error) {
 // own ways.
 func isWebMercator(root *node, d definition) bool {
 	return strings.Contains(root.part("EXTENSION").text(1), "+b=6378137") ||
-		strings.EqualFold(d.name, "Mercator_Auxiliary_Sphere") && d == definition{name: d.name, scale: 1, azimuth: math.Pi / 2, angle: math.Pi / 2}
+		(strings.EqualFold(d.name, "Mercator_Auxiliary_Sphere") && d == definition{name: d.name, scale: 1, azimuth: math.Pi / 2, angle: math.Pi / 2})
 }
 
 func (s *System) validate() error {

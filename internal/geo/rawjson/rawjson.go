@@ -126,7 +126,7 @@ func IsString(value []byte) bool { return len(value) > 0 && value[0] == '"' }
 
 // IsNumber reports whether a value is a number.
 func IsNumber(value []byte) bool {
-	return len(value) > 0 && (value[0] == '-' || '0' <= value[0] && value[0] <= '9')
+	return len(value) > 0 && (value[0] == '-' || ('0' <= value[0] && value[0] <= '9'))
 }
 
 // IsNull reports whether a value is null or missing.

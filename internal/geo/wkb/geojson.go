@@ -30,7 +30,7 @@ func AppendGeoJSON(out, geometry []byte, o Options) ([]byte, error) {
 		}
 		return AppendGeoJSON(out, lines, o)
 	}
-	if half := o.Turn / 2; half > 0 && (w.west > half && w.east < 3*half || w.east < -half && w.west > -3*half) {
+	if half := o.Turn / 2; half > 0 && ((w.west > half && w.east < 3*half) || (w.east < -half && w.west > -3*half)) {
 		back, there := math.Copysign(o.Turn, w.west), o.Transform
 		o.Turn, o.Transform = 0, func(x, y float64) (float64, float64) {
 			x, y = there(x, y)
@@ -253,7 +253,7 @@ func (w *writer) write(h header, x, y, z float64) {
 		w.out = AppendNumber(append(w.out, ','), z)
 	}
 	w.out = append(w.out, ']')
-	if math.IsNaN(x-x) || math.IsNaN(y-y) || h.hasZ && math.IsNaN(z-z) { // JSON has no such numbers
+	if math.IsNaN(x-x) || math.IsNaN(y-y) || (h.hasZ && math.IsNaN(z-z)) { // JSON has no such numbers
 		w.fail("a coordinate is not finite")
 	}
 }

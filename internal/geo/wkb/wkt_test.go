@@ -39,7 +39,7 @@ func TestFromWKT(t *testing.T) {
 		if err == nil {
 			encoded, err = AppendGeoJSON(nil, encoded, Options{})
 		}
-		if got := string(encoded); (err == nil) != (want != "") || err == nil && got != want {
+		if got := string(encoded); (err == nil) != (want != "") || (err == nil && got != want) {
 			t.Errorf("%s: %s, %v; not %s", text, got, err, want)
 		}
 	}

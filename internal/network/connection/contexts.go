@@ -113,7 +113,7 @@ func (s Store) Load() (*Contexts, error) {
 
 // Update changes the contexts while no other process does. It writes nothing if change fails.
 func (s Store) Update(change func(*Contexts) error) error {
-	if info, err := os.Stat(s.path); s.path == "" || err == nil && !info.Mode().IsRegular() {
+	if info, err := os.Stat(s.path); s.path == "" || (err == nil && !info.Mode().IsRegular()) {
 		return fmt.Errorf("%w: there is no file for contexts: set HOME or %s", ErrConfig, EnvContextsFile)
 	}
 	if err := os.MkdirAll(filepath.Dir(s.path), 0o700); err != nil {

@@ -76,7 +76,7 @@ func Resolve(flags Options, env func(string) string) (Target, error) {
 	switch {
 	case err != nil:
 		return Target{}, err
-	case saved == nil || o.Address != "" && !containsAll(saved.Addresses, addresses):
+	case saved == nil || (o.Address != "" && !containsAll(saved.Addresses, addresses)):
 		target.Ignored, name, saved = o.Context, "", &Context{}
 	case o.Address == "":
 		target.Addresses = saved.Addresses

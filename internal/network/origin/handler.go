@@ -36,7 +36,7 @@ func (c Config) trusts(address netip.Addr) (trusted, named bool) {
 func (c Config) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		trusted, named := c.trusts(addressOf(r.RemoteAddr))
-		if c.Public.Host == "" && (!trusted || !named && !isForwarded(r.Header)) {
+		if c.Public.Host == "" && (!trusted || (!named && !isForwarded(r.Header))) {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -75,7 +75,7 @@ func Proxied(r *http.Request) bool {
 		named = false // the page is on another server, so its name says nothing about a proxy
 	}
 	return isForwarded(r.Header) || r.Header.Get("Via") != "" || r.Header.Get("X-Real-Ip") != "" || !r.ProtoAtLeast(1, 1) ||
-		named && !strings.EqualFold(page, r.Host)
+		(named && !strings.EqualFold(page, r.Host))
 }
 
 func isForwarded(header http.Header) bool {

@@ -85,7 +85,7 @@ func cleanPath(text string) (string, bool) {
 func consistsOf(text, others string) bool {
 	for i := range len(text) {
 		c := text[i]
-		letter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+		letter := ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9')
 		if !letter && strings.IndexByte(others, c) < 0 {
 			return false
 		}
@@ -96,7 +96,7 @@ func consistsOf(text, others string) bool {
 // Parse reads a configured address, such as https://gis.example.org/geo. It returns false if the text is none.
 func Parse(text string) (Origin, bool) {
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || !IsHost(u.Host) || u.Hostname() == "" ||
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || !IsHost(u.Host) || u.Hostname() == "" ||
 		u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.ForceQuery {
 		return Origin{}, false
 	}

@@ -412,7 +412,7 @@ func TestOutdatedCertificate(t *testing.T) {
 		"not yet":    {start.Add(-48 * time.Hour), "is not valid before", false},
 	} {
 		now := func() time.Time { return test.now }
-		if _, err := Open(Config{Files: f, Now: now}); (err == nil) != test.valid || err != nil && !errors.Is(err, ErrExpired) {
+		if _, err := Open(Config{Files: f, Now: now}); (err == nil) != test.valid || (err != nil && !errors.Is(err, ErrExpired)) {
 			t.Errorf("%s: %v", name, err)
 		}
 		s, err := Open(Config{Files: f, Role: ServerRole("honua"), Now: now, EvenOutdated: true})
@@ -420,7 +420,7 @@ func TestOutdatedCertificate(t *testing.T) {
 			t.Errorf("%s, accepted: %v", name, err)
 			continue
 		}
-		if notice := s.Notice(); !strings.Contains(notice, test.notice) || (notice == "") != (test.notice == "") || notice != "" && !strings.Contains(notice, f.CertFile) {
+		if notice := s.Notice(); !strings.Contains(notice, test.notice) || (notice == "") != (test.notice == "") || (notice != "" && !strings.Contains(notice, f.CertFile)) {
 			t.Errorf("%s: %q", name, notice)
 		}
 		if s.Valid() != test.valid {

@@ -104,7 +104,7 @@ const (
 // ReachedLimit reports whether a process ended because it needed more memory than LimitMemory allowed. A Go runtime without
 // memory crashes in many ways, so a crash with more than half of the limit in use counts too.
 func ReachedLimit(state *os.ProcessState, limit int64) bool {
-	return state.ExitCode() == ExitMemory || state.ExitCode() == exitCrash && MaxResident(state) > limit/2
+	return state.ExitCode() == ExitMemory || (state.ExitCode() == exitCrash && MaxResident(state) > limit/2)
 }
 
 // MaxResident returns the largest amount of memory that an ended process had in use, in bytes.

@@ -45,7 +45,7 @@ func TestRecentKeepsTheEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 		kept := string(r.Bytes())
-		if !strings.HasSuffix(all.String(), kept) || kept != "" && !strings.HasPrefix(kept, "line ") {
+		if !strings.HasSuffix(all.String(), kept) || (kept != "" && !strings.HasPrefix(kept, "line ")) {
 			t.Fatalf("after line %d: %q", i, kept)
 		}
 		if len(kept) < min(all.Len(), limit-32) {

@@ -89,7 +89,7 @@ func TestLayers(t *testing.T) {
 					t.Errorf("%s has %s before", got[len(got)-1], d.Before)
 				}
 				hidden := len(test.old.Properties)+len(test.next.Properties) > 0
-				if hidden && strings.Contains(string(d.Before), "secret") || !test.secret && strings.Contains(string(d.Feature), "secret") {
+				if (hidden && strings.Contains(string(d.Before), "secret")) || (!test.secret && strings.Contains(string(d.Feature), "secret")) {
 					t.Errorf("a hidden column is in %s, %s", d.Feature, d.Before)
 				}
 			}

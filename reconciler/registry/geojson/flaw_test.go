@@ -38,7 +38,7 @@ func TestOneBadFeature(t *testing.T) {
 		findings, err := s.Check(t.Context(), &catalog.Layer{})
 		named := false
 		for _, f := range findings {
-			named = named || f.Code == geo.CodeFeature && f.Warning && strings.Contains(f.Message, "features[1]")
+			named = named || (f.Code == geo.CodeFeature && f.Warning && strings.Contains(f.Message, "features[1]"))
 		}
 		if err != nil || !named {
 			t.Errorf("%s: %v, %v", name, findings, err)
@@ -134,7 +134,7 @@ func TestUnitsOfOtherSystems(t *testing.T) {
 		}
 		d, _ := testDriver(t, map[string]string{"f.geojson": strings.Replace(collection(features...), `"features"`, fmt.Sprintf(`"crs":{"type":"name","properties":{"name":"EPSG:%d"}},"features"`, test.code), 1)})
 		found, err := open(t, d, "f.geojson").Check(t.Context(), &catalog.Layer{SRID: test.code})
-		if err != nil || (len(found) > 0) != (test.message != "") || len(found) > 0 && (!strings.Contains(found[0].Message, test.message) || found[0].Warning != test.warning || found[0].Code != geo.CodeSRID) {
+		if err != nil || (len(found) > 0) != (test.message != "") || (len(found) > 0 && (!strings.Contains(found[0].Message, test.message) || found[0].Warning != test.warning || found[0].Code != geo.CodeSRID)) {
 			t.Errorf("%d, %s: %+v, %v", test.code, test.points, found, err)
 		}
 	}

@@ -186,7 +186,7 @@ func FuzzStream(f *testing.F) {
 		whole, want := decode(t, []byte(content))
 		features := 0
 		got := streamOf(content).Each(t.Context(), &catalog.Layer{}, func(Feature) error { features++; return nil })
-		if (got == nil) != (want == nil) || want == nil && features != whole.Len() {
+		if (got == nil) != (want == nil) || (want == nil && features != whole.Len()) {
 			t.Errorf("%d features, %v, but the file is served: %v", features, got, want)
 		}
 	})
@@ -199,7 +199,7 @@ func TestStreamsOfDamagedFiles(t *testing.T) {
 		damaged := content[:i] + ";" + content[i+1:]
 		_, want := decode(t, []byte(damaged))
 		got := streamOf(damaged).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil })
-		if (got == nil) != (want == nil) || got != nil && got.Error() != withoutPath(want).Error() {
+		if (got == nil) != (want == nil) || (got != nil && got.Error() != withoutPath(want).Error()) {
 			t.Errorf("%s: %v, not %v", damaged, got, want)
 		}
 	}

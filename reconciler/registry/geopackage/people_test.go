@@ -61,7 +61,7 @@ INSERT INTO mostly VALUES (1,'POINT(1 1)'),(2,'POINT(2 2)'),(3,'POINT(1113195 64
 				found = append(found, f)
 			}
 		}
-		if err != nil || (len(found) > 0) != (test.message != "") || len(found) > 0 && (!strings.Contains(found[0].Message, test.message) || found[0].Warning != test.warning) {
+		if err != nil || (len(found) > 0) != (test.message != "") || (len(found) > 0 && (!strings.Contains(found[0].Message, test.message) || found[0].Warning != test.warning)) {
 			t.Errorf("%s, %s: %+v, %v", test.table, test.column, found, err)
 		}
 	}
@@ -112,7 +112,7 @@ func TestUnitsOfPositions(t *testing.T) {
 	for _, test := range tests {
 		found, err := source.Check(t.Context(), &catalog.Layer{Table: test.table, GeometryColumn: "geom", GeometryType: "Point", SRID: test.srid})
 		found = slices.DeleteFunc(found, func(f geo.Finding) bool { return strings.Contains(f.Message, "names no reference system") })
-		if err != nil || (len(found) > 0) != (test.message != "") || len(found) > 0 && (len(found) > 1 || !strings.Contains(found[0].Message, test.message) || found[0].Warning != test.warning || found[0].Code != geo.CodeSRID) {
+		if err != nil || (len(found) > 0) != (test.message != "") || (len(found) > 0 && (len(found) > 1 || !strings.Contains(found[0].Message, test.message) || found[0].Warning != test.warning || found[0].Code != geo.CodeSRID)) {
 			t.Errorf("%s: %+v, %v", test.table, found, err)
 		}
 	}

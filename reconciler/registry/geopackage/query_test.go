@@ -119,7 +119,7 @@ func TestGet(t *testing.T) {
 		layer := townLayer()
 		layer.IDColumn = test.column
 		got, err := source.Get(t.Context(), layer, test.id, geo.CRS{SRID: 4326, NorthFirst: true})
-		if test.want == "" && !errors.Is(err, geo.ErrFeatureNotFound) || test.want != "" && !strings.Contains(string(got), test.want) {
+		if (test.want == "" && !errors.Is(err, geo.ErrFeatureNotFound)) || (test.want != "" && !strings.Contains(string(got), test.want)) {
 			t.Errorf("%+v: %s, %v", test, got, err)
 		}
 	}

@@ -155,7 +155,7 @@ func (s *source) readSome(ctx context.Context, f *file, t *table, layer *catalog
 			if decoded, err := wkb.Decode(geometry.WKB); err == nil && decoded != nil && !decoded.Bound().IsEmpty() {
 				b := decoded.Bound()
 				can := geo.BBox{MinX: b.Min[0], MinY: b.Min[1], MaxX: b.Max[0], MaxY: b.Max[1]}.MayBeDegrees()
-				if example == "" || !can && degrees == seen {
+				if example == "" || (!can && degrees == seen) {
 					example = fmt.Sprintf("position [%g, %g] in feature %s", b.Min[0], b.Min[1], idText(row[0]))
 				}
 				seen++

@@ -286,7 +286,7 @@ func (t *table) checkGroups(c *column, layer *catalog.Layer, groups []sample) []
 		if !g.Finite {
 			continue
 		}
-		if example == "" || !g.Degrees && degrees == placed { // better one that cannot be degrees
+		if example == "" || (!g.Degrees && degrees == placed) { // better one that cannot be degrees
 			example = fmt.Sprintf("position [%g, %g] in row %s", g.X, g.Y, g.ID)
 		}
 		placed += g.Count

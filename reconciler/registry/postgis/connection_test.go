@@ -120,7 +120,7 @@ func FuzzParseConnection(f *testing.F) {
 			return // these keywords name files
 		}
 		c, err := parseConnection(text)
-		if err == nil && c.ConnConfig.Host == "" || err != nil && !errors.Is(err, registry.ErrConnectionString) {
+		if (err == nil && c.ConnConfig.Host == "") || (err != nil && !errors.Is(err, registry.ErrConnectionString)) {
 			t.Fatalf("%q: %v", text, err)
 		}
 	})

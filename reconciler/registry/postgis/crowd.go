@@ -22,7 +22,7 @@ const maxPoints = 1 << 16
 func (s *source) crowd(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, c *conditions) (func(*statement), error) {
 	if p.geometry.geometry == "Point" {
 		all, read, err := s.places(ctx, conn, p, t, p.selectPlaces(c))
-		if err != nil || len(all) <= t.Limit && read <= maxPoints {
+		if err != nil || (len(all) <= t.Limit && read <= maxPoints) {
 			return nil, err
 		}
 		if read <= maxPoints {

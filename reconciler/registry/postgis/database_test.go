@@ -215,7 +215,7 @@ func TestCornersInDegrees(t *testing.T) {
 		s := startServer(t, func(string, string) reply { return test.answer }).open(t, patient)
 		withConn(t, s, func(conn *pgxpool.Conn) {
 			points := []orb.Point{{400_000, 5_700_000}, {500_000, 5_800_000}}
-			if got := mapPlan(t, "Point", utm32).inDegrees(t.Context(), conn, points); got != test.converted || got && points[1] != (orb.Point{8, 52}) {
+			if got := mapPlan(t, "Point", utm32).inDegrees(t.Context(), conn, points); got != test.converted || (got && points[1] != (orb.Point{8, 52})) {
 				t.Errorf("%s: %t, %v", name, got, points)
 			}
 		})

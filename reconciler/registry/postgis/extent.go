@@ -92,7 +92,7 @@ func (p *plan) passExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) 
 		shape = p.function("ST_Transform") + "(" + shape + ", " + strconv.Itoa(geo.WGS84) + ")"
 	}
 	box, err := p.box(bounded, q, p.function("ST_Extent")+"("+shape+")", " FROM "+p.table.quoted+" AS t")
-	if isRefused(err) || ctx.Err() == nil && bounded.Err() != nil {
+	if isRefused(err) || (ctx.Err() == nil && bounded.Err() != nil) {
 		return nil, nil
 	}
 	if box != nil {

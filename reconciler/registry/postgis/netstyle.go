@@ -54,7 +54,7 @@ func cutKey(text string) (key, rest string, err error) {
 // cutValue returns the value and the text after its semicolon.
 func cutValue(key, text string) (value, rest string, err error) {
 	text = strings.TrimLeft(text, " \t\r\n")
-	if text == "" || text[0] != '\'' && text[0] != '"' {
+	if text == "" || (text[0] != '\'' && text[0] != '"') {
 		value, rest, _ = strings.Cut(text, ";")
 		return strings.TrimSpace(value), rest, nil
 	}

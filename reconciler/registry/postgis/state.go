@@ -42,7 +42,7 @@ func (s *source) stateAt(ctx context.Context, conn *pgxpool.Conn) (string, error
 	st.add(selectState)
 	st.results = []int16{textFormat}
 	state, err := s.first(ctx, conn, st)
-	if ctx.Err() != nil || !errors.As(err, &refused{}) && !hasCode(err, codeNotSupported) {
+	if ctx.Err() != nil || (!errors.As(err, &refused{}) && !hasCode(err, codeNotSupported)) {
 		return string(state), err
 	}
 	if s.stateRefusedUntil.Swap(new(time.Now().Add(s.config.RefreshInterval))) == nil {

@@ -129,7 +129,7 @@ func ask(ctx context.Context, q rowQuerier, statement string, answer *bool) erro
 	bounded, cancel := context.WithTimeout(ctx, wideLimit)
 	defer cancel()
 	err := q.QueryRow(bounded, statement).Scan(answer)
-	if isRefused(err) || ctx.Err() == nil && bounded.Err() != nil {
+	if isRefused(err) || (ctx.Err() == nil && bounded.Err() != nil) {
 		return nil
 	}
 	return err

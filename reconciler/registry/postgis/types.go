@@ -17,7 +17,7 @@ func (c *column) is(names ...string) bool { return slices.Contains(names, c.type
 func (c *column) isText() bool { return c.category == "S" || c.category == "E" }
 
 func (c *column) isInteger() bool {
-	return c.is("int2", "int4", "int8") || c.typeName == "numeric" && c.scale == 0
+	return c.is("int2", "int4", "int8") || (c.typeName == "numeric" && c.scale == 0)
 }
 
 func (c *column) isNumber() bool { return c.isInteger() || c.is("numeric", "float4", "float8") }

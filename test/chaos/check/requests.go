@@ -36,7 +36,7 @@ func acknowledged(v *Verdict, e *Evidence) {
 		kept, times := state.Request(c.RequestID), recorded[c.RequestID][primary[c.Kind]]
 		executed := kept != nil && kept.Result.Refusal == nil
 		switch {
-		case c.Outcome == history.OK && (!executed || always[c.Kind] && times == 0):
+		case c.Outcome == history.OK && (!executed || (always[c.Kind] && times == 0)):
 			v.Lost++
 			v.fail("I3", "lost: %s of %s with request %s was acknowledged, remembered is %+v, audited %d times", c.Kind, c.Environment, c.RequestID, kept, times)
 		case times > 1:

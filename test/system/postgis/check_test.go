@@ -259,7 +259,7 @@ func checkChanges(t *testing.T, d *database, source registry.Source) {
 	} {
 		d.run(step.sql)
 		findings, err := source.Check(t.Context(), layer)
-		if err != nil || len(findings) > 0 != (step.find != "") || len(findings) > 0 && !strings.Contains(findings[0].Message, step.find) {
+		if err != nil || len(findings) > 0 != (step.find != "") || (len(findings) > 0 && !strings.Contains(findings[0].Message, step.find)) {
 			t.Errorf("%s: %v, %v", step.sql, findings, err)
 		}
 		_, _, err = tryAsk(t.Context(), source, layer, geo.Query{})

@@ -177,7 +177,7 @@ func checkRowsWithoutSystem(t *testing.T, d *database, source registry.Source) {
 		}
 	}
 	one, err := source.Get(t.Context(), pointLayer("late"), "2000", geo.CRS{})
-	if err != nil || !strings.Contains(string(one), `"coordinates":[10,50`) && !strings.Contains(string(one), `"coordinates":[9.99999`) {
+	if err != nil || (!strings.Contains(string(one), `"coordinates":[10,50`) && !strings.Contains(string(one), `"coordinates":[9.99999`)) {
 		t.Errorf("a row of another system: %s, %v", one, err)
 	}
 	extent, err := source.(registry.Bounded).Extent(t.Context(), pointLayer("plain"))

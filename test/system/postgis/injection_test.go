@@ -107,7 +107,7 @@ func checkInjection(t *testing.T, d *database, source registry.Source) {
 					return
 				}
 				features, _, err := tryAsk(t.Context(), source, layer, q)
-				if len(features) > 0 || err != nil && !errors.Is(err, geo.ErrUnavailable) {
+				if len(features) > 0 || (err != nil && !errors.Is(err, geo.ErrUnavailable)) {
 					t.Errorf("%q: %v, %v", attack, features, err)
 				}
 				if strings.Contains(fmt.Sprint(err), "syntax error") {

@@ -160,7 +160,7 @@ func checkIDs(t *testing.T, d *database, source registry.Source) {
 		by := *layer
 		by.IDColumn = test.column
 		got, err := source.Get(t.Context(), &by, test.id, geo.CRS{})
-		if test.want == "" && !errors.Is(err, geo.ErrFeatureNotFound) || test.want != "" && !strings.Contains(string(got), test.want) {
+		if (test.want == "" && !errors.Is(err, geo.ErrFeatureNotFound)) || (test.want != "" && !strings.Contains(string(got), test.want)) {
 			t.Errorf("%+v: %s, %v", test, got, err)
 		}
 	}

@@ -59,7 +59,7 @@ func checkKeys(t *testing.T, d *database) {
 		"int2": "i - 10", "bigint": "i * 5000000000",
 	} {
 		table := "key_" + strings.Trim(strings.Map(func(r rune) rune {
-			if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
+			if (r >= 'a' && r <= 'z') || (r >= '0' && r <= '9') {
 				return r
 			}
 			return '_'

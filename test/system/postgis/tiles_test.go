@@ -62,7 +62,7 @@ func TestCrowdedTiles(t *testing.T) {
 					t.Fatal(err)
 				}
 				if loaded != nil && kind == "" {
-					if together, ok := loaded.Tile(tile); ok != (matrix <= mvt.FinestMatrix) || ok && !slices.Equal(idsIn(t, together), idsIn(t, drawn)) {
+					if together, ok := loaded.Tile(tile); ok != (matrix <= mvt.FinestMatrix) || (ok && !slices.Equal(idsIn(t, together), idsIn(t, drawn))) {
 						t.Errorf("%d/%d/%d shows other features if all are read at once: %v", matrix, row, column, ok)
 					}
 				}
@@ -154,11 +154,11 @@ func TestTilesOfPointsInMemory(t *testing.T) {
 					t.Fatal(err)
 				}
 				together, _ := loaded.Tile(tile)
-				if want, got := idsIn(t, alone), idsIn(t, together); !slices.Equal(want, got) || len(got) == 0 && tile.Matrix == 0 {
+				if want, got := idsIn(t, alone), idsIn(t, together); !slices.Equal(want, got) || (len(got) == 0 && tile.Matrix == 0) {
 					t.Errorf("%+v: %d features, not %d", tile, len(got), len(want))
 				}
 				for _, f := range tiles.Decode(t, together).Features {
-					if _, shown := f.Tags["secret"]; shown || f.Tags["noted"] != "2026-01-02T03:04:05Z" || f.Tags["kind"] != "rare" && q.Where != nil {
+					if _, shown := f.Tags["secret"]; shown || f.Tags["noted"] != "2026-01-02T03:04:05Z" || (f.Tags["kind"] != "rare" && q.Where != nil) {
 						t.Fatalf("%+v: %v", tile, f.Tags)
 					}
 				}

@@ -38,7 +38,7 @@ func (c *Cluster) superviseBranch(ctx context.Context) (next string, err error) 
 // folder alone that has other files of the user.
 func hideFromGit(dir string) error {
 	entries, err := os.ReadDir(dir)
-	if err != nil || len(entries) > 0 && filepath.Base(dir) != DefaultDir {
+	if err != nil || (len(entries) > 0 && filepath.Base(dir) != DefaultDir) {
 		return err
 	}
 	return os.WriteFile(filepath.Join(dir, ".gitignore"), []byte("*\n"), 0o644)

@@ -62,10 +62,10 @@ func AppendNumber(out, text []byte, mark byte) ([]byte, Form) {
 		}
 		text, count, form = text[1+n:], count+n, form|Decimal
 	}
-	if count == 0 || len(text) > 0 && !isExponent(text) {
+	if count == 0 || (len(text) > 0 && !isExponent(text)) {
 		return out[:begin], 0
 	}
-	if form&Decimal == 0 && (plus || len(text) > 0 && isDigit(text[1])) {
+	if form&Decimal == 0 && (plus || (len(text) > 0 && isDigit(text[1]))) {
 		form |= Code
 	}
 	if len(text) > 0 {

@@ -26,12 +26,12 @@ func (t *table) findLocation(names []string) error {
 			return fmt.Errorf("line %d: there is no column %q, which %s names; %s", t.line, option[1], option[0], t.describe())
 		}
 	}
-	if t.at.wkt >= 0 || t.at.x >= 0 && t.at.y >= 0 {
+	if t.at.wkt >= 0 || (t.at.x >= 0 && t.at.y >= 0) {
 		return nil
 	}
 	const options = "set x and y (--x, --y), or wkt (--wkt)"
 	found := append(t.geometryColumns(), pairs(t.names)...)
-	if len(found) == 0 || t.hasValues && !t.locates {
+	if len(found) == 0 || (t.hasValues && !t.locates) {
 		return fmt.Errorf("line %d: no columns with coordinates or geometries are recognized: %s; %s", t.line, options, t.describe())
 	}
 	slices.SortStableFunc(found, func(a, b location) int { return cmp.Compare(t.rank(a), t.rank(b)) })
@@ -88,7 +88,7 @@ func (t *table) geometryColumns() (found []location) {
 		}
 	}
 	for i, name := range t.names {
-		if geometries[i] || !filled[i] && isGeometryName(name) {
+		if geometries[i] || (!filled[i] && isGeometryName(name)) {
 			found = append(found, location{x: -1, y: -1, wkt: i, qualified: !geometries[i] || !isGeometryName(name)})
 		}
 	}
@@ -180,7 +180,7 @@ func words(name string) []string {
 		if !unicode.IsLetter(r) && !unicode.IsDigit(r) {
 			r = ' '
 		}
-		if unicode.IsLower(previous) && unicode.IsUpper(r) || unicode.IsDigit(previous) != unicode.IsDigit(r) {
+		if (unicode.IsLower(previous) && unicode.IsUpper(r)) || unicode.IsDigit(previous) != unicode.IsDigit(r) {
 			spaced.WriteByte(' ')
 		}
 		spaced.WriteRune(unicode.ToLower(r))

@@ -123,7 +123,7 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 		if err != nil {
 			f.Flaws = append(f.Flaws, fmt.Sprintf("its value of %q: %v", c.name, err))
 		}
-		if c.kind == kind && kind != "json" || v == nil {
+		if (c.kind == kind && kind != "json") || v == nil {
 			continue
 		}
 		if !isText {

@@ -82,7 +82,7 @@ func (s *scanner) unexpected(where string) {
 func (s *scanner) token() int {
 	for {
 		c := s.peek()
-		if c > ' ' || c != ' ' && c != '\n' && c != '\t' && c != '\r' && c != 0x1e {
+		if c > ' ' || (c != ' ' && c != '\n' && c != '\t' && c != '\r' && c != 0x1e) {
 			return c
 		}
 		s.at++
@@ -101,7 +101,7 @@ func (s *scanner) value(depth int) {
 	switch {
 	case c == '"':
 		s.text()
-	case c == '-' || '0' <= c && c <= '9':
+	case c == '-' || ('0' <= c && c <= '9'):
 		s.number()
 	case (c == '[' || c == '{') && depth == maxDepth:
 		s.unexpected("exceeded max depth")

@@ -25,7 +25,7 @@ func FuzzScanner(f *testing.F) {
 			s.value(0)
 			accepted := s.token() == end && s.err == nil
 			extended := strings.ContainsAny(text, "NI\x1e") && json.Valid(s.out)
-			if valid && (!accepted || string(s.out) != want.String()) || !valid && accepted && !extended {
+			if (valid && (!accepted || string(s.out) != want.String())) || (!valid && accepted && !extended) {
 				t.Fatalf("%q: %q, %v", text, s.out, s.err)
 			}
 		}

@@ -61,7 +61,7 @@ func (s *textSurvey) add(text []byte, width int, row int64) {
 }
 
 func (s *textSurvey) decoder(declared string, warn func(string)) (*decoder, error) {
-	if named, _ := charset.Lookup(declared); !s.invalid && (named.Name == charset.UTF8 || declared == "" && s.multibyte) {
+	if named, _ := charset.Lookup(declared); !s.invalid && (named.Name == charset.UTF8 || (declared == "" && s.multibyte)) {
 		return &decoder{name: charset.UTF8}, nil
 	}
 	chosen, warning, ok := s.whole.Choose(declared)

@@ -48,7 +48,7 @@ func (c *converter) nestRings() error {
 		}
 		// With thousands of lakes in one coast, the last ring that can have a hole is believed to have it.
 		found := slices.IndexFunc(around, func(shell int) bool {
-			return len(holes) > 100 && shell == around[len(around)-1] || c.contains(&c.spans[shell], hole, &steps)
+			return (len(holes) > 100 && shell == around[len(around)-1]) || c.contains(&c.spans[shell], hole, &steps)
 		})
 		switch {
 		case steps < 0:

@@ -170,7 +170,7 @@ func FuzzShape(f *testing.F) {
 		f.Add(content)
 	}
 	f.Fuzz(func(t *testing.T, content []byte) {
-		if out, err := new(converter).appendWKB(nil, content); len(out) > 2*len(content) || err != nil && len(out) > 0 {
+		if out, err := new(converter).appendWKB(nil, content); len(out) > 2*len(content) || (err != nil && len(out) > 0) {
 			t.Errorf("%d bytes become %d, %v", len(content), len(out), err)
 		}
 	})
