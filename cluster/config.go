@@ -183,7 +183,8 @@ func (c *Config) validateAddresses(wrong func(string, ...any)) {
 			wrong("%s %q has no usable port", a.name, a.value)
 		}
 		ip := net.ParseIP(host)
-		if a.advertised && (host == "" || (ip != nil && ip.IsUnspecified())) {
+		wildcard := host == "" || (ip != nil && ip.IsUnspecified())
+		if a.advertised && wildcard {
 			wrong("%s %q: peers cannot dial a wildcard, name this machine", a.name, a.value)
 		}
 	}

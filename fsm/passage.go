@@ -33,7 +33,8 @@ func (r rules) passageByContent(own, other *Environment, d *Deployment, now int6
 	p.Opens, p.Healthy = since+d.Gate().HealthyFor, max(0, now-since)
 	// The evidence is not final during a verification or a rollback, nor before the leader has looked at a new head.
 	op := other.Operation
-	final := other.TrialIndex == other.Base().Activation && (op == nil || (op.Kind == Deploy && op.Phase != Verifying)) && d.Head == own.LatestCommit
+	settled := op == nil || (op.Kind == Deploy && op.Phase != Verifying)
+	final := other.TrialIndex == other.Base().Activation && settled && d.Head == own.LatestCommit
 	over := now >= p.Opens && other.AilingSince == 0 && final
 	p.Open, p.Asks = over && !p.Replaced, over && p.Replaced
 	return p

@@ -23,7 +23,9 @@ func (c *change) recordTag(env *Environment, d *Deployment, tag string) {
 		return
 	}
 	active := c.deployments.get(env.Active.DeploymentID)
-	d.Rewritten = d.Rewritten || (tag == env.LatestTag && d.Commit != env.TaggedCommit) || (active != nil && tag == active.Tag && d.Commit != active.Commit)
+	latestTagMoved := tag == env.LatestTag && d.Commit != env.TaggedCommit
+	activeTagMoved := active != nil && tag == active.Tag && d.Commit != active.Commit
+	d.Rewritten = d.Rewritten || latestTagMoved || activeTagMoved
 }
 
 func taggedOrigin(d *Deployment) string {

@@ -149,6 +149,7 @@ func enters(wanted *glob.Set, folder string) bool {
 func outside(patterns []string) []string {
 	return slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
 		parts := strings.SplitN(pattern, "/", 3)
-		return pattern == "" || (len(parts) == 3 && parts[0] == environmentsFolder && parts[1] != "**")
+		inEnvironment := len(parts) == 3 && parts[0] == environmentsFolder && parts[1] != "**"
+		return pattern == "" || inEnvironment
 	})
 }

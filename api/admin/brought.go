@@ -24,8 +24,12 @@ func broughtBy(state *fsm.State, env *fsm.Environment, prefix string) *fsm.Deplo
 			return d
 		}
 		base := baseOf(state, d)
-		if base == nil || (d.Rewritten && (len(d.RewrittenAway)%maxCommits == 0 || slices.ContainsFunc(d.RewrittenAway, is))) {
-			return nil // the commit was lost, or the list of what was lost is missing or cut
+		if base == nil {
+			return nil
+		}
+		listIncomplete := len(d.RewrittenAway)%maxCommits == 0 // missing, or cut off
+		if d.Rewritten && (listIncomplete || slices.ContainsFunc(d.RewrittenAway, is)) {
+			return nil // the rewrite dropped the commit, or may have
 		}
 		earlier := state.Deployment(base.DeploymentID)
 		switch {

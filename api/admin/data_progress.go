@@ -15,8 +15,12 @@ func progressMessage(p fsm.Progress) *pb.DataProgress {
 
 // stagingProgress returns how far a node has come with the data of a deployment that it stages, or nil.
 func stagingProgress(op *fsm.Operation, deployment, node string) *pb.DataProgress {
-	if op == nil || op.Phase == fsm.Verifying || (op.DeploymentID != deployment && op.TargetID != deployment) ||
-		slices.ContainsFunc(op.Participants, func(p fsm.Participant) bool { return p.NodeID == node && p.Staged != fsm.AnswerNone }) {
+	if op == nil || op.Phase == fsm.Verifying {
+		return nil
+	}
+	forDeployment := op.DeploymentID == deployment || op.TargetID == deployment
+	answered := slices.ContainsFunc(op.Participants, func(p fsm.Participant) bool { return p.NodeID == node && p.Staged != fsm.AnswerNone })
+	if !forDeployment || answered {
 		return nil
 	}
 	for _, p := range op.Progress {

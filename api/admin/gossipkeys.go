@@ -51,7 +51,8 @@ func (s *clusters) ChangeGossipKey(ctx context.Context, r *pb.ChangeGossipKeyReq
 		c.add("operation", "has to be install, use or remove")
 	}
 	c.optionalName("fingerprint", r.GetFingerprint())
-	if n := len(r.GetKey()); n != 16 && n != 24 && n != 32 && (operation == "install" || r.GetFingerprint() == "") {
+	needsKey := operation == "install" || r.GetFingerprint() == ""
+	if n := len(r.GetKey()); needsKey && n != 16 && n != 24 && n != 32 {
 		c.add("key", "has %d bytes: 16, 24 or 32 are possible", n)
 	}
 	if err := c.err(); err != nil {

@@ -27,7 +27,8 @@ func planned(state *fsm.State, id, environment string) (*fsm.Deployment, error) 
 		return d, nil
 	}
 	d := headDeployment(state, e)
-	if a := e.Active; a != nil && (e.LatestCommit == a.Commit || e.LatestCommit == e.SyncedCommit || (d != nil && d.ID == a.DeploymentID)) {
+	headIsActive := d != nil && e.Active != nil && d.ID == e.Active.DeploymentID
+	if a := e.Active; a != nil && (e.LatestCommit == a.Commit || e.LatestCommit == e.SyncedCommit || headIsActive) {
 		return nil, nil
 	}
 	if d != nil {

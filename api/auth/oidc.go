@@ -83,7 +83,8 @@ type OIDC struct {
 
 // NewOIDC returns a verifier, or an error that wraps ErrConfig.
 func NewOIDC(c OIDCConfig) (*OIDC, error) {
-	if c.Issuer == "" || (c.Audience == "" && c.ClientID == "" && c.CLIClientID == "") {
+	hasAudience := c.Audience != "" || c.ClientID != "" || c.CLIClientID != ""
+	if c.Issuer == "" || !hasAudience {
 		return nil, fmt.Errorf("%w: OIDC needs an issuer and an audience", ErrConfig)
 	}
 	if len(c.Algorithms) == 0 {

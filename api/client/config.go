@@ -69,7 +69,11 @@ func (c Config) hasToken() bool { return c.Token != "" || c.TokenSource != nil }
 
 // mayFollow reports whether a leader's address in an answer may be called, with the caller's credentials.
 func (c Config) mayFollow(address string) bool {
-	return slices.Contains(c.Addresses, address) || (c.TokenSource == nil && (c.Token == "" || c.TLS != nil || connection.Loopback(address)))
+	if slices.Contains(c.Addresses, address) {
+		return true
+	}
+	tokenIsSafe := c.Token == "" || c.TLS != nil || connection.Loopback(address)
+	return c.TokenSource == nil && tokenIsSafe
 }
 
 func (c Config) withDefaults() Config {

@@ -127,7 +127,8 @@ func (x *exchange) authenticate(required, public bool) bool {
 		header["Vary"] = x.documents.varyByReader
 	}
 	x.view.reader = reader
-	x.view.personal = (reader != nil && (required || !public)) || len(header["Set-Cookie"]) > 0
+	dependsOnReader := reader != nil && (required || !public)
+	x.view.personal = dependsOnReader || len(header["Set-Cookie"]) > 0
 	if x.view.personal {
 		header.Set("Cache-Control", noStore)
 	}

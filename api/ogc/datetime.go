@@ -30,7 +30,9 @@ func parseInterval(text string) (cql.During, error) {
 	if !endOpen {
 		_, interval.To, endOK = parseInstant(after)
 	}
-	if (startOpen && endOpen) || (!startOpen && !startOK) || (!endOpen && !endOK) {
+	badStart := !startOpen && !startOK
+	badEnd := !endOpen && !endOK
+	if (startOpen && endOpen) || badStart || badEnd {
 		return cql.During{}, malformed
 	}
 	if startOK && endOK && interval.From.After(interval.To) {

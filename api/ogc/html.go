@@ -324,7 +324,9 @@ func (d *pageData) complete(query url.Values, properties []catalog.Property) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(query)) {
-		if name != "offset" && name != cursorParameter && !strings.HasPrefix(name, "page-") && (d.Form.Problem == "" || name != d.Form.Property) {
+		paging := name == "offset" || name == cursorParameter || strings.HasPrefix(name, "page-")
+		refused := d.Form.Problem != "" && name == d.Form.Property
+		if !paging && !refused {
 			d.Form.Kept = append(d.Form.Kept, field{name, query.Get(name)})
 		}
 	}

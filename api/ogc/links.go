@@ -96,7 +96,8 @@ func (x *exchange) appendPageLinks(out []byte, layer *catalog.Layer, chosen form
 	if page.Keyed {
 		l.continued(page.Next, "next", chosen.mediaType, "Next page")
 		l.continued(page.Previous, "prev", chosen.mediaType, "Previous page")
-	} else if end := q.Offset + page.Returned; page.Returned > 0 && (end < page.Matched || (page.Matched < 0 && page.Returned == q.Limit)) {
+	} else if hasNextOffset(q, page) {
+		end := q.Offset + page.Returned
 		l.add("offset", strconv.Itoa(end), "next", chosen.mediaType, "Next page")
 	}
 	if q.Offset > 0 && page.Previous == nil {
@@ -125,4 +126,15 @@ func titleOf(layer *catalog.Layer) string {
 		return layer.Title
 	}
 	return layer.ID
+}
+
+// hasNextOffset reports whether more features may follow a page that continues from an offset.
+func hasNextOffset(q geo.Query, page geo.Page) bool {
+	if page.Returned == 0 {
+		return false
+	}
+	if page.Matched < 0 { // not counted
+		return page.Returned == q.Limit
+	}
+	return q.Offset+page.Returned < page.Matched
 }

@@ -55,7 +55,8 @@ func negotiate(offers []format, p params, r *http.Request) (format, int) {
 		return format{}, http.StatusBadRequest
 	}
 	accept := r.Header["Accept"]
-	if len(accept) == 0 || (len(accept) == 1 && (accept[0] == "*/*" || accept[0] == "")) {
+	acceptsAnything := len(accept) == 1 && (accept[0] == "*/*" || accept[0] == "")
+	if len(accept) == 0 || acceptsAnything {
 		return offers[0], 0
 	}
 	ranges := parseAccept(strings.Join(accept, ","))

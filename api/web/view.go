@@ -98,8 +98,13 @@ func (e environmentView) serves() bool { return e.served.Digest != "" }
 
 // behind reports whether the node serves an earlier activation than it should.
 func (e environmentView) behind() bool {
-	return e.active != nil && (e.served.Epoch < e.active.Epoch ||
-		(e.served.Epoch == e.active.Epoch && e.served.Index < e.active.Index))
+	if e.active == nil {
+		return false
+	}
+	if e.served.Epoch != e.active.Epoch {
+		return e.served.Epoch < e.active.Epoch
+	}
+	return e.served.Index < e.active.Index
 }
 
 // moment converts Unix milliseconds; 0 is the zero time.

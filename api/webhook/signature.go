@@ -116,7 +116,8 @@ func checkStandard(r received, secret string) error {
 		for _, one := range strings.Fields(signatures) {
 			version, encoded, _ := strings.Cut(one, ",")
 			given, err := base64.StdEncoding.DecodeString(encoded)
-			good = good || (version == "v1" && err == nil && hmac.Equal(given, wanted))
+			matches := version == "v1" && err == nil && hmac.Equal(given, wanted)
+			good = good || matches
 		}
 	}
 	if !good {

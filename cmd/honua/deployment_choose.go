@@ -61,7 +61,9 @@ func (s *session) waitingDeployment(ctx context.Context, c deploymentChoice, rea
 		waiting = append(waiting, rolledBack)
 	}
 	fits := slices.DeleteFunc(slices.Clone(waiting), func(d *pb.Deployment) bool {
-		return !strings.HasPrefix(d.GetCommit(), strings.ToLower(c.commit)) || (c.plan != "" && !strings.EqualFold(c.plan, d.GetPlanId()))
+		otherCommit := !strings.HasPrefix(d.GetCommit(), strings.ToLower(c.commit))
+		otherPlan := c.plan != "" && !strings.EqualFold(c.plan, d.GetPlanId())
+		return otherCommit || otherPlan
 	})
 	pending := func(d *pb.Deployment) bool { return d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_PENDING }
 	if asking := slices.DeleteFunc(slices.Clone(fits), pending); c.undecided && len(asking) > 0 {

@@ -53,7 +53,8 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 			current = d
 		}
 	}
-	if latest != "" && (current.GetCommit() == latest || (e.GetLatestDigest() != "" && current.GetDigest() == e.GetLatestDigest())) {
+	sameDigest := e.GetLatestDigest() != "" && current.GetDigest() == e.GetLatestDigest()
+	if latest != "" && (current.GetCommit() == latest || sameDigest) {
 		if result, text := currentOutcome(e, current); result != syncRunning {
 			return result, text
 		}

@@ -67,5 +67,6 @@ func network() kind[netip.Prefix] {
 // public reports whether a proxy lets people on other machines reach this node.
 func (a *API) public() bool {
 	at, err := url.Parse(a.PublicURL)
-	return len(a.TrustedProxies) > 0 || (err == nil && at.Host != "" && !loopback(net.JoinHostPort(at.Hostname(), "0")))
+	hasPublicHost := err == nil && at.Host != "" && !loopback(net.JoinHostPort(at.Hostname(), "0"))
+	return len(a.TrustedProxies) > 0 || hasPublicHost
 }

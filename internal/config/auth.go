@@ -111,7 +111,8 @@ func grant() kind[string] {
 		if name, service, _ := strings.Cut(environment, "/"); role == "reader" && name != "*" && serviceID.MatchString(service) {
 			environment = name
 		}
-		if !slices.Contains(strings.Split(roles, ", "), role) || (scoped && !environmentName.MatchString(environment) && environment != "*") {
+		invalidScope := scoped && !environmentName.MatchString(environment) && environment != "*"
+		if !slices.Contains(strings.Split(roles, ", "), role) || invalidScope {
 			return "", parseError("is none of " + roles + ", alone or with @ and an environment")
 		}
 		return s, nil
@@ -133,7 +134,7 @@ func (c *Config) checkAuth() (problems Problems) {
 			problems = append(problems, c.problem("Auth.Oidc.Audience", "or Auth.Oidc.ClientId is required with Auth.Oidc.Issuer, so that tokens for other programs are refused"))
 		}
 		u, err := url.Parse(o.Issuer)
-		if err != nil || u.Host == "" || (u.Scheme != "https" && (u.Scheme != "http" || (!loopback(u.Host) && !loopback(u.Host+":80")))) {
+		if err != nil || u.Host == "" || !isSecureIssuer(u) {
 			problems = append(problems, c.problem("Auth.Oidc.Issuer", `%q is not an https URL; for example "https://login.example.org/realms/gis"`, o.Issuer))
 		}
 	}
@@ -164,4 +165,10 @@ func (c *Config) sameName(names []string) (problems Problems) {
 		seen[strings.ToLower(name)] = name
 	}
 	return problems
+}
+
+// isSecureIssuer reports whether an issuer is reached with TLS, or on this machine.
+func isSecureIssuer(u *url.URL) bool {
+	local := loopback(u.Host) || loopback(u.Host+":80")
+	return u.Scheme == "https" || (u.Scheme == "http" && local)
 }

@@ -118,7 +118,8 @@ func read[T any](t *table, name string, n *node, k kind[T], dst *T) bool {
 	if k.quiet && n.kind != array && n.kind != object {
 		shown = "the value"
 	}
-	if n.kind == array || n.kind == object || (n.kind == boolean && k.name != flag().name) {
+	unwantedBoolean := n.kind == boolean && k.name != flag().name
+	if n.kind == array || n.kind == object || unwantedBoolean {
 		t.problem(n, name, "%s is not %s; write %s", shown, article(k.name), k.example)
 		return false
 	}

@@ -43,13 +43,18 @@ func (c *Config) ConsoleEnabled() bool {
 	if c.UI.Enabled != nil {
 		return *c.UI.Enabled
 	}
-	return c.UI.Address != "" || (loopback(c.API.HTTPAddress) && (!c.API.public() || c.AuthEnabled() || c.Cluster.Insecure))
+	if c.UI.Address != "" {
+		return true
+	}
+	safe := !c.API.public() || c.AuthEnabled() || c.Cluster.Insecure
+	return loopback(c.API.HTTPAddress) && safe
 }
 
 // ConsoleLocalOnly reports whether the console must refuse requests through a proxy: every visitor could decide, and no
 // setting says that this is meant.
 func (c *Config) ConsoleLocalOnly() bool {
-	return !c.AuthEnabled() && c.UI.Enabled == nil && !(c.Cluster.Insecure && (c.API.public() || c.UI.Address != ""))
+	openOnPurpose := c.Cluster.Insecure && (c.API.public() || c.UI.Address != "")
+	return !c.AuthEnabled() && c.UI.Enabled == nil && !openOnPurpose
 }
 
 // ConsoleAddress returns the address on which the console listens.
@@ -62,7 +67,8 @@ func (c *Config) ConsoleAddress() string {
 
 func (c *Config) checkUI() (problems Problems) {
 	public, err := url.Parse(c.UI.PublicURL)
-	if c.UI.PublicURL != "" && (err != nil || public.Host == "" || (public.Scheme != "https" && public.Scheme != "http")) {
+	valid := err == nil && public.Host != "" && (public.Scheme == "https" || public.Scheme == "http")
+	if c.UI.PublicURL != "" && !valid {
 		problems = append(problems, c.problem("Ui.PublicUrl", `%q is not an address; write https://honua.example.org`, c.UI.PublicURL))
 	}
 	if tiles := c.UI.BaseMap.URL; tiles != "" && !(strings.Contains(tiles, "{z}") && strings.Contains(tiles, "{x}") && strings.Contains(tiles, "{y}")) {

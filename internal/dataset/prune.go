@@ -60,10 +60,14 @@ func (c *Cache) cancelImports(removed func(sha256 string) bool) (ends []<-chan s
 
 // evict gives up an entry unless it is still needed, and reports whether it did.
 func (e *entry) evict(removed, recent bool) bool {
-	switch {
-	case e.building(), !removed && (recent || (e.index != nil && e.index.Shared())):
+	if e.building() {
 		return false
-	case e.index != nil:
+	}
+	inUse := recent || (e.index != nil && e.index.Shared())
+	if inUse && !removed {
+		return false
+	}
+	if e.index != nil {
 		e.index.Revoke()
 		e.index.Close()
 	}
@@ -79,7 +83,10 @@ func (c *Cache) sweep(kept map[string]bool) error {
 	deleted := false
 	for _, file := range files {
 		key, _, _ := strings.Cut(file.Name(), ".")
-		if e := c.entries[key]; (e != nil && e.building()) || (file.Name() == key+indexEnding && (e != nil || kept[key])) {
+		e := c.entries[key]
+		building := e != nil && e.building()
+		needed := file.Name() == key+indexEnding && (e != nil || kept[key])
+		if building || needed {
 			continue
 		}
 		deleted, err = true, errors.Join(err, os.RemoveAll(filepath.Join(c.config.Directory, file.Name())))

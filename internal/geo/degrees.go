@@ -24,8 +24,10 @@ func IsInDegrees(srid int) bool {
 // continue beyond the antimeridian, and a whole geometry may be turned around the earth, unless it is longer than that.
 func (b BBox) MayBeDegrees() bool {
 	const farthest = 180 + 360*MostTurns
-	return b.MinY >= -90 && b.MaxY <= 90 &&
-		((b.MinX >= -360 && b.MaxX <= 360) || (b.MaxX-b.MinX <= 360 && b.MinX >= -farthest && b.MaxX <= farthest))
+	latitudesFit := b.MinY >= -90 && b.MaxY <= 90
+	nearMap := b.MinX >= -360 && b.MaxX <= 360
+	wrapped := b.MaxX-b.MinX <= 360 && b.MinX >= -farthest && b.MaxX <= farthest
+	return latitudesFit && (nearMap || wrapped)
 }
 
 // degreeCodes returns the first and the last code of each group of such systems in the EPSG registry. A test in package

@@ -123,7 +123,11 @@ func (p *Page) Turn(q Query, key, first, last string, more bool) {
 	if more || backwards { // a page that was read backwards has a feature after it
 		p.Next = &Cursor{Key: key, Value: last, Passed: passed + p.Returned, Matched: p.Matched}
 	}
-	if (backwards && more) || (!backwards && (q.From != nil || q.Offset > 0)) {
+	hasPrevious := q.From != nil || q.Offset > 0
+	if backwards {
+		hasPrevious = more
+	}
+	if hasPrevious {
 		p.Previous = &Cursor{Key: key, Value: first, Before: true, Passed: passed, Matched: p.Matched}
 	}
 }

@@ -103,8 +103,12 @@ func (p DataPair) sameTable() bool {
 
 // same reports whether the layer reads the same data in the same way, and shows the same of them.
 func (p DataPair) same() bool {
-	if !p.sameTable() || p.OldSource.Options != p.NewSource.Options || p.OldSource.Dialect != p.NewSource.Dialect ||
-		(p.NewSource.Options.FileColumn != "" && p.Old.Path != p.New.Path) {
+	if !p.sameTable() {
+		return false
+	}
+	sameReading := p.OldSource.Options == p.NewSource.Options && p.OldSource.Dialect == p.NewSource.Dialect
+	fileNameChanged := p.NewSource.Options.FileColumn != "" && p.Old.Path != p.New.Path
+	if !sameReading || fileNameChanged {
 		return false
 	}
 	a, b := p.Before, p.After

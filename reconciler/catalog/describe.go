@@ -22,8 +22,8 @@ func (l *Layer) Keywords() []string { return kept[[]string](l.Extra, "keywords")
 func (l *Layer) Links() []Link {
 	return slices.DeleteFunc(kept[[]Link](l.Extra, "links"), func(link Link) bool {
 		target, err := url.Parse(link.Href)
-		return err != nil || target.Host == "" || (target.Scheme != "https" && target.Scheme != "http") ||
-			!slices.Contains([]string{"about", "canonical", "describedby", "license", "related", "via"}, link.Rel)
+		isWebURL := err == nil && target.Host != "" && (target.Scheme == "https" || target.Scheme == "http")
+		return !isWebURL || !slices.Contains([]string{"about", "canonical", "describedby", "license", "related", "via"}, link.Rel)
 	})
 }
 

@@ -16,7 +16,8 @@ const (
 func ValidID(id string) bool {
 	for i := range len(id) {
 		c := id[i]
-		if !isLetter(c) && !isDigit(c) && c != '_' && (i == 0 || (c != '.' && c != '-')) {
+		innerPunctuation := i > 0 && (c == '.' || c == '-')
+		if !isLetter(c) && !isDigit(c) && c != '_' && !innerPunctuation {
 			return false
 		}
 	}

@@ -172,7 +172,9 @@ func hidingAdvice(name, value string) string {
 	case "columns", "attributes", "outfields", "includecolumns", "includefields", "includeproperties":
 		return columns
 	case "enabled", "visible", "published", "publish", "disabled", "hidden", "hide":
-		if negative := name == "disabled" || strings.HasPrefix(name, "hid"); (negative && value == "false") || (!negative && value == "true") {
+		negative := name == "disabled" || strings.HasPrefix(name, "hid")
+		hidesNothing := (negative && value == "false") || (!negative && value == "true")
+		if hidesNothing {
 			return ""
 		}
 		return `write "enabled": false in a layer or a service, or leave a column out of "properties"`
@@ -193,5 +195,6 @@ func isMisspelling(name, word string) bool {
 		slips = 3
 	}
 	letters := func(text string) []byte { return slices.Sorted(slices.Values([]byte(text))) }
-	return levenshtein.Distance(name, word, slips+1) <= slips || (len(name) == len(word) && slices.Equal(letters(name), letters(word)))
+	anagram := len(name) == len(word) && slices.Equal(letters(name), letters(word))
+	return anagram || levenshtein.Distance(name, word, slips+1) <= slips
 }

@@ -170,7 +170,8 @@ func connectionProblem(sourceType, connection string) string {
 
 // IsAbsolute reports whether a path begins at the root of a file system, or of a drive of Windows.
 func IsAbsolute(name string) bool {
-	return path.IsAbs(name) || (len(name) > 2 && isLetter(name[0]) && name[1] == ':' && (name[2] == '/' || name[2] == '\\'))
+	onDrive := len(name) > 2 && isLetter(name[0]) && name[1] == ':' && (name[2] == '/' || name[2] == '\\')
+	return path.IsAbs(name) || onDrive
 }
 
 // FilePath returns the path, relative to the data directory, that the connection string of a GeoJSON, GeoPackage or

@@ -58,7 +58,8 @@ func (p *parser) readPath(v value, s *DataSource) {
 		p.named = append(append(p.named, place), companions(place)...)
 	}
 	matches, exact := p.find(v, name, s.Type)
-	if p.problems.dialect >= WithAccess && (!strings.HasPrefix(name, dataFolder) || (!exact && glob.IsPattern(name))) {
+	isPattern := !exact && glob.IsPattern(name)
+	if p.problems.dialect >= WithAccess && (!strings.HasPrefix(name, dataFolder) || isPattern) {
 		v.needAccessDialect("a pattern, or a data file outside the folders for data")
 	}
 	for _, file := range matches {

@@ -208,7 +208,8 @@ func validMethod(text string) bool {
 }
 
 func validHeader(text string) bool {
-	return text == "*" || (text != "" && strings.IndexFunc(text, func(r rune) bool {
+	forbidden := func(r rune) bool {
 		return r > 0x7e || !(isLetter(byte(r)) || isDigit(byte(r)) || r == '-' || r == '_')
-	}) < 0)
+	}
+	return text == "*" || (text != "" && !strings.ContainsFunc(text, forbidden))
 }

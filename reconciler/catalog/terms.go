@@ -103,5 +103,8 @@ func license(v value) License {
 
 func isWebAddress(text string) bool {
 	address, err := url.Parse(text)
-	return err == nil && (address.Scheme == "https" || address.Scheme == "http") && address.Host != "" && !strings.ContainsAny(text, ` <>"`)
+	if err != nil || address.Host == "" || strings.ContainsAny(text, ` <>"`) {
+		return false
+	}
+	return address.Scheme == "https" || address.Scheme == "http"
 }

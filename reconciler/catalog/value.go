@@ -183,7 +183,11 @@ func (v value) get(name string) value {
 	}
 	for i := v.at + 1; i < v.node().next; i = v.doc.nodes[i+1].next {
 		written := v.doc.text(v.doc.nodes[i])
-		if (string(written) == name && !v.lenient()) || (v.lenient() && strings.EqualFold(string(written), name) && v.doc.nodes[i+1].kind != kindNull) {
+		matches := string(written) == name
+		if v.lenient() {
+			matches = strings.EqualFold(string(written), name) && v.doc.nodes[i+1].kind != kindNull
+		}
+		if matches {
 			return value{doc: v.doc, parent: &v, at: i + 1, key: i, index: -1}
 		}
 	}

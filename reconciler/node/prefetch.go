@@ -27,7 +27,9 @@ func (n *Node) loadActive(ctx context.Context, state *fsm.State, env *fsm.Enviro
 	}
 	// The cluster has decided, so a failed import costs only its layer. So does a lost file, where the choice is to serve
 	// nothing at all.
-	waits := (errors.Is(err, errDataMissing) && (serves || !errors.Is(err, replicator.ErrNoHolder))) || (serves && errors.Is(err, dataset.ErrNoRoom))
+	waitsForFile := errors.Is(err, errDataMissing) && (serves || !errors.Is(err, replicator.ErrNoHolder))
+	waitsForRoom := serves && errors.Is(err, dataset.ErrNoRoom)
+	waits := waitsForFile || waitsForRoom
 	if err != nil && ctx.Err() == nil && !waits {
 		n.config.Logger.ErrorContext(ctx, "a layer of the active version cannot be served", "environment", env.Name, "error", err)
 		return nil

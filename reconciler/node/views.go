@@ -237,7 +237,7 @@ func (v *views) inspect(ctx context.Context, environment string) []Drift {
 func (v *views) note(of string, err error) {
 	before, known := v.failed[of]
 	switch {
-	case (err == nil && !known) || (err != nil && known && before == err.Error()):
+	case err == nil && !known, err != nil && known && before == err.Error():
 		return
 	case err == nil:
 		delete(v.failed, of)

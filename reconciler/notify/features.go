@@ -16,7 +16,8 @@ const maxLayers = 5
 // planOf returns the plan of an event's deployment. It is empty if the event is not about the deployment becoming active.
 func planOf(state *fsm.State, e *fsm.Event) catalog.Plan {
 	d := state.Deployment(e.DeploymentID)
-	if d == nil || len(d.Plan) == 0 || e.RollbackTo != "" || (e.Kind != fsm.EventApproval && e.Kind != fsm.EventReminder && e.Kind != fsm.EventCompleted) {
+	aboutActivation := e.Kind == fsm.EventApproval || e.Kind == fsm.EventReminder || e.Kind == fsm.EventCompleted
+	if d == nil || len(d.Plan) == 0 || e.RollbackTo != "" || !aboutActivation {
 		return catalog.Plan{}
 	}
 	plan, err := content.DecodePlan(d.Plan)

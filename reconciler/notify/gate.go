@@ -14,7 +14,8 @@ const maxEvidenceWait = 10 * time.Second
 // awaitsEvidence reports whether the environment at a deployment's gate has neither served nor refused its changes yet.
 // Records of earlier formats have no base, and get no evidence.
 func awaitsEvidence(d *fsm.Deployment) bool {
-	return d.Base != nil && d.Gate() != nil && (d.Evidence == nil || (d.Evidence.Since == 0 && len(d.Evidence.Rejected) == 0))
+	undecided := d.Evidence == nil || (d.Evidence.Since == 0 && len(d.Evidence.Rejected) == 0)
+	return d.Base != nil && d.Gate() != nil && undecided
 }
 
 // evidenceWait returns how long the message about an event is put off, so that it can say what was not tried.

@@ -181,7 +181,8 @@ func greet(client *smtp.Client, name string) error {
 	_, _, err = client.Text.ReadResponse(250)
 	client.Text.EndResponse(id)
 	var answer *textproto.Error
-	if err != nil && (!errors.As(err, &answer) || (answer.Code != 500 && answer.Code != 502)) { // these say that it knows only HELO
+	knowsOnlyHELO := errors.As(err, &answer) && (answer.Code == 500 || answer.Code == 502)
+	if err != nil && !knowsOnlyHELO {
 		return err
 	}
 	return client.Hello(name)

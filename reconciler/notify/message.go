@@ -331,7 +331,9 @@ func (m *message) text() string {
 // line puts a text on one line, and removes characters that could control a terminal.
 func line(text string) string {
 	clean := strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f || (r >= 0x202a && r <= 0x202e) || (r >= 0x2066 && r <= 0x2069) { // the last two ranges change the direction of writing
+		control := r < ' ' || r == 0x7f
+		changesDirection := (r >= 0x202a && r <= 0x202e) || (r >= 0x2066 && r <= 0x2069)
+		if control || changesDirection {
 			return ' '
 		}
 		return r

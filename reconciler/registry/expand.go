@@ -105,7 +105,8 @@ func fileReason(err error) string {
 func isVariableName(name string) bool {
 	for i, r := range name {
 		letter := r == '_' || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z')
-		if !letter && (i == 0 || r < '0' || r > '9') {
+		digit := '0' <= r && r <= '9'
+		if !letter && (i == 0 || !digit) {
 			return false
 		}
 	}

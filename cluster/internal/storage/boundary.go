@@ -33,7 +33,12 @@ var boundaryMark = []byte("the end of a snapshot")
 func (l *boundaryLog) GetLog(index uint64, log *raft.Log) error {
 	err := l.LogStore.GetLog(index, log)
 	end := l.end.Load()
-	if end == nil || end.index != index || l.leads() || (err != nil && !errors.Is(err, raft.ErrLogNotFound)) || (err == nil && log.Term == end.term) {
+	if end == nil || end.index != index || l.leads() {
+		return err
+	}
+	unreadable := err != nil && !errors.Is(err, raft.ErrLogNotFound)
+	matchesSnapshot := err == nil && log.Term == end.term
+	if unreadable || matchesSnapshot {
 		return err
 	}
 	*log = raft.Log{Index: end.index, Term: end.term, Type: raft.LogNoop, Extensions: boundaryMark}

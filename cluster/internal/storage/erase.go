@@ -17,7 +17,9 @@ var errNotCovered = errors.New("the log still has older entries")
 func (d *Disk) Covers(index uint64) (bool, error) {
 	first, err := d.Log.FirstIndex()
 	end := d.snapshots.ended.Load()
-	return err == nil && end != nil && end.index >= index && (first == 0 || first > index), err
+	inSnapshot := end != nil && end.index >= index
+	goneFromLog := first == 0 || first > index
+	return err == nil && inSnapshot && goneFromLog, err
 }
 
 // Erase deletes the snapshots that end before an index. Then it replaces the file of the log, because that still has the

@@ -39,7 +39,9 @@ func (r *Replicator) recentlyReserved(within time.Duration) map[string]time.Time
 		if f == nil && at.IsZero() {
 			at, r.releasedAt[hash] = now, now
 		}
-		if (f == nil && now.Sub(at) >= within) || (f != nil && f.Reservations == 0) {
+		expired := f == nil && now.Sub(at) >= within
+		unreserved := f != nil && f.Reservations == 0
+		if expired || unreserved {
 			delete(r.releasedAt, hash)
 		}
 	}

@@ -55,7 +55,8 @@ func (x *Index) checkGeometryType(declared string) []geo.Finding {
 // checkIDs reports features whose ids do not come from the file.
 func (x *Index) checkIDs(column string) []geo.Finding {
 	index := x.IDs(column)
-	if x.Len() == 0 || (index.made == 0 && (index.given || column == "")) {
+	allFromFile := index.made == 0 && (index.given || column == "")
+	if x.Len() == 0 || allFromFile {
 		return nil
 	}
 	place := "id"

@@ -145,7 +145,8 @@ func (w *Writer) Add(f *reader.Feature) error {
 	}
 	// The checks of a layer have a better message for misplaced features than Close has.
 	wellFormed := err == nil || errors.Is(err, geojson.ErrEmpty) || errors.Is(err, errMisplaced)
-	if wellFormed && (len(f.Flaws) == 0 || (w.repairs && len(f.WKB)+len(f.GeoJSON) > 0)) {
+	repaired := w.repairs && len(f.WKB)+len(f.GeoJSON) > 0
+	if wellFormed && (len(f.Flaws) == 0 || repaired) {
 		w.usable++
 	}
 	properties, err := w.properties(f.Properties)

@@ -55,7 +55,8 @@ func (m *matcher) changingColumns() (best []int) {
 				count++
 			}
 		}
-		if len(set) > 0 && (best == nil || len(set) < len(best) || (len(set) == len(best) && count > bestCount)) {
+		winsTie := len(set) == len(best) && count > bestCount
+		if len(set) > 0 && (best == nil || len(set) < len(best) || winsTie) {
 			best, bestCount = set, count
 		}
 	}

@@ -24,7 +24,9 @@ func (r *Result) Differences() iter.Seq[Difference] {
 	return func(yield func(Difference) bool) {
 		m := r.matcher
 		for i, j := range m.old.partner {
-			if d := r.difference(int32(i), j); (d.Edited || d.Rounded || d.Renumbered || len(d.Columns) > 0) && !yield(d) {
+			d := r.difference(int32(i), j)
+			differs := d.Edited || d.Rounded || d.Renumbered || len(d.Columns) > 0
+			if differs && !yield(d) {
 				return
 			}
 		}

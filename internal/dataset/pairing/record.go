@@ -94,7 +94,8 @@ func unquoted(value []byte) []byte {
 		return value
 	}
 	inner := value[1 : len(value)-1]
-	if (rawjson.IsNumber(inner) && json.Valid(inner)) || string(inner) == "true" || string(inner) == "false" {
+	isNumber := rawjson.IsNumber(inner) && json.Valid(inner)
+	if isNumber || string(inner) == "true" || string(inner) == "false" {
 		return inner
 	}
 	return value

@@ -8,7 +8,9 @@ func PropertyNames(text string) (names []string) {
 	keywords := []string{"AND", "OR", "NOT", "IS", "NULL", "LIKE", "BETWEEN", "IN", "TRUE", "FALSE"}
 	p := &textParser{builder: &builder{text: text}}
 	for p.advance() == nil && p.token.kind != tokenEnd {
-		if t := p.token; t.kind == tokenName || (t.kind == tokenWord && !p.isCall() && !slices.ContainsFunc(keywords, t.isWord)) {
+		t := p.token
+		unquotedName := t.kind == tokenWord && !p.isCall() && !slices.ContainsFunc(keywords, t.isWord)
+		if t.kind == tokenName || unquotedName {
 			names = append(names, t.text)
 		}
 	}

@@ -72,7 +72,7 @@ func (p Pattern) matches(text string) bool {
 		case at < len(p.parts) && p.parts[at].wildcard && p.parts[at].char == '%':
 			star, resume = at, i
 			at++
-		case at < len(p.parts) && (p.parts[at].wildcard || p.parts[at].char == c || (p.folded && slices.Contains(p.letters(c), p.parts[at].char))):
+		case at < len(p.parts) && p.accepts(at, c):
 			at++
 			i += size
 		case star >= 0:
@@ -141,4 +141,13 @@ func (p Pattern) write(literally func(*strings.Builder, rune), many, one string)
 		}
 	}
 	return b.String()
+}
+
+// accepts reports whether the part at an index matches a character.
+func (p Pattern) accepts(at int, c rune) bool {
+	part := p.parts[at]
+	if part.wildcard || part.char == c {
+		return true
+	}
+	return p.folded && slices.Contains(p.letters(c), part.char)
 }

@@ -147,8 +147,10 @@ func Parse(definition string) (*System, error) {
 // isWebMercator reports whether a definition is the system of web maps, which uses a sphere. GDAL and Esri mark it in their
 // own ways.
 func isWebMercator(root *node, d definition) bool {
-	return strings.Contains(root.part("EXTENSION").text(1), "+b=6378137") ||
-		(strings.EqualFold(d.name, "Mercator_Auxiliary_Sphere") && d == definition{name: d.name, scale: 1, azimuth: math.Pi / 2, angle: math.Pi / 2})
+	markedByGDAL := strings.Contains(root.part("EXTENSION").text(1), "+b=6378137")
+	defaults := definition{name: d.name, scale: 1, azimuth: math.Pi / 2, angle: math.Pi / 2}
+	markedByEsri := strings.EqualFold(d.name, "Mercator_Auxiliary_Sphere") && d == defaults
+	return markedByGDAL || markedByEsri
 }
 
 func (s *System) validate() error {

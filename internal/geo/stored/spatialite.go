@@ -27,7 +27,9 @@ func isSpatiaLite(b []byte) bool {
 	if len(b) < 24 || b[0] != liteStart || b[len(b)-1] != liteEnd {
 		return false
 	}
-	return b[1]&^1 == liteTiny || (len(b) > liteHeader && b[1] <= 1 && b[liteHeader-1] == liteMark)
+	tinyPoint := b[1]&^1 == liteTiny
+	fullHeader := len(b) > liteHeader && b[1] <= 1 && b[liteHeader-1] == liteMark
+	return tinyPoint || fullHeader
 }
 
 // parseSpatiaLite converts a geometry from SpatiaLite's format to WKB.

@@ -30,7 +30,10 @@ func AppendGeoJSON(out, geometry []byte, o Options) ([]byte, error) {
 		}
 		return AppendGeoJSON(out, lines, o)
 	}
-	if half := o.Turn / 2; half > 0 && ((w.west > half && w.east < 3*half) || (w.east < -half && w.west > -3*half)) {
+	half := o.Turn / 2
+	eastOfMap := w.west > half && w.east < 3*half
+	westOfMap := w.east < -half && w.west > -3*half
+	if half > 0 && (eastOfMap || westOfMap) {
 		back, there := math.Copysign(o.Turn, w.west), o.Transform
 		o.Turn, o.Transform = 0, func(x, y float64) (float64, float64) {
 			x, y = there(x, y)

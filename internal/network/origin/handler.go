@@ -36,7 +36,8 @@ func (c Config) trusts(address netip.Addr) (trusted, named bool) {
 func (c Config) Handler(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		trusted, named := c.trusts(addressOf(r.RemoteAddr))
-		if c.Public.Host == "" && (!trusted || (!named && !isForwarded(r.Header))) {
+		viaProxy := trusted && (named || isForwarded(r.Header))
+		if c.Public.Host == "" && !viaProxy {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -74,8 +75,9 @@ func Proxied(r *http.Request) bool {
 	if site := r.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
 		named = false // the page is on another server, so its name says nothing about a proxy
 	}
-	return isForwarded(r.Header) || r.Header.Get("Via") != "" || r.Header.Get("X-Real-Ip") != "" || !r.ProtoAtLeast(1, 1) ||
-		(named && !strings.EqualFold(page, r.Host))
+	proxyHeaders := isForwarded(r.Header) || r.Header.Get("Via") != "" || r.Header.Get("X-Real-Ip") != ""
+	otherHost := named && !strings.EqualFold(page, r.Host)
+	return proxyHeaders || otherHost || !r.ProtoAtLeast(1, 1)
 }
 
 func isForwarded(header http.Header) bool {

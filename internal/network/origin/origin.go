@@ -96,8 +96,13 @@ func consistsOf(text, others string) bool {
 // Parse reads a configured address, such as https://gis.example.org/geo. It returns false if the text is none.
 func Parse(text string) (Origin, bool) {
 	u, err := url.Parse(text)
-	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || !IsHost(u.Host) || u.Hostname() == "" ||
-		u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.ForceQuery {
+	if err != nil {
+		return Origin{}, false
+	}
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	hasHost := IsHost(u.Host) && u.Hostname() != ""
+	hasExtras := u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.ForceQuery
+	if !isHTTP || !hasHost || hasExtras {
 		return Origin{}, false
 	}
 	path, ok := cleanPath(u.EscapedPath())

@@ -104,7 +104,8 @@ func licenceOf(cache string, dep *debug.Module) string {
 	var order []string
 	for _, e := range entries {
 		name := strings.ToUpper(e.Name())
-		if e.IsDir() || (!strings.HasPrefix(name, "LICEN") && !strings.HasPrefix(name, "COPYING") && name != "UNLICENSE") {
+		isLicence := strings.HasPrefix(name, "LICEN") || strings.HasPrefix(name, "COPYING") || name == "UNLICENSE"
+		if e.IsDir() || !isLicence {
 			continue
 		}
 		data, err := os.ReadFile(filepath.Join(dir, e.Name()))

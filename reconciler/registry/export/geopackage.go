@@ -22,6 +22,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
@@ -316,7 +317,8 @@ func (g *GeoPackage) addRow(ctx context.Context, values []any, key, id any) erro
 // fitting returns the type that a column needs for a value. This is the type of the property, unless it is a number that
 // the column could not hold exactly.
 func fitting(propertyType string, value json.RawMessage) string {
-	if (propertyType != "integer" && propertyType != "number") || len(value) == 0 || (value[0] != '-' && (value[0] < '0' || value[0] > '9')) {
+	numericType := propertyType == "integer" || propertyType == "number"
+	if !numericType || !rawjson.IsNumber(value) {
 		return propertyType
 	}
 	if _, err := strconv.ParseInt(string(value), 10, 64); err == nil && propertyType == "integer" {

@@ -180,7 +180,10 @@ func (f *feature) HasGeometry() bool {
 // Meets implements cql.Feature.
 func (f *feature) Meets(area orb.Geometry, box orb.Bound) bool {
 	geometry, err := stored.GeometryIn(f.plan.table.srid, f.row[1])
-	if err != nil || geometry.Empty || (geometry.Bounded && f.transform == nil && !geometry.Envelope.Intersects(box)) {
+	if err != nil || geometry.Empty {
+		return false
+	}
+	if geometry.Bounded && f.transform == nil && !geometry.Envelope.Intersects(box) {
 		return false
 	}
 	decoded, err := wkb.Decode(geometry.WKB)

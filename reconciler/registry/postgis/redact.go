@@ -63,7 +63,8 @@ func redactURL(text string) string {
 	for i, part := range parts {
 		key, value, _ := strings.Cut(part, "=")
 		name, err := url.QueryUnescape(key)
-		if err != nil || (strings.HasSuffix(keywords()[foldKey(name)].name, "password") && !onlyPlaceholder.MatchString(value)) {
+		literalPassword := strings.HasSuffix(keywords()[foldKey(name)].name, "password") && !onlyPlaceholder.MatchString(value)
+		if err != nil || literalPassword {
 			return text + "?" + strings.Join(append(parts[:i], key+"="+redacted), "&") // what follows may be the rest of it
 		}
 	}

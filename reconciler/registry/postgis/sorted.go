@@ -206,7 +206,9 @@ func (p part) where(s *statement, c *conditions, after, before geo.Place) {
 // between removes the parts that lie completely before or after a page.
 func between(parts []part, after, before geo.Place) []part {
 	return slices.DeleteFunc(slices.Clone(parts), func(p part) bool {
-		return (after != nil && after[0] == nil && !p.empty) || (before != nil && before[0] != nil && p.empty)
+		beforePage := after != nil && after[0] == nil && !p.empty
+		afterPage := before != nil && before[0] != nil && p.empty
+		return beforePage || afterPage
 	})
 }
 

@@ -28,7 +28,8 @@ func keyColumns(x *index.Index) []string {
 		return nil
 	}
 	keys := slices.DeleteFunc(slices.Clone(x.Columns()), func(p catalog.Property) bool {
-		return (p.Type != "string" && p.Type != "integer" && p.Type != "uuid") || counterName.MatchString(p.Name) || !isKey(x, p.Name)
+		keyType := p.Type == "string" || p.Type == "integer" || p.Type == "uuid"
+		return !keyType || counterName.MatchString(p.Name) || !isKey(x, p.Name)
 	})
 	rank := func(p catalog.Property) int {
 		return slices.Index([]bool{

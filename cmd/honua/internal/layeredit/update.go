@@ -105,7 +105,8 @@ func (e *Editor) compare(ctx context.Context, source catalog.DataSource, layer c
 // typeNow returns the listed type of a column while its values fit it, otherwise the detected one, or "" if the column is gone.
 func (e *Editor) typeNow(ctx context.Context, source catalog.DataSource, layer catalog.Layer, found *inspection, listed catalog.Property) (string, error) {
 	detected, _ := found.column(listed.Name)
-	if detected.Type == listed.Type || (detected.Type == "" && source.Type != catalog.TypePostgreSQL && found.Count > 0) {
+	goneFromFile := detected.Type == "" && source.Type != catalog.TypePostgreSQL && found.Count > 0
+	if detected.Type == listed.Type || goneFromFile {
 		return detected.Type, nil
 	}
 	layer.Properties = []catalog.Property{listed}

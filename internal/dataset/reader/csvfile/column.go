@@ -76,12 +76,16 @@ func (c *column) observe(text []byte, line int) {
 func (c *column) decide(fileMark, delimiter byte, warn func(string)) error {
 	chosen := c.point
 	c.mark = '.'
-	if (c.point.fits() && c.comma.fits() && fileMark == ',') || (!c.point.fits() && (c.comma.fits() || c.comma.failedLine > c.point.failedLine)) {
+	fileSaysComma := c.point.fits() && c.comma.fits() && fileMark == ','
+	commaFitsBetter := !c.point.fits() && (c.comma.fits() || c.comma.failedLine > c.point.failedLine)
+	if fileSaysComma || commaFitsBetter {
 		chosen, c.mark = c.comma, ','
 	}
 	// An ambiguous value has thousands only if the file agrees: one 1,5 that somebody typed must not turn 1.234 into 1234. Among
 	// semicolons, points in other columns prove little, because coordinates are often pasted in.
-	agrees := (c.mark == ',' && fileMark == ',') || (c.mark == '.' && fileMark != ',' && (delimiter == ',' || !c.comma.fits()))
+	agreesOnComma := c.mark == ',' && fileMark == ','
+	agreesOnPoint := c.mark == '.' && fileMark != ',' && (delimiter == ',' || !c.comma.fits())
+	agrees := agreesOnComma || agreesOnPoint
 	ambiguous := c.ambiguousLine > 0 && chosen.fits() && chosen.groupedLine > 0 && !agrees
 	switch {
 	case c.kind == "number" && ambiguous:

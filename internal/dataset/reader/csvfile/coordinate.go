@@ -54,7 +54,8 @@ func angle(text []byte, hemispheres string) (float64, bool) {
 	degrees := 0.0
 	for i, perDegree := range []float64{1, 60, 3600} {
 		value, err := strconv.ParseFloat("0"+strings.Replace(string(parts[2+i]), ",", ".", 1), 64)
-		if err != nil || (i > 0 && value > 60) || string(parts[2+i]) == "." || string(parts[2+i]) == "," {
+		onlyMark := string(parts[2+i]) == "." || string(parts[2+i]) == ","
+		if err != nil || onlyMark || (i > 0 && value > 60) {
 			return 0, false
 		}
 		degrees += value / perDegree

@@ -81,7 +81,8 @@ func (t *table) begin() ([]*column, error) {
 	var properties []*column
 	for i := range t.columns {
 		c := &t.columns[i]
-		if i == t.at.wkt || (t.names[i] == "" && !c.filled && c.kind == "") {
+		blank := t.names[i] == "" && !c.filled && c.kind == ""
+		if i == t.at.wkt || blank {
 			continue
 		}
 		if (i == t.at.x || i == t.at.y) && (c.kind == "" || c.kind == "number") {

@@ -164,7 +164,8 @@ func (s *scanner) unescape(value []byte) []byte {
 	begin := len(s.unescaped)
 	for i := 0; i < len(value); i++ {
 		c := value[i]
-		if c == '"' || (c == '\r' && i+1 < len(value) && value[i+1] == '\n') {
+		isCRLF := c == '\r' && i+1 < len(value) && value[i+1] == '\n'
+		if c == '"' || isCRLF {
 			i++
 		}
 		if c == '\r' {

@@ -57,7 +57,9 @@ func (r *Result) Says(text string) {
 	if r.Err != nil {
 		message = r.Err.Error()
 	}
-	if part, fails := strings.CutPrefix(text, "error: "); fails != (r.Err != nil) || !strings.Contains(message, part) || (text == "" && message != "") {
+	part, fails := strings.CutPrefix(text, "error: ")
+	unexpected := text == "" && message != ""
+	if fails != (r.Err != nil) || !strings.Contains(message, part) || unexpected {
 		r.t.Errorf("got the error %v and the warnings %q, want %q", r.Err, r.Warnings, text)
 	}
 }
@@ -77,7 +79,8 @@ func (r *Result) Begin(schema reader.Schema) error {
 
 // Add implements reader.Sink.
 func (r *Result) Add(f *reader.Feature) error {
-	if !r.begun || (len(f.Properties) > 0 && (!json.Valid(f.Properties) || !utf8.Valid(f.Properties))) {
+	valid := len(f.Properties) == 0 || (json.Valid(f.Properties) && utf8.Valid(f.Properties))
+	if !r.begun || !valid {
 		r.t.Errorf("the properties %q are no JSON, or come before the schema", f.Properties)
 	}
 	geometry := ""

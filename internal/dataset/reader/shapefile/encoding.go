@@ -61,7 +61,9 @@ func (s *textSurvey) add(text []byte, width int, row int64) {
 }
 
 func (s *textSurvey) decoder(declared string, warn func(string)) (*decoder, error) {
-	if named, _ := charset.Lookup(declared); !s.invalid && (named.Name == charset.UTF8 || (declared == "" && s.multibyte)) {
+	named, _ := charset.Lookup(declared)
+	undeclaredUTF8 := declared == "" && s.multibyte
+	if !s.invalid && (named.Name == charset.UTF8 || undeclaredUTF8) {
 		return &decoder{name: charset.UTF8}, nil
 	}
 	chosen, warning, ok := s.whole.Choose(declared)
