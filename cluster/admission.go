@@ -56,7 +56,7 @@ func (n *Node) admit(ctx context.Context, r *pb.JoinRequest) error {
 	address := raft.ServerAddress(r.GetRaftAddress())
 	switch {
 	case !known:
-		return n.place(ctx, lead, raft.Server{ID: raft.ServerID(r.GetNodeId()), Address: address, Suffrage: raft.Nonvoter})
+		return n.configureServer(ctx, lead, raft.Server{ID: raft.ServerID(r.GetNodeId()), Address: address, Suffrage: raft.Nonvoter})
 	case server.Address != address:
 		return n.relocate(ctx, lead, server, address)
 	}
@@ -141,8 +141,8 @@ func recorded(record *fsm.Node, r *pb.JoinRequest) bool {
 		record.GossipAddress == r.GetGossipAddress() && record.Voter == r.GetVoter() && record.Version == r.GetVersion()
 }
 
-// place adds a server to the configuration, or changes its address or suffrage.
-func (n *Node) place(ctx context.Context, lead *leadership, s raft.Server) error {
+// configureServer adds a server to the configuration, or changes its address or suffrage.
+func (n *Node) configureServer(ctx context.Context, lead *leadership, s raft.Server) error {
 	err := n.await(ctx, func() raft.Future {
 		if s.Suffrage == raft.Voter {
 			return lead.raft.AddVoter(s.ID, s.Address, 0, n.cfg.electionTimeout())

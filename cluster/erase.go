@@ -22,15 +22,15 @@ const (
 	eraseRetry = 10 * time.Second
 )
 
-// place is where a node may have data files that an operator removed.
-type place struct {
+// dataLocation is where a node may have data files that an operator removed.
+type dataLocation struct {
 	name  string
 	clean func(ctx context.Context, state *fsm.State) error
 }
 
-// places returns all of them. What people and layers can read goes first.
-func (n *Node) places() []place {
-	return []place{
+// dataLocations returns all of them. What people and layers can read goes first.
+func (n *Node) dataLocations() []dataLocation {
+	return []dataLocation{
 		{"files for layers, or clones of the repository", n.eraseCopies},
 		{"the log and the snapshots", n.eraseLog},
 		{"logs that were set aside", n.eraseAside},
@@ -73,7 +73,7 @@ func (n *Node) eraseRemoved(ctx context.Context) error {
 
 // erase cleans every place, and returns those that it could not clean.
 func (n *Node) erase(ctx context.Context, state *fsm.State) (left []string) {
-	for _, p := range n.places() {
+	for _, p := range n.dataLocations() {
 		if err := p.clean(ctx, state); err != nil {
 			n.log.Warn("a removed data file may still be on this node's disk", "place", p.name, "error", err)
 			left = append(left, fmt.Sprintf("%s (%v)", p.name, err))
@@ -92,7 +92,7 @@ func (n *Node) RemovedData() []string {
 		return tried.left
 	}
 	var names []string
-	for _, p := range n.places() {
+	for _, p := range n.dataLocations() {
 		names = append(names, p.name)
 	}
 	return names

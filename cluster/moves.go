@@ -25,17 +25,17 @@ var errMoving = errors.New("the server's address is being changed")
 type move struct {
 	id raft.ServerID
 	to raft.ServerAddress
-	// turned is notified each time the replication was refused.
-	turned signal
+	// refused is notified each time the replication was refused.
+	refused signal
 }
 
-// turnsAway reports whether the replication to an address has to wait.
-func (t *transport) turnsAway(id raft.ServerID, address raft.ServerAddress) bool {
+// defersReplication reports whether the replication to an address has to wait.
+func (t *transport) defersReplication(id raft.ServerID, address raft.ServerAddress) bool {
 	m := t.moving.Load()
 	if m == nil || m.id != id || m.to == address {
 		return false
 	}
-	m.turned.notify()
+	m.refused.notify()
 	return true
 }
 
@@ -43,7 +43,7 @@ func (t *transport) turnsAway(id raft.ServerID, address raft.ServerAddress) bool
 // that one server moves at a time.
 func (n *Node) readdress(ctx context.Context, s raft.Server, change func() error) error {
 	m := &move{id: s.ID, to: s.Address}
-	still := m.turned.changed()
+	still := m.refused.changed()
 	n.transport.moving.Store(m)
 	defer n.transport.moving.Store(nil)
 	timer := time.NewTimer(moveWait)
@@ -63,7 +63,7 @@ func (n *Node) relocate(ctx context.Context, lead *leadership, s raft.Server, ad
 		return err
 	}
 	s.Address = address
-	place := func() error { return n.place(ctx, lead, s) }
+	place := func() error { return n.configureServer(ctx, lead, s) }
 	if string(s.ID) == n.cfg.NodeID {
 		return place()
 	}

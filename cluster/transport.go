@@ -139,7 +139,7 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 		defer t.contacts.unanswered(id)
 		return t.append(id, target, args, resp)
 	}
-	if t.turnsAway(id, target) {
+	if t.defersReplication(id, target) {
 		return errMoving
 	}
 	return sendInBatches(args, resp, func(batch *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
@@ -211,7 +211,7 @@ func (t *transport) awaitPeer(id raft.ServerID, target raft.ServerAddress, since
 			return false
 		case <-ticker.C:
 		}
-		if t.turnsAway(id, target) {
+		if t.defersReplication(id, target) {
 			return false
 		}
 		c := t.contacts.get(id)

@@ -85,7 +85,7 @@ func (c *change) decide(env *Environment) {
 // touch stores an environment after an observation, which does not raise its sequence.
 func (c *change) touch(env *Environment) {
 	env.Changed = c.entry.Index
-	c.noteTurn(env)
+	c.noteHealthChange(env)
 	c.reviewLater(env.Name)
 	c.environments.put(env)
 }

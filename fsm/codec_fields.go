@@ -53,7 +53,7 @@ func sumField[T any](n protowire.Number, at func(*T) *[32]byte) field[T] {
 		func(r *T, v wireValue) error {
 			sum := at(r)
 			if len(v.bytes) != len(sum) {
-				return damaged("a hash has %d bytes", len(v.bytes))
+				return corruptSnapshotError("a hash has %d bytes", len(v.bytes))
 			}
 			copy(sum[:], v.bytes)
 			return nil
@@ -77,7 +77,7 @@ func numberField[T any, N integer](n protowire.Number, at func(*T) *N) field[T] 
 		},
 		func(r *T, v wireValue) error {
 			if uint64(N(v.varint)) != v.varint {
-				return damaged("%d is too large", v.varint)
+				return corruptSnapshotError("%d is too large", v.varint)
 			}
 			*at(r) = N(v.varint)
 			return nil
@@ -91,7 +91,7 @@ func enumField[T any, N ~uint8](n protowire.Number, count int, at func(*T) *N) f
 	read := f.read
 	f.read = func(r *T, v wireValue) error {
 		if v.varint >= uint64(count) {
-			return damaged("%d is not among its values", v.varint)
+			return corruptSnapshotError("%d is not among its values", v.varint)
 		}
 		return read(r, v)
 	}
@@ -108,7 +108,7 @@ func flagField[T any](n protowire.Number, at func(*T) *bool) field[T] {
 		},
 		func(r *T, v wireValue) error {
 			if v.varint > 1 {
-				return damaged("%d is neither true nor false", v.varint)
+				return corruptSnapshotError("%d is neither true nor false", v.varint)
 			}
 			*at(r) = v.varint == 1
 			return nil

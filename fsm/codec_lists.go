@@ -57,12 +57,12 @@ func bucketsField[T any](n protowire.Number, at func(*T) []uint64) field[T] {
 			for i, buckets := 0, at(r); i < len(buckets); i++ {
 				count, size := protowire.ConsumeVarint(rest)
 				if size < 0 {
-					return damaged("bucket %d is not readable", i)
+					return corruptSnapshotError("bucket %d is not readable", i)
 				}
 				buckets[i], rest = count, rest[size:]
 			}
 			if len(rest) > 0 {
-				return damaged("there are too many buckets")
+				return corruptSnapshotError("there are too many buckets")
 			}
 			return nil
 		},

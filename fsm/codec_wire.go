@@ -68,7 +68,7 @@ func (c codec[T]) read(b []byte, record *T, shared sharedPolicies) error {
 			at++
 		}
 		if at == len(c) || c[at].number != number || c[at].wire != wire {
-			return damaged("field %d is unknown or out of order", number)
+			return corruptSnapshotError("field %d is unknown or out of order", number)
 		}
 		v, size, err := consume(b[n:], wire)
 		if err != nil {
@@ -90,10 +90,10 @@ func consume(b []byte, wire protowire.Type) (v wireValue, n int, err error) {
 	case protowire.BytesType:
 		v.bytes, n = protowire.ConsumeBytes(b)
 	default:
-		return v, 0, damaged("wire type %d is not in use", wire)
+		return v, 0, corruptSnapshotError("wire type %d is not in use", wire)
 	}
 	if n < 0 {
-		return v, 0, damaged("%v", protowire.ParseError(n))
+		return v, 0, corruptSnapshotError("%v", protowire.ParseError(n))
 	}
 	return v, n, nil
 }
@@ -123,6 +123,6 @@ func closeMessage(b []byte, start int) []byte {
 	return b
 }
 
-func damaged(format string, args ...any) error {
+func corruptSnapshotError(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrSnapshotDamaged, fmt.Sprintf(format, args...))
 }

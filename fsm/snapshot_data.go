@@ -88,7 +88,7 @@ func ReadBackup(r io.Reader, store func(hash string, size int64, content io.Read
 		parts := f.Parts
 		err := store(f.SHA256, f.Size, &dataPartReader{left: f.Size, next: func() (part []byte, err error) {
 			if len(parts) == 0 {
-				return nil, damaged("data file %s ends early", f.SHA256)
+				return nil, corruptSnapshotError("data file %s ends early", f.SHA256)
 			}
 			part, parts = parts[0], parts[1:]
 			return part, nil
@@ -108,7 +108,7 @@ func (in *frameReader) readDataFile(body []byte) error {
 	}
 	part := &pb.BackupDataPart{}
 	if proto.Unmarshal(body, part) != nil || part.GetSize() < 0 || !bundle.IsHash(part.GetSha256()) {
-		return damaged("a part of a data file is not readable")
+		return corruptSnapshotError("a part of a data file is not readable")
 	}
 	if in.dataFile == nil {
 		in.skippedPart(part.GetSha256())
@@ -122,7 +122,7 @@ func (in *frameReader) readDataFile(body []byte) error {
 		}
 		kind, body, err := in.frame()
 		if err == nil && (kind != pb.SnapshotKind_SNAPSHOT_KIND_DATA_PART || proto.Unmarshal(body, part) != nil || part.GetSha256() != hash) {
-			err = damaged("data file %s ends early", hash)
+			err = corruptSnapshotError("data file %s ends early", hash)
 		}
 		return part.GetData(), err
 	}}
@@ -153,7 +153,7 @@ func (r *dataPartReader) Read(p []byte) (int, error) {
 		}
 		r.raw, err = bundle.Decompress(packed, min(DataPart, r.left), DataPart)
 		if err != nil {
-			return 0, damaged("a part of a data file cannot be unpacked: %v", err)
+			return 0, corruptSnapshotError("a part of a data file cannot be unpacked: %v", err)
 		}
 		r.left -= int64(len(r.raw))
 	}
@@ -171,7 +171,7 @@ func VerifySnapshot(r io.Reader, size int64) error {
 		return err
 	}
 	if !bytes.Equal(start, []byte(snapshotMagic)) {
-		return damaged("it does not begin as a snapshot does")
+		return corruptSnapshotError("it does not begin as a snapshot does")
 	}
 	if _, err := io.CopyN(in.sum, in.in, size-in.size-sha256.Size); err != nil {
 		return failed(err)

@@ -38,7 +38,7 @@ func (in *frameReader) frame() (pb.SnapshotKind, []byte, error) {
 	}
 	n, size := binary.Uvarint(head[1:])
 	if size <= 0 || n > maxFrame {
-		return 0, nil, damaged("the length of a record is not readable")
+		return 0, nil, corruptSnapshotError("the length of a record is not readable")
 	}
 	kind := pb.SnapshotKind(head[0])
 	if _, err := in.take(1 + size); err != nil {
@@ -69,7 +69,7 @@ func (in *frameReader) take(n int) ([]byte, error) {
 // failed distinguishes a snapshot that ends too early from one that cannot be read.
 func failed(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return damaged("it ends early")
+		return corruptSnapshotError("it ends early")
 	}
 	return fmt.Errorf("the snapshot cannot be read: %w", err)
 }

@@ -22,11 +22,11 @@ func (in *frameReader) state(f snapshotFormats) (*State, error) {
 		return nil, err
 	}
 	if !l.described(info) {
-		return nil, damaged("its header does not describe its state")
+		return nil, corruptSnapshotError("its header does not describe its state")
 	}
 	s := l.to.commit()
 	if s.Hash() != info.StateHash {
-		return nil, damaged("its state does not have the hash that was written with it")
+		return nil, corruptSnapshotError("its state does not have the hash that was written with it")
 	}
 	return s, nil
 }
@@ -57,7 +57,7 @@ func (l *loader) record(kind pb.SnapshotKind, body []byte) error {
 			return d.of(&l.to.tables).load(l, body)
 		}
 	}
-	return damaged("such records are not part of a state")
+	return corruptSnapshotError("such records are not part of a state")
 }
 
 func (l *loader) meta(body []byte) error {
@@ -79,7 +79,7 @@ func (t *table[T]) load(l *loader, body []byte) error {
 	}
 	l.encoded = t.schema.codec.append(l.encoded[:0], record)
 	if !bytes.Equal(l.encoded, body) {
-		return damaged("it is not encoded as this build encodes it")
+		return corruptSnapshotError("it is not encoded as this build encodes it")
 	}
 	r := row{key: t.schema.key(record), value: record}
 	if !t.schema.late {
@@ -92,11 +92,11 @@ func (t *table[T]) load(l *loader, body []byte) error {
 	before := t.len()
 	t.insert(r)
 	if t.len() == before {
-		return damaged("%q is there twice", r.key)
+		return corruptSnapshotError("%q is there twice", r.key)
 	}
 	for i := range t.schema.indexes {
 		if t.by(i).len() != t.len() {
-			return damaged("%q is not the only one of its kind", r.key)
+			return corruptSnapshotError("%q is not the only one of its kind", r.key)
 		}
 	}
 	return nil

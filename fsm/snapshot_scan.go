@@ -25,7 +25,7 @@ func (in *frameReader) scan(f snapshotFormats, each func(pb.SnapshotKind, []byte
 		return SnapshotInfo{}, err
 	}
 	if len(trailer.GetStateHash()) != len(info.StateHash) {
-		return SnapshotInfo{}, damaged("its state hash has %d bytes", len(trailer.GetStateHash()))
+		return SnapshotInfo{}, corruptSnapshotError("its state hash has %d bytes", len(trailer.GetStateHash()))
 	}
 	info.StateHash = [32]byte(trailer.GetStateHash())
 	if err := in.end(); err != nil {
@@ -41,7 +41,7 @@ func (in *frameReader) header(f snapshotFormats) (SnapshotInfo, error) {
 		return SnapshotInfo{}, err
 	}
 	if string(start[:len(snapshotMagic)]) != snapshotMagic {
-		return SnapshotInfo{}, damaged("it does not begin as a snapshot does")
+		return SnapshotInfo{}, corruptSnapshotError("it does not begin as a snapshot does")
 	}
 	format := binary.BigEndian.Uint32(start[len(snapshotMagic):])
 	if err := f.check(format); err != nil {
@@ -53,10 +53,10 @@ func (in *frameReader) header(f snapshotFormats) (SnapshotInfo, error) {
 		return SnapshotInfo{}, err
 	}
 	if kind != pb.SnapshotKind_SNAPSHOT_KIND_HEADER {
-		return SnapshotInfo{}, damaged("it has no header")
+		return SnapshotInfo{}, corruptSnapshotError("it has no header")
 	}
 	if err := proto.Unmarshal(body, h); err != nil {
-		return SnapshotInfo{}, damaged("its header is not readable: %v", err)
+		return SnapshotInfo{}, corruptSnapshotError("its header is not readable: %v", err)
 	}
 	if h.GetStateFormat() == 0 || h.GetStateFormat() > FormatVersion {
 		return SnapshotInfo{}, fmt.Errorf("%w: its state has format %d, this build knows up to %d: upgrade this node",
@@ -80,7 +80,7 @@ func (in *frameReader) records(info *SnapshotInfo, f snapshotFormats, each func(
 			return nil, err
 		}
 		if pb.SnapshotKind_name[int32(kind)] == "" || kind < last {
-			return nil, damaged("record %d is of kind %d", total+1, kind)
+			return nil, corruptSnapshotError("record %d is of kind %d", total+1, kind)
 		}
 		if kind == pb.SnapshotKind_SNAPSHOT_KIND_TRAILER {
 			for k, n := range counts {
@@ -112,10 +112,10 @@ func (in *frameReader) records(info *SnapshotInfo, f snapshotFormats, each func(
 func trailerOf(body []byte, records uint64) (*pb.SnapshotTrailer, error) {
 	t := &pb.SnapshotTrailer{}
 	if err := proto.Unmarshal(body, t); err != nil {
-		return nil, damaged("its trailer is not readable: %v", err)
+		return nil, corruptSnapshotError("its trailer is not readable: %v", err)
 	}
 	if t.GetRecords() != records {
-		return nil, damaged("it holds %d records of %d", records, t.GetRecords())
+		return nil, corruptSnapshotError("it holds %d records of %d", records, t.GetRecords())
 	}
 	return t, nil
 }
@@ -128,12 +128,12 @@ func (in *frameReader) end() error {
 		return err
 	}
 	if !bytes.Equal(got, want) {
-		return damaged("its checksum does not match")
+		return corruptSnapshotError("its checksum does not match")
 	}
 	_, err = in.in.ReadByte()
 	switch {
 	case err == nil:
-		return damaged("something follows its end")
+		return corruptSnapshotError("something follows its end")
 	case errors.Is(err, io.EOF):
 		return nil
 	default:

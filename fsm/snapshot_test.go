@@ -233,7 +233,9 @@ func TestMigrations(t *testing.T) {
 		hold.Reason += ", migrated"
 		return holdCodec.encode(hold), nil
 	}
-	refusing := func(pb.SnapshotKind, []byte) ([]byte, error) { return nil, damaged("not a record of that format") }
+	refusing := func(pb.SnapshotKind, []byte) ([]byte, error) {
+		return nil, corruptSnapshotError("not a record of that format")
+	}
 	next := snapshotFormats{newest: 3, migrations: map[uint32]migration{1: rename, 2: rename}}
 	var reasons []string
 	_, err := newFrameReader(bytes.NewReader(written(t, s))).scan(next, func(kind pb.SnapshotKind, body []byte) error {

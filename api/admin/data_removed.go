@@ -30,9 +30,9 @@ func bundlesWith(state *fsm.State, hash string) []string {
 // notRemovedYet is what a node still has that does not know of the newest removal.
 const notRemovedYet = "its data directory: it has not received the removal yet"
 
-// removedPlaces asks every member where it still has removed data files, and returns those that have some or do not
+// removedDataLocations asks every member where it still has removed data files, and returns those that have some or do not
 // answer.
-func (c *core) removedPlaces(ctx context.Context, state *fsm.State) []*pb.RemovedDataPlaces {
+func (c *core) removedDataLocations(ctx context.Context, state *fsm.State) []*pb.RemovedDataPlaces {
 	removed := state.DataRemovedAt()
 	if c.Nodes == nil || removed == 0 {
 		return nil

@@ -39,7 +39,8 @@ func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status)
 	return messages
 }
 
-// AsideError is the reason why a node only serves what it has, such as a full disk, and does not answer otherwise.
+// AsideError is the reason, such as a full disk, why a node has stopped taking part in the cluster. Such a node keeps
+// serving its layers, but answers no calls from other nodes.
 type AsideError string
 
 // Error returns the reason.

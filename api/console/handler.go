@@ -37,7 +37,7 @@ func New(config Config) (*Handler, error) {
 	mux.HandleFunc("POST /ui/api/{service}/{method}", h.call)
 	mux.HandleFunc("GET /ui/api/watch", h.watch)
 	mux.HandleFunc("GET /ui/api/layers", h.layers)
-	mux.HandleFunc("GET /ui/api/usage", h.usage)
+	mux.HandleFunc("GET /ui/api/usage", h.serveClientExamples)
 	mux.HandleFunc("GET /ui/api/session", h.session)
 	mux.HandleFunc("POST /ui/api/session", h.signIn)
 	mux.HandleFunc("DELETE /ui/api/session", h.signOut)

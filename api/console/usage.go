@@ -9,8 +9,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/origin"
 )
 
-// usage says how other programs read a layer, in the same words as the layer's own page.
-func (h *Handler) usage(w http.ResponseWriter, r *http.Request) {
+// serveClientExamples answers with instructions for reading a layer from GIS clients. The layer's public page shows the same.
+func (h *Handler) serveClientExamples(w http.ResponseWriter, r *http.Request) {
 	identity, err := h.config.Identify(r.Context(), h.caller(r))
 	if err != nil {
 		fail(w, http.StatusUnauthorized, err.Error())

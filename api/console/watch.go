@@ -102,11 +102,11 @@ func (h *Handler) resumed(r *http.Request) (after uint64, ok bool) {
 
 // stream is the connection to one browser.
 type stream struct {
-	h       *Handler
-	caller  admin.Caller
-	out     *bufio.Writer
-	control *http.ResponseController
-	places  []uint64 // for each source, the index after which it can be resumed
+	h             *Handler
+	caller        admin.Caller
+	out           *bufio.Writer
+	control       *http.ResponseController
+	resumeIndexes []uint64 // for each source, the index after which it can be resumed
 	// awaited is how many sources have not sent all current data yet.
 	awaited int
 }
@@ -130,8 +130,8 @@ func (s *stream) follow(ctx context.Context, cancel func(), identity admin.Ident
 	defer sources.Wait()
 	defer cancel()
 	begin := func(open opener, environment string, from uint64) {
-		source := len(s.places)
-		s.places = append(s.places, from)
+		source := len(s.resumeIndexes)
+		s.resumeIndexes = append(s.resumeIndexes, from)
 		sources.Go(func() {
 			s.h.pump(ctx, events, source, func() (receive, error) { return open(ctx, environment, from) })
 		})
@@ -280,11 +280,11 @@ func pass(ctx context.Context, to chan<- event, e event) {
 // each object.
 func (s *stream) send(e event) error {
 	if e.source >= 0 {
-		s.places[e.source] = max(s.places[e.source], e.index)
+		s.resumeIndexes[e.source] = max(s.resumeIndexes[e.source], e.index)
 	}
 	if e.name != "" {
-		if len(s.places) > 0 {
-			fmt.Fprintf(s.out, "id: %s/%d\n", s.h.config.History(), slices.Min(s.places))
+		if len(s.resumeIndexes) > 0 {
+			fmt.Fprintf(s.out, "id: %s/%d\n", s.h.config.History(), slices.Min(s.resumeIndexes))
 		}
 		if _, err := fmt.Fprintf(s.out, "event: %s\ndata: %s\n\n", e.name, e.data); err != nil {
 			return err

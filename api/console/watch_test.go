@@ -71,7 +71,7 @@ func TestWhyAStreamEnds(t *testing.T) {
 
 func TestEventIdIsThatOfTheSlowestWatch(t *testing.T) {
 	h, w := newSite(t).handler, &strings.Builder{}
-	s := &stream{h: h, out: bufio.NewWriter(w), places: []uint64{0, 0}, awaited: 1}
+	s := &stream{h: h, out: bufio.NewWriter(w), resumeIndexes: []uint64{0, 0}, awaited: 1}
 	for _, e := range []event{{source: 0, index: 9}, {name: "a", source: 1, index: 7}, {name: "b", source: 1, index: 3, present: true}, {source: 0, present: true}} {
 		if err := errors.Join(s.send(e), s.out.Flush()); err != nil {
 			t.Fatal(err)

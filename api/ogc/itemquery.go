@@ -87,7 +87,7 @@ func itemQuery(p params, layer *catalog.Layer, settings catalog.OgcSettings) (ge
 			return q, err
 		}
 	}
-	q.CRS, q.BBox, err = place(p, layer)
+	q.CRS, q.BBox, err = parseCRSAndBBox(p, layer)
 	if err != nil {
 		return q, err
 	}
@@ -123,8 +123,8 @@ func also(q *geo.Query, conditions ...cql.Node) {
 	}
 }
 
-// place reads the reference system of the response, and the box to search in, which may be in another system.
-func place(p params, layer *catalog.Layer) (geo.CRS, *geo.BBox, error) {
+// parseCRSAndBBox reads the CRS of the response, and the bounding box to search, which may be in another CRS.
+func parseCRSAndBBox(p params, layer *catalog.Layer) (geo.CRS, *geo.BBox, error) {
 	answer, err := systemParameter(p, "crs", layer)
 	if err != nil {
 		return geo.CRS{}, nil, err

@@ -96,7 +96,7 @@ func (h *Handler) deliver(w http.ResponseWriter, r *http.Request) outcome {
 	if err != nil {
 		return outcome{provider: sender.name, status: http.StatusServiceUnavailable, result: ResultUnavailable, err: err, detail: errSecret.Error()}
 	}
-	err = sender.verify(received{header: r.Header, body: sender.signed(r.Header, body), now: h.Now()}, secret)
+	err = sender.verify(unverifiedDelivery{header: r.Header, body: sender.signed(r.Header, body), now: h.Now()}, secret)
 	if _, ping := sender.kind(r.Header); ping && sender.barePings && errors.Is(err, errUnsigned) {
 		return outcome{provider: sender.name, status: http.StatusOK, result: ResultPing} // answering a test without a signature is safe, because it changes nothing
 	}

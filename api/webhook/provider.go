@@ -17,7 +17,7 @@ type provider struct {
 	pushes, pings []string
 	// delivery are the headers that number deliveries; a repetition has the same number.
 	delivery []string
-	verify   func(received, string) error
+	verify   func(unverifiedDelivery, string) error
 	read     func(body []byte) (push, error)
 	// forms means that the payload may come as a form.
 	forms bool

@@ -25,8 +25,8 @@ var (
 // clock, as Standard Webhooks recommends.
 const tolerance = 5 * time.Minute
 
-// received is one delivery that was not checked yet.
-type received struct {
+// unverifiedDelivery is a webhook request whose signature has not been checked yet.
+type unverifiedDelivery struct {
 	header http.Header
 	body   []byte
 	now    time.Time
@@ -34,7 +34,7 @@ type received struct {
 
 // single returns a header that may be there only once. If there are two, a
 // proxy may have used the other one.
-func (r received) single(name string) (value string, sent bool) {
+func (r unverifiedDelivery) single(name string) (value string, sent bool) {
 	values := r.header.Values(name)
 	switch len(values) {
 	case 0:
@@ -48,8 +48,8 @@ func (r received) single(name string) (value string, sent bool) {
 
 // hmacHeaders checks the first of several headers that was sent: hexadecimal
 // HMAC-SHA256 of the raw body, with or without "sha256=" before it.
-func hmacHeaders(names ...string) func(received, string) error {
-	return func(r received, secret string) error {
+func hmacHeaders(names ...string) func(unverifiedDelivery, string) error {
+	return func(r unverifiedDelivery, secret string) error {
 		for _, name := range names {
 			if signature, sent := r.single(name); sent {
 				return checkHex(signature, secret, r.body)
@@ -76,7 +76,7 @@ func sum(key []byte, parts ...[]byte) []byte {
 }
 
 // checkGitlab checks the signature if there is one, or else the token.
-func checkGitlab(r received, secret string) error {
+func checkGitlab(r unverifiedDelivery, secret string) error {
 	if _, signed := r.single("Webhook-Signature"); signed {
 		return checkStandard(r, secret)
 	}
@@ -93,7 +93,7 @@ func checkGitlab(r received, secret string) error {
 }
 
 // checkGeneric checks the first of the usual headers that was sent.
-func checkGeneric(r received, secret string) error {
+func checkGeneric(r unverifiedDelivery, secret string) error {
 	if _, signed := r.single("Webhook-Signature"); signed {
 		return checkStandard(r, secret)
 	}
@@ -102,7 +102,7 @@ func checkGeneric(r received, secret string) error {
 
 // checkStandard checks a signature as https://www.standardwebhooks.com has it:
 // HMAC-SHA256 over id, time and body in base64, any of several "v1,…".
-func checkStandard(r received, secret string) error {
+func checkStandard(r unverifiedDelivery, secret string) error {
 	id, _ := r.single("Webhook-Id")
 	stamp, _ := r.single("Webhook-Timestamp")
 	signatures, _ := r.single("Webhook-Signature")

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -56,7 +57,7 @@ func newClusterStatusCommand(s *session) *cobra.Command {
 				}
 				// Like `honua status`, say what is wrong and what helps.
 				for _, line := range attention(s.around(cmd.Context(), status)) {
-					fmt.Fprintf(w, "! %s\n", safe(line))
+					fmt.Fprintf(w, "! %s\n", terminal.Sanitize(line))
 				}
 				return nil
 			})

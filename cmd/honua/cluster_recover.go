@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cluster"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	"github.com/honua-io/honua-gitops/internal/platform/logging"
@@ -172,7 +173,7 @@ data directories that they have, they set their logs aside and join %[1]s.
 			fmt.Fprintf(w, "%s lacks these data files. Copy each into %s, with its SHA-256 as its name:\n", id, filepath.Join(directory, node.DataFolder))
 		}
 		for _, file := range shown.MissingData {
-			fmt.Fprintln(w, " ", safe(file))
+			fmt.Fprintln(w, " ", terminal.Sanitize(file))
 		}
 		_, err := fmt.Fprintf(w, "%[1]s is the only member now, at index %[2]d.\n"+
 			"Next: start it, then the others, on empty data directories or on those that they have: they join as learners and vote after about ten seconds.\n"+

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -108,10 +109,10 @@ func (s *session) restoreSnapshot(ctx context.Context, path string, tries int, h
 	return s.print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s is restored at index %d: epoch %d, %s activated again\n", path, shown.AppliedIndex, shown.Epoch, count(int(shown.Environments), "environment"))
 		if len(shown.PublicLayers) > 0 {
-			fmt.Fprintf(w, "These layers are public, even if they were made private after the backup: %s\n", safe(strings.Join(shown.PublicLayers, ", ")))
+			fmt.Fprintf(w, "These layers are public, even if they were made private after the backup: %s\n", terminal.Sanitize(strings.Join(shown.PublicLayers, ", ")))
 		}
 		for _, missing := range shown.MissingData {
-			fmt.Fprintln(w, safe(missing))
+			fmt.Fprintln(w, terminal.Sanitize(missing))
 		}
 		return err
 	})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -188,7 +189,7 @@ func (s *session) warnOfMissingData(shown snapshotView) {
 		fmt.Fprintf(s.err, "warning: %s lacks %s, which a restore cannot bring back:\n", shown.File, count(len(shown.MissingData), "data file"))
 	}
 	for _, file := range shown.MissingData {
-		fmt.Fprintln(s.err, " ", safe(file))
+		fmt.Fprintln(s.err, " ", terminal.Sanitize(file))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/doctor"
 )
@@ -58,7 +59,7 @@ of its settings, its history and its configuration. It changes nothing.`,
 			}
 			findings, err := checkGit(cmd.Context(), loaded)
 			for _, finding := range findings {
-				fmt.Fprintln(s.err, safe(finding))
+				fmt.Fprintln(s.err, terminal.Sanitize(finding))
 			}
 			return err
 		},
@@ -71,10 +72,10 @@ of its settings, its history and its configuration. It changes nothing.`,
 func (s *session) printConfig(shown doctor.Report) error {
 	err := s.print(shown, func(w io.Writer) error {
 		for _, flaw := range shown.Problems {
-			fmt.Fprintln(w, safe(config.Problem(flaw).String()))
+			fmt.Fprintln(w, terminal.Sanitize(config.Problem(flaw).String()))
 		}
 		for _, flaw := range shown.Warnings {
-			fmt.Fprintln(w, safe(config.Problem(flaw).String())+" (warning)")
+			fmt.Fprintln(w, terminal.Sanitize(config.Problem(flaw).String())+" (warning)")
 		}
 		if shown.Valid {
 			fmt.Fprintf(w, "%s is valid\n", shown.File)

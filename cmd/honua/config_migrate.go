@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -267,15 +268,15 @@ func printMigration(w io.Writer, m *migration) error {
 		if f.Severity != isInformation {
 			text += " (" + f.Severity + ")"
 		}
-		fmt.Fprintln(w, safe(text))
+		fmt.Fprintln(w, terminal.Sanitize(text))
 		if f.Next != "" {
-			fmt.Fprintln(w, safe("  next: "+f.Next))
+			fmt.Fprintln(w, terminal.Sanitize("  next: "+f.Next))
 		}
 	}
 	if m.Ready {
-		fmt.Fprintf(w, "%s: nothing would be refused; nothing was changed\n", safe(m.Directory))
+		fmt.Fprintf(w, "%s: nothing would be refused; nothing was changed\n", terminal.Sanitize(m.Directory))
 		return nil
 	}
-	fmt.Fprintf(w, "%s: what is an error would be refused; nothing was changed\n", safe(m.Directory))
+	fmt.Fprintf(w, "%s: what is an error would be refused; nothing was changed\n", terminal.Sanitize(m.Directory))
 	return nil
 }

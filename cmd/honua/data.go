@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -82,7 +83,7 @@ func newDataListCommand(s *session) *cobra.Command {
 					return err
 				}
 				for _, r := range list.Remains {
-					if _, err := fmt.Fprintln(w, safe(r.String())); err != nil {
+					if _, err := fmt.Fprintln(w, terminal.Sanitize(r.String())); err != nil {
 						return err
 					}
 				}
@@ -102,8 +103,8 @@ func printDataFiles(w io.Writer, files []dataFileView) error {
 		if f.RemovedAt != "" {
 			path += " (removed by " + f.RemovedBy + ": " + f.Reason + ")"
 		}
-		t.row(f.SHA256, fmt.Sprint(f.Size), fmt.Sprint(f.Contents), safe(path), view.Short(f.Commit), f.CommittedAt,
-			safe(strings.Join(f.Environments, ",")), fmt.Sprint(len(f.Nodes)))
+		t.row(f.SHA256, fmt.Sprint(f.Size), fmt.Sprint(f.Contents), terminal.Sanitize(path), view.Short(f.Commit), f.CommittedAt,
+			terminal.Sanitize(strings.Join(f.Environments, ",")), fmt.Sprint(len(f.Nodes)))
 	}
 	return t.flush()
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -88,7 +89,7 @@ func (s *session) removedData(ctx context.Context, hash string, async, unknown b
 		if async {
 			done = "the nodes take it off their disks (honua data list)"
 		}
-		_, err := fmt.Fprintf(w, "Removed %s: it is refused from now on, and %s.\n%s", safe(hash), done, notErased)
+		_, err := fmt.Fprintf(w, "Removed %s: it is refused from now on, and %s.\n%s", terminal.Sanitize(hash), done, notErased)
 		return err
 	})
 }
@@ -100,7 +101,7 @@ func (s *session) printUnknownData(ctx context.Context, w io.Writer, hash string
 		return err
 	}
 	fmt.Fprintf(w, "Nothing was removed: the cluster keeps no file with the SHA-256 %s. Such a file is refused from now on.\n"+
-		"A working copy may have other line endings than the commit. The cluster keeps these files:\n", safe(hash))
+		"A working copy may have other line endings than the commit. The cluster keeps these files:\n", terminal.Sanitize(hash))
 	return printDataFiles(w, slices.DeleteFunc(newDataView(answer).Files, func(f dataFileView) bool { return f.RemovedAt != "" }))
 }
 
@@ -115,7 +116,7 @@ func (s *session) untilErased(ctx context.Context, hash string) error {
 		if err == nil {
 			lines := []string{"removing " + hash}
 			for _, r := range remainsOf(answer) {
-				lines = append(lines, "  "+safe(r.String()))
+				lines = append(lines, "  "+terminal.Sanitize(r.String()))
 			}
 			if len(lines) == 1 {
 				return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	"github.com/honua-io/honua-gitops/internal/support"
@@ -94,7 +95,7 @@ func (s *session) bundle(ctx context.Context, f support.CollectorConfig, path, r
 	}
 	return s.print(bundleView{File: absolute, Index: index}, func(w io.Writer) error {
 		for _, problem := range index.Problems {
-			fmt.Fprintf(s.err, "not collected: %s: %s\n", safe(problem.Name), safe(problem.Message))
+			fmt.Fprintf(s.err, "not collected: %s: %s\n", terminal.Sanitize(problem.Name), terminal.Sanitize(problem.Message))
 		}
 		_, err := fmt.Fprintf(w, "%s: %d files; look into it before you give it away\n", path, len(index.Files))
 		return err

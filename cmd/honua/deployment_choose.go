@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -82,9 +83,9 @@ func (s *session) waitingDeployment(ctx context.Context, c deploymentChoice, rea
 
 // listWaiting prints an error with a line for each deployment.
 func (s *session) listWaiting(problem string, list []*pb.Deployment) error {
-	fmt.Fprintf(s.err, "Error: %s:\n", safe(problem))
+	fmt.Fprintf(s.err, "Error: %s:\n", terminal.Sanitize(problem))
 	for _, d := range list {
-		fmt.Fprintf(s.err, "  %s  %s  commit %s  plan %s  %s\n", d.GetId(), stateName(d), view.Short(d.GetCommit()), orElse(d.GetPlanId(), "-"), safe(view.FirstLine(d.GetMessage())))
+		fmt.Fprintf(s.err, "  %s  %s  commit %s  plan %s  %s\n", d.GetId(), stateName(d), view.Short(d.GetCommit()), orElse(d.GetPlanId(), "-"), terminal.Sanitize(view.FirstLine(d.GetMessage())))
 	}
 	return errSaid
 }
@@ -92,6 +93,6 @@ func (s *session) listWaiting(problem string, list []*pb.Deployment) error {
 // warn prints the warnings of an answer.
 func (s *session) warn(warnings []string) {
 	for _, warning := range warnings {
-		fmt.Fprintf(s.err, "Warning: %s\n", safe(warning))
+		fmt.Fprintf(s.err, "Warning: %s\n", terminal.Sanitize(warning))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -19,15 +20,15 @@ func (s *session) printDeployment(d *pb.Deployment) error {
 func because(d view.Deployment) string {
 	switch {
 	case d.ErrorMessage != "":
-		return ": " + safe(d.ErrorMessage)
+		return ": " + terminal.Sanitize(d.ErrorMessage)
 	case d.RolledBackTo != "":
 		return " to " + d.RolledBackTo
 	case d.SupersededBy != "":
 		return " by " + d.SupersededBy
 	case d.AskedAgain != "":
-		return ": " + safe(d.AskedAgain)
+		return ": " + terminal.Sanitize(d.AskedAgain)
 	case d.WaitingFor != "":
-		return ": " + safe(d.WaitingFor)
+		return ": " + terminal.Sanitize(d.WaitingFor)
 	}
 	return ""
 }
@@ -52,7 +53,7 @@ func (s *session) deploymentOutcome(d *pb.Deployment, exitCode, accepted bool) e
 			return nil
 		}
 		for _, problem := range d.GetProblems() {
-			fmt.Fprintf(s.err, "  %s\n", safe(problem))
+			fmt.Fprintf(s.err, "  %s\n", terminal.Sanitize(problem))
 		}
 		return errSaid
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -83,7 +84,7 @@ func (s *session) rollbackPlan(ctx context.Context, environment, to string) (cat
 		return catalog.Plan{}, errors.New("this node does not plan rollbacks: upgrade it")
 	}
 	if target := answer.GetDeployment(); !s.structured() {
-		fmt.Fprintf(s.err, "Back to %s: %s\n", target.GetId(), safe(view.FirstLine(target.GetMessage())))
+		fmt.Fprintf(s.err, "Back to %s: %s\n", target.GetId(), terminal.Sanitize(view.FirstLine(target.GetMessage())))
 	}
 	return view.NewPlan(answer.GetPlan()), nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -101,7 +102,7 @@ func (s *session) deploymentDetails(w io.Writer, d view.Deployment) {
 	if d.ActivationIndex > 0 {
 		pair(w, "Activation", number(d.ActivationIndex))
 	}
-	pair(w, "Waits for", safe(strings.TrimPrefix(d.WaitingFor, "waits for ")))
+	pair(w, "Waits for", terminal.Sanitize(strings.TrimPrefix(d.WaitingFor, "waits for ")))
 	if d.BeginsByItself() && !d.AtClosedGate() {
 		pair(w, "Begins", orElse(utc(d.MayBeginAt), "as soon as it can")+" by itself; to stop it: honua deployment cancel "+d.ID+" --reason WHY")
 	}
@@ -114,7 +115,7 @@ func (s *session) deploymentDetails(w io.Writer, d view.Deployment) {
 	approvals(w, d)
 	failure(w, d)
 	for _, warning := range d.Warnings {
-		pair(w, "Warning", safe(warning))
+		pair(w, "Warning", terminal.Sanitize(warning))
 	}
 	if len(d.Nodes) > 0 {
 		newline(w)
@@ -136,7 +137,7 @@ func signature(w io.Writer, d view.Deployment) {
 func contributors(w io.Writer, d view.Deployment) {
 	for i, c := range d.Contributions {
 		if !slices.ContainsFunc(d.Contributions[:i], func(before view.Contribution) bool { return before.Person() == c.Person() && before.Commit == c.Commit }) {
-			pair(w, "Contributor", strings.TrimSpace(safe(c.Person())+"  "+view.Short(c.Commit)))
+			pair(w, "Contributor", strings.TrimSpace(terminal.Sanitize(c.Person())+"  "+view.Short(c.Commit)))
 		}
 	}
 	if d.ContributorsUnknown {
@@ -161,10 +162,10 @@ func rewritten(w io.Writer, d view.Deployment) {
 // beforeApproval prints what an approver has to know beside the plan and its warnings.
 func beforeApproval(w io.Writer, d view.Deployment) {
 	pair(w, "Plan", d.PlanID)
-	pair(w, "Asked again", safe(d.AskedAgain))
+	pair(w, "Asked again", terminal.Sanitize(d.AskedAgain))
 	if g := d.Gate; g != nil {
 		if g.WaitingFor != d.WaitingFor {
-			pair(w, "Gate", safe(g.WaitingFor))
+			pair(w, "Gate", terminal.Sanitize(g.WaitingFor))
 		}
 		pair(w, "Tried there", strings.Join(g.Tried, ", "))
 		pair(w, "Replaced by", strings.Join(g.ReplacedBy, ", "))
@@ -188,7 +189,7 @@ func failure(w io.Writer, d view.Deployment) {
 	pair(w, "Reason", d.ReasonCode)
 	pair(w, "Error", d.ErrorMessage)
 	for _, problem := range d.Problems {
-		fmt.Fprintf(w, "  %s\n", safe(problem))
+		fmt.Fprintf(w, "  %s\n", terminal.Sanitize(problem))
 	}
 }
 
@@ -210,7 +211,7 @@ func nodeTable(w io.Writer, d view.Deployment) {
 		if n.ServedIndex > 0 {
 			serves = number(n.ServedIndex)
 		}
-		t.row(n.NodeID, yesNo(n.Staged), yesNo(n.Verified), serves, safe(note))
+		t.row(n.NodeID, yesNo(n.Staged), yesNo(n.Verified), serves, terminal.Sanitize(note))
 	}
 	// If this fails, so does the last write of the page, which reports the error.
 	_ = t.flush()
@@ -227,6 +228,6 @@ func (s *session) transitions(w io.Writer, d view.Deployment) {
 		if step.Phase != "" {
 			to += " (" + step.Phase + ")"
 		}
-		fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("  %s  %s  %s", utc(step.Timestamp), to, safe(step.Message)), " "))
+		fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("  %s  %s  %s", utc(step.Timestamp), to, terminal.Sanitize(step.Message)), " "))
 	}
 }

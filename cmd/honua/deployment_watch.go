@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -106,9 +107,9 @@ func (s *session) printEvent(m *pb.WatchDeploymentsResponse) error {
 	if t := m.GetTransfer(); t != nil {
 		var nodes []string
 		for _, n := range t.GetNodes() {
-			nodes = append(nodes, safe(n.GetNodeId())+" "+view.NewDataProgress(n).String())
+			nodes = append(nodes, terminal.Sanitize(n.GetNodeId())+" "+view.NewDataProgress(n).String())
 		}
-		_, err := fmt.Fprintf(s.err, "%s  %s  %s\n", safe(t.GetEnvironment()), view.Short(t.GetCommit()), strings.Join(nodes, "; "))
+		_, err := fmt.Fprintf(s.err, "%s  %s  %s\n", terminal.Sanitize(t.GetEnvironment()), view.Short(t.GetCommit()), strings.Join(nodes, "; "))
 		return err
 	}
 	if m.GetDeployment() == nil {
@@ -131,6 +132,6 @@ func (s *session) printEvent(m *pb.WatchDeploymentsResponse) error {
 	if shown.Event != nil {
 		what = shown.Event.Action
 	}
-	_, err := fmt.Fprintf(s.out, "%s  %s  %s  %s  %s%s\n", utc(d.UpdatedAt), d.ID, s.paint(d.State), view.Short(d.Commit), safe(what), because(d))
+	_, err := fmt.Fprintf(s.out, "%s  %s  %s  %s  %s%s\n", utc(d.UpdatedAt), d.ID, s.paint(d.State), view.Short(d.Commit), terminal.Sanitize(what), because(d))
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -132,10 +133,10 @@ func (s *session) printDrift(d driftView, exitCode bool) error {
 			fmt.Fprintf(w, "%s: %s\n", d.Environment, count(len(d.Findings), "difference"))
 		}
 		for _, finding := range d.Findings {
-			fmt.Fprintf(w, "  - %s\n", safe(finding))
+			fmt.Fprintf(w, "  - %s\n", terminal.Sanitize(finding))
 		}
 		for _, corrected := range d.Corrected {
-			fmt.Fprintf(w, "  - put right: %s\n", safe(corrected))
+			fmt.Fprintf(w, "  - put right: %s\n", terminal.Sanitize(corrected))
 		}
 		return nil
 	})

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -98,7 +99,7 @@ func (s *session) refuseFile(problems []catalog.Problem) error {
 		if p.Severity != catalog.Error {
 			text += " (" + p.Severity.String() + ")"
 		}
-		fmt.Fprintln(s.err, safe(text))
+		fmt.Fprintln(s.err, terminal.Sanitize(text))
 	}
 	return errors.New("the state file is not valid; nothing was imported")
 }
@@ -152,7 +153,7 @@ func afterImport(commit string, e *pb.Environment) string {
 
 func printImported(w io.Writer, v importedView) error {
 	for _, p := range v.Warnings {
-		fmt.Fprintln(w, safe(catalog.Problem{Position: catalog.Position{File: p.File, Line: p.Line, Column: p.Column}, Field: p.Field, Message: p.Message}.Error())+" (warning)")
+		fmt.Fprintln(w, terminal.Sanitize(catalog.Problem{Position: catalog.Position{File: p.File, Line: p.Line, Column: p.Column}, Field: p.Field, Message: p.Message}.Error())+" (warning)")
 	}
 	fmt.Fprintf(w, "%s: %d of %s imported", v.Environment, v.Imported, count(v.Records, "record"))
 	if left := v.Records - int(v.Imported); left > 0 {
@@ -160,7 +161,7 @@ func printImported(w io.Writer, v importedView) error {
 	}
 	newline(w)
 	if v.Next != "" {
-		_, err := fmt.Fprintf(w, "Next: %s\n", safe(v.Next))
+		_, err := fmt.Fprintf(w, "Next: %s\n", terminal.Sanitize(v.Next))
 		return err
 	}
 	return nil

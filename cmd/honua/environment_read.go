@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -66,7 +67,7 @@ func freezeLine(w io.Writer, freeze *view.Pause) {
 }
 
 func pauseText(p view.Pause) string {
-	text := fmt.Sprintf(" by %s since %s: %s", safe(p.Actor), utc(p.Since), safe(p.Reason))
+	text := fmt.Sprintf(" by %s since %s: %s", terminal.Sanitize(p.Actor), utc(p.Since), terminal.Sanitize(p.Reason))
 	if p.Until != nil {
 		text += ", until " + utc(p.Until)
 	}
@@ -123,11 +124,11 @@ func (s *session) configurationTable(w io.Writer, c *view.Configuration) error {
 	t := newTable(w, "CONFIGURATION", "VALUE", "FROM", "OVERRIDES")
 	for _, setting := range c.Settings {
 		if setting.Source != "" {
-			t.row(safe(setting.Name), s.clip(string(setting.Value), 40), safe(setting.Source), safe(setting.Overrides))
+			t.row(terminal.Sanitize(setting.Name), s.clip(string(setting.Value), 40), terminal.Sanitize(setting.Source), terminal.Sanitize(setting.Overrides))
 		}
 	}
 	for _, source := range c.DataSources {
-		t.row("data source "+safe(source.ID), safe(source.Type), safe(source.Source), safe(source.Overrides))
+		t.row("data source "+terminal.Sanitize(source.ID), terminal.Sanitize(source.Type), terminal.Sanitize(source.Source), terminal.Sanitize(source.Overrides))
 	}
 	return t.flush()
 }
@@ -147,7 +148,7 @@ func (s *session) environmentDetails(w io.Writer, e view.Environment) error {
 		fmt.Fprintf(w, "Paused%s. Next: honua environment resume %s\n", pauseText(*e.Pause), e.Name)
 	}
 	for _, hold := range e.Holds {
-		fmt.Fprintf(w, "On hold: %s: %s\n", view.Short(hold.Commit), safe(hold.Reason))
+		fmt.Fprintf(w, "On hold: %s: %s\n", view.Short(hold.Commit), terminal.Sanitize(hold.Reason))
 	}
 	if len(e.Holds) > 0 {
 		fmt.Fprintf(w, "Next: fix it with a new commit, or honua environment sync %s --lift-hold\n", e.Name)
@@ -162,7 +163,7 @@ func (s *session) environmentDetails(w io.Writer, e view.Environment) error {
 	newline(w)
 	t := newTable(w, "NODE", "SERVES", "DIGEST", "AVAILABLE", "NOTE")
 	for _, served := range e.ServedBy {
-		t.row(served.NodeID, number(served.ActivationIndex), view.Short(served.Digest), yesNo(served.Available), safe(served.Message))
+		t.row(served.NodeID, number(served.ActivationIndex), view.Short(served.Digest), yesNo(served.Available), terminal.Sanitize(served.Message))
 	}
 	return t.flush()
 }
@@ -184,7 +185,7 @@ func newEnvironmentHistoryCommand(s *session) *cobra.Command {
 				t := newTable(w, "INDEX", "KIND", "DEPLOYMENT", "COMMIT", "DIGEST", "AT", "ACTOR", "REASON")
 				for _, a := range list.Activations {
 					t.row(number(a.Index), a.Kind, a.DeploymentID, view.Short(a.Commit), view.Short(a.Digest), utc(a.At),
-						safe(a.Actor), s.clip(a.Reason, 60))
+						terminal.Sanitize(a.Actor), s.clip(a.Reason, 60))
 				}
 				return t.flush()
 			})

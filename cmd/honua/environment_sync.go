@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -137,11 +138,11 @@ func (s *session) syncFailed(end syncEnd, shown syncView) error {
 			return err
 		}
 	}
-	fmt.Fprintf(s.err, "Error: %s\n", safe(end.message))
+	fmt.Fprintf(s.err, "Error: %s\n", terminal.Sanitize(end.message))
 	if d := end.environment.GetCurrentDeployment(); d.GetCommit() == end.environment.GetLatestCommit() {
 		for _, problem := range d.GetProblems() {
 			if !strings.Contains(end.message, problem) {
-				fmt.Fprintf(s.err, "  %s\n", safe(problem))
+				fmt.Fprintf(s.err, "  %s\n", terminal.Sanitize(problem))
 			}
 		}
 	}
@@ -156,7 +157,7 @@ func (s *session) syncFailed(end syncEnd, shown syncView) error {
 
 func (s *session) printSync(shown syncView) error {
 	return s.print(shown, func(w io.Writer) error {
-		_, err := fmt.Fprintln(w, safe(shown.Message))
+		_, err := fmt.Fprintln(w, terminal.Sanitize(shown.Message))
 		return err
 	})
 }

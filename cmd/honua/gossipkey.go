@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -154,7 +155,7 @@ func (s *session) changeGossipKey(ctx context.Context, request *pb.ChangeGossipK
 func gossipTable(w io.Writer, nodes []gossipNodeView) error {
 	t := newTable(w, "NODE", "IN USE", "KEYS", "ERROR")
 	for _, n := range nodes {
-		t.row(safe(n.Node), n.Primary, strings.Join(n.Keys, " "), safe(n.Error))
+		t.row(terminal.Sanitize(n.Node), n.Primary, strings.Join(n.Keys, " "), terminal.Sanitize(n.Error))
 	}
 	return t.flush()
 }

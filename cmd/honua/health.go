@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 )
 
@@ -88,7 +89,7 @@ func noticeLines(w io.Writer, body map[string]any) {
 			line := fmt.Sprintf("! %v: %v", notice["message"], notice["remedy"])
 			if !seen[line] {
 				seen[line] = true
-				fmt.Fprintln(w, safe(line))
+				fmt.Fprintln(w, terminal.Sanitize(line))
 			}
 		}
 	}
@@ -103,7 +104,7 @@ func componentText(component any) string {
 	text := fmt.Sprint(object["status"])
 	for _, key := range []string{"description", "message"} {
 		if more, ok := object[key].(string); ok && more != "" {
-			text += ": " + safe(more)
+			text += ": " + terminal.Sanitize(more)
 		}
 	}
 	return text

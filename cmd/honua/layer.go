@@ -129,7 +129,7 @@ func printLayers(w io.Writer, layers []layeredit.Result, updated bool) error {
 	var out strings.Builder
 	row := func(label string, values ...string) {
 		if text := strings.Join(values, ", "); text != "" {
-			fmt.Fprintf(&out, "  %-15s%s\n", label+":", terminal.Safe(text))
+			fmt.Fprintf(&out, "  %-15s%s\n", label+":", terminal.Sanitize(text))
 		}
 	}
 	for i, layer := range layers {
@@ -145,7 +145,7 @@ func printLayers(w io.Writer, layers []layeredit.Result, updated bool) error {
 		if i > 0 {
 			out.WriteByte('\n')
 		}
-		fmt.Fprintf(&out, "%s %s in %s\n", verb, layer.ID, terminal.Safe(layer.File))
+		fmt.Fprintf(&out, "%s %s in %s\n", verb, layer.ID, terminal.Sanitize(layer.File))
 		row("Changes", layer.Changes...)
 		row("Data", features, layer.GeometryType)
 		if box := layer.Extent; box != nil {

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/network/login"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -145,11 +146,11 @@ func (s *session) signIn(ctx context.Context, flags loginFlags) (*login.Session,
 	}
 	if flags.device {
 		return issuer.WithDevice(ctx, func(page, code string) {
-			fmt.Fprintf(s.err, "Open this page on any device, and enter the code %s:\n\n  %s\n\n", safe(code), safe(page))
+			fmt.Fprintf(s.err, "Open this page on any device, and enter the code %s:\n\n  %s\n\n", terminal.Sanitize(code), terminal.Sanitize(page))
 		})
 	}
 	return issuer.WithBrowser(ctx, flags.port, func(page string) {
-		fmt.Fprintf(s.err, "Sign in on this page, with a browser on this machine (or use --device):\n\n  %s\n\n", safe(page))
+		fmt.Fprintf(s.err, "Sign in on this page, with a browser on this machine (or use --device):\n\n  %s\n\n", terminal.Sanitize(page))
 		s.openBrowser(ctx, page)
 	})
 }
@@ -207,6 +208,6 @@ func (s *session) revoke(ctx context.Context, ended *login.Session) {
 		return
 	}
 	if err := ended.Revoke(ctx); err != nil {
-		fmt.Fprintf(s.err, "Warning: the sign-in is deleted here, but the issuer did not revoke it: %s\n", safe(err.Error()))
+		fmt.Fprintf(s.err, "Warning: the sign-in is deleted here, but the issuer did not revoke it: %s\n", terminal.Sanitize(err.Error()))
 	}
 }

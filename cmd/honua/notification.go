@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -56,15 +57,15 @@ func (s *session) notificationTable(w io.Writer, list []view.Notification) error
 	const narrow = 6
 	t := newTable(w, s.columns(narrow, "NAME", "TYPE", "WAITING", "SET ASIDE", "LAST DELIVERED", "PROBLEM", "DELIVERED", "REFUSED", "SKIPPED", "DROPPED", "EVENTS")...)
 	for _, n := range list {
-		t.row(s.columns(narrow, safe(n.Name), n.Type, number(n.Waiting), number(uint64(len(n.SetAside))), utc(n.LastDeliveredAt), s.clip(n.Problem, 80),
-			number(n.Delivered), number(n.Refused), number(n.Skipped), number(n.Dropped), safe(strings.Join(n.Events, ",")))...)
+		t.row(s.columns(narrow, terminal.Sanitize(n.Name), n.Type, number(n.Waiting), number(uint64(len(n.SetAside))), utc(n.LastDeliveredAt), s.clip(n.Problem, 80),
+			number(n.Delivered), number(n.Refused), number(n.Skipped), number(n.Dropped), terminal.Sanitize(strings.Join(n.Events, ",")))...)
 	}
 	if err := t.flush(); err != nil {
 		return err
 	}
 	for _, n := range list {
 		for _, e := range n.SetAside {
-			fmt.Fprintf(w, "%s refused %s: %s\n", safe(n.Name), safe(strings.Join(strings.Fields(e.Event+" "+e.Environment+" "+e.DeploymentID), " ")), safe(e.Problem))
+			fmt.Fprintf(w, "%s refused %s: %s\n", terminal.Sanitize(n.Name), terminal.Sanitize(strings.Join(strings.Fields(e.Event+" "+e.Environment+" "+e.DeploymentID), " ")), terminal.Sanitize(e.Problem))
 		}
 	}
 	return nil
@@ -105,7 +106,7 @@ host for the repository, and sets no status.`,
 				return err
 			}
 			return s.print(notificationTested{args[0], answer.GetNodeId()}, func(w io.Writer) error {
-				_, err := fmt.Fprintf(w, "%s took a test message from node %s\n", safe(args[0]), safe(answer.GetNodeId()))
+				_, err := fmt.Fprintf(w, "%s took a test message from node %s\n", terminal.Sanitize(args[0]), terminal.Sanitize(answer.GetNodeId()))
 				return err
 			})
 		},
@@ -161,7 +162,7 @@ func (s *session) newDeliveryCommand(use, short, done string, ask changeOfDelive
 				return err
 			}
 			return s.print(shown, func(w io.Writer) error {
-				_, err := fmt.Fprintf(w, "%s: %d events are %s\n", safe(shown.Name), shown.Events, done)
+				_, err := fmt.Fprintf(w, "%s: %d events are %s\n", terminal.Sanitize(shown.Name), shown.Events, done)
 				return err
 			})
 		},

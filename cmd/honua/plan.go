@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/planning"
@@ -61,7 +62,7 @@ staging, at one revision. Policies are not compared.`,
 				plan, err = s.planSince(cmd.Context(), local, "HEAD", workingTree, environment)
 			default:
 				if to == "HEAD" && uncommitted(cmd.Context(), local, environment) {
-					fmt.Fprintf(s.err, "%s has uncommitted changes, which this plan leaves out. To see them, leave out --from.\n", safe(environment))
+					fmt.Fprintf(s.err, "%s has uncommitted changes, which this plan leaves out. To see them, leave out --from.\n", terminal.Sanitize(environment))
 				}
 				plan, err = s.planSince(cmd.Context(), local, from, to, environment)
 			}
@@ -85,16 +86,16 @@ staging, at one revision. Policies are not compared.`,
 type between struct {
 	set         bool
 	environment string
-	// place is the number of the second environment among the arguments, and count returns how many have been read.
-	place int
-	count func() int
+	// argumentIndex is the number of the second environment among the arguments, and count returns how many have been read.
+	argumentIndex int
+	count         func() int
 }
 
 func (b *between) String() string { return b.environment }
 func (b *between) Type() string   { return "string" }
 
 func (b *between) Set(environment string) error {
-	b.set, b.environment, b.place = true, environment, b.count()
+	b.set, b.environment, b.argumentIndex = true, environment, b.count()
 	return nil
 }
 
@@ -108,7 +109,7 @@ func (b *between) second() int {
 
 // split returns the folder and the second environment of the two arguments.
 func (b *between) split(args []string) (dir, environment string) {
-	if b.place == 0 {
+	if b.argumentIndex == 0 {
 		return args[1], args[0]
 	}
 	return args[0], args[1]
@@ -207,7 +208,7 @@ func (s *session) refuseRevision(environment, name string, problems []catalog.Pr
 	fmt.Fprintf(s.err, "Error: %s is not valid %s:\n", environment, where)
 	for _, problem := range problems {
 		if problem.Severity == catalog.Error {
-			fmt.Fprintf(s.err, "  %s\n", safe(problem.Error()))
+			fmt.Fprintf(s.err, "  %s\n", terminal.Sanitize(problem.Error()))
 		}
 	}
 	return errSaid

@@ -48,7 +48,7 @@ func (p *progress) tick() {
 		select {
 		case <-ticker.C:
 			p.mu.Lock()
-			p.draw()
+			p.redraw()
 			p.mu.Unlock()
 		case <-p.stop:
 			return
@@ -67,7 +67,7 @@ func (p *progress) show(lines []string) {
 	defer p.mu.Unlock()
 	p.lines = lines
 	if p.live {
-		p.draw()
+		p.redraw()
 		return
 	}
 	if text := strings.Join(lines, "; "); text != p.last && !p.silent {
@@ -76,8 +76,8 @@ func (p *progress) show(lines []string) {
 	}
 }
 
-// draw replaces the earlier lines on the terminal.
-func (p *progress) draw() {
+// redraw replaces the earlier lines on the terminal.
+func (p *progress) redraw() {
 	var text strings.Builder
 	if p.drawn > 0 {
 		fmt.Fprintf(&text, "\x1b[%dA", p.drawn)

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
@@ -156,7 +157,7 @@ func settingsText(w io.Writer, shown settingsApplied) error {
 	}
 	t := newTable(w, "KEY", "IN FORCE", "IN THE FILE")
 	for _, change := range shown.Changes {
-		t.row(safe(change.Key), safe(change.Before), safe(change.After))
+		t.row(terminal.Sanitize(change.Key), terminal.Sanitize(change.Before), terminal.Sanitize(change.After))
 	}
 	if err := t.flush(); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -55,7 +56,7 @@ func (s *session) printSettings(shown view.Settings) error {
 	return s.print(shown, func(w io.Writer) error {
 		t := newTable(w, "KEY", "VALUE")
 		for _, setting := range flat {
-			t.row(safe(setting.Key), safe(setting.Value))
+			t.row(terminal.Sanitize(setting.Key), terminal.Sanitize(setting.Value))
 		}
 		return t.flush()
 	})

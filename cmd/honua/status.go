@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -133,7 +134,7 @@ func (s *session) printOverview(w io.Writer, o overview) error {
 		fmt.Fprintln(w, "\nNeeds attention:")
 	}
 	for _, line := range o.Attention {
-		fmt.Fprintf(w, "  ! %s\n", safe(line))
+		fmt.Fprintf(w, "  ! %s\n", terminal.Sanitize(line))
 	}
 	return nil
 }
@@ -157,11 +158,11 @@ func printPending(w io.Writer, deployments []view.Deployment) {
 // decisionNotes prints why people are asked again about a deployment, and what its gate does not vouch for.
 func decisionNotes(w io.Writer, d view.Deployment) {
 	if d.AskedAgain != "" {
-		fmt.Fprintf(w, "    asked again: %s\n", safe(d.AskedAgain))
+		fmt.Fprintf(w, "    asked again: %s\n", terminal.Sanitize(d.AskedAgain))
 	}
 	if d.Gate != nil {
 		for _, warning := range d.Gate.Warnings {
-			fmt.Fprintf(w, "    %s\n", safe(warning))
+			fmt.Fprintf(w, "    %s\n", terminal.Sanitize(warning))
 		}
 	}
 }
@@ -176,14 +177,14 @@ func scheduled(w io.Writer, d view.Deployment) {
 		begins = "does not begin before somebody acts"
 	}
 	fmt.Fprintf(w, "  %s  %s  %s  %s: %s\n    to stop it: honua deployment cancel %s --reason WHY\n",
-		d.ID, view.Short(d.Commit), clip(view.FirstLine(d.Message), 50), begins, safe(d.WaitingFor), d.ID)
+		d.ID, view.Short(d.Commit), clip(view.FirstLine(d.Message), 50), begins, terminal.Sanitize(d.WaitingFor), d.ID)
 }
 
 // unidentified names the contributors whose approval would count because nobody knows who they are here.
 func unidentified(d view.Deployment) []string {
 	var lines []string
 	for _, c := range d.Contributions {
-		line := fmt.Sprintf("nobody here is known as %s, who contributed: add the address to GitOps.Identities, or this person can approve their own change", safe(c.Person()))
+		line := fmt.Sprintf("nobody here is known as %s, who contributed: add the address to GitOps.Identities, or this person can approve their own change", terminal.Sanitize(c.Person()))
 		if c.Unidentified && !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}

@@ -13,12 +13,9 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 )
 
-// safe returns a text from elsewhere so that it cannot control the terminal.
-func safe(text string) string { return terminal.Safe(text) }
-
 // clip cuts a text to one line of at most length characters.
 func clip(text string, length int) string {
-	runes := []rune(strings.Join(strings.Fields(safe(text)), " "))
+	runes := []rune(strings.Join(strings.Fields(terminal.Sanitize(text)), " "))
 	if len(runes) <= length {
 		return string(runes)
 	}
@@ -58,7 +55,7 @@ func newline(w io.Writer) { fmt.Fprintln(w) }
 // pair prints one line "name: value". It prints nothing if the value is empty.
 func pair(w io.Writer, name, value string) {
 	if value != "" {
-		fmt.Fprintf(w, "%-14s %s\n", name+":", safe(value))
+		fmt.Fprintf(w, "%-14s %s\n", name+":", terminal.Sanitize(value))
 	}
 }
 

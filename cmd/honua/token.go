@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -88,7 +89,7 @@ func (s *session) createToken(ctx context.Context, request *pb.CreateTokenReques
 	shown.Secret = secret
 	return s.print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s\n", secret)
-		fmt.Fprintf(s.err, "Token %s of %s, %s, expires %s. It is not shown again.\n", shown.ID, safe(shown.Identity), grantText(shown.Roles), utc(shown.ExpiresAt))
+		fmt.Fprintf(s.err, "Token %s of %s, %s, expires %s. It is not shown again.\n", shown.ID, terminal.Sanitize(shown.Identity), grantText(shown.Roles), utc(shown.ExpiresAt))
 		return err
 	})
 }
@@ -133,8 +134,8 @@ func (s *session) tokenTable(w io.Writer, tokens []view.Token) error {
 	const narrow = 5
 	t := newTable(w, s.columns(narrow, "ID", "IDENTITY", "ROLES", "EXPIRES", "DESCRIPTION", "CREATED", "BY")...)
 	for _, token := range tokens {
-		t.row(s.columns(narrow, token.ID, safe(token.Identity), grantText(token.Roles), utc(token.ExpiresAt),
-			s.clip(token.Description, 60), utc(token.CreatedAt), safe(token.CreatedBy))...)
+		t.row(s.columns(narrow, token.ID, terminal.Sanitize(token.Identity), grantText(token.Roles), utc(token.ExpiresAt),
+			s.clip(token.Description, 60), utc(token.CreatedAt), terminal.Sanitize(token.CreatedBy))...)
 	}
 	return t.flush()
 }
@@ -166,7 +167,7 @@ func newTokenRevokeCommand(s *session) *cobra.Command {
 				return err
 			}
 			return s.print(shown, func(w io.Writer) error {
-				_, err := fmt.Fprintf(w, "Token %s is revoked at index %d\n", safe(shown.ID), shown.AppliedIndex)
+				_, err := fmt.Fprintf(w, "Token %s is revoked at index %d\n", terminal.Sanitize(shown.ID), shown.AppliedIndex)
 				return err
 			})
 		},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -125,7 +126,7 @@ func (s *session) printValidation(v validation, dir, revision string, unchecked 
 			if p.Severity != catalog.Error.String() {
 				text += " (" + p.Severity + ")"
 			}
-			fmt.Fprintln(w, safe(text))
+			fmt.Fprintln(w, terminal.Sanitize(text))
 		}
 		if v.Valid {
 			fmt.Fprintf(w, "%s is valid: %s, %s\n", v.Environment, count(v.Services, "service"), count(v.Layers, "layer"))

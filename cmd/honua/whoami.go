@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -53,7 +54,7 @@ func (s *session) identity(ctx context.Context) (who identityView, err error) {
 
 func (v identityView) print(w io.Writer) error {
 	_, err := fmt.Fprintf(w, "Name:     %s (authentication: %s)\nRoles:    %s\nContext:  %s (%s)\n",
-		safe(cmp.Or(v.Name, "anonymous")), safe(v.Authentication), safe(cmp.Or(strings.Join(v.Roles, ", "), "none; an administrator can give you one")),
+		terminal.Sanitize(cmp.Or(v.Name, "anonymous")), terminal.Sanitize(v.Authentication), terminal.Sanitize(cmp.Or(strings.Join(v.Roles, ", "), "none; an administrator can give you one")),
 		cmp.Or(v.Context, "none"), strings.Join(v.Addresses, ","))
 	return err
 }

@@ -26,8 +26,8 @@ type API struct {
 }
 
 func (a *API) describe(t *table) {
-	one(t, "GrpcAddress", address(), &a.GRPCAddress, is(":7700"), "Address of the admin API.")
-	one(t, "HttpAddress", address(), &a.HTTPAddress, is(":5000"), "Address of OGC API Features, health and webhooks.")
+	one(t, "GrpcAddress", address(), &a.GRPCAddress, defaultsTo(":7700"), "Address of the admin API.")
+	one(t, "HttpAddress", address(), &a.HTTPAddress, defaultsTo(":5000"), "Address of OGC API Features, health and webhooks.")
 	one(t, "MetricsAddress", address(), &a.MetricsAddress, derived("Api.HttpAddress"), "Address of /metrics.")
 	one(t, "PublicUrl", webAddress(), &a.PublicURL, derived("the address in each request"),
 		"The address at which clients reach the layers and the console through a proxy, with the path that the proxy adds, such as https://gis.example.org/geo. All links begin with it.")

@@ -66,9 +66,9 @@ func (a *Auth) describe(t *table) {
 	optional(t, "Enabled", flag(), &a.Enabled, "Callers need credentials. Default: true if TLS or anything under Auth is configured.")
 	one(t, "AdminToken", secret(), &a.AdminToken, derived("none"),
 		"A token with every role, for the beginning and for emergencies, with 20 characters or more. ${NAME} and ${file:PATH} are expanded at each use.")
-	one(t, "ReadersWithoutLeader", span(), &a.ReadersWithoutLeader, is("1.00:00:00"),
+	one(t, "ReadersWithoutLeader", span(), &a.ReadersWithoutLeader, defaultsTo("1.00:00:00"),
 		"How long a node without a leader lets the tokens that it knows read private layers.")
-	one(t, "ReadersOnly", flag(), &a.ReadersOnly, is("false"),
+	one(t, "ReadersOnly", flag(), &a.ReadersOnly, defaultsTo("false"),
 		"For honua dev: tokens read private layers although Auth.Enabled is false. Everybody can then make one.")
 	each(t, "Identities", "<identity>", &a.Identities, (*Access).ofIdentity)
 	t.section("Oidc", a.OIDC.describe)
@@ -90,8 +90,8 @@ func (o *OIDC) describe(t *table) {
 	one(t, "Audience", plain(), &o.Audience, derived("ClientId"), "The audience of programs' tokens. Tokens for ClientId are accepted too.")
 	list(t, "Algorithms", oneOf("RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512", "EdDSA"), &o.Algorithms,
 		"Accepted algorithms of signatures. Default: RS256 and ES256.")
-	one(t, "IdentityClaim", plain(), &o.IdentityClaim, is("email"), "The claim that names the caller. An email that the issuer calls unverified is refused.")
-	one(t, "GroupsClaim", plain(), &o.GroupsClaim, is("groups"), "The claim with the caller's groups, a text or a list.")
+	one(t, "IdentityClaim", plain(), &o.IdentityClaim, defaultsTo("email"), "The claim that names the caller. An email that the issuer calls unverified is refused.")
+	one(t, "GroupsClaim", plain(), &o.GroupsClaim, defaultsTo("groups"), "The claim with the caller's groups, a text or a list.")
 	one(t, "CaFile", plain(), &o.CAFile, derived("the system's authorities"), "Authorities to trust when the issuer is asked for its keys, PEM.")
 	one(t, "ClientId", plain(), &o.ClientID, derived("people need a token"), "The id of the console at the issuer. Register <Ui.PublicUrl>/ui/login/callback there.")
 	one(t, "ClientSecret", secret(), &o.ClientSecret, derived("none"), "The secret for ClientId, if the issuer gave one. ${NAME} and ${file:PATH} are expanded at each use.")

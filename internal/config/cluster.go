@@ -64,21 +64,21 @@ func (c *Cluster) DecodeGossipKey() ([]byte, error) {
 func (c *Cluster) describe(t *table) {
 	one(t, "NodeId", plain(), &c.NodeID, derived("the host's name"), "Unique name of this node.")
 	one(t, "DataDirectory", plain(), &c.DataDirectory, derived("required"), "Folder for everything that the node must keep.")
-	one(t, "RaftAddress", address(), &c.RaftAddress, is(":7701"), "Address for replication between nodes.")
-	one(t, "GossipAddress", address(), &c.GossipAddress, is(":7702"), "Address for finding nodes.")
+	one(t, "RaftAddress", address(), &c.RaftAddress, defaultsTo(":7701"), "Address for replication between nodes.")
+	one(t, "GossipAddress", address(), &c.GossipAddress, defaultsTo(":7702"), "Address for finding nodes.")
 	one(t, "AdvertiseHost", plain(), &c.AdvertiseHost, derived("the host of RaftAddress"), "Name or address by which other nodes reach this one.")
-	one(t, "BootstrapExpect", count(9), &c.BootstrapExpect, is("1"),
+	one(t, "BootstrapExpect", count(9), &c.BootstrapExpect, defaultsTo("1"),
 		"The number of nodes that create a new cluster together. With 1 and a Join list, the node never creates a cluster.")
 	list(t, "Join", remote(), &c.Join, "Gossip addresses of other nodes.")
 	one(t, "GossipKey", secret(), &c.GossipKey, preset{},
 		"Key that encrypts gossip: 16, 24 or 32 bytes in base64. Required if other machines reach the node, unless Cluster.Insecure is true. ${NAME} and ${file:PATH} are expanded.")
-	one(t, "RaftMultiplier", count(20), &c.RaftMultiplier, is("1"), "Multiplies the election timeouts, for slow networks.")
-	one(t, "Voter", flag(), &c.Voter, is("true"), "false: the node receives and serves everything, and never votes.")
+	one(t, "RaftMultiplier", count(20), &c.RaftMultiplier, defaultsTo("1"), "Multiplies the election timeouts, for slow networks.")
+	one(t, "Voter", flag(), &c.Voter, defaultsTo("true"), "false: the node receives and serves everything, and never votes.")
 	t.section("Tls", func(t *table) {
 		c.TLS.describe(t, "Required if other machines reach the node, unless Cluster.Insecure is true.")
 	})
-	one(t, "Insecure", flag(), &c.Insecure, is("false"), "Allows connections to other machines without encryption.")
-	one(t, "Name", plain(), &c.Name, is("honua"), "The cluster's name, in gossip and in certificates (server.<name>.honua).")
+	one(t, "Insecure", flag(), &c.Insecure, defaultsTo("false"), "Allows connections to other machines without encryption.")
+	one(t, "Name", plain(), &c.Name, defaultsTo("honua"), "The cluster's name, in gossip and in certificates (server.<name>.honua).")
 }
 
 func (t *TLS) describe(in *table, when string) {

@@ -142,7 +142,7 @@ func (c *Config) describe(t *table) {
 	t.section("Registry", func(r *table) {
 		one(r, "DataDirectory", plain(), &c.Registry.DataDirectory, derived("<Cluster.DataDirectory>/data"),
 			"Folder of GeoJSON, GeoPackage and SQLite files. Data sources cannot read other folders.")
-		one(r, "ProbeInterval", span(), &c.Registry.ProbeInterval, is("00:00:10"),
+		one(r, "ProbeInterval", span(), &c.Registry.ProbeInterval, defaultsTo("00:00:10"),
 			"How often layers are compared with their data sources.")
 	})
 	t.section("Serilog", c.Serilog.describe)

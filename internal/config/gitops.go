@@ -145,11 +145,11 @@ func (g *GitOps) describe(t *table) {
 	each(t, "DeploymentPolicies", "<environment>", &g.DeploymentPolicies, (*DeploymentPolicy).describe)
 	eachOne(t, "Identities", "<name or email in Git>", plain(), &g.Identities,
 		"The identity of this person's credential, so that ForbidAuthorApproval knows who committed. Compared regardless of case.")
-	one(t, "HistoryLimit", count(1_000_000), &g.HistoryLimit, is("200"), "Deployment records kept for each environment.")
-	one(t, "StartPaused", flag(), &g.StartPaused, is("false"), "A new cluster deploys nothing until it is restored or resumed. Set it on all nodes.")
-	one(t, "DryRun", flag(), &g.DryRun, is("false"), "Deployments are planned and staged, and never activated.")
-	one(t, "EnableMetrics", flag(), &g.EnableMetrics, is("true"), "Serve Prometheus metrics.")
-	one(t, "EnableTracing", flag(), &g.EnableTracing, is("false"), "Send traces over OTLP. OTEL_EXPORTER_OTLP_ENDPOINT names the receiver.")
+	one(t, "HistoryLimit", count(1_000_000), &g.HistoryLimit, defaultsTo("200"), "Deployment records kept for each environment.")
+	one(t, "StartPaused", flag(), &g.StartPaused, defaultsTo("false"), "A new cluster deploys nothing until it is restored or resumed. Set it on all nodes.")
+	one(t, "DryRun", flag(), &g.DryRun, defaultsTo("false"), "Deployments are planned and staged, and never activated.")
+	one(t, "EnableMetrics", flag(), &g.EnableMetrics, defaultsTo("true"), "Serve Prometheus metrics.")
+	one(t, "EnableTracing", flag(), &g.EnableTracing, defaultsTo("false"), "Send traces over OTLP. OTEL_EXPORTER_OTLP_ENDPOINT names the receiver.")
 	t.section("Webhook", g.Webhook.describe)
 	t.section("Verification", g.Verification.describe)
 	each(t, "Verifications", "<environment>", &g.Verifications, (*VerificationRule).describe)
@@ -165,9 +165,9 @@ func (c *Credentials) describe(t *table) {
 }
 
 func (w *Watcher) describe(t *table) {
-	one(t, "Branch", plain(), &w.Branch, is("main"), "The branch to follow.")
+	one(t, "Branch", plain(), &w.Branch, defaultsTo("main"), "The branch to follow.")
 	one(t, "Environment", plain(), &w.Environment, derived("required, unless GitOps.Environments is set"), "The environment to deploy.")
-	one(t, "PollIntervalSeconds", count(86400), &w.PollIntervalSeconds, is("30"),
+	one(t, "PollIntervalSeconds", count(86400), &w.PollIntervalSeconds, defaultsTo("30"),
 		"Seconds between polls, up to a tenth more or less. After errors the pauses get longer, up to 5 minutes.")
 }
 
@@ -187,8 +187,8 @@ func (l *Limits) describe(t *table) {
 	one(t, "MaxBundleBytes", whole(1, maxBytes), &l.MaxBundleBytes, preset{"67108864", "67108864 (64 MiB)"}, "All these files of an environment together, in bytes.")
 	one(t, "MaxDataBytes", whole(1, maxBytes), &l.MaxDataBytes, derived("4 GiB; 512 MiB in upgraded clusters"),
 		"All data files of the repository that the cluster keeps, each once, in bytes.")
-	one(t, "MaxFiles", count(1_000_000), &l.MaxFiles, is("10000"), "Number of files of an environment.")
-	one(t, "FetchTimeout", span(), &l.FetchTimeout, is("00:01:00"), "Longest time without progress in a fetch. With progress it may take 30 times as long.")
+	one(t, "MaxFiles", count(1_000_000), &l.MaxFiles, defaultsTo("10000"), "Number of files of an environment.")
+	one(t, "FetchTimeout", span(), &l.FetchTimeout, defaultsTo("00:01:00"), "Longest time without progress in a fetch. With progress it may take 30 times as long.")
 	one(t, "FetchMemoryBytes", whole(16*mib, maxBytes), &l.FetchMemoryBytes, preset{"536870912", "536870912 (512 MiB)"},
 		"Memory of the process that fetches, in bytes.")
 	one(t, "MaxDataFileBytes", whole(1, maxBytes), &l.MaxDataFileBytes, derived("536870912 (512 MiB), or a changed MaxFileBytes"), "Largest data file, in bytes.")

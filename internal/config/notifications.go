@@ -57,7 +57,7 @@ func (n *Notification) describe(t *table) {
 	list(t, "Events", oneOf("approval", "reminder", "expired", "approved", "rejected", "completed", "failed", "rolled-back",
 		"degraded", "recovered", "paused", "resumed", "node-lost", "node-back", "git-unreachable", "git-back"), &n.Events,
 		"The events that it gets. Default: all except those of nodes and Git.")
-	one(t, "OnUnknown", oneOf("resend", "skip"), &n.OnUnknown, is("resend"),
+	one(t, "OnUnknown", oneOf("resend", "skip"), &n.OnUnknown, defaultsTo("resend"),
 		"Whether a message that may have arrived is sent again. A commit status is always corrected.")
 }
 

@@ -31,7 +31,7 @@ func (s *Serilog) describe(t *table) {
 	}
 	s.resolveSwitches(t.node)
 	t.section("MinimumLevel", func(t *table) {
-		one(t, "Default", level(), &s.MinimumLevel.Default, is("Information"), "The least severe level that is logged.")
+		one(t, "Default", level(), &s.MinimumLevel.Default, defaultsTo("Information"), "The least severe level that is logged.")
 		eachOne(t, "Override", "<component>", level(), &s.MinimumLevel.Override, "The level of one component and those below it.")
 	})
 }
@@ -66,5 +66,5 @@ func (s *Serilog) resolveSwitches(section *node) {
 }
 
 func (l *Logging) describe(t *table) {
-	one(t, "Format", oneOf("text", "json"), &l.Format, is("text"), "The form of log messages.")
+	one(t, "Format", oneOf("text", "json"), &l.Format, defaultsTo("text"), "The form of log messages.")
 }

@@ -48,8 +48,9 @@ type preset struct {
 	shown string // for the reference, if it differs from value
 }
 
-func is(value string) preset      { return preset{value: value, shown: value} }
-func derived(shown string) preset { return preset{shown: shown} }
+// defaultsTo is a literal default, which the settings reference shows as it is.
+func defaultsTo(value string) preset { return preset{value: value, shown: value} }
+func derived(shown string) preset    { return preset{shown: shown} }
 
 func (t *table) key(name string) string {
 	if t.prefix == "" {

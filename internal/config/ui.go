@@ -27,7 +27,7 @@ func (u *UI) describe(t *table) {
 	one(t, "Address", address(), &u.Address, derived("Api.HttpAddress"), "Address of the console, if it has one of its own.")
 	one(t, "PublicUrl", plain(), &u.PublicURL, derived("Api.PublicUrl"),
 		"The address at which people reach the console, such as https://honua.example.org. Links in notifications begin with it.")
-	one(t, "Preview", oneOf("off", "approvers", "viewers"), &u.Preview, is("approvers"),
+	one(t, "Preview", oneOf("off", "approvers", "viewers"), &u.Preview, defaultsTo("approvers"),
 		"Who may look at the layers of a deployment that waits, before they are active. Data sources that nothing uses yet stay closed until an approver opens them.")
 	t.section("BaseMap", func(t *table) {
 		one(t, "Url", plain(), &u.BaseMap.URL, derived("none"),

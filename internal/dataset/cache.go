@@ -45,8 +45,8 @@ const DefaultMemory = 1 << 30
 var ErrClosed = errors.New("the cache of indexes is closed")
 
 const (
-	// grace is how long an index stays that no call of Prune has kept yet: the leader imports for the plan, before the
-	// deployment exists.
+	// grace is how long a new index is protected from Prune although no deployment refers to it. The leader imports a
+	// file to compute the plan, which happens before the deployment exists.
 	grace       = 5 * time.Minute
 	indexEnding = ".index"
 )

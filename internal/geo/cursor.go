@@ -10,15 +10,15 @@ import (
 // key.
 var ErrCursor = errors.New("the cursor does not fit the layer")
 
-// Cursor is a place in the order of a layer's features: right after a feature, or right before it. A page that begins
+// Cursor is a position in the order of a layer's features: right after a feature, or right before it. A page that begins
 // there takes the same time at any depth, and neither repeats nor misses features when others are added or removed.
 type Cursor struct {
 	Key    string // name of the order, as in Description.Key
 	Value  string // the feature's value of the key, as the source writes it
-	Before bool   // the place is before the feature: the page ends there
+	Before bool   // the position is before the feature: the page ends there
 
 	// Counts from the time when the cursor was made, so that a page need not count all features again.
-	Passed  int // matching features before the place
+	Passed  int // matching features before the position
 	Matched int // all matching features; -1 if not known
 }
 

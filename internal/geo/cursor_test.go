@@ -21,14 +21,14 @@ func TestCursorText(t *testing.T) {
 
 func TestPlaces(t *testing.T) {
 	text := func(s string) *string { return &s }
-	place := Place{nil, text("a"), text("7")}
-	if got, err := ParsePlace(place.String(), 2); err != nil || len(got) != 3 || got[0] != nil || *got[2] != "7" {
+	place := SortKey{nil, text("a"), text("7")}
+	if got, err := ParseSortKey(place.String(), 2); err != nil || len(got) != 3 || got[0] != nil || *got[2] != "7" {
 		t.Errorf("%s became %v, %v", place, got, err)
 	}
 	for name, wrong := range map[string]string{
 		"no JSON": `["a","7"`, "a number": `["a",7]`, "too few values": `["7"]`, "too many values": `["a","b","7"]`, "no key": `["a",null]`,
 	} {
-		if got, err := ParsePlace(wrong, 1); !errors.Is(err, ErrCursor) {
+		if got, err := ParseSortKey(wrong, 1); !errors.Is(err, ErrCursor) {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
 	}

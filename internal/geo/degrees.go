@@ -23,7 +23,7 @@ func IsInDegrees(srid int) bool {
 // MayBeDegrees reports whether the box around a geometry holds numbers that longitudes and latitudes can have. Longitudes may
 // continue beyond the antimeridian, and a whole geometry may be turned around the earth, unless it is longer than that.
 func (b BBox) MayBeDegrees() bool {
-	const farthest = 180 + 360*MostTurns
+	const farthest = 180 + 360*MaxWraps
 	latitudesFit := b.MinY >= -90 && b.MaxY <= 90
 	nearMap := b.MinX >= -360 && b.MaxX <= 360
 	wrapped := b.MaxX-b.MinX <= 360 && b.MinX >= -farthest && b.MaxX <= farthest

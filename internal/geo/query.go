@@ -97,10 +97,10 @@ type Page struct {
 	Next, Previous *Cursor
 }
 
-// Turn sets the cursors of a page of a keyed layer. first and last are the keys of the page's features in the order of
+// SetCursors sets the cursors of a page of a keyed layer. first and last are the keys of the page's features in the order of
 // the layer, and more says that another feature follows in the direction of reading. If the source did not count the
 // matching features, the number comes from the cursor.
-func (p *Page) Turn(q Query, key, first, last string, more bool) {
+func (p *Page) SetCursors(q Query, key, first, last string, more bool) {
 	p.Keyed = true
 	backwards := q.From != nil && q.From.Before
 	passed := q.Offset // features before the page
@@ -130,4 +130,11 @@ func (p *Page) Turn(q Query, key, first, last string, more bool) {
 	if hasPrevious {
 		p.Previous = &Cursor{Key: key, Value: first, Before: true, Passed: passed, Matched: p.Matched}
 	}
+}
+
+// Turn is the former name of SetCursors.
+//
+// Deprecated: use SetCursors.
+func (p *Page) Turn(q Query, key, first, last string, more bool) {
+	p.SetCursors(q, key, first, last, more)
 }

@@ -58,7 +58,7 @@ func TestCursorsOfAPage(t *testing.T) {
 			return &Cursor{Key: "id", Value: value, Before: value == "first", Passed: passed, Matched: test.matched}
 		}
 		got, want := Page{Matched: test.counted, Returned: 3}, Page{Matched: test.matched, Returned: 3, Keyed: true, Previous: cursor(test.previous, "first"), Next: cursor(test.next, "last")}
-		got.Turn(test.q, "id", "first", "last", test.more)
+		got.SetCursors(test.q, "id", "first", "last", test.more)
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %d match, between %+v and %+v", name, got.Matched, got.Previous, got.Next)
 		}

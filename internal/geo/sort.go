@@ -31,20 +31,20 @@ func (q Query) Order(key string) string {
 	return b.String() + key
 }
 
-// Place is the position of a feature in a sorted order: its values of the sorting properties as the source writes them,
+// SortKey is the position of a feature in a sorted order: its values of the sorting properties as the source writes them,
 // with nil for null, and then its value of the layer's key.
-type Place []*string
+type SortKey []*string
 
-// String returns the place as the value of a cursor.
-func (p Place) String() string {
+// String returns the key as the value of a cursor.
+func (p SortKey) String() string {
 	// Marshalling strings cannot fail.
 	text, _ := json.Marshal(p)
 	return string(text)
 }
 
-// ParsePlace reads the result of String for an order by this number of properties. If it fails, the error is ErrCursor.
-func ParsePlace(text string, properties int) (Place, error) {
-	var p Place
+// ParseSortKey reads the result of String for an order by this number of properties. If it fails, the error is ErrCursor.
+func ParseSortKey(text string, properties int) (SortKey, error) {
+	var p SortKey
 	if json.Unmarshal([]byte(text), &p) != nil || len(p) != properties+1 || p[properties] == nil {
 		return nil, ErrCursor
 	}

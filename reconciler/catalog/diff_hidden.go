@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// published is what all layers of one file or table show of it together.
+// published is the union of the columns and rows that the layers of one file or table expose.
 type published struct {
 	first      string // the id of one of them
 	columns    map[string]bool

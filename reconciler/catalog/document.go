@@ -50,7 +50,7 @@ func (d *document) root() value { return value{doc: d, key: -1, index: -1} }
 // position turns a byte offset into line and column.
 func (d *document) position(offset int32) Position {
 	if d.marks != nil {
-		return d.placed(offset)
+		return d.yamlPosition(offset)
 	}
 	line := sort.Search(len(d.lines), func(i int) bool { return d.lines[i] > offset })
 	return Position{File: d.file, Line: line, Column: int(offset-d.lines[line-1]) + 1}

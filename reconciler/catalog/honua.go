@@ -130,7 +130,7 @@ func (p *parser) extent(v value, l *Layer) {
 		v = spatial
 	}
 	boxes := v.get("bbox")
-	if l.BBox != nil || boxes.doc == nil || !boxes.is(kindArray) || boxes.count() == 0 {
+	if l.BBox != nil || boxes.doc == nil || !boxes.expectKind(kindArray) || boxes.count() == 0 {
 		return
 	}
 	first := boxes
@@ -186,7 +186,7 @@ func (p *parser) query(v value, l *Layer) {
 
 // serviceOgc reads what a service says about OGC API Features.
 func (p *parser) serviceOgc(v value, parts *serviceParts) {
-	if !v.is(kindObject) {
+	if !v.expectKind(kindObject) {
 		return
 	}
 	v.refuseHidingMembers("collectionsEnabled")
@@ -220,7 +220,7 @@ func (p *parser) applyPageLimit() {
 // serverSettings reads the settings that Honua.Server keeps in metadata.json. What appsettings.json says overrides them.
 func (p *parser) serverSettings() {
 	server := p.metadata.get("server")
-	if server.doc == nil || !server.is(kindObject) {
+	if server.doc == nil || !server.expectKind(kindObject) {
 		return
 	}
 	for name, member := range server.fields([]string{"cors", "allowedHosts"}) {

@@ -36,8 +36,8 @@ func inert() map[string]string {
 
 // effectless is a property without effect: its first place, and how often it occurs.
 type effectless struct {
-	first  Problem
-	places int
+	first       Problem
+	occurrences int
 }
 
 // keep stores an unknown property with its object, and warns of it. There is only one warning for a property without
@@ -65,7 +65,7 @@ func (p *parser) keep(v value, extra map[string]json.RawMessage, known []string)
 		}}
 		p.effectless[name] = seen
 	}
-	seen.places++
+	seen.occurrences++
 	return v.store(extra)
 }
 
@@ -73,8 +73,8 @@ func (p *parser) keep(v value, extra map[string]json.RawMessage, known []string)
 func (p *parser) reportEffectless() {
 	for _, name := range slices.Sorted(maps.Keys(p.effectless)) {
 		seen := p.effectless[name]
-		if seen.places > 1 {
-			seen.first.Message += fmt.Sprintf(" (%d places in all)", seen.places)
+		if seen.occurrences > 1 {
+			seen.first.Message += fmt.Sprintf(" (%d places in all)", seen.occurrences)
 		}
 		p.problems.add(seen.first)
 	}

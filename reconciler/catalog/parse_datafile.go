@@ -110,7 +110,7 @@ func (p *parser) dataPathProblem(name, sourceType string) string {
 	case strings.ContainsAny(name, "\x00\\"):
 		return "the path must be written with forward slashes"
 	case p.problems.dialect >= WithAccess:
-		return p.placeProblem(name)
+		return p.forbiddenPathProblem(name)
 	case path.IsAbs(name) || !filepath.IsLocal(name) || !strings.HasPrefix(path.Clean(name), dataFolder):
 		return "must be a path like data/cities.geojson: a file in the folder data of the environment, or in " + commonFolder + dataFolder
 	}

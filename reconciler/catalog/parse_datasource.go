@@ -107,7 +107,7 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 	if file.doc != nil {
 		p.readPath(file, &s)
 	}
-	if connection.doc != nil && connection.is(kindString) {
+	if connection.doc != nil && connection.expectKind(kindString) {
 		s.ConnectionString = connection.text()
 		if message := connectionProblem(s.Type, s.ConnectionString); message != "" {
 			connection.fail(CodeInvalid, "%s", message)

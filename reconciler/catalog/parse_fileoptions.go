@@ -85,7 +85,7 @@ func fileNoun(sourceType string) string {
 }
 
 func (p *parser) fileOption(name string, v value) string {
-	if !v.is(kindString) {
+	if !v.expectKind(kindString) {
 		return ""
 	}
 	text := v.text()

@@ -24,7 +24,7 @@ func (p *parser) includePatterns() (patterns []string) {
 		case !isRelative(name) || strings.HasPrefix(name, dataFolder):
 			v.fail(CodeInvalid, "must be a path like layers/*.yaml, in the folder of the environment or in %s, and outside their folders data", commonFolder)
 		case p.admitPattern(v, name):
-			places := p.places(name)
+			places := p.candidatePaths(name)
 			if !glob.IsPattern(name) && p.files[places[0]].Path == "" && p.files[places[1]].Path == "" {
 				v.fail(CodeDangling, "there is neither %s nor %s", places[0], places[1])
 			}

@@ -157,7 +157,7 @@ func (p *parser) layersOf(v value, of *serviceParts) []Layer {
 func (p *parser) topLayer(v value) {
 	v.require("serviceId")
 	of := &serviceParts{index: -1}
-	if id := v.get("serviceId"); id.doc != nil && id.is(kindString) {
+	if id := v.get("serviceId"); id.doc != nil && id.expectKind(kindString) {
 		if known := p.parts[fold(id.text())]; known != nil {
 			of = known
 		} else {
@@ -225,7 +225,7 @@ func (p *parser) uniqueID(v value, taken map[string]Position, what string) strin
 
 // id reads an id; "" if it is none.
 func (p *parser) id(v value) string {
-	if !v.is(kindString) {
+	if !v.expectKind(kindString) {
 		return ""
 	}
 	id := v.text()

@@ -38,7 +38,7 @@ func NamedFiles(environment string, files []File) (configuration, data []string)
 // readPath finds the files that a data source names.
 func (p *parser) readPath(v value, s *DataSource) {
 	v.doc.problems.needFrom(WithData, v.position(), v.path(), "a data file in the repository")
-	if !v.is(kindString) {
+	if !v.expectKind(kindString) {
 		return
 	}
 	s.Path, s.Dialect = v.text(), p.problems.dialect
@@ -54,7 +54,7 @@ func (p *parser) readPath(v value, s *DataSource) {
 	if !p.admitPattern(v, name) {
 		return
 	}
-	for _, place := range p.places(name) {
+	for _, place := range p.candidatePaths(name) {
 		p.named = append(append(p.named, place), companions(place)...)
 	}
 	matches, exact := p.find(v, name, s.Type)
@@ -79,8 +79,8 @@ func (p *parser) readPath(v value, s *DataSource) {
 	}
 }
 
-// placeProblem says why a path leads to where the environment must not read, or returns "".
-func (p *parser) placeProblem(name string) string {
+// forbiddenPathProblem says why a path leads to where the environment must not read, or returns "".
+func (p *parser) forbiddenPathProblem(name string) string {
 	rest, rooted := strings.CutPrefix(name, "/")
 	rest = path.Clean(rest)
 	switch {
@@ -113,8 +113,8 @@ func (p *parser) shortName(name string) string {
 	return strings.TrimPrefix(name, p.ownFolder())
 }
 
-// places returns what a clean path can mean from the root of the configuration.
-func (p *parser) places(name string) []string {
+// candidatePaths returns what a clean path can mean from the root of the configuration.
+func (p *parser) candidatePaths(name string) []string {
 	if rest, rooted := strings.CutPrefix(name, "/"); rooted {
 		return []string{rest}
 	}
@@ -136,7 +136,7 @@ func (p *parser) admitPattern(v value, name string) bool {
 
 // find returns the files that a path names, in the order of their names, and reports if there are none.
 func (p *parser) find(v value, name, sourceType string) (matches []DataFile, exact bool) {
-	places := p.places(name)
+	places := p.candidatePaths(name)
 	matches = p.existing(places)
 	exact = len(matches) > 0
 	pattern := !exact && p.problems.dialect >= WithAccess && glob.IsPattern(name)

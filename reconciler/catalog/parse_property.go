@@ -20,7 +20,7 @@ type columnRules struct {
 // properties reads a layer's properties.
 func (p *parser) properties(v value, rules columnRules) []Property {
 	if v.kind() != kindArray {
-		v.is(kindArray)
+		v.expectKind(kindArray)
 		return nil
 	}
 	list := make([]Property, 0, min(v.count(), 64))
@@ -90,7 +90,7 @@ func (p *parser) property(v value, rules columnRules) Property {
 const typeGeometry = "geometry"
 
 func (p *parser) propertyType(v value, field bool) string {
-	if !v.is(kindString) {
+	if !v.expectKind(kindString) {
 		return ""
 	}
 	text := v.text()
@@ -112,7 +112,7 @@ func (p *parser) propertyType(v value, field bool) string {
 }
 
 func (p *parser) freeName(v value) string {
-	if !v.is(kindString) {
+	if !v.expectKind(kindString) {
 		return ""
 	}
 	name := v.text()

@@ -38,7 +38,7 @@ func WriteMarkdown(w io.Writer, p Plan) error {
 		for i := range fields {
 			fields[i] = code(fields[i])
 		}
-		return fmt.Sprintf("%s %s: %s%s%s", c.Kind, code(c.ID), strings.Join(fields, ", "), placeText(c.Item), dataMarkdown(c.Item))
+		return fmt.Sprintf("%s %s: %s%s%s", c.Kind, code(c.ID), strings.Join(fields, ", "), positionText(c.Item), dataMarkdown(c.Item))
 	})
 	markdownList(out, "Removed", p.Removed, markdownItem)
 	markdownList(out, "Migrations", p.Migrations, code)
@@ -48,7 +48,7 @@ func WriteMarkdown(w io.Writer, p Plan) error {
 }
 
 func markdownItem(i Item) string {
-	return fmt.Sprintf("%s %s", i.Kind, code(i.ID)) + placeText(i) + dataMarkdown(i)
+	return fmt.Sprintf("%s %s", i.Kind, code(i.ID)) + positionText(i) + dataMarkdown(i)
 }
 
 // dataMarkdown returns the summary as the end of a line, or nothing.
@@ -63,8 +63,8 @@ func dataMarkdown(i Item) string {
 	return ": **" + summary + "**"
 }
 
-// placeText says in which file an item stands, and in which line if that is known; nothing for a whole file.
-func placeText(i Item) string {
+// positionText says in which file an item stands, and in which line if that is known; nothing for a whole file.
+func positionText(i Item) string {
 	switch {
 	case i.File == "" || i.ID == i.File:
 		return ""

@@ -32,7 +32,7 @@ func (v value) name() string { return string(v.doc.text(v.doc.nodes[v.key])) }
 // elements returns the values of a list. It reports a value that is no list.
 func (v value) elements() iter.Seq[value] {
 	return func(yield func(value) bool) {
-		if !v.is(kindArray) {
+		if !v.expectKind(kindArray) {
 			return
 		}
 		index := int32(0)
@@ -59,7 +59,7 @@ func (v value) count() int {
 // members returns the names and values of an object. It reports a value that is no object.
 func (v value) members() iter.Seq2[[]byte, value] {
 	return func(yield func([]byte, value) bool) {
-		if !v.is(kindObject) {
+		if !v.expectKind(kindObject) {
 			return
 		}
 		for i := v.at + 1; i < v.node().next; i = v.doc.nodes[i+1].next {
@@ -98,8 +98,8 @@ func (v value) fields(known []string) iter.Seq2[string, value] {
 	}
 }
 
-// is reports whether the value has the kind; if not, that is a problem.
-func (v value) is(wanted kind) bool {
+// expectKind reports whether the value has the wanted kind, and records a problem if it does not.
+func (v value) expectKind(wanted kind) bool {
 	if v.kind() == wanted {
 		return true
 	}
@@ -121,18 +121,18 @@ func (v value) quoteHint(wanted kind) string {
 
 // text returns a string, and reports a value that is none.
 func (v value) text() string {
-	if !v.is(kindString) {
+	if !v.expectKind(kindString) {
 		return ""
 	}
 	return string(v.doc.text(v.node()))
 }
 
 // boolean returns true or false, and reports a value that is neither.
-func (v value) boolean() bool { return v.is(kindBoolean) && v.raw()[0] == 't' }
+func (v value) boolean() bool { return v.expectKind(kindBoolean) && v.raw()[0] == 't' }
 
 // integer returns a whole number from least to limit, both included. It reports any other value.
 func (v value) integer(least, limit int) (int, bool) {
-	if !v.is(kindNumber) {
+	if !v.expectKind(kindNumber) {
 		return 0, false
 	}
 	n, err := strconv.Atoi(string(v.raw()))
@@ -149,7 +149,7 @@ func (v value) integer(least, limit int) (int, bool) {
 
 // number returns a finite number, and reports a value that is none.
 func (v value) number() (float64, bool) {
-	if !v.is(kindNumber) {
+	if !v.expectKind(kindNumber) {
 		return 0, false
 	}
 	f, err := strconv.ParseFloat(string(v.raw()), 64)

@@ -251,8 +251,8 @@ func (c *converter) text(n *yaml.Node) error {
 	return nil
 }
 
-// placed turns an offset in the converted JSON into line and column of the YAML file; columns count bytes there too.
-func (d *document) placed(offset int32) Position {
+// yamlPosition turns an offset in the converted JSON into line and column of the YAML file; columns count bytes there too.
+func (d *document) yamlPosition(offset int32) Position {
 	i, found := slices.BinarySearchFunc(d.marks, offset, func(m mark, offset int32) int { return int(m.offset - offset) })
 	if !found {
 		i--

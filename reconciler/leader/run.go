@@ -54,7 +54,7 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 		uploads: semaphore.NewWeighted(uploadsAtOnce),
 		asked:   map[string]*semaphore.Weighted{},
 
-		dataTurn: make(chan struct{}, 1),
+		uploadSlot: make(chan struct{}, 1),
 	}
 	defer t.workers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -81,8 +81,8 @@ type tenure struct {
 	uploads    *semaphore.Weighted
 	// asked limits, by node, the questions that are under way.
 	asked map[string]*semaphore.Weighted
-	// dataTurn is held while data files are uploaded.
-	dataTurn chan struct{}
+	// uploadSlot is held while data files are uploaded.
+	uploadSlot chan struct{}
 	// transferred is that of the Leader, which outlasts terms.
 	transferred *sync.Map
 }
@@ -150,17 +150,17 @@ func (t *tenure) look(ctx context.Context) time.Duration {
 // start carries out an action in its own goroutine. The action returns a function that the loop runs, or nil if it
 // failed.
 func (t *tenure) start(ctx context.Context, action Action) {
-	turn, weight := t.turn(action)
+	slots, weight := t.semaphoreFor(action)
 	var by *reviewer
 	if action.Review != nil {
 		by = t.pollers[action.Review.Branch].reviewer
 	}
 	t.workers.Go(func() {
-		if turn != nil {
-			if turn.Acquire(ctx, weight) != nil {
+		if slots != nil {
+			if slots.Acquire(ctx, weight) != nil {
 				return
 			}
-			defer turn.Release(weight)
+			defer slots.Release(weight)
 		}
 		done := t.carryOut(ctx, action, by)
 		t.post(ctx, func() {
@@ -172,9 +172,9 @@ func (t *tenure) start(ctx context.Context, action Action) {
 	})
 }
 
-// turn returns the semaphore for actions of this kind, and the weight of this one. It returns nil if the action need
+// semaphoreFor returns the semaphore for actions of this kind, and the weight of this one. It returns nil if the action need
 // not wait.
-func (t *tenure) turn(action Action) (*semaphore.Weighted, int64) {
+func (t *tenure) semaphoreFor(action Action) (*semaphore.Weighted, int64) {
 	switch {
 	case action.Review != nil && action.Review.kind == reviewManifest:
 		return t.uploads, uploadLeast

@@ -41,10 +41,9 @@ type bundleStore struct {
 	files     durable.Files
 	directory string
 
-	// safe has the digests of contents whose directory entries are on disk,
-	// too. A bundle that another goroutine has just renamed can be read before
-	// that (I6).
-	safe sync.Map
+	// synced has the digests of the bundles whose directory entries have been fsynced. Being readable proves nothing:
+	// another goroutine may have renamed the file into place without having synced the directory yet (I6).
+	synced sync.Map
 }
 
 func openBundleStore(files durable.Files, directory string) (*bundleStore, error) {
@@ -70,7 +69,7 @@ func (s *bundleStore) adopt() error {
 	}
 	for _, name := range names {
 		if digest, ok := strings.CutSuffix(name, bundleSuffix); ok {
-			s.safe.Store(digest, nil)
+			s.synced.Store(digest, nil)
 		}
 	}
 	return nil
@@ -92,7 +91,7 @@ func (s *bundleStore) put(digest string, compressed []byte, rawSize int64) error
 	if !digestPattern.MatchString(digest) {
 		return fmt.Errorf("%w: %q is no digest", ErrBundle, digest)
 	}
-	if _, kept := s.safe.Load(digest); kept {
+	if _, kept := s.synced.Load(digest); kept {
 		if _, err := s.get(digest); err == nil {
 			return nil
 		}
@@ -107,7 +106,7 @@ func (s *bundleStore) put(digest string, compressed []byte, rawSize int64) error
 	} else if err != nil {
 		return fmt.Errorf("%w: %w %s: %w", ErrDisk, ErrBundle, digest, err)
 	}
-	s.safe.Store(digest, nil)
+	s.synced.Store(digest, nil)
 	failpoint.Reach(failpoint.AfterStageSync)
 	return nil
 }
@@ -156,7 +155,7 @@ func (s *bundleStore) remove(unwanted func(name string) bool) error {
 		if !unwanted(name) {
 			continue
 		}
-		s.safe.Delete(strings.TrimSuffix(name, bundleSuffix))
+		s.synced.Delete(strings.TrimSuffix(name, bundleSuffix))
 		if err := s.files.Remove(filepath.Join(s.directory, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("%w: %w", ErrBundle, err)
 		}

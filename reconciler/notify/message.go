@@ -104,8 +104,8 @@ func (m *message) add(name, value string) {
 
 func short(commit string) string { return commit[:min(len(commit), 7)] }
 
-// place returns the environment as titles name it.
-func place(e *fsm.Event) string {
+// environmentTitle returns the environment as titles name it.
+func environmentTitle(e *fsm.Event) string {
 	if e.Environment == "" {
 		return "all environments"
 	}
@@ -127,42 +127,42 @@ func title(e *fsm.Event) string {
 	if e.RollbackTo != "" {
 		switch e.Kind {
 		case fsm.EventApproval:
-			return "Approval of a rollback needed: " + place(e)
+			return "Approval of a rollback needed: " + environmentTitle(e)
 		case fsm.EventApproved:
-			return "Rollback approved: " + place(e)
+			return "Rollback approved: " + environmentTitle(e)
 		case fsm.EventRejected:
-			return "Rollback rejected: " + place(e)
+			return "Rollback rejected: " + environmentTitle(e)
 		case fsm.EventFailed:
-			return "Rollback did not happen: " + place(e)
+			return "Rollback did not happen: " + environmentTitle(e)
 		}
 	}
 	switch e.Kind {
 	case fsm.EventApproval:
-		return "Approval needed: " + place(e)
+		return "Approval needed: " + environmentTitle(e)
 	case fsm.EventReminder:
-		return "Approval about to expire: " + place(e)
+		return "Approval about to expire: " + environmentTitle(e)
 	case fsm.EventExpired:
-		return "Nobody approved in time: " + place(e)
+		return "Nobody approved in time: " + environmentTitle(e)
 	case fsm.EventApproved:
-		return "Approved: " + place(e)
+		return "Approved: " + environmentTitle(e)
 	case fsm.EventRejected:
-		return "Rejected: " + place(e)
+		return "Rejected: " + environmentTitle(e)
 	case fsm.EventCompleted:
-		return "Deployed: " + place(e) + " at " + short(e.Commit)
+		return "Deployed: " + environmentTitle(e) + " at " + short(e.Commit)
 	case fsm.EventFailed:
-		return "Deployment failed: " + place(e)
+		return "Deployment failed: " + environmentTitle(e)
 	case fsm.EventRolledBack:
-		return "Rolled back: " + place(e)
+		return "Rolled back: " + environmentTitle(e)
 	case fsm.EventDegraded:
-		return "Degraded: " + place(e)
+		return "Degraded: " + environmentTitle(e)
 	case fsm.EventRecovered:
-		return "Recovered: " + place(e)
+		return "Recovered: " + environmentTitle(e)
 	case fsm.EventPaused:
-		return "Paused: " + place(e)
+		return "Paused: " + environmentTitle(e)
 	case fsm.EventResumed:
-		return "Resumed: " + place(e)
+		return "Resumed: " + environmentTitle(e)
 	case fsm.EventSuperseded:
-		return "Superseded: " + place(e)
+		return "Superseded: " + environmentTitle(e)
 	default:
 		return fmt.Sprintf("%d messages were dropped", e.Count)
 	}
@@ -269,7 +269,7 @@ func summary(console string, events []*fsm.Event) message {
 	}
 	places, kinds := map[string]bool{}, map[string]int{}
 	for _, e := range events {
-		places[place(e)] = true
+		places[environmentTitle(e)] = true
 		kinds[e.Kind.String()]++
 	}
 	m.title = fmt.Sprintf("%d events in %s", len(events), strings.Join(slices.Sorted(maps.Keys(places)), ", "))

@@ -234,11 +234,11 @@ func (d *Document) Misfits(environment string, known map[string]Follower) []cata
 		return nil
 	}
 	return []catalog.Problem{{
-		Position: d.places[environment], Field: "environments." + environment + ".after", Code: catalog.CodeDangling, Message: reason,
+		Position: d.positions[environment], Field: "environments." + environment + ".after", Code: catalog.CodeDangling, Message: reason,
 	}}
 }
 
 // Place returns the place of an environment's entry, with what is to be said about it.
 func (d *Document) Place(environment, what string) catalog.Problem {
-	return catalog.Problem{Position: d.places[environment], Field: "environments." + environment, Message: what}
+	return catalog.Problem{Position: d.positions[environment], Field: "environments." + environment, Message: what}
 }

@@ -21,8 +21,8 @@ const maxFile = 1 << 20
 // Document is a policy file, with an entry for each environment that it names.
 type Document struct {
 	Environments map[string]Override
-	// places has the place of each environment's name.
-	places map[string]catalog.Position
+	// positions has the position of each environment's name.
+	positions map[string]catalog.Position
 }
 
 // Parse reads a policy file strictly. Unknown and repeated keys, wrong types, values out of range and windows that
@@ -31,14 +31,14 @@ type Document struct {
 // as no policy, and so does an entry without a value.
 func Parse(file string, content []byte) (*Document, []catalog.Problem) {
 	r := &reader{file: file}
-	doc := &Document{Environments: map[string]Override{}, places: map[string]catalog.Position{}}
+	doc := &Document{Environments: map[string]Override{}, positions: map[string]catalog.Position{}}
 	if root, ok := r.root(content); ok && !root.empty() {
 		root.mapping(map[string]func(field){"environments": func(f field) {
 			if f.empty() {
 				return
 			}
 			f.entries(func(key *yaml.Node, entry field) {
-				doc.places[key.Value] = catalog.Position{File: file, Line: key.Line, Column: key.Column}
+				doc.positions[key.Value] = catalog.Position{File: file, Line: key.Line, Column: key.Column}
 				if !entry.empty() {
 					doc.Environments[key.Value] = r.environment(key.Value, entry)
 				}
@@ -69,12 +69,12 @@ func (d *Document) Unknown(known []string) []catalog.Problem {
 		return nil
 	}
 	var problems []catalog.Problem
-	for _, name := range slices.Sorted(maps.Keys(d.places)) {
+	for _, name := range slices.Sorted(maps.Keys(d.positions)) {
 		if slices.Contains(known, name) {
 			continue
 		}
 		problems = append(problems, catalog.Problem{
-			Position: d.places[name], Field: "environments." + name, Code: catalog.CodeDangling,
+			Position: d.positions[name], Field: "environments." + name, Code: catalog.CodeDangling,
 			Message: fmt.Sprintf("there is no environment %q, so this has no effect%s", name, nearest(name, known)),
 		})
 	}

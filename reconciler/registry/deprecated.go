@@ -11,7 +11,7 @@ import (
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
 const (
-	MostTurns             = geo.MostTurns
+	MostTurns             = geo.MaxWraps
 	WGS84                 = geo.WGS84
 	WebMercator           = geo.WebMercator
 	WGS84Heights          = geo.WGS84Heights
@@ -92,28 +92,28 @@ type Page = geo.Page
 // Deprecated: kept for programs written against 0.4.0 or earlier.
 type Sort = geo.Sort
 
-// Place is an alias of [geo.Place].
+// Place is an alias of [geo.SortKey].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
-type Place = geo.Place
+type Place = geo.SortKey
 
 // Tile is an alias of [geo.Tile].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
 type Tile = geo.Tile
 
-// Turn forwards to [geo.Turn].
+// Turn forwards to [geo.WorldWidth].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
 func Turn(srid int) float64 {
-	return geo.Turn(srid)
+	return geo.WorldWidth(srid)
 }
 
 // Around forwards to [geo.Around].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
-func Around(boxes []BBox, turns int) []BBox {
-	return geo.Around(boxes, turns)
+func Around(boxes []BBox, wraps int) []BBox {
+	return geo.Around(boxes, wraps)
 }
 
 // ParseCursor forwards to [geo.ParseCursor].
@@ -144,9 +144,9 @@ func FitsType(found, declared string) bool {
 	return geo.FitsType(found, declared)
 }
 
-// ParsePlace forwards to [geo.ParsePlace].
+// ParsePlace forwards to [geo.ParseSortKey].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
 func ParsePlace(text string, properties int) (Place, error) {
-	return geo.ParsePlace(text, properties)
+	return geo.ParseSortKey(text, properties)
 }

@@ -37,28 +37,28 @@ func (r *Registry) Probe(ctx context.Context, environment string) ([]ProbeResult
 		reason := check.reason()
 		results[i] = ProbeResult{
 			Layer: check.layer.definition.ID, Source: check.layer.definition.DataSource,
-			OK: reason == "", PassedAtStaging: current.checks == Strict && !check.layer.unchecked, Reason: reason, Damaged: check.damaged(), Unknown: check.cut,
+			OK: reason == "", PassedAtStaging: current.checks == Strict && !check.layer.unchecked, Reason: reason, Damaged: check.damagedFeatures(), Unknown: check.cut,
 		}
 	}
 	return results, true
 }
 
-// damaged names the features that the source cannot show completely. Those of a committed file were in the plan, and
+// damagedFeatures names the features that the source cannot show completely. Those of a committed file were in the plan, and
 // nothing has happened to them since.
-func (c layerCheck) damaged() string {
+func (c layerCheck) damagedFeatures() string {
 	if isCommitted(&c.layer.binding.spec) {
 		return ""
 	}
 	for _, finding := range c.findings {
 		if finding.Code == geo.CodeFeature {
-			return c.layer.placed(finding)
+			return c.layer.withPosition(finding)
 		}
 	}
 	return ""
 }
 
-// placed returns the text of a finding with the layer's place in the configuration.
-func (l *Layer) placed(finding geo.Finding) string {
+// withPosition returns the text of a finding with the layer's position in the configuration.
+func (l *Layer) withPosition(finding geo.Finding) string {
 	problem := l.problem(finding)
 	if problem.File == "" {
 		return problem.Message
@@ -73,7 +73,7 @@ func (c layerCheck) reason() string {
 	}
 	for _, finding := range c.findings {
 		if !finding.Warning {
-			return c.layer.placed(finding)
+			return c.layer.withPosition(finding)
 		}
 	}
 	return ""

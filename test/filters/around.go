@@ -33,7 +33,7 @@ func checkWidths(t *testing.T, name string, source registry.Source, layer *catal
 	if err != nil || slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning || strings.Contains(f.Message, "longitude") }) {
 		t.Errorf("%s: %v, %v", name, findings, err)
 	}
-	for srid, degree := range map[int]float64{geo.WGS84: 1, geo.WebMercator: geo.Turn(geo.WebMercator) / 360} {
+	for srid, degree := range map[int]float64{geo.WGS84: 1, geo.WebMercator: geo.WorldWidth(geo.WebMercator) / 360} {
 		for id, want := range map[string]float64{"3": 20, "4": 5, "6": 20, "7": 20} {
 			written, err := source.Get(t.Context(), layer, id, geo.CRS{SRID: srid})
 			if err != nil {

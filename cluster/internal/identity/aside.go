@@ -93,7 +93,7 @@ func SetAside(directory string) (aside string, err error) {
 			return "", err
 		}
 	case !intact:
-		return "", damaged(path)
+		return "", corruptFileError(path)
 	}
 	aside = filepath.Join(directory, RejoinFolder+d.Incarnation)
 	return aside, move(directory, aside, storage.SnapshotFolder, storage.LogFile, progressFile, startsFile, LineageFile, directoryFile)

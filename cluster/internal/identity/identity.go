@@ -54,7 +54,7 @@ func Open(directory string, hasState bool) (*Identity, error) {
 		return nil, err
 	}
 	if found && !intact {
-		return nil, damaged(path)
+		return nil, corruptFileError(path)
 	}
 	i := &Identity{directory: newFile(path, d)}
 	if !found || (!hasState && d.Started) {
@@ -77,14 +77,14 @@ func Read(directory string) (*Identity, error) {
 	case !found:
 		return nil, fmt.Errorf("%w: %s belongs to no node yet", failure.ErrDataDirectory, directory)
 	case !intact:
-		return nil, damaged(path)
+		return nil, corruptFileError(path)
 	}
 	i := &Identity{directory: newFile(path, d)}
 	i.lineage, err = openLineage(directory, d.Incarnation)
 	return i, err
 }
 
-func damaged(path string) error {
+func corruptFileError(path string) error {
 	return fmt.Errorf("%w: %s is damaged: %s", failure.ErrDataDirectory, path, storage.JoinAnew)
 }
 

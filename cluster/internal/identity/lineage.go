@@ -52,7 +52,7 @@ func openLineage(directory, incarnation string) (*file[Lineage], error) {
 		return nil, err
 	}
 	if found && !intact {
-		return nil, damaged(path)
+		return nil, corruptFileError(path)
 	}
 	if l.Incarnation != incarnation {
 		l = Lineage{Incarnation: incarnation}

@@ -123,7 +123,7 @@ func fileSnapshots(t *testing.T, dir string) *raft.FileSnapshotStore {
 // copy of the state.
 func TestSnapshotOfSomebodyElseIsNotCalledDamaged(t *testing.T) {
 	s := &checkedSnapshots{directory: t.TempDir(), failStop: &failStop{}}
-	err := s.damaged("2-7-1", &fs.PathError{Op: "open", Path: "meta.sha256", Err: syscall.EACCES})
+	err := s.snapshotError("2-7-1", &fs.PathError{Op: "open", Path: "meta.sha256", Err: syscall.EACCES})
 	if !errors.Is(err, failure.ErrDataDirectory) || errors.Is(err, failure.ErrDamagedSnapshot) || strings.Contains(err.Error(), JoinAnew) || !strings.Contains(err.Error(), s.directory) {
 		t.Error(err)
 	}

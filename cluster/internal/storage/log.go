@@ -107,9 +107,9 @@ func (l *checkedLog) read(index uint64, log *raft.Log) error {
 	case errors.Is(err, raft.ErrLogNotFound):
 		return err
 	case err != nil:
-		return fmt.Errorf("%w (%w)", damaged(index), err)
+		return fmt.Errorf("%w (%w)", corruptEntryError(index), err)
 	case log.Index != index || !fromDisk(log):
-		return damaged(index)
+		return corruptEntryError(index)
 	}
 	return nil
 }
@@ -176,6 +176,6 @@ func (l *checkedLog) verify() error {
 	return nil
 }
 
-func damaged(index uint64) error {
+func corruptEntryError(index uint64) error {
 	return fmt.Errorf("%w: %s: entry %d does not match its checksum: %s", failure.ErrDamagedLog, LogFile, index, JoinAnew)
 }

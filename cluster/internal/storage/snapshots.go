@@ -85,7 +85,7 @@ func (s *checkedSnapshots) open(id string) (*raft.SnapshotMeta, io.ReadCloser, e
 	}
 	meta, content, err := s.FileSnapshotStore.Open(id)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		err = s.damaged(id, err)
+		err = s.snapshotError(id, err)
 	}
 	return meta, content, err
 }
@@ -100,14 +100,14 @@ func (s *checkedSnapshots) checkSeal(id string) error {
 		return nil
 	}
 	if err != nil {
-		return s.damaged(id, err)
+		return s.snapshotError(id, err)
 	}
 	description, err := os.ReadFile(filepath.Join(directory, metaFile))
 	if err != nil {
-		return s.damaged(id, err)
+		return s.snapshotError(id, err)
 	}
 	if sum := sealOf(description); !bytes.Equal(want, sum) {
-		return s.damaged(id, fmt.Errorf("%s does not match %s", metaFile, sealFile))
+		return s.snapshotError(id, fmt.Errorf("%s does not match %s", metaFile, sealFile))
 	}
 	return nil
 }
@@ -129,10 +129,10 @@ func (s *checkedSnapshots) seal(id string) error {
 	return durable.WriteFile(filepath.Join(directory, sealFile), sealOf(description))
 }
 
-// damaged returns the error for a snapshot. If this process may not read the
+// snapshotError returns the error for a snapshot. If this process may not read the
 // snapshot, the error neither calls it damaged nor suggests to start with an
 // empty disk, because it may be all that is left of a cluster.
-func (s *checkedSnapshots) damaged(id string, cause error) error {
+func (s *checkedSnapshots) snapshotError(id string, cause error) error {
 	if errors.Is(cause, fs.ErrPermission) {
 		return fmt.Errorf("%w: %w: let the user that the node runs as own all that is in %s", failure.ErrDataDirectory, cause, s.directory)
 	}
@@ -198,7 +198,7 @@ func (s *checkedSnapshots) damagedOnly(id string, err error) error {
 	if errors.Is(err, failure.ErrDamagedSnapshot) {
 		return err
 	}
-	return s.damaged(id, err)
+	return s.snapshotError(id, err)
 }
 
 // checkedSink is a snapshot that is being written.

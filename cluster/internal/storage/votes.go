@@ -64,7 +64,7 @@ func (v *checkedVotes) GetUint64(key []byte) (uint64, error) {
 		value, sum = content[:numberSize], content[numberSize:]
 	}
 	if len(value) != numberSize || (len(sum) > 0 && !bytes.Equal(sum, valueChecksum(key, value))) {
-		return 0, v.damaged(key)
+		return 0, v.corruptValueError(key)
 	}
 	return binary.BigEndian.Uint64(value), nil
 }
@@ -81,7 +81,7 @@ func (v *checkedVotes) Get(key []byte) ([]byte, error) {
 	rest, marked := bytes.CutPrefix(content, textMark[:])
 	end := len(rest) - checksumSize
 	if !marked || end < 0 || !bytes.Equal(rest[end:], valueChecksum(key, rest[:end])) {
-		return nil, v.damaged(key)
+		return nil, v.corruptValueError(key)
 	}
 	return rest[:end], nil
 }
@@ -102,6 +102,6 @@ func (v *checkedVotes) verify() error {
 	return nil
 }
 
-func (v *checkedVotes) damaged(key []byte) error {
+func (v *checkedVotes) corruptValueError(key []byte) error {
 	return v.failStop.fail(fmt.Errorf("%w: %s: %s does not match its checksum: %s", failure.ErrDamagedLog, LogFile, key, JoinAnew))
 }

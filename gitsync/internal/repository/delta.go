@@ -78,7 +78,7 @@ func (d *delta) apply(to io.Writer, check func() error) error {
 			part, length = d.script, int64(op)
 		default:
 			var offset int64
-			offset, length, err = d.place(op)
+			offset, length, err = d.copyRange(op)
 			if err != nil {
 				return err
 			}
@@ -101,8 +101,8 @@ func (d *delta) apply(to io.Writer, check func() error) error {
 	return nil
 }
 
-// place reads which part of the base is copied: the bits of the instruction say which bytes follow.
-func (d *delta) place(op byte) (offset, length int64, err error) {
+// copyRange reads which part of the base is copied: the bits of the instruction say which bytes follow.
+func (d *delta) copyRange(op byte) (offset, length int64, err error) {
 	for bit := range 7 {
 		if op&(1<<bit) == 0 {
 			continue

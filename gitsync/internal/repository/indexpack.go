@@ -50,15 +50,15 @@ type unpacking struct {
 
 // packedObject is an object of a pack. There are millions of them at once.
 type packedObject struct {
-	name  plumbing.Hash
-	crc   uint32
-	place kindAndOffset
+	name     plumbing.Hash
+	crc      uint32
+	location kindAndOffset
 }
 
 // kindAndOffset is a kind of object in the highest byte and an offset in the others.
 type kindAndOffset uint64
 
-func placed(kind plumbing.ObjectType, offset int64) kindAndOffset {
+func packKindAndOffset(kind plumbing.ObjectType, offset int64) kindAndOffset {
 	return kindAndOffset(kind)<<56 | kindAndOffset(offset)
 }
 
@@ -118,7 +118,7 @@ func (u *unpacking) next(scanner *packfile.Scanner) error {
 	if err != nil {
 		return err
 	}
-	u.objects = append(u.objects, packedObject{hasher.Sum(), crc, placed(header.Type, header.Offset)})
+	u.objects = append(u.objects, packedObject{hasher.Sum(), crc, packKindAndOffset(header.Type, header.Offset)})
 	return nil
 }
 
@@ -135,7 +135,7 @@ func (u *unpacking) difference(scanner *packfile.Scanner, header *packfile.Objec
 		return err
 	}
 	u.kin.add(len(u.objects), header)
-	u.objects = append(u.objects, packedObject{crc: crc, place: placed(header.Type, header.Offset)})
+	u.objects = append(u.objects, packedObject{crc: crc, location: packKindAndOffset(header.Type, header.Offset)})
 	return u.spend(size)
 }
 

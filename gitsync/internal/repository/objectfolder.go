@@ -32,8 +32,8 @@ type storedPack struct {
 	scanner *packfile.Scanner
 }
 
-// place is the location of an object: in a pack, or in a file of its own.
-type place struct {
+// objectLocation is the location of an object: in a pack, or in a file of its own.
+type objectLocation struct {
 	pack   *storedPack
 	offset int64
 	file   string
@@ -53,25 +53,25 @@ func (s *objectFolder) close() {
 }
 
 // locate finds an object; it fails with fs.ErrNotExist if it is not here.
-func (s *objectFolder) locate(hash plumbing.Hash) (place, error) {
+func (s *objectFolder) locate(hash plumbing.Hash) (objectLocation, error) {
 	if err := s.look(); err != nil {
-		return place{}, err
+		return objectLocation{}, err
 	}
 	for _, p := range s.packs {
 		offset, ok, err := p.index.find(hash)
 		if err != nil {
-			return place{}, err
+			return objectLocation{}, err
 		}
 		if ok {
-			return place{pack: p, offset: offset}, nil
+			return objectLocation{pack: p, offset: offset}, nil
 		}
 	}
 	name := hash.String()
 	file := filepath.Join(s.dir, name[:2], name[2:])
 	if _, err := os.Lstat(file); err != nil {
-		return place{}, err
+		return objectLocation{}, err
 	}
-	return place{file: file}, nil
+	return objectLocation{file: file}, nil
 }
 
 // look opens the packs' indexes, once.
@@ -111,7 +111,7 @@ func (p *storedPack) open() error {
 }
 
 // open opens an object of at most limit bytes, or returns ErrTooLarge before it is unpacked.
-func (s *objectFolder) open(at place, limit int64) (stream, error) {
+func (s *objectFolder) open(at objectLocation, limit int64) (stream, error) {
 	if at.pack == nil {
 		return openLoose(at.file, limit)
 	}

@@ -119,17 +119,17 @@ func (o *Objects) Has(sha string) bool {
 }
 
 // find returns the store that holds an object, and where it is in it.
-func (o *Objects) find(hash plumbing.Hash) (*objectFolder, place, error) {
+func (o *Objects) find(hash plumbing.Hash) (*objectFolder, objectLocation, error) {
 	for _, folder := range o.folders {
 		at, err := folder.locate(hash)
 		if err == nil {
 			return folder, at, nil
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
-			return nil, place{}, storeError(hash, err)
+			return nil, objectLocation{}, storeError(hash, err)
 		}
 	}
-	return nil, place{}, fmt.Errorf("%w: %s", failure.ErrMissingObject, hash)
+	return nil, objectLocation{}, fmt.Errorf("%w: %s", failure.ErrMissingObject, hash)
 }
 
 // Read returns an object's content, which must not be changed. It fails with ErrTooLarge before reading if the object

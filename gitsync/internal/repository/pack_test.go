@@ -152,7 +152,7 @@ func FuzzIndexPack(f *testing.F) {
 		objects, _, err := indexPack(t.Context(), io.TeeReader(bytes.NewReader(data), file), file, withMemory(1<<20))
 		for _, object := range objects {
 			if err == nil && object.name == plumbing.ZeroHash {
-				t.Errorf("an object without a name at %d", object.place.offset())
+				t.Errorf("an object without a name at %d", object.location.offset())
 			}
 		}
 	})
@@ -195,7 +195,7 @@ func TestIndexOfALargePack(t *testing.T) {
 	var objects []packedObject
 	for i := range 3000 {
 		name := plumbing.ComputeHash(plumbing.BlobObject, fmt.Append(nil, i))
-		objects = append(objects, packedObject{name: name, place: placed(plumbing.BlobObject, int64(i)<<21)})
+		objects = append(objects, packedObject{name: name, location: packKindAndOffset(plumbing.BlobObject, int64(i)<<21)})
 	}
 	want := append(slices.Clone(objects), objects[0])
 	file := filepath.Join(t.TempDir(), "idx")
@@ -209,8 +209,8 @@ func TestIndexOfALargePack(t *testing.T) {
 		t.Errorf("%d objects", found.fanout[255])
 	}
 	for _, object := range want {
-		if at, ok, err := found.find(object.name); err != nil || !ok || at != object.place.offset() {
-			t.Fatalf("%s is at %d (%v, %v), want %d", object.name, at, ok, err, object.place.offset())
+		if at, ok, err := found.find(object.name); err != nil || !ok || at != object.location.offset() {
+			t.Fatalf("%s is at %d (%v, %v), want %d", object.name, at, ok, err, object.location.offset())
 		}
 	}
 	if _, ok, err := found.find(plumbing.NewHash(strings.Repeat("7", 40))); ok || err != nil {

@@ -30,7 +30,7 @@ func writeIndex(to io.Writer, objects []packedObject, pack plumbing.Hash) error 
 		if order := bytes.Compare(a.name[:], b.name[:]); order != 0 {
 			return order
 		}
-		return int(a.place.offset() - b.place.offset())
+		return int(a.location.offset() - b.location.offset())
 	})
 	objects = slices.CompactFunc(objects, func(a, b packedObject) bool { return a.name == b.name })
 	sum := sha1.New() //nolint:gosec // the format has it
@@ -53,7 +53,7 @@ func writeIndex(to io.Writer, objects []packedObject, pack plumbing.Hash) error 
 	}
 	var far []int64
 	for i := range objects {
-		offset := objects[i].place.offset()
+		offset := objects[i].location.offset()
 		if offset > math.MaxInt32 {
 			far = append(far, offset)
 			offset = 1<<31 | int64(len(far)-1)

@@ -67,7 +67,7 @@ func (p *storedPack) survivors(needed func(plumbing.Hash) bool) (kept []packedOb
 			if left < 0 {
 				return nil, false, nil
 			}
-			kept = append(kept, packedObject{name: name, place: placed(root.Type, offset)})
+			kept = append(kept, packedObject{name: name, location: packKindAndOffset(root.Type, offset)})
 		case needed(name):
 			return nil, false, nil
 		}
@@ -80,12 +80,12 @@ func (o *Objects) rewrite(ctx context.Context, old *storedPack, kept []packedObj
 	store := memory.NewStorage()
 	var names []plumbing.Hash
 	for _, k := range kept {
-		content, err := o.Read(k.name, k.place.kind(), maxKeptBytes)
+		content, err := o.Read(k.name, k.location.kind(), maxKeptBytes)
 		if err != nil {
 			return err
 		}
 		object := &plumbing.MemoryObject{}
-		object.SetType(k.place.kind())
+		object.SetType(k.location.kind())
 		_, _ = object.Write(content) // never fails
 		if _, err := store.SetEncodedObject(object); err != nil {
 			return err

@@ -20,13 +20,13 @@ var (
 
 // deltaIndex says which deltas belong to which base. A delta names its base by an offset in the pack or by a hash.
 type deltaIndex struct {
-	byPlace []placeOfBase
-	byName  []nameOfBase
+	byOffset []offsetOfBase
+	byName   []nameOfBase
 	// found is the number of deltas whose base was found.
 	found int
 }
 
-type placeOfBase struct {
+type offsetOfBase struct {
 	base  int64
 	child uint32
 }
@@ -39,22 +39,22 @@ type nameOfBase struct {
 // add registers the delta that is object number child of the pack.
 func (k *deltaIndex) add(child int, header *packfile.ObjectHeader) {
 	if header.Type == plumbing.OFSDeltaObject {
-		k.byPlace = append(k.byPlace, placeOfBase{header.OffsetReference, uint32(child)})
+		k.byOffset = append(k.byOffset, offsetOfBase{header.OffsetReference, uint32(child)})
 	} else {
 		k.byName = append(k.byName, nameOfBase{header.Reference, uint32(child)})
 	}
 }
 
 func (k *deltaIndex) sort() {
-	slices.SortStableFunc(k.byPlace, func(a, b placeOfBase) int { return cmp.Compare(a.base, b.base) })
+	slices.SortStableFunc(k.byOffset, func(a, b offsetOfBase) int { return cmp.Compare(a.base, b.base) })
 	slices.SortStableFunc(k.byName, func(a, b nameOfBase) int { return bytes.Compare(a.base[:], b.base[:]) })
 }
 
 // of returns the numbers of the deltas with this base.
 func (k *deltaIndex) of(offset int64, name plumbing.Hash) (children []uint32) {
-	at, _ := slices.BinarySearchFunc(k.byPlace, offset, func(p placeOfBase, base int64) int { return cmp.Compare(p.base, base) })
-	for ; at < len(k.byPlace) && k.byPlace[at].base == offset; at++ {
-		children = append(children, k.byPlace[at].child)
+	at, _ := slices.BinarySearchFunc(k.byOffset, offset, func(p offsetOfBase, base int64) int { return cmp.Compare(p.base, base) })
+	for ; at < len(k.byOffset) && k.byOffset[at].base == offset; at++ {
+		children = append(children, k.byOffset[at].child)
 	}
 	at, _ = slices.BinarySearchFunc(k.byName, name, func(n nameOfBase, base plumbing.Hash) int { return bytes.Compare(n.base[:], base[:]) })
 	for ; at < len(k.byName) && k.byName[at].base == name; at++ {
@@ -63,8 +63,8 @@ func (k *deltaIndex) of(offset int64, name plumbing.Hash) (children []uint32) {
 	return children
 }
 
-// expected reports whether an object whose hash is not known yet may be the base of a delta.
-func (k *deltaIndex) expected(offset int64) bool {
+// mayBeBase reports whether an object whose hash is not known yet may be the base of a delta.
+func (k *deltaIndex) mayBeBase(offset int64) bool {
 	return len(k.byName) > 0 || len(k.of(offset, plumbing.ZeroHash)) > 0
 }
 
@@ -75,24 +75,24 @@ func (u *unpacking) resolve(scanner *packfile.Scanner) error {
 	u.countDescendants()
 	for i := range u.objects {
 		root := u.objects[i]
-		if root.place.kind().IsDelta() {
+		if root.location.kind().IsDelta() {
 			continue
 		}
-		children := u.kin.of(root.place.offset(), root.name)
+		children := u.kin.of(root.location.offset(), root.name)
 		if len(children) == 0 {
 			continue
 		}
-		base, err := u.unpackWhole(scanner, root.place.offset())
+		base, err := u.unpackWhole(scanner, root.location.offset())
 		if err != nil {
 			return err
 		}
-		err = u.descend(scanner, root.place.kind(), base, children, 1)
+		err = u.descend(scanner, root.location.kind(), base, children, 1)
 		base.release()
 		if err != nil {
 			return err
 		}
 	}
-	if u.kin.found < len(u.kin.byPlace)+len(u.kin.byName) {
+	if u.kin.found < len(u.kin.byOffset)+len(u.kin.byName) {
 		return ErrNoBase
 	}
 	return nil
@@ -102,8 +102,8 @@ func (u *unpacking) resolve(scanner *packfile.Scanner) error {
 func (u *unpacking) countDescendants() {
 	u.descendants = make([]uint32, len(u.objects))
 	base := len(u.objects) - 1
-	for _, delta := range slices.Backward(u.kin.byPlace) {
-		for base > 0 && u.objects[base].place.offset() > delta.base {
+	for _, delta := range slices.Backward(u.kin.byOffset) {
+		for base > 0 && u.objects[base].location.offset() > delta.base {
 			base--
 		}
 		u.descendants[base] += 1 + u.descendants[delta.child]
@@ -145,8 +145,8 @@ func (u *unpacking) descend(scanner *packfile.Scanner, kind plumbing.ObjectType,
 		if object.name != plumbing.ZeroHash {
 			continue // its base is in the pack twice
 		}
-		offset := object.place.offset()
-		name, content, err := u.apply(scanner, kind, base, offset, u.kin.expected(offset))
+		offset := object.location.offset()
+		name, content, err := u.apply(scanner, kind, base, offset, u.kin.mayBeBase(offset))
 		if err != nil {
 			return err
 		}

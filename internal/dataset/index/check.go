@@ -47,7 +47,7 @@ func (x *Index) checkGeometryType(declared string) []geo.Finding {
 			continue
 		}
 		return []geo.Finding{{Field: "geometryType", Code: geo.CodeGeometry, Message: fmt.Sprintf(
-			"found %s in %s; expected %s", found, x.place(x.meta.Types[found]), declared)}}
+			"found %s in %s; expected %s", found, x.describeFeature(x.meta.Types[found]), declared)}}
 	}
 	return nil
 }
@@ -69,9 +69,9 @@ func (x *Index) checkIDs(column string) []geo.Finding {
 		want = fmt.Sprintf("; features without an id of their own get their place in the file instead (%d of them), and pages continue by offsets", index.made)
 	}
 	if index.missing > 0 {
-		finding.Message = fmt.Sprintf("%s has no string or number in %s%s", x.place(index.missing-1), place, want)
+		finding.Message = fmt.Sprintf("%s has no string or number in %s%s", x.describeFeature(index.missing-1), place, want)
 	} else {
-		finding.Message = fmt.Sprintf("%s has the same %s as another feature%s", x.place(index.duplicate-1), place, want)
+		finding.Message = fmt.Sprintf("%s has the same %s as another feature%s", x.describeFeature(index.duplicate-1), place, want)
 	}
 	return []geo.Finding{finding}
 }
@@ -114,7 +114,7 @@ func (x *Index) checkProperty(layer *catalog.Layer, index int) []geo.Finding {
 		return finding("name", fmt.Sprintf("no feature has a property %q", p.Name))
 	}
 	if k := found.misfit(p.Type); k != kindNull {
-		return finding("type", fmt.Sprintf("property %q: found %s in %s; expected %s", p.Name, k, x.place(found.Seen[k]-1), p.Type))
+		return finding("type", fmt.Sprintf("property %q: found %s in %s; expected %s", p.Name, k, x.describeFeature(found.Seen[k]-1), p.Type))
 	}
 	return nil
 }

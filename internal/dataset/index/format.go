@@ -76,8 +76,8 @@ type origin struct {
 	First int
 }
 
-// place names a feature for people.
-func (m *metadata) place(feature, line int) string {
+// describeFeature names a feature for people.
+func (m *metadata) describeFeature(feature, line int) string {
 	file := ""
 	if after := sort.Search(len(m.Files), func(i int) bool { return m.Files[i].First > feature }); after > 0 {
 		file, feature = " of "+m.Files[after-1].Path, feature-m.Files[after-1].First

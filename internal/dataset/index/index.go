@@ -28,15 +28,15 @@ import (
 // Index is an open index. Its methods may be called concurrently. Features are counted from 0, in the order of their
 // files. The bytes that methods return must not be changed, nor used after Close.
 type Index struct {
-	content   []byte
-	meta      metadata
-	columns   []catalog.Property
-	blocks    [][]entry
-	idKeys    []uint64
-	placeless []uint32 // the features without a geometry
-	tree      tree
-	beyond    bool // there are longitudes beyond the antimeridian
-	turns     int  // how many turns round the earth they can be away
+	content         []byte
+	meta            metadata
+	columns         []catalog.Property
+	blocks          [][]entry
+	idKeys          []uint64
+	withoutGeometry []uint32 // the features without a geometry
+	tree            tree
+	beyond          bool // there are longitudes beyond the antimeridian
+	wraps           int  // how many world widths they can be away
 
 	// These are made at their first use.
 	ids     idCache
@@ -97,12 +97,12 @@ func assemble(content []byte, meta *metadata) (*Index, error) {
 	x.tree.items = arrayAt[uint32](content, meta.Items, &damaged)
 	x.tree.exact = func(item uint32) box { return x.entry(int(item)).box }
 	x.idKeys = arrayAt[uint64](content, meta.IDs, &damaged)
-	x.placeless = arrayAt[uint32](content, meta.Placeless, &damaged)
+	x.withoutGeometry = arrayAt[uint32](content, meta.Placeless, &damaged)
 	if damaged {
 		return nil, ErrDamaged
 	}
 	if meta.Extent != nil {
-		x.beyond, x.turns = meta.Extent.IsBeyond(), meta.Extent.Turns()
+		x.beyond, x.wraps = meta.Extent.IsBeyond(), meta.Extent.Wraps()
 	}
 	x.users.Store(1)
 	return x, nil
@@ -185,7 +185,9 @@ func (x *Index) part(offset uint64, length uint32) []byte {
 	return x.content[offset:end:end]
 }
 
-func (x *Index) place(feature int) string { return x.meta.place(feature, int(x.entry(feature).line)) }
+func (x *Index) describeFeature(feature int) string {
+	return x.meta.describeFeature(feature, int(x.entry(feature).line))
+}
 
 // Geometry returns the geometry of a feature as GeoJSON. It is empty if there is none.
 func (x *Index) Geometry(feature int) []byte {

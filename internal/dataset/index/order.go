@@ -16,7 +16,7 @@ type section struct {
 }
 
 // section returns the section for a query. Features stay in the order of the file. A cursor names a feature by its id
-// and its place; the place is used if the feature no longer exists.
+// and its position; the position is used if the feature no longer exists.
 func (x *Index) section(ids *IDs, q geo.Query) (section, error) {
 	all := section{last: x.Len()}
 	if q.From == nil {
@@ -38,11 +38,11 @@ func (x *Index) section(ids *IDs, q geo.Query) (section, error) {
 	return section{first: at, last: x.Len()}, nil
 }
 
-// named returns the place of the feature in a cursor. If the feature no longer exists, it returns the place where the
+// named returns the position of the feature in a cursor. If the feature no longer exists, it returns the position where the
 // feature was.
 func (x *Index) named(ids *IDs, text string) (at int, exists bool, err error) {
-	place, id, found := strings.Cut(text, ":")
-	ordinal, err := strconv.Atoi(place)
+	position, id, found := strings.Cut(text, ":")
+	ordinal, err := strconv.Atoi(position)
 	if !found || err != nil || ordinal < 1 {
 		return 0, false, geo.ErrCursor
 	}
@@ -58,16 +58,16 @@ func (x *Index) cursorValue(ids *IDs, index int) string {
 	return strconv.Itoa(index+1) + ":" + string(rawjson.Plain(ids.At(index, nil)))
 }
 
-// turn sets the cursors of the pages before and after this one.
-func (x *Index) turn(page *geo.Page, ids *IDs, order *sorted, q geo.Query, first, last int, more bool) {
+// setCursors sets the cursors of the pages before and after this one.
+func (x *Index) setCursors(page *geo.Page, ids *IDs, order *sorted, q geo.Query, first, last int, more bool) {
 	key := ids.key()
 	switch {
 	case key == "":
 	case page.Returned == 0:
-		page.Turn(q, q.Order(key), "", "", false)
+		page.SetCursors(q, q.Order(key), "", "", false)
 	case order != nil:
-		page.Turn(q, q.Order(key), order.place(x, ids, first), order.place(x, ids, last), more)
+		page.SetCursors(q, q.Order(key), order.sortKey(x, ids, first), order.sortKey(x, ids, last), more)
 	default:
-		page.Turn(q, key, x.cursorValue(ids, first), x.cursorValue(ids, last), more)
+		page.SetCursors(q, key, x.cursorValue(ids, first), x.cursorValue(ids, last), more)
 	}
 }

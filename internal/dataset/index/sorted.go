@@ -85,7 +85,7 @@ func (x *Index) sort(by []sortKey) *sorted {
 	}
 	slices.SortFunc(s.items, func(a, b uint32) int {
 		for k, key := range by {
-			if order := cql.ComparePlaces(values[k][a], values[k][b], key.Descending); order != 0 {
+			if order := cql.CompareSortValues(values[k][a], values[k][b], key.Descending); order != 0 {
 				return order
 			}
 		}
@@ -98,12 +98,12 @@ func (k sortKey) of(x *Index, index int) any {
 	return cql.Key(scalar(rawjson.Member(x.Properties(index), k.Property)), k.propertyType)
 }
 
-// at returns the index of the feature at a place of the order. If s is nil, the order is that of the file.
-func (s *sorted) at(place int) int {
+// at returns the index of the feature at a position of the order. If s is nil, the order is that of the file.
+func (s *sorted) at(position int) int {
 	if s == nil {
-		return place
+		return position
 	}
-	return int(s.items[place])
+	return int(s.items[position])
 }
 
 // section returns the part of the order from which a query's page is taken.
@@ -115,7 +115,7 @@ func (s *sorted) section(x *Index, ids *IDs, q geo.Query) (section, error) {
 	if ids.key() == "" || q.From.Key != q.Order(ids.key()) {
 		return all, geo.ErrCursor
 	}
-	from, err := geo.ParsePlace(q.From.Value, len(s.by))
+	from, err := geo.ParseSortKey(q.From.Value, len(s.by))
 	if err != nil {
 		return all, err
 	}
@@ -133,13 +133,13 @@ func (s *sorted) section(x *Index, ids *IDs, q geo.Query) (section, error) {
 	if err != nil {
 		return all, err
 	}
-	at := sort.Search(len(s.items), func(place int) bool {
+	at := sort.Search(len(s.items), func(position int) bool {
 		for i, key := range s.by {
-			if order := cql.ComparePlaces(key.of(x, s.at(place)), keys[i], key.Descending); order != 0 {
+			if order := cql.CompareSortValues(key.of(x, s.at(position)), keys[i], key.Descending); order != 0 {
 				return order > 0
 			}
 		}
-		return s.at(place) >= index
+		return s.at(position) >= index
 	})
 	if q.From.Before {
 		return section{last: at, backwards: true}, nil
@@ -150,9 +150,9 @@ func (s *sorted) section(x *Index, ids *IDs, q geo.Query) (section, error) {
 	return section{first: at, last: len(s.items)}, nil
 }
 
-// place returns the position of a feature in the order, in the form that section reads.
-func (s *sorted) place(x *Index, ids *IDs, index int) string {
-	var p geo.Place
+// sortKey returns the position of a feature in the order, in the form that section reads.
+func (s *sorted) sortKey(x *Index, ids *IDs, index int) string {
+	var p geo.SortKey
 	for _, key := range s.by {
 		var value *string
 		if raw := rawjson.Member(x.Properties(index), key.Property); !rawjson.IsNull(raw) && key.of(x, index) != nil {

@@ -69,9 +69,9 @@ func newSystem(named reader.System, srid int) *system {
 		return s
 	}
 	s.options.Transform = s.trace
-	s.wrap = s.code == 0 || geo.Turn(s.code) == 0
+	s.wrap = s.code == 0 || geo.WorldWidth(s.code) == 0
 	if s.wrap {
-		s.options.Turn = geo.Turn(geo.WGS84)
+		s.options.Turn = geo.WorldWidth(geo.WGS84)
 	}
 	return s
 }

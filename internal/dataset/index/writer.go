@@ -44,12 +44,12 @@ type Writer struct {
 	out     output
 	meta    metadata
 
-	block     []entry
-	boxes     [][]box32 // by block
-	ids       idTable
-	placeless []uint32
-	extent    box
-	usable    int // features without a fault
+	block           []entry
+	boxes           [][]box32 // by block
+	ids             idTable
+	withoutGeometry []uint32
+	extent          box
+	usable          int // features without a fault
 
 	files      int
 	path       string
@@ -122,7 +122,7 @@ func (w *Writer) remark(message string) {
 }
 
 // here names the present feature.
-func (w *Writer) here() string { return w.meta.place(w.meta.Count, w.line) }
+func (w *Writer) here() string { return w.meta.describeFeature(w.meta.Count, w.line) }
 
 // note records something about the present feature.
 func (w *Writer) note(n *notes, message string) {
@@ -200,7 +200,7 @@ func (w *Writer) store(id, geometry, properties []byte, bounds box) {
 	}
 	w.ids.add(w.meta.Count, id)
 	if len(geometry) == 0 {
-		w.placeless = append(w.placeless, uint32(w.meta.Count))
+		w.withoutGeometry = append(w.withoutGeometry, uint32(w.meta.Count))
 	}
 	w.extent = w.extent.union(bounds)
 	w.meta.Count++
@@ -242,7 +242,7 @@ func (w *Writer) Close() error {
 	w.endBlock()
 	slices.Sort(w.ids.keys)
 	m.IDs, m.TextIDs = writeArray(&w.out, w.ids.keys), w.ids.texts
-	m.Placeless = writeArray(&w.out, w.placeless)
+	m.Placeless = writeArray(&w.out, w.withoutGeometry)
 	w.writeTree(w.ids.keys[:0])
 	return w.out.finish(m)
 }

@@ -14,10 +14,10 @@ const (
 	probeBudget = 2_000_000
 )
 
-// pairByPlace applies a rule about places. Where very many features share a place, as they do if they were geocoded to the
+// pairByLocation applies a rule about locations. Where very many features share a location, as they do if they were geocoded to the
 // middle of their town, they cannot all be tried against each other. A few of them then show which columns change, and the
 // other columns tell the features apart.
-func (m *matcher) pairByPlace(ctx context.Context, r rule) {
+func (m *matcher) pairByLocation(ctx context.Context, r rule) {
 	r.skipCrowds = true
 	for probing, work := 0, 0; m.pairBy(ctx, r); probing++ {
 		left := len(m.old.unpaired)

@@ -45,8 +45,8 @@ func (m *matcher) pairByContent(ctx context.Context) {
 	m.old.locate()
 	m.next.locate()
 	m.pairBy(ctx, rule{radius: tolerance, accept: m.sameGeometry, key: m.valuesKey(nil)})
-	m.pairByPlace(ctx, rule{radius: tolerance, accept: m.sameGeometry, cost: m.unlikeness})
-	m.pairByPlace(ctx, rule{radius: nearby, cost: m.unlikeness, accept: func(i, j int32) bool { return m.old.geometry(i).near(m.next.geometry(j)) }})
+	m.pairByLocation(ctx, rule{radius: tolerance, accept: m.sameGeometry, cost: m.unlikeness})
+	m.pairByLocation(ctx, rule{radius: nearby, cost: m.unlikeness, accept: func(i, j int32) bool { return m.old.geometry(i).near(m.next.geometry(j)) }})
 	if !m.done() {
 		m.pairByValues(ctx)
 	}

@@ -48,24 +48,24 @@ func (b *builder) east(p orb.Point) orb.Point {
 func (b *builder) area(at int, geometry orb.Geometry) (operand, error) {
 	problem := ""
 	positions := func(points []orb.Point, least int) []orb.Point {
-		turned := make([]orb.Point, len(points))
+		converted := make([]orb.Point, len(points))
 		for i, p := range points {
-			turned[i] = b.east(p)
+			converted[i] = b.east(p)
 			if math.IsNaN(p[0]-p[0]) || math.IsNaN(p[1]-p[1]) {
 				problem = "a coordinate is no number"
-			} else if !b.onEarth(turned[i]) {
+			} else if !b.onEarth(converted[i]) {
 				problem = outside
 			}
 		}
 		if len(points) < least {
 			problem = "a line has at least two positions, and a ring at least four"
 		}
-		return turned
+		return converted
 	}
 	polygon := func(rings orb.Polygon) orb.Polygon {
-		turned := make(orb.Polygon, len(rings))
+		converted := make(orb.Polygon, len(rings))
 		for i, ring := range rings {
-			turned[i] = positions(ring, 4)
+			converted[i] = positions(ring, 4)
 			if len(ring) > 0 && ring[0] != ring[len(ring)-1] {
 				problem = "the last position of a ring is its first one"
 			}
@@ -73,10 +73,10 @@ func (b *builder) area(at int, geometry orb.Geometry) (operand, error) {
 		if len(rings) == 0 {
 			problem = "a polygon has at least one ring"
 		}
-		return turned
+		return converted
 	}
-	var turn func(orb.Geometry) orb.Geometry
-	turn = func(geometry orb.Geometry) orb.Geometry {
+	var convert func(orb.Geometry) orb.Geometry
+	convert = func(geometry orb.Geometry) orb.Geometry {
 		switch g := geometry.(type) {
 		case orb.Point:
 			return positions([]orb.Point{g}, 1)[0]
@@ -91,15 +91,15 @@ func (b *builder) area(at int, geometry orb.Geometry) (operand, error) {
 		}
 		var all orb.Collection
 		for _, part := range parts {
-			all = append(all, turn(part))
+			all = append(all, convert(part))
 		}
 		return all
 	}
-	turned := turn(geometry)
+	converted := convert(geometry)
 	if problem != "" {
 		return operand{}, b.errorf(at, "%s", problem)
 	}
-	return operand{at: at, value: areaLiteral{turned}}, nil
+	return operand{at: at, value: areaLiteral{converted}}, nil
 }
 
 // singles returns the points, lines, polygons and boxes of which an area consists.

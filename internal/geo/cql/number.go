@@ -27,10 +27,11 @@ func ParseNumber(text string) (any, bool) {
 	return json.Number(text), true
 }
 
-// decimal is the key of a number that neither an int64 nor a float64 can hold. Equal numbers have equal texts.
+// decimal is the comparison key of a number that fits neither an int64 nor a float64 exactly. It holds the number as a
+// reduced fraction, so equal numbers are equal strings however they were written.
 type decimal string
 
-// decimalKey returns the key of a number that ParseNumber has returned as a text.
+// decimalKey returns the comparison key of a number that is given as a string of digits, or nil if it is malformed.
 func decimalKey(text json.Number) any {
 	value, ok := ParseNumber(text.String())
 	if long, isLong := value.(json.Number); isLong {

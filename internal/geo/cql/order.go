@@ -1,11 +1,11 @@
 package cql
 
-// Key converts a property's value, as Feature returns it, into a key for ComparePlaces. It returns nil for null and for a
+// Key converts a property's value, as Feature returns it, into a key for CompareSortValues. It returns nil for null and for a
 // value that does not fit the property's type.
 func Key(value any, propertyType string) any { return keyOf(value, propertyType) }
 
-// ComparePlaces compares the keys of two features in the same way as filters do. Null comes last in both directions.
-func ComparePlaces(a, b any, descending bool) int {
+// CompareSortValues compares the keys of two features in the same way as filters do. Null comes last in both directions.
+func CompareSortValues(a, b any, descending bool) int {
 	switch {
 	case a == nil && b == nil:
 		return 0

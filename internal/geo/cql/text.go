@@ -43,7 +43,7 @@ func (p *textParser) unexpected(wanted string) error {
 
 // take skips a sign, which must be the next token.
 func (p *textParser) take(sign string) error {
-	if !p.token.is(sign) {
+	if !p.token.isSign(sign) {
 		return p.unexpected(sign)
 	}
 	return p.advance()
@@ -102,7 +102,7 @@ func (p *textParser) negated() (Node, error) {
 		}
 		return node.opposite(), nil
 	}
-	if !p.token.is("(") {
+	if !p.token.isSign("(") {
 		return p.predicate()
 	}
 	if err := p.advance(); err != nil {
@@ -247,7 +247,7 @@ func (p *textParser) each(item func() error) error {
 		if err := item(); err != nil {
 			return err
 		}
-		if !p.token.is(",") {
+		if !p.token.isSign(",") {
 			return p.take(")")
 		}
 		if err := p.advance(); err != nil {
@@ -282,7 +282,7 @@ func (p *textParser) operand() (operand, error) {
 			return one, err
 		}
 		return one, p.advance()
-	case t.is("("), t.is("-"):
+	case t.isSign("("), t.isSign("-"):
 		return p.signed(false)
 	case t.kind == tokenText:
 		return operand{at: t.at, value: t.text}, p.advance()
@@ -320,14 +320,14 @@ func (p *textParser) signed(negative bool) (operand, error) {
 		}
 		return one, p.advance()
 	}
-	if !t.is("(") && !t.is("-") {
+	if !t.isSign("(") && !t.isSign("-") {
 		return operand{}, p.unexpected("a number")
 	}
 	if err := p.advance(); err != nil {
 		return operand{}, err
 	}
-	one, err := p.signed(negative != t.is("-"))
-	if err != nil || t.is("-") {
+	one, err := p.signed(negative != t.isSign("-"))
+	if err != nil || t.isSign("-") {
 		return one, err
 	}
 	return one, p.take(")")
@@ -402,7 +402,7 @@ func (p *textParser) geometry(at int, name string) (orb.Geometry, error) {
 	case "MULTIPOINT":
 		var points orb.MultiPoint
 		err := p.each(func() error {
-			if !p.token.is("(") { // the older form
+			if !p.token.isSign("(") { // the older form
 				point, err := p.position()
 				points = append(points, point)
 				return err

@@ -24,7 +24,7 @@ type token struct {
 	at, end int
 }
 
-func (t token) is(sign string) bool { return t.kind == tokenSign && t.text == sign }
+func (t token) isSign(sign string) bool { return t.kind == tokenSign && t.text == sign }
 
 func (t token) isWord(keyword string) bool {
 	return t.kind == tokenWord && strings.EqualFold(t.text, keyword)

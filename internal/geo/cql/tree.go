@@ -227,16 +227,16 @@ func withAreas(node Node, replace func(*Meeting) Node) Node {
 	return node
 }
 
-// Around returns the filter with copies of its areas up to so many turns round the earth to the west and to the east, where a
-// turn has that length in the system of the areas. They find geometries whose longitudes are written in another way.
-func (f *Filter) Around(turn float64, turns int) *Filter {
-	if turns == 0 {
+// Around returns the filter with copies of its areas, shifted east and west by up to wraps times worldWidth. The copies
+// match geometries whose longitudes continue beyond the antimeridian. worldWidth is in the CRS of the areas.
+func (f *Filter) Around(worldWidth float64, wraps int) *Filter {
+	if wraps == 0 {
 		return f
 	}
 	copied := func(m *Meeting) Node {
 		var copies Any
-		for away := -turns; away <= turns; away++ {
-			copies = append(copies, newMeeting(shifted(m.Area, float64(away)*turn), false))
+		for away := -wraps; away <= wraps; away++ {
+			copies = append(copies, newMeeting(shifted(m.Area, float64(away)*worldWidth), false))
 		}
 		if m.Not {
 			return copies.opposite()

@@ -20,7 +20,7 @@ const pixelBits = 9
 
 // Crowd chooses the features of a tile that has more than its limit. The features that are larger than a pixel all stay. The
 // others would cover each other, so of those, the tile has one on each spot of the map. A spot is one pixel, or else as many
-// times 2 pixels as are necessary for the limit. So every place that has features shows one.
+// times 2 pixels as are necessary for the limit. So every spot that has features shows one.
 //
 // Which one that is depends only on a hash of each feature. So the values of properties are as frequent in the tile as in the
 // data, and the features of a tile are also on the levels below it.
@@ -35,22 +35,22 @@ type Crowd struct {
 
 // Small is a feature that is smaller than a pixel.
 type Small struct {
-	Place uint64 // of its pixel; see PlaceOf
+	Place uint64 // the MortonCode of its pixel
 	Key   uint64 // identifies the feature
 	Hash  uint32
 }
 
-// PlaceOf returns a number for a pixel on a map of the whole world. A spot of 1×1, 2×1, 2×2, 4×2 pixels and so on has all
-// places that begin with the same bits, because the bits of x and y come in turn.
-func PlaceOf(x, y int64) uint64 { return spread(uint32(x)) | spread(uint32(y))<<1 }
+// MortonCode returns the Z-order index of a pixel on a map of the whole world. A spot of 1×1, 2×1, 2×2, 4×2 pixels and so on has all
+// codes that begin with the same bits, because the bits of x and y alternate.
+func MortonCode(x, y int64) uint64 { return spread(uint32(x)) | spread(uint32(y))<<1 }
 
-// pixelOf returns the pixel of a place.
-func pixelOf(place uint64) (x, y uint32) { return gather(place), gather(place >> 1) }
+// pixelOf returns the pixel of a Morton code.
+func pixelOf(code uint64) (x, y uint32) { return gather(code), gather(code >> 1) }
 
 // NewCrowd begins to choose the features of a tile.
 func NewCrowd(t geo.Tile) *Crowd {
 	around := int64(Pixels) << t.Matrix
-	return &Crowd{pixel: geo.Turn(geo.WebMercator) / float64(around), around: around, limit: max(1, t.Limit)}
+	return &Crowd{pixel: geo.WorldWidth(geo.WebMercator) / float64(around), around: around, limit: max(1, t.Limit)}
 }
 
 // Expect makes room for as many features.
@@ -69,7 +69,7 @@ func (c *Crowd) Add(key uint64, box orb.Bound) bool {
 	if x < 0 { // longitudes may continue beyond the antimeridian
 		x += c.around
 	}
-	c.small = append(c.small, Small{Place: PlaceOf(x, int64(math.Floor(centre[1]/c.pixel))), Hash: Hash(key), Key: key})
+	c.small = append(c.small, Small{Place: MortonCode(x, int64(math.Floor(centre[1]/c.pixel))), Hash: Hash(key), Key: key})
 	return true
 }
 
@@ -82,7 +82,7 @@ func (c *Crowd) Choose() []Small {
 	if c.found <= c.limit {
 		return c.small
 	}
-	c.small = OnePerSpot(ByPlace(c.small), c.limit)
+	c.small = OnePerSpot(InMortonOrder(c.small), c.limit)
 	c.chosen = sync.OnceValue(func() map[uint64]struct{} { // not every caller needs it
 		keys := make(map[uint64]struct{}, len(c.small))
 		for _, one := range c.small {
@@ -103,10 +103,10 @@ func (c *Crowd) Has(key uint64, box orb.Bound) bool {
 }
 
 // OnePerSpot returns the first feature of each spot, for the smallest spots with which there are no more than the limit. The
-// features must come in the order of their places, each time again.
+// features must come in the order of their Morton codes, each time again.
 func OnePerSpot(all iter.Seq[Small], limit int) []Small {
 	count, last := 0, uint64(0)
-	var differ [65]int // the number of neighbours whose places differ in that many bits at the end
+	var differ [65]int // the number of neighbours whose Morton codes differ in that many bits at the end
 	for one := range all {
 		count++
 		if count > 1 {
@@ -130,9 +130,9 @@ func OnePerSpot(all iter.Seq[Small], limit int) []Small {
 	return kept
 }
 
-// ByPlace returns features in the order of their places. It sorts them digit by digit from the last one. For the thousands of features of a tile, that
+// InMortonOrder returns features in the order of their Morton codes. It sorts them digit by digit from the last one. For the thousands of features of a tile, that
 // takes a tenth of the time that comparisons take. The features of a tile have most of the first digits in common.
-func ByPlace(all []Small) iter.Seq[Small] {
+func InMortonOrder(all []Small) iter.Seq[Small] {
 	const width = 11 // bits of a digit
 	var sorted []Small
 	for shift := 0; shift < 64 && len(all) > 1; shift += width {

@@ -22,7 +22,7 @@ func TestOnePerSpot(t *testing.T) {
 		all, pixels := make([]Small, test.count), make([][2]int64, test.count)
 		for i := range all {
 			pixels[i] = [2]int64{random.Int64N(test.wide), random.Int64N(test.high) - test.high/2}
-			all[i] = Small{Place: PlaceOf(pixels[i][0], pixels[i][1]), Hash: random.Uint32N(50), Key: uint64(i)}
+			all[i] = Small{Place: MortonCode(pixels[i][0], pixels[i][1]), Hash: random.Uint32N(50), Key: uint64(i)}
 		}
 		var want []Small
 		for doubled := 0; ; doubled++ {
@@ -42,7 +42,7 @@ func TestOnePerSpot(t *testing.T) {
 			}
 			break
 		}
-		got := OnePerSpot(ByPlace(slices.Clone(all)), test.limit)
+		got := OnePerSpot(InMortonOrder(slices.Clone(all)), test.limit)
 		slices.SortFunc(got, order)
 		slices.SortFunc(want, order)
 		if !slices.Equal(got, want) {

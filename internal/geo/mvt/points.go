@@ -24,9 +24,9 @@ type Points struct {
 
 // Point is one of Points.
 type Point struct {
-	place uint64 // see PlaceOf, in units of worldBits
-	Hash  uint32 // decides which one of several points on a spot is shown
-	Value uint32 // is the caller's
+	mortonCode uint64 // see MortonCode, in units of worldBits
+	Hash       uint32 // decides which one of several points on a spot is shown
+	Value      uint32 // is the caller's
 }
 
 // PointBytes is the memory that a point takes.
@@ -35,46 +35,46 @@ const PointBytes = 16
 // Grow makes room for more points.
 func (ps *Points) Grow(count int) { ps.all = slices.Grow(ps.all, count) }
 
-// Add adds a point. Its place is given from the centre of the map to the east and to the north, as a share of the whole map.
+// Add adds a point. Its position is given from the centre of the map to the east and to the north, as a share of the whole map.
 // Points that are not on the map are ignored.
 func (ps *Points) Add(east, north float64, hash, value uint32) {
 	if math.Abs(north) < 0.5 && !math.IsInf(east, 0) && !math.IsNaN(east) {
-		ps.all = append(ps.all, Point{place: placeAt(worldBits, east, north), Hash: hash, Value: value})
+		ps.all = append(ps.all, Point{mortonCode: mortonCodeAt(worldBits, east, north), Hash: hash, Value: value})
 	}
 }
 
-// PlaceIn returns the place of the pixel that has a point, on the map of a tile's level; see Points.Add.
-func PlaceIn(t geo.Tile, east, north float64) uint64 {
-	return placeAt(pixelBits+t.Matrix, east, north)
+// MortonCodeIn returns the Morton code of the pixel that has a point, on the map of a tile's level; see Points.Add.
+func MortonCodeIn(t geo.Tile, east, north float64) uint64 {
+	return mortonCodeAt(pixelBits+t.Matrix, east, north)
 }
 
-// placeAt returns the place of a point on a map with 2^bits pixels in each direction. Longitudes may continue beyond the
+// mortonCodeAt returns the Morton code of a point on a map with 2^bits pixels in each direction. Longitudes may continue beyond the
 // antimeridian. That itself is in the last column if its longitude is 180, and in the first one if it is -180.
-func placeAt(bits int, east, north float64) uint64 {
+func mortonCodeAt(bits int, east, north float64) uint64 {
 	size := int64(1) << bits
 	x, y := int64(math.Floor(east*float64(size)))+size/2, int64(math.Floor(north*float64(size)))+size/2
 	if east == 0.5 {
 		x--
 	}
-	return PlaceOf(x&(size-1), y&(size-1))
+	return MortonCode(x&(size-1), y&(size-1))
 }
 
 // Sort ends the additions.
 func (ps *Points) Sort() { sortFrom(ps.all, 64) }
 
-// sortFrom sorts points whose places differ only in the last bits. It puts them into the order of the next eight bits, and then
+// sortFrom sorts points whose Morton codes differ only in the last bits. It puts them into the order of the next eight bits, and then
 // does the same with those that have these bits in common. That needs no more memory, and takes a quarter of the time that
 // comparisons take.
 func sortFrom(all []Point, bits int) {
 	const few = 32
 	if len(all) <= few || bits == 0 {
-		slices.SortFunc(all, func(a, b Point) int { return cmp.Compare(a.place, b.place) })
+		slices.SortFunc(all, func(a, b Point) int { return cmp.Compare(a.mortonCode, b.mortonCode) })
 		return
 	}
 	bits -= 8
 	var begins [257]int
 	for i := range all {
-		begins[int(byte(all[i].place>>bits))+1]++
+		begins[int(byte(all[i].mortonCode>>bits))+1]++
 	}
 	for i := range 256 {
 		begins[i+1] += begins[i]
@@ -83,7 +83,7 @@ func sortFrom(all []Point, bits int) {
 	for digit := range 256 {
 		for next[digit] < begins[digit+1] {
 			at := next[digit]
-			to := &next[byte(all[at].place>>bits)]
+			to := &next[byte(all[at].mortonCode>>bits)]
 			all[at], all[*to] = all[*to], all[at]
 			*to++
 		}
@@ -97,7 +97,7 @@ func (ps *Points) Choose(t geo.Tile) (points iter.Seq2[Point, orb.Point], count 
 	area, pixel := squareOf(t), 2*(worldBits-pixelBits-t.Matrix)
 	found := func(yield func(Small) bool) {
 		ps.search(area, func(at int) bool {
-			return yield(Small{Place: ps.all[at].place >> pixel, Hash: ps.all[at].Hash, Key: uint64(at)})
+			return yield(Small{Place: ps.all[at].mortonCode >> pixel, Hash: ps.all[at].Hash, Key: uint64(at)})
 		})
 	}
 	for range found {
@@ -111,10 +111,10 @@ func (ps *Points) Choose(t geo.Tile) (points iter.Seq2[Point, orb.Point], count 
 	}
 	slices.SortFunc(chosen, func(a, b Small) int { return cmp.Compare(ps.all[a.Key].Value, ps.all[b.Key].Value) })
 	points = func(yield func(Point, orb.Point) bool) {
-		unit := geo.Turn(geo.WebMercator) / (1 << worldBits)
+		unit := geo.WorldWidth(geo.WebMercator) / (1 << worldBits)
 		for _, one := range chosen {
 			point := ps.all[one.Key]
-			x, y := pixelOf(point.place)
+			x, y := pixelOf(point.mortonCode)
 			if !yield(point, orb.Point{(float64(x) + 0.5 - 1<<(worldBits-1)) * unit, (float64(y) + 0.5 - 1<<(worldBits-1)) * unit}) {
 				return
 			}
@@ -143,12 +143,12 @@ func (s square) meets(o square) bool {
 	return o.west < s.east && o.south < s.north && o.east > s.west && o.north > s.south
 }
 
-// search calls found with the index of each point in an area, in the order of their places, until it returns false.
+// search calls found with the index of each point in an area, in the order of their Morton codes, until it returns false.
 func (ps *Points) search(area square, found func(at int) bool) {
 	ps.searchIn(area, 0, len(ps.all), 0, worldBits, found)
 }
 
-// searchIn searches a square of 2^bits units in each direction, which has the points of a range. corner is the place of its
+// searchIn searches a square of 2^bits units in each direction, which has the points of a range. corner is the Morton code of its
 // south-western corner.
 func (ps *Points) searchIn(area square, from, to int, corner uint64, bits int, found func(at int) bool) bool {
 	const few = 16
@@ -161,7 +161,7 @@ func (ps *Points) searchIn(area square, from, to int, corner uint64, bits int, f
 		whole := area.has(here)
 		for at := from; at < to; at++ {
 			if !whole {
-				x, y := pixelOf(ps.all[at].place)
+				x, y := pixelOf(ps.all[at].mortonCode)
 				if !area.has(square{int64(x), int64(y), int64(x) + 1, int64(y) + 1}) {
 					continue
 				}
@@ -177,7 +177,7 @@ func (ps *Points) searchIn(area square, from, to int, corner uint64, bits int, f
 		end := to
 		if quarter < 3 {
 			next := corner + (quarter+1)<<(2*bits)
-			length, _ := slices.BinarySearchFunc(ps.all[from:to], next, func(p Point, place uint64) int { return cmp.Compare(p.place, place) })
+			length, _ := slices.BinarySearchFunc(ps.all[from:to], next, func(p Point, code uint64) int { return cmp.Compare(p.mortonCode, code) })
 			end = from + length
 		}
 		if !ps.searchIn(area, from, end, corner+quarter<<(2*bits), bits, found) {

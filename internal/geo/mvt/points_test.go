@@ -33,14 +33,14 @@ func TestPointsOfATile(t *testing.T) {
 			tile := geo.Tile{Matrix: matrix, Row: number >> matrix, Column: number & (1<<matrix - 1), Limit: limit}
 			box := tile.Box(Margin)
 			var found []Small
-			turn := geo.Turn(geo.WebMercator)
+			turn := geo.WorldWidth(geo.WebMercator)
 			for i, at := range all {
 				if x, y := at.east*turn, at.north*turn; x >= box.MinX && x < box.MaxX && y >= box.MinY && y < box.MaxY {
-					found = append(found, Small{Place: PlaceIn(tile, at.east, at.north), Hash: hash(i), Key: uint64(i)})
+					found = append(found, Small{Place: MortonCodeIn(tile, at.east, at.north), Hash: hash(i), Key: uint64(i)})
 				}
 			}
 			if len(found) > limit {
-				found = OnePerSpot(ByPlace(found), limit)
+				found = OnePerSpot(InMortonOrder(found), limit)
 			}
 			want, got := map[uint32]bool{}, map[uint32]bool{}
 			for _, one := range found {

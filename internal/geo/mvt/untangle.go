@@ -33,9 +33,9 @@ func untangled(path [][2]int64) [][][2]int64 {
 
 // crossing returns the point that two sides have in common, unless they are parallel.
 func crossing(a, b, c, d [2]int64) (at [2]int64, crosses bool) {
-	turn := func(a, b, c [2]int64) int64 { return (b[0]-a[0])*(c[1]-a[1]) - (b[1]-a[1])*(c[0]-a[0]) }
-	fromC, fromD := turn(a, b, c), turn(a, b, d)
-	if fromC == fromD || areBeside(fromC, fromD) || areBeside(turn(c, d, a), turn(c, d, b)) {
+	cross := func(a, b, c [2]int64) int64 { return (b[0]-a[0])*(c[1]-a[1]) - (b[1]-a[1])*(c[0]-a[0]) }
+	fromC, fromD := cross(a, b, c), cross(a, b, d)
+	if fromC == fromD || areBeside(fromC, fromD) || areBeside(cross(c, d, a), cross(c, d, b)) {
 		return at, false
 	}
 	share := float64(fromC) / float64(fromC-fromD)

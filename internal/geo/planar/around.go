@@ -7,23 +7,23 @@ import (
 	"github.com/paulmach/orb/project"
 )
 
-// farthest is the largest number of turns that are tried, for geometries that are nowhere on the earth.
+// farthest is the largest number of world widths that are tried, for geometries that are nowhere on the earth.
 const farthest = 3
 
-// Around returns the copies of a geometry that lie in a box, if it is repeated with each turn of the earth. Maps thus show
+// Around returns the copies of a geometry that lie in a box, if it is repeated after each world width. Maps thus show
 // a geometry across the antimeridian on both of their sides. It can change the geometry. It returns nil if there is none.
-func Around(geometry orb.Geometry, turn float64, box orb.Bound) orb.Geometry {
+func Around(geometry orb.Geometry, worldWidth float64, box orb.Bound) orb.Geometry {
 	bound := geometry.Bound()
-	if bound.Min[0] > box.Max[0]-turn && bound.Max[0] < box.Min[0]+turn { // the usual case: no other copy can be in the box
+	if bound.Min[0] > box.Max[0]-worldWidth && bound.Max[0] < box.Min[0]+worldWidth { // the usual case: no other copy can be in the box
 		if bound.Max[0] < box.Min[0] || bound.Min[0] > box.Max[0] {
 			return nil
 		}
 		return geometry
 	}
 	var copies orb.Collection
-	first, last := math.Ceil((box.Min[0]-bound.Max[0])/turn), math.Floor((box.Max[0]-bound.Min[0])/turn)
+	first, last := math.Ceil((box.Min[0]-bound.Max[0])/worldWidth), math.Floor((box.Max[0]-bound.Min[0])/worldWidth)
 	for away := max(-farthest, first); away <= min(farthest, last); away++ {
-		shift := away * turn
+		shift := away * worldWidth
 		copies = append(copies, project.Geometry(orb.Clone(geometry), func(p orb.Point) orb.Point { return orb.Point{p[0] + shift, p[1]} }))
 	}
 	switch len(copies) {

@@ -146,12 +146,12 @@ func near(a, b, c, d orb.Point) bool {
 // sidesMeet reports whether two sides intersect. They do if the boxes around them intersect, and each side has its ends
 // on different sides of the other, or on it.
 func sidesMeet(a, b, c, d orb.Point) bool {
-	return near(a, b, c, d) && turn(a, b, c)*turn(a, b, d) <= 0 && turn(c, d, a)*turn(c, d, b) <= 0
+	return near(a, b, c, d) && orientation(a, b, c)*orientation(a, b, d) <= 0 && orientation(c, d, a)*orientation(c, d, b) <= 0
 }
 
-// turn returns 1 if c is to the left of the line from a to b, -1 if it is to the right, and 0 if it is on the line. If
+// orientation returns 1 if c is to the left of the line from a to b, -1 if it is to the right, and 0 if it is on the line. If
 // rounding could change the sign, it computes exactly (the bound is from Shewchuk, 1997).
-func turn(a, b, c orb.Point) int {
+func orientation(a, b, c orb.Point) int {
 	const bound = 3.3306690738754716e-16
 	left, right := (a[0]-c[0])*(b[1]-c[1]), (a[1]-c[1])*(b[0]-c[0])
 	if difference := left - right; math.Abs(difference) > bound*(math.Abs(left)+math.Abs(right)) {
@@ -182,7 +182,7 @@ func holds(geometry orb.Geometry, p orb.Point) bool {
 			if (a[1] > p[1]) == (b[1] > p[1]) {
 				continue
 			}
-			if (turn(a, b, p) > 0) == (b[1] > a[1]) {
+			if (orientation(a, b, p) > 0) == (b[1] > a[1]) {
 				inside = !inside
 			}
 		}

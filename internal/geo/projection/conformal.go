@@ -89,7 +89,7 @@ type conformalConic struct {
 	cone        float64
 	factor      float64
 	origin      float64 // radius of the latitude of origin
-	turn        float64 // angle by which the Belgian variant turns the meridians
+	rotation    float64 // angle by which the Belgian variant turns the meridians
 	east, north float64
 }
 
@@ -111,7 +111,7 @@ func newConformalConic(l ellipsoid, d definition) *conformalConic {
 
 func (m *conformalConic) forward(lon, lat float64) (east, north float64) {
 	r := m.factor * math.Exp(-m.cone*m.ellipsoid.isometric(lat))
-	sin, cos := math.Sincos(m.cone*around(lon-m.lon0) - m.turn)
+	sin, cos := math.Sincos(m.cone*around(lon-m.lon0) - m.rotation)
 	return m.east + r*sin, m.north + m.origin - r*cos
 }
 
@@ -121,7 +121,7 @@ func (m *conformalConic) inverse(east, north float64) (lon, lat float64) {
 	if m.cone < 0 {
 		x, y, r = -x, -y, -r
 	}
-	return m.lon0 + (math.Atan2(x, y)+m.turn)/m.cone, m.ellipsoid.latitude(-math.Log(r/m.factor) / m.cone)
+	return m.lon0 + (math.Atan2(x, y)+m.rotation)/m.cone, m.ellipsoid.latitude(-math.Log(r/m.factor) / m.cone)
 }
 
 // around returns an angle between -π and π that means the same difference of longitudes.

@@ -34,7 +34,7 @@ func (d definition) method(l ellipsoid) (method, error) {
 		return newConformalConic(l, d), nil
 	case "lambert_conformal_conic_2sp_belgium":
 		m := newConformalConic(l, d)
-		m.turn = 29.2985 * math.Pi / 180 / 3600
+		m.rotation = 29.2985 * math.Pi / 180 / 3600
 		return m, nil
 	case "albers_conic_equal_area", "albers":
 		return newEqualAreaConic(l, d), nil

@@ -42,7 +42,7 @@ type hotine struct {
 	lon0        float64
 	a, b, h     float64
 	gamma       float64 // azimuth of the initial line at the aposphere's equator
-	turn        float64 // angle from the rectified grid to the skew one
+	rotation    float64 // angle from the rectified grid to the skew one
 	centre      float64 // position of the centre along the initial line; 0 if the grid begins at its equator
 	east, north float64
 }
@@ -51,7 +51,7 @@ func newHotine(l ellipsoid, d definition, atCentre bool) *hotine {
 	sin, cos := math.Sincos(d.lat0)
 	b := math.Sqrt(1 + l.e2*math.Pow(cos, 4)/(1-l.e2))
 	w := math.Sqrt(1 - l.e2*sin*sin)
-	m := &hotine{ellipsoid: l, b: b, a: l.a * b * d.scale * math.Sqrt(1-l.e2) / (w * w), turn: d.angle, east: d.east, north: d.north}
+	m := &hotine{ellipsoid: l, b: b, a: l.a * b * d.scale * math.Sqrt(1-l.e2) / (w * w), rotation: d.angle, east: d.east, north: d.north}
 	D := max(1, b*math.Sqrt(1-l.e2)/(cos*w))
 	root := math.Copysign(math.Sqrt(D*D-1), d.lat0)
 	f := D + root
@@ -71,13 +71,13 @@ func (m *hotine) forward(lon, lat float64) (east, north float64) {
 	sin, cos := math.Sincos(m.gamma)
 	across := -m.a * math.Atanh((s*sin-v*cos)/t) / m.b
 	along := m.a*math.Atan2(s*cos+v*sin, cosLon)/m.b - m.centre
-	sin, cos = math.Sincos(m.turn)
+	sin, cos = math.Sincos(m.rotation)
 	return m.east + across*cos + along*sin, m.north + along*cos - across*sin
 }
 
 func (m *hotine) inverse(east, north float64) (lon, lat float64) {
 	x, y := east-m.east, north-m.north
-	sin, cos := math.Sincos(m.turn)
+	sin, cos := math.Sincos(m.rotation)
 	across, along := x*cos-y*sin, y*cos+x*sin+m.centre
 	q := math.Exp(-m.b * across / m.a)
 	s, t := (q-1/q)/2, (q+1/q)/2

@@ -64,7 +64,7 @@ func TestConversionsContinueBeyondTheAntimeridian(t *testing.T) {
 		if !known {
 			t.Fatal("the system is not known")
 		}
-		turn := geo.Turn(to)
+		turn := geo.WorldWidth(to)
 		for _, start := range []float64{179.5, -180.5} {
 			before, _ := transform(start, -17)
 			for step := 1; step <= 10; step++ {

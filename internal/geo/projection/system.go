@@ -50,18 +50,18 @@ func (s *System) To(target *System) Function {
 		return func(x, y float64) (float64, float64) { return target.fromWGS84(s.toWGS84(x, y)) }
 	}
 	// Longitudes may continue beyond the antimeridian. If the target's eastings can too, they do, so that areas stay whole.
-	around, turn := 2*math.Pi/s.unit, target.turn()
+	around, worldWidth := 2*math.Pi/s.unit, target.worldWidth()
 	return func(x, y float64) (float64, float64) {
 		east, north := target.fromWGS84(s.toWGS84(math.Remainder(x, around), y))
-		if turn > 0 {
-			east += turn * math.Round((x+s.meridian/s.unit)/around-east/turn)
+		if worldWidth > 0 {
+			east += worldWidth * math.Round((x+s.meridian/s.unit)/around-east/worldWidth)
 		}
 		return east, north
 	}
 }
 
-// turn returns by how much an easting or longitude grows on one way round the earth, or 0 if it does not grow all the way.
-func (s *System) turn() float64 {
+// worldWidth returns the width of the world in the units of the CRS, or 0 if the CRS does not span all longitudes.
+func (s *System) worldWidth() float64 {
 	switch s.project.(type) {
 	case nil:
 		return 2 * math.Pi / s.unit

@@ -27,7 +27,7 @@ type accepted struct {
 func Share(l net.Listener) (*Port, net.Listener) {
 	p := &Port{Listener: l, accepted: make(chan accepted), closed: make(chan struct{}), servers: 1}
 	p.accepts.Go(p.accept)
-	return p, &turn{port: p, closed: make(chan struct{})}
+	return p, &serverListener{port: p, closed: make(chan struct{})}
 }
 
 func (p *Port) accept() {
@@ -48,7 +48,7 @@ func (p *Port) accept() {
 func (p *Port) Next() net.Listener {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	next := &turn{port: p, closed: make(chan struct{})}
+	next := &serverListener{port: p, closed: make(chan struct{})}
 	if p.servers == 0 {
 		next.once.Do(func() { close(next.closed) })
 	} else {
@@ -71,15 +71,15 @@ func (p *Port) leave() error {
 	return err
 }
 
-// turn is the port as one server sees it.
-type turn struct {
+// serverListener is the listener of one of the servers that use the port in succession.
+type serverListener struct {
 	port   *Port
 	closed chan struct{}
 	once   sync.Once
 }
 
 // Accept returns the next connection that no other server has got.
-func (t *turn) Accept() (net.Conn, error) {
+func (t *serverListener) Accept() (net.Conn, error) {
 	select {
 	case <-t.closed: // first, because both may be ready
 		return nil, net.ErrClosed
@@ -94,7 +94,7 @@ func (t *turn) Accept() (net.Conn, error) {
 }
 
 // Close ends Accept.
-func (t *turn) Close() (err error) {
+func (t *serverListener) Close() (err error) {
 	t.once.Do(func() {
 		close(t.closed)
 		err = t.port.leave()
@@ -103,4 +103,4 @@ func (t *turn) Close() (err error) {
 }
 
 // Addr returns the address of the port.
-func (t *turn) Addr() net.Addr { return t.port.Addr() }
+func (t *serverListener) Addr() net.Addr { return t.port.Addr() }

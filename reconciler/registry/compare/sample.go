@@ -44,7 +44,7 @@ func (s *sample) thin(limit int) {
 		spots[i].Key = uint64(i)
 	}
 	var chosen []*sampled
-	for _, spot := range mvt.OnePerSpot(mvt.ByPlace(spots), limit) {
+	for _, spot := range mvt.OnePerSpot(mvt.InMortonOrder(spots), limit) {
 		chosen = append(chosen, s.kept[spot.Key])
 	}
 	s.kept = chosen
@@ -72,7 +72,7 @@ func spotOf(table pairing.Table, row int) mvt.Small {
 		const around = 1 << 30
 		x, y = int64((lon/360+0.5)*around), int64((lat/180+0.5)*around)
 	}
-	return mvt.Small{Hash: hash.Sum32(), Place: mvt.PlaceOf(x, y)}
+	return mvt.Small{Hash: hash.Sum32(), Place: mvt.MortonCode(x, y)}
 }
 
 // firstPosition returns the first two numbers of a geometry.

@@ -123,11 +123,11 @@ func Key(value any, propertyType string) any {
 	return cql.Key(value, propertyType)
 }
 
-// ComparePlaces forwards to [cql.ComparePlaces].
+// ComparePlaces forwards to [cql.CompareSortValues].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
 func ComparePlaces(a, b any, descending bool) int {
-	return cql.ComparePlaces(a, b, descending)
+	return cql.CompareSortValues(a, b, descending)
 }
 
 // ParseText forwards to [cql.ParseText].

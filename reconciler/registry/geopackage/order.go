@@ -65,7 +65,7 @@ func (r *reader) seek(ctx context.Context, db *sql.DB) error {
 	if key := r.plan.key(); key == "" || from.Key != r.query.Order(key) {
 		return geo.ErrCursor
 	}
-	at, err := r.parsePlace(from.Value)
+	at, err := r.parseSortKey(from.Value)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (r *reader) seek(ctx context.Context, db *sql.DB) error {
 		if r.matches(row) {
 			found++
 			if found > r.query.Limit {
-				before = r.place(row)
+				before = r.sortKey(row)
 				return false, nil
 			}
 		}
@@ -89,19 +89,19 @@ func (r *reader) seek(ctx context.Context, db *sql.DB) error {
 		return err
 	}
 	r.before = true
-	at, err = r.parsePlace(before)
+	at, err = r.parseSortKey(before)
 	if err == nil {
 		r.bounds.beside(r, at, false)
 	}
 	return err
 }
 
-// turn sets the cursors of the pages before and after this one.
-func (r *reader) turn(page *geo.Page, more bool) {
+// setCursors sets the cursors of the pages before and after this one.
+func (r *reader) setCursors(page *geo.Page, more bool) {
 	if key := r.plan.key(); key != "" {
 		if r.query.From != nil && r.query.From.Before {
 			more = r.before
 		}
-		page.Turn(r.query, r.query.Order(key), r.first, r.last, more)
+		page.SetCursors(r.query, r.query.Order(key), r.first, r.last, more)
 	}
 }

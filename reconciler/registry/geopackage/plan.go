@@ -85,8 +85,8 @@ func (p *plan) options(crs geo.CRS) (wkb.Options, error) {
 	}
 	transform, err := p.table.transform(crs.EPSG())
 	o.Transform = transform
-	if geo.Turn(p.table.srid) == 0 {
-		o.Turn = geo.Turn(crs.EPSG())
+	if geo.WorldWidth(p.table.srid) == 0 {
+		o.Turn = geo.WorldWidth(crs.EPSG())
 	}
 	return o, err
 }
@@ -100,22 +100,22 @@ func (t *table) transform(to int) (projection.Function, error) {
 	return t.system.To(target), nil
 }
 
-// turns returns how many turns round the earth the table's geometries can be away from the map.
-func (p *plan) turns(ctx context.Context) int {
-	if geo.Turn(p.table.srid) == 0 { // a system such as New Zealand's goes on beyond the antimeridian
+// wraps returns how many world widths the table's geometries can be away from the map.
+func (p *plan) wraps(ctx context.Context) int {
+	if geo.WorldWidth(p.table.srid) == 0 { // a system such as New Zealand's goes on beyond the antimeridian
 		return 1
 	}
 	if p.table.tree.name == "" {
-		return geo.MostTurns
+		return geo.MaxWraps
 	}
 	root, err := p.file.root(ctx, p.table)
 	switch {
 	case err != nil:
-		return geo.MostTurns
+		return geo.MaxWraps
 	case root == nil:
 		return 0
 	}
-	return root.Turns()
+	return root.Wraps()
 }
 
 // append adds one row — id, geometry, properties — as a GeoJSON Feature. If its geometry cannot be shown, the feature

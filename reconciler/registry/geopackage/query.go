@@ -100,7 +100,7 @@ func (r *reader) paged(ctx context.Context, f *file) (geo.Page, error) {
 		page.Returned++
 		return true, r.write(row)
 	})
-	r.turn(&page, more)
+	r.setCursors(&page, more)
 	if page.Returned > 0 { // rows may have been added since they were counted
 		page.Matched = max(page.Matched, r.query.Offset+page.Returned)
 	}
@@ -135,7 +135,7 @@ func (r *reader) selected(ctx context.Context, db *sql.DB) (geo.Page, error) {
 	if unknown {
 		page.Matched = -1
 	}
-	r.turn(&page, more)
+	r.setCursors(&page, more)
 	return page, err
 }
 
@@ -155,7 +155,7 @@ func (r *reader) write(row []any) error {
 	if problem != nil {
 		r.source.damaged.Note(r.source.config.Logger, r.layer, idText(row[0]), problem.Error())
 	}
-	r.last = r.place(row)
+	r.last = r.sortKey(row)
 	if r.first == "" {
 		r.first = r.last
 	}

@@ -18,12 +18,12 @@ import (
 func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) error {
 	converted, direct := projection.Filter(filter, p.table.srid)
 	bound, has := converted.Bound()
-	turns := 0
+	wraps := 0
 	if filter.HasAreas() {
-		turns = p.turns(ctx)
+		wraps = p.wraps(ctx)
 	}
-	if turn := geo.Turn(converted.EPSG); turn > 0 {
-		converted = converted.Around(turn, turns)
+	if worldWidth := geo.WorldWidth(converted.EPSG); worldWidth > 0 {
+		converted = converted.Around(worldWidth, wraps)
 	}
 	var transform projection.Function
 	if !direct {
@@ -34,7 +34,7 @@ func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) 
 		}
 	}
 	if has && p.table.tree.name != "" {
-		c.near(p, geo.BBox{MinX: bound.Min[0], MinY: bound.Min[1], MaxX: bound.Max[0], MaxY: bound.Max[1], SRID: converted.EPSG}, direct, turns)
+		c.near(p, geo.BBox{MinX: bound.Min[0], MinY: bound.Min[1], MaxX: bound.Max[0], MaxY: bound.Max[1], SRID: converted.EPSG}, direct, wraps)
 	}
 	sql, args, exact := p.express(converted.Root)
 	if sql != "" {
@@ -48,12 +48,12 @@ func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) 
 }
 
 // near adds the condition that a row's box in the R-tree is close to a box.
-func (c *conditions) near(p *plan, box geo.BBox, direct bool, turns int) {
+func (c *conditions) near(p *plan, box geo.BBox, direct bool, wraps int) {
 	parts := []geo.BBox{box}
 	if !direct {
 		parts = p.table.images(parts)
 	}
-	parts = geo.Around(parts, turns)
+	parts = geo.Around(parts, wraps)
 	if len(parts) > 0 {
 		c.in(p, parts)
 	}

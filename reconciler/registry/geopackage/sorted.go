@@ -61,14 +61,14 @@ func btoi(b bool) int {
 	return 0
 }
 
-// place returns the row's position in the order, as cursors contain it. The values of the terms are at the end of the
+// sortKey returns the row's position in the order, as cursors contain it. The values of the terms are at the end of the
 // row.
-func (r *reader) place(row []any) string {
+func (r *reader) sortKey(row []any) string {
 	id := cursorValue(row[0])
 	if len(r.terms) == 0 {
 		return id
 	}
-	var p geo.Place
+	var p geo.SortKey
 	for _, value := range row[len(row)-len(r.terms):] {
 		if value == nil {
 			p = append(p, nil)
@@ -80,12 +80,12 @@ func (r *reader) place(row []any) string {
 	return append(p, &id).String()
 }
 
-// parsePlace reads the result of place: the values of the terms, and the id.
-func (r *reader) parsePlace(text string) ([]any, error) {
-	p := geo.Place{&text}
+// parseSortKey reads the result of sortKey: the values of the terms, and the id.
+func (r *reader) parseSortKey(text string) ([]any, error) {
+	p := geo.SortKey{&text}
 	if len(r.terms) > 0 {
 		var err error
-		p, err = geo.ParsePlace(text, len(r.terms))
+		p, err = geo.ParseSortKey(text, len(r.terms))
 		if err != nil {
 			return nil, err
 		}
@@ -103,16 +103,16 @@ func (r *reader) parsePlace(text string) ([]any, error) {
 	return values, nil
 }
 
-// beside adds the condition that a row comes after a place, or before it.
-func (c *conditions) beside(r *reader, place []any, before bool) {
-	id := place[len(place)-1]
+// beside adds the condition that a row comes after a sort key, or before it.
+func (c *conditions) beside(r *reader, sortKey []any, before bool) {
+	id := sortKey[len(sortKey)-1]
 	sign := " > ?"
 	if before {
 		sign = " < ?"
 	}
 	condition, args := stored.QuoteIdentifier(r.plan.id.name)+sign, []any{id}
 	for i := len(r.terms) - 1; i >= 0; i-- { // from the last term to the first: either this term decides, or those after it
-		t, value := r.terms[i], place[i]
+		t, value := r.terms[i], sortKey[i]
 		if value == nil {
 			condition = "(" + t.sql + " IS NULL AND " + condition + ")"
 			if before {

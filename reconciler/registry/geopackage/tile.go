@@ -33,9 +33,9 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]
 		if err != nil {
 			return err
 		}
-		turns := p.turns(ctx)
+		wraps := p.wraps(ctx)
 		selected := &conditions{sql: slices.Clone(c.sql), args: slices.Clone(c.args)}
-		c.within(p, area, turns)
+		c.within(p, area, wraps)
 		inMetres := orb.Bound{Min: orb.Point{area.MinX, area.MinY}, Max: orb.Point{area.MaxX, area.MaxY}}
 		r := reader{source: s, layer: layer, plan: p, conditions: c}
 		each := func(statement string, args []any, take func(row []any, shape orb.Geometry) bool) error {
@@ -48,8 +48,8 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]
 					return true, nil
 				}
 				shape = projection.Geometry(shape, transform)
-				if turns > 0 {
-					shape = planar.Around(shape, geo.Turn(geo.WebMercator), inMetres)
+				if wraps > 0 {
+					shape = planar.Around(shape, geo.WorldWidth(geo.WebMercator), inMetres)
 				}
 				if shape == nil || !shape.Bound().Intersects(inMetres) {
 					return true, nil
@@ -63,7 +63,7 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]
 		} else if crowded {
 			columns := p.selectRows()
 			if len(c.rows) == 0 {
-				columns = p.selectPlaces()
+				columns = p.selectGeometries()
 			}
 			var large []int64
 			if err := each(columns+c.where(), c.args, func(row []any, shape orb.Geometry) bool {
@@ -107,8 +107,8 @@ func (c *conditions) withKeys(key string, large []int64, small []mvt.Small) {
 	c.add(stored.QuoteIdentifier(key)+" IN (SELECT value FROM json_each(?))", string(list))
 }
 
-// selectPlaces is selectRows without the values of properties.
-func (p *plan) selectPlaces() string {
+// selectGeometries is selectRows without the values of properties.
+func (p *plan) selectGeometries() string {
 	return "SELECT +" + stored.QuoteIdentifier(p.id.name) + ", +" + stored.QuoteIdentifier(p.table.geometry) + strings.Repeat(", NULL", len(p.properties)) + " FROM " + stored.QuoteIdentifier(p.table.name)
 }
 
@@ -134,12 +134,12 @@ func (t *table) shapeOf(value any) orb.Geometry {
 
 // within adds the condition that a row's box in the R-tree is close to a box. Without an
 // R-tree, it only excludes rows without a geometry.
-func (c *conditions) within(p *plan, box geo.BBox, turns int) {
+func (c *conditions) within(p *plan, box geo.BBox, wraps int) {
 	parts, direct := projection.Boxes(box, p.table.srid)
 	if !direct {
 		parts = p.table.images(box.Parts())
 	}
-	parts = geo.Around(parts, turns)
+	parts = geo.Around(parts, wraps)
 	if p.table.tree.name != "" && len(parts) > 0 {
 		c.in(p, parts)
 		return

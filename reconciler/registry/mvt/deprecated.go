@@ -49,11 +49,11 @@ type Point = mvt.Point
 // Deprecated: kept for programs written against 0.4.0 or earlier.
 type Tile = mvt.Tile
 
-// PlaceOf forwards to [mvt.PlaceOf].
+// PlaceOf forwards to [mvt.MortonCode].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
 func PlaceOf(x, y int64) uint64 {
-	return mvt.PlaceOf(x, y)
+	return mvt.MortonCode(x, y)
 }
 
 // NewCrowd forwards to [mvt.NewCrowd].
@@ -70,18 +70,18 @@ func OnePerSpot(all iter.Seq[Small], limit int) []Small {
 	return mvt.OnePerSpot(all, limit)
 }
 
-// ByPlace forwards to [mvt.ByPlace].
+// ByPlace forwards to [mvt.InMortonOrder].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
 func ByPlace(all []Small) iter.Seq[Small] {
-	return mvt.ByPlace(all)
+	return mvt.InMortonOrder(all)
 }
 
-// PlaceIn forwards to [mvt.PlaceIn].
+// PlaceIn forwards to [mvt.MortonCodeIn].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
 func PlaceIn(t geo.Tile, east, north float64) uint64 {
-	return mvt.PlaceIn(t, east, north)
+	return mvt.MortonCodeIn(t, east, north)
 }
 
 // Hash forwards to [mvt.Hash].

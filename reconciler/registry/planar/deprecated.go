@@ -12,8 +12,8 @@ import (
 // Around forwards to [planar.Around].
 //
 // Deprecated: kept for programs written against 0.4.0 or earlier.
-func Around(geometry orb.Geometry, turn float64, box orb.Bound) orb.Geometry {
-	return planar.Around(geometry, turn, box)
+func Around(geometry orb.Geometry, worldWidth float64, box orb.Bound) orb.Geometry {
+	return planar.Around(geometry, worldWidth, box)
 }
 
 // Intersects forwards to [planar.Intersects].

@@ -29,7 +29,7 @@ func (c *conditions) inside(p *plan, q geo.Query, known columnStats, prefilter b
 	if err != nil {
 		return err
 	}
-	one.parts = geo.Around(one.parts, known.turns)
+	one.parts = geo.Around(one.parts, known.wraps)
 	c.fresh = one.direct && !known.indexed(one.parts, q.Offset+q.Limit)
 	c.add(func(s *statement) {
 		s.add("(")
@@ -103,7 +103,7 @@ func (p *plan) meetsDirectly(s *statement, part geo.BBox) {
 	}
 	if p.geometry.geometry != "Point" {
 		s.add("WHEN ", p.function("ST_Intersects"), "(", geometry, ", ")
-		s.place(outer)
+		s.addPlaceholder(outer)
 		s.add(p.table.geometryCast, ") THEN true ELSE false END")
 		return
 	}
@@ -145,8 +145,8 @@ func (p *plan) canNarrow(b geo.BBox) bool { return geo.IsInDegrees(p.srid) || is
 
 // near compares with the converted box, which is slightly enlarged so that no row in the box is missed.
 func (p *plan) near(s *statement, b geo.BBox) {
-	if geo.IsInDegrees(p.srid) && (p.turns.Load() > 0 || !isSmall(b)) {
-		p.overlap(s, geo.Around([]geo.BBox{p.roughly(b)}, int(p.turns.Load())))
+	if geo.IsInDegrees(p.srid) && (p.wraps.Load() > 0 || !isSmall(b)) {
+		p.overlap(s, geo.Around([]geo.BBox{p.roughly(b)}, int(p.wraps.Load())))
 		return
 	}
 	marginX, marginY := boxMargin*(b.MaxX-b.MinX)+1e-6, boxMargin*(b.MaxY-b.MinY)+1e-6

@@ -157,7 +157,7 @@ func (t *table) checkGeometry(layer *catalog.Layer) []geo.Finding {
 	if c == nil {
 		return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeGeometry, Message: t.missing(layer.GeometryColumn, layer.Table)}}
 	}
-	if !c.is("geometry", "geography") {
+	if !c.hasType("geometry", "geography") {
 		return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeGeometry, Message: fmt.Sprintf(
 			"found column %q of type %s; expected geometry", c.name, c.declared)}}
 	}
@@ -237,12 +237,12 @@ const sampleRows = 1000
 // and whether metres are declared as degrees.
 func (s *source) checkSample(ctx context.Context, conn *pgxpool.Conn, t *table, layer *catalog.Layer) ([]geo.Finding, error) {
 	c, id := t.column(layer.GeometryColumn), t.column(t.idColumn(layer))
-	if c == nil || id == nil || !c.is("geometry", "geography") || t.postgis == "" || !t.readable {
+	if c == nil || id == nil || !c.hasType("geometry", "geography") || t.postgis == "" || !t.readable {
 		return nil, nil
 	}
 	function := func(name string) string { return quote(t.postgis) + "." + name }
 	// The same as BBox.MayBeDegrees.
-	west, east, farthest := function("ST_XMin")+"(g)", function("ST_XMax")+"(g)", strconv.Itoa(180+360*geo.MostTurns)
+	west, east, farthest := function("ST_XMin")+"(g)", function("ST_XMax")+"(g)", strconv.Itoa(180+360*geo.MaxWraps)
 	degrees := function("ST_YMin") + "(g) >= -90 AND " + function("ST_YMax") + "(g) <= 90 AND (" + west + " >= -360 AND " + east + " <= 360 OR " +
 		east + " - " + west + " <= 360 AND " + west + " >= -" + farthest + " AND " + east + " <= " + farthest + ")"
 	finite := "(" + function("ST_XMin") + "(g) + " + function("ST_XMax") + "(g) + " + function("ST_YMin") + "(g) + " + function("ST_YMax") + "(g))" + asText +

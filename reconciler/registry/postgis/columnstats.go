@@ -13,9 +13,9 @@ import (
 // columnStats are properties of a geometry column that help to plan a search in a box. They are valid until the given time.
 type columnStats struct {
 	nulls bool
-	// beyond says that there can be geometries beyond the antimeridian, and turns how many turns round the earth.
+	// beyond says that there can be geometries beyond the antimeridian, and wraps how many world widths.
 	beyond bool
-	turns  int
+	wraps  int
 	// rows and extent are the database's estimates; rows is 0 if there is none.
 	rows   float64
 	extent geo.BBox
@@ -31,8 +31,8 @@ func (ts *tables) statsOf(ctx context.Context, q rowQuerier, p *plan) (columnSta
 		return columnStats{}, err
 	}
 	known, err := ts.cachedStats(ctx, q, p)
-	known.turns = int(p.turns.Load())
-	known.beyond = known.turns > 0
+	known.wraps = int(p.wraps.Load())
+	known.beyond = known.wraps > 0
 	return known, err
 }
 
@@ -104,15 +104,15 @@ func (f columnStats) indexed(parts []geo.BBox, wanted int) bool {
 	if f.rows <= 0 {
 		return false
 	}
-	found := f.expected(parts)
+	found := f.estimateRows(parts)
 	if found <= planCost {
 		return true
 	}
 	return found*foundCost <= float64(wanted)*f.rows/found*walkedCost
 }
 
-// expected returns the estimated number of rows in boxes, as if the rows were spread evenly.
-func (f columnStats) expected(parts []geo.BBox) (found float64) {
+// estimateRows returns the estimated number of rows in boxes, as if the rows were spread evenly.
+func (f columnStats) estimateRows(parts []geo.BBox) (found float64) {
 	for _, part := range parts {
 		found += f.rows * overlap(part.MinX, part.MaxX, f.extent.MinX, f.extent.MaxX) * overlap(part.MinY, part.MaxY, f.extent.MinY, f.extent.MaxY)
 	}

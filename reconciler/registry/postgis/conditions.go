@@ -56,26 +56,26 @@ func comparison(column *column, value any) (left, cast string, bound any, ok boo
 		return textComparison(column, v)
 	case int64:
 		switch {
-		case column.is("int2", "int4", "int8"):
+		case column.hasType("int2", "int4", "int8"):
 			return "", "::int8", v, true
-		case column.is("float4", "float8"):
+		case column.hasType("float4", "float8"):
 			return numberComparison(column, float64(v))
-		case column.is("numeric"):
+		case column.hasType("numeric"):
 			return "", "::text::numeric", strconv.FormatInt(v, 10), true
 		}
 	case float64:
 		return numberComparison(column, v)
 	case json.Number: // only numeric can hold it exactly, and both sides become that
-		return "", "::text::numeric", v.String(), column.is("int2", "int4", "int8", "float8", "numeric")
+		return "", "::text::numeric", v.String(), column.hasType("int2", "int4", "int8", "float8", "numeric")
 	case bool:
-		return "", "::bool", v, column.is("bool")
+		return "", "::bool", v, column.hasType("bool")
 	case time.Time:
 		switch {
-		case column.is("timestamptz"):
+		case column.hasType("timestamptz"):
 			return "", "::timestamptz", v, isStorable(v)
-		case column.is("timestamp"):
+		case column.hasType("timestamp"):
 			return "", "::timestamp", v.UTC(), isStorable(v)
-		case column.is("date"):
+		case column.hasType("date"):
 			return "", "::date", v.UTC(), true
 		}
 	}
@@ -84,11 +84,11 @@ func comparison(column *column, value any) (left, cast string, bound any, ok boo
 
 func numberComparison(column *column, v float64) (left, cast string, bound any, ok bool) {
 	switch {
-	case column.is("float4"):
+	case column.hasType("float4"):
 		return "", "::float8::float4", v, v >= -3e38 && v <= 3e38
-	case column.is("float8"):
+	case column.hasType("float8"):
 		return "", "::float8", v, true
-	case column.is("int2", "int4", "int8", "numeric"):
+	case column.hasType("int2", "int4", "int8", "numeric"):
 		return "", "::text::numeric", strconv.FormatFloat(v, 'f', -1, 64), true
 	}
 	return "", "", nil, false
@@ -96,17 +96,17 @@ func numberComparison(column *column, v float64) (left, cast string, bound any, 
 
 func textComparison(column *column, v string) (left, cast string, bound any, ok bool) {
 	switch {
-	case column.is("text", "varchar", "name"):
+	case column.hasType("text", "varchar", "name"):
 		return "", "::text", v, true
-	case column.is("bpchar"):
+	case column.hasType("bpchar"):
 		return "", "::bpchar", v, true
-	case column.is("uuid"):
+	case column.hasType("uuid"):
 		return "", "::text::uuid", v, uuid.Valid(v)
-	case column.is("date"):
+	case column.hasType("date"):
 		day, err := time.Parse(time.DateOnly, v)
 		return "", "::date", day, err == nil
 	}
-	return asText, "::text", v, !column.is("bool") && !column.isNumber()
+	return asText, "::text", v, !column.hasType("bool") && !column.isNumber()
 }
 
 // isStorable reports whether the database can store the time exactly, which needs whole microseconds.
@@ -114,7 +114,7 @@ func isStorable(v time.Time) bool { return v.Equal(v.Truncate(time.Microsecond))
 
 // notBefore returns the first time from v on that the column can store. A date stands for its whole day.
 func (c *column) notBefore(v time.Time) time.Time {
-	if c.is("date") || isStorable(v) {
+	if c.hasType("date") || isStorable(v) {
 		return v
 	}
 	return v.Truncate(time.Microsecond).Add(time.Microsecond)
@@ -127,7 +127,7 @@ func (c *conditions) id(p *plan, id string) {
 		c.none = true
 		return
 	}
-	if p.id.is("int2", "int4", "int8") {
+	if p.id.hasType("int2", "int4", "int8") {
 		number, err := strconv.ParseInt(id, 10, 64)
 		if err != nil || strconv.FormatInt(number, 10) != id {
 			c.none = true
@@ -139,7 +139,7 @@ func (c *conditions) id(p *plan, id string) {
 		})
 		return
 	}
-	if p.id.is("uuid") {
+	if p.id.hasType("uuid") {
 		c.none = !uuid.Valid(id)
 		c.add(func(s *statement) {
 			s.add(p.quoted(p.id), " = ")
@@ -148,7 +148,7 @@ func (c *conditions) id(p *plan, id string) {
 		return
 	}
 	c.add(func(s *statement) {
-		if p.id.is("text", "varchar", "name") {
+		if p.id.hasType("text", "varchar", "name") {
 			s.add(p.quoted(p.id), " = ")
 			s.bind(id, "::text")
 			s.add(" AND ")

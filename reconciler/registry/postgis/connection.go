@@ -132,8 +132,8 @@ func waitForSession(ctx context.Context, conn *pgx.Conn) error {
 	return conn.Ping(ctx)
 }
 
-// place returns host, port and database of a connection, as far as the configuration itself spells them out.
-func place(config *pgxpool.Config, template string) string {
+// serverAddress returns host, port and database of a connection, as far as the configuration itself spells them out.
+func serverAddress(config *pgxpool.Config, template string) string {
 	c := config.ConnConfig
 	return fmt.Sprintf("host %s, port %s, database %s", shown(c.Host, template),
 		shown(strconv.Itoa(int(c.Port)), template), shown(c.Database, template))

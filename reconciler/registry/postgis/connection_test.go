@@ -99,10 +99,10 @@ func TestShown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := place(c, "Host=db.internal;Port=5433;Database=gis;Password=${PW}"); got != `host "db.internal", port "5433", database "gis"` {
+	if got := serverAddress(c, "Host=db.internal;Port=5433;Database=gis;Password=${PW}"); got != `host "db.internal", port "5433", database "gis"` {
 		t.Error(got)
 	}
-	if got := place(c, "${DB}"); strings.Contains(got, "db.internal") || strings.Contains(got, "5433") {
+	if got := serverAddress(c, "${DB}"); strings.Contains(got, "db.internal") || strings.Contains(got, "5433") {
 		t.Error(got)
 	}
 }

@@ -21,12 +21,12 @@ const maxPoints = 1 << 16
 // them as mvt.Crowd does.
 func (s *source) crowd(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, c *conditions) (func(*statement), error) {
 	if p.geometry.geometry == "Point" {
-		all, read, err := s.places(ctx, conn, p, t, p.selectPlaces(c))
+		all, read, err := s.readPoints(ctx, conn, p, t, p.selectCoordinates(c))
 		if err != nil || (len(all) <= t.Limit && read <= maxPoints) {
 			return nil, err
 		}
 		if read <= maxPoints {
-			return p.among(t, mvt.OnePerSpot(mvt.ByPlace(all), max(1, t.Limit)), p.hasKeys()), nil
+			return p.among(t, mvt.OnePerSpot(mvt.InMortonOrder(all), max(1, t.Limit)), p.hasKeys()), nil
 		}
 	} else {
 		count := newStatement()
@@ -42,14 +42,14 @@ func (s *source) crowd(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.T
 		}
 	}
 	// The database finds one row for each pixel, because that can be far fewer than the table has.
-	small, _, err := s.places(ctx, conn, nil, t, p.selectPixels(t, c))
+	small, _, err := s.readPoints(ctx, conn, nil, t, p.selectPixels(t, c))
 	if err != nil {
 		return nil, err
 	}
-	return p.among(t, mvt.OnePerSpot(mvt.ByPlace(small), max(1, t.Limit)), false), nil
+	return p.among(t, mvt.OnePerSpot(mvt.InMortonOrder(small), max(1, t.Limit)), false), nil
 }
 
-func (p *plan) hasWholeIDs() bool { return p.id.is("int2", "int4", "int8") }
+func (p *plan) hasWholeIDs() bool { return p.id.hasType("int2", "int4", "int8") }
 
 // hasKeys reports whether an index finds rows by whole numbers as their ids.
 func (p *plan) hasKeys() bool { return p.key() != "" && p.hasWholeIDs() }
@@ -101,10 +101,10 @@ func hashOf(id int64) uint32 { return uint32((id & (1<<31 - 1)) * 2654435769) }
 
 // around returns the width of the map of the world in the units of the table's system, roughly if that is not a map of the world.
 func (p *plan) around() float64 {
-	if turn := geo.Turn(p.srid); turn > 0 {
-		return turn
+	if worldWidth := geo.WorldWidth(p.srid); worldWidth > 0 {
+		return worldWidth
 	}
-	return geo.Turn(geo.WebMercator)
+	return geo.WorldWidth(geo.WebMercator)
 }
 
 // pixel returns the size of a pixel in the same units.
@@ -136,8 +136,8 @@ func (p *plan) shares(x, y float64) (east, north float64) {
 	return x / p.around(), y / p.around()
 }
 
-// selectPlaces finds points with their coordinates in the table's system, and with their ids or the hashes of those.
-func (p *plan) selectPlaces(c *conditions) *statement {
+// selectCoordinates finds points with their coordinates in the table's system, and with their ids or the hashes of those.
+func (p *plan) selectCoordinates(c *conditions) *statement {
 	s := newStatement()
 	s.without, s.fresh, s.results = c.without, c.fresh, []int16{binaryFormat, binaryFormat, binaryFormat}
 	shape := p.searched()
@@ -176,9 +176,9 @@ func (p *plan) selectPixels(t geo.Tile, c *conditions) *statement {
 	s.add(")/")
 	s.bind(float64(int(mvt.Pixels)<<t.Matrix), "::float8")
 	s.add(", pg_catalog.floor(", y, "/")
-	s.place(len(s.values) - 1)
+	s.addPlaceholder(len(s.values) - 1)
 	s.add("::float8)/")
-	s.place(len(s.values))
+	s.addPlaceholder(len(s.values))
 	s.add("::float8, min(", p.hash(), ")")
 	p.addFrom(s)
 	c.where(s)
@@ -198,9 +198,9 @@ func (p *plan) convertibleOnly(s *statement) {
 	}
 }
 
-// places reads the rows of selectPlaces for a plan, or of selectPixels if that is nil. It returns their number too, because not
+// readPoints reads the rows of selectCoordinates for a plan, or of selectPixels if that is nil. It returns their number too, because not
 // all of them are on the map.
-func (s *source) places(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, st *statement) (small []mvt.Small, read int, err error) {
+func (s *source) readPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, st *statement) (small []mvt.Small, read int, err error) {
 	answer, err := st.run(ctx, conn, s.shared.Load())
 	if err != nil {
 		return nil, 0, s.classify(ctx, err)
@@ -223,7 +223,7 @@ func (s *source) places(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.
 				hash = hashOf(int64(key))
 			}
 		}
-		small = append(small, mvt.Small{Place: mvt.PlaceIn(t, x, y), Hash: hash, Key: key})
+		small = append(small, mvt.Small{Place: mvt.MortonCodeIn(t, x, y), Hash: hash, Key: key})
 	}
 	if err := answer.Close(); err != nil {
 		st.forget(ctx, conn)

@@ -188,8 +188,8 @@ func TestPixels(t *testing.T) {
 		st := newStatement()
 		st.add("SELECT pixels")
 		town := geo.Tile{Matrix: 3}
-		small, read, err := s.places(t.Context(), conn, nil, town, st)
-		if err != nil || read != 5 || len(small) != 1 || small[0] != (mvt.Small{Place: mvt.PlaceIn(town, 0.25, 0.25), Hash: 7, Key: 7}) {
+		small, read, err := s.readPoints(t.Context(), conn, nil, town, st)
+		if err != nil || read != 5 || len(small) != 1 || small[0] != (mvt.Small{Place: mvt.MortonCodeIn(town, 0.25, 0.25), Hash: 7, Key: 7}) {
 			t.Errorf("%+v of %d, %v", small, read, err)
 		}
 	})
@@ -268,7 +268,7 @@ func TestPagesThatEndWithRowsWithoutAName(t *testing.T) {
 	order := &sorting{p, p.terms([]geo.Sort{{Property: "name"}})}
 	last := "6"
 	withConn(t, s, func(conn *pgxpool.Conn) {
-		before, err := s.placeBefore(t.Context(), conn, order.parts(), &conditions{}, geo.Place{nil, &last}, 2)
+		before, err := s.sortKeyBefore(t.Context(), conn, order.parts(), &conditions{}, geo.SortKey{nil, &last}, 2)
 		if err != nil || before.String() != `["Lyon","3"]` {
 			t.Errorf("%s, %v", before, err)
 		}

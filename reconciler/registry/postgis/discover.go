@@ -49,7 +49,7 @@ func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Di
 	for _, c := range t.columns {
 		kind := c.natural()
 		switch {
-		case c.is("geometry", "geography"):
+		case c.hasType("geometry", "geography"):
 			geometries = append(geometries, c.name)
 		case kind != "":
 			d.Columns = append(d.Columns, catalog.Property{Name: c.name, Type: kind})

@@ -66,7 +66,7 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 			return nil
 		}
 	}
-	where := place(config, spec.Template)
+	where := serverAddress(config, spec.Template)
 	schemas := searchPath(config)
 	timeout, lockTimeout := config.ConnConfig.RuntimeParams["statement_timeout"], config.ConnConfig.RuntimeParams["lock_timeout"]
 	pool, shared, err := open(ctx, config)

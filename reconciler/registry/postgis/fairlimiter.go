@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// turnPatience is how long a request waits for its turn. A web map asks for 25 tiles at once, and all of them should
+	// queueTimeout is how long a request waits for its turn. A web map asks for 25 tiles at once, and all of them should
 	// arrive, even if each takes a second.
-	turnPatience = 30 * time.Second
+	queueTimeout = 30 * time.Second
 	// openAfter is how long the requests for a table that has connections wait for one of those that are open, before another is
 	// opened. A new process of the database needs as much CPU time as several tiles, and a web map asks for all its tiles at once.
 	openAfter = 50 * time.Millisecond
@@ -72,7 +72,7 @@ func (t *fairLimiter) take(ctx context.Context, table string) error {
 	t.waiting = append(t.waiting, one)
 	t.next()
 	t.mu.Unlock()
-	patience, look := time.NewTimer(turnPatience), time.NewTicker(openAfter)
+	patience, look := time.NewTimer(queueTimeout), time.NewTicker(openAfter)
 	defer patience.Stop()
 	defer look.Stop()
 	for waits := true; waits; {

@@ -35,7 +35,7 @@ func (s *source) Load(ctx context.Context, layer *catalog.Layer, t geo.Tile, lim
 	var all *points
 	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, table *table) error {
 		p, err := table.planFor(layer)
-		if err != nil || p.geometry.geometry != "Point" || !p.geometry.is("geometry") || table.bytes > int64(limit) || s.tables.isHeavy(p) {
+		if err != nil || p.geometry.geometry != "Point" || !p.geometry.hasType("geometry") || table.bytes > int64(limit) || s.tables.isHeavy(p) {
 			return err
 		}
 		known, err := s.tables.statsOf(ctx, conn, p)
@@ -43,8 +43,8 @@ func (s *source) Load(ctx context.Context, layer *catalog.Layer, t geo.Tile, lim
 			return err
 		}
 		parts, direct := projection.Boxes(t.Box(mvt.Margin), p.srid)
-		parts = geo.Around(parts, known.turns)
-		if needed := known.expected(parts); !direct || p.isMixed() || needed <= float64(t.Limit) || needed*loadShare < known.rows {
+		parts = geo.Around(parts, known.wraps)
+		if needed := known.estimateRows(parts); !direct || p.isMixed() || needed <= float64(t.Limit) || needed*loadShare < known.rows {
 			return nil
 		}
 		q := t.Query

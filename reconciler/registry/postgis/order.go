@@ -20,7 +20,7 @@ func (p *plan) key() string {
 
 // idText returns an id as text, as paths and cursors contain it.
 func (p *plan) idText(raw []byte) string {
-	if p.id.is("int2", "int4", "int8") {
+	if p.id.hasType("int2", "int4", "int8") {
 		return string(p.idForm.write(nil, raw))
 	}
 	return string(raw)
@@ -84,16 +84,16 @@ func (s *source) first(ctx context.Context, conn *pgxpool.Conn, st *statement) (
 	return value, nil
 }
 
-// turn sets the cursors of the pages before and after this one.
-func (p *plan) turn(page *geo.Page, q geo.Query, first, last []byte, more bool) {
+// setCursors sets the cursors of the pages before and after this one.
+func (p *plan) setCursors(page *geo.Page, q geo.Query, first, last []byte, more bool) {
 	key := p.key()
 	switch {
 	case key == "":
 	case page.Returned == 0:
-		page.Turn(q, q.Order(key), "", "", false)
+		page.SetCursors(q, q.Order(key), "", "", false)
 	case len(q.Sort) > 0:
-		page.Turn(q, q.Order(key), string(first), string(last), more)
+		page.SetCursors(q, q.Order(key), string(first), string(last), more)
 	default:
-		page.Turn(q, key, p.idText(first), p.idText(last), more)
+		page.SetCursors(q, key, p.idText(first), p.idText(last), more)
 	}
 }

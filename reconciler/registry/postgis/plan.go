@@ -23,8 +23,8 @@ type plan struct {
 	formats    []int16                 // binary, for the columns of a row and one more
 	factKey    string                  // names table and geometry column
 	systems    atomic.Pointer[systems] // of the rows, if the column does not declare one
-	// turns is how many turns round the earth geometries can be away from the map.
-	turns atomic.Int32
+	// wraps is how many world widths geometries can be away from the map.
+	wraps atomic.Int32
 }
 
 // property is one column that features show.
@@ -57,7 +57,7 @@ func (p *plan) width() int { return len(p.properties) + 2 }
 
 func (t *table) newPlan(layer *catalog.Layer) (*plan, error) {
 	p := &plan{table: t, id: t.column(t.idColumn(layer)), geometry: t.column(layer.GeometryColumn), srid: layer.SRID}
-	if p.id == nil || p.geometry == nil || !p.geometry.is("geometry", "geography") || t.postgis == "" {
+	if p.id == nil || p.geometry == nil || !p.geometry.hasType("geometry", "geography") || t.postgis == "" {
 		return nil, changed(layer, "its id or geometry column is gone")
 	}
 	p.idForm = p.id.idForm()
@@ -124,7 +124,7 @@ func (t *table) idColumn(layer *catalog.Layer) string {
 
 // idForm returns the form of ids: whole numbers as numbers, everything else as text.
 func (c *column) idForm() form {
-	if c.is("int2", "int4", "int8") {
+	if c.hasType("int2", "int4", "int8") {
 		return c.numeric()
 	}
 	return form{after: asText, write: appendString}

@@ -43,7 +43,7 @@ func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *catalog.La
 	var stopped error
 	for stopped == nil && answer.NextRow() {
 		row := answer.Values()
-		if taken == 0 && !st.placed && len(row) > p.width() && len(row[p.width()]) == 8 {
+		if taken == 0 && !st.hasSortKey && len(row) > p.width() && len(row[p.width()]) == 8 {
 			read.counted = int(binary.BigEndian.Uint64(row[p.width()]))
 		}
 		var problem error
@@ -63,7 +63,7 @@ func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *catalog.La
 			break
 		}
 		place := row[0]
-		if st.placed {
+		if st.hasSortKey {
 			place = row[p.width()]
 		}
 		taken++

@@ -20,8 +20,8 @@ import (
 // other filters occur twice.
 func (c *conditions) selected(p *plan, filter *cql.Filter, known columnStats, prefilter bool) {
 	converted, _ := projection.Filter(filter, p.srid)
-	if turn := geo.Turn(converted.EPSG); turn > 0 {
-		converted = converted.Around(turn, known.turns)
+	if worldWidth := geo.WorldWidth(converted.EPSG); worldWidth > 0 {
+		converted = converted.Around(worldWidth, known.wraps)
 	}
 	c.fresh = c.fresh || !isPlain(filter.Root)
 	c.add(func(s *statement) { (&selection{s, p, converted.EPSG, prefilter}).add(converted.Root) })
@@ -128,11 +128,11 @@ func (s *selection) compare(n *cql.Comparison) {
 	operator := " " + string(n.Operator) + " "
 	name := s.plan.quoted(column)
 	if text, isText := n.Value.(string); isText {
-		if column.is("bool") || column.isNumber() || strings.ContainsRune(text, 0) || !utf8.ValidString(text) { // PostgreSQL cannot store such a text there
+		if column.hasType("bool") || column.isNumber() || strings.ContainsRune(text, 0) || !utf8.ValidString(text) { // PostgreSQL cannot store such a text there
 			s.statement.add("false")
 			return
 		}
-		if column.is("bpchar") {
+		if column.hasType("bpchar") {
 			text = strings.TrimRight(text, " ") // the column's values also lose trailing spaces when they become texts
 		}
 		s.statement.add("(")
@@ -150,10 +150,10 @@ func (s *selection) compare(n *cql.Comparison) {
 		return
 	}
 	left, cast, bound, ok := comparison(column, n.Value)
-	if at, isTime := n.Value.(time.Time); isTime && n.Type == "datetime" && column.is("date") {
+	if at, isTime := n.Value.(time.Time); isTime && n.Type == "datetime" && column.hasType("date") {
 		left, cast, bound = "::pg_catalog.timestamp", "::timestamp", at
 	}
-	if column.is("float4") { // compare the shown value, which is 0.1 and not 0.10000000149
+	if column.hasType("float4") { // compare the shown value, which is 0.1 and not 0.10000000149
 		number, isNumber := floatOf(n.Value)
 		left, cast, bound, ok = asText+"::pg_catalog.float8", "::float8", number, isNumber
 	}
@@ -199,7 +199,7 @@ func (c *column) shown(name string) string {
 	case c.isTime():
 		cast := "::pg_catalog." + c.typeName
 		return name + " >= '0001-01-01 00:00:00+00 BC'" + cast + " AND " + name + " < '10000-01-01 00:00:00+00'" + cast
-	case c.is("float4", "float8", "numeric"):
+	case c.hasType("float4", "float8", "numeric"):
 		return name + asText + " NOT IN ('NaN', 'Infinity', '-Infinity')"
 	}
 	return ""

@@ -34,9 +34,9 @@ func (p *plan) terms(by []geo.Sort) []term {
 		t := term{sql: p.quoted(column), cast: "::" + column.cast, nullable: !column.notNull, descending: one.Descending}
 		declared := p.declared(column)
 		switch {
-		case declared == "uuid" && !column.is("uuid"):
+		case declared == "uuid" && !column.hasType("uuid"):
 			t.sql, t.cast = "pg_catalog.lower("+t.sql+asText+")"+byCodePoint, asText
-		case declared == "string", declared == "time" && !column.is("time"):
+		case declared == "string", declared == "time" && !column.hasType("time"):
 			t.sql, t.cast = t.sql+asText+byCodePoint, asText
 		default:
 			t.shown = column.shown(t.sql)
@@ -117,8 +117,8 @@ func btoi(b bool) int {
 	return 0
 }
 
-// addPlace adds SQL for the row's place, in the form of geo.Place.
-func (p part) addPlace(s *statement) {
+// addSortKey adds SQL for the row's geo.SortKey.
+func (p part) addSortKey(s *statement) {
 	s.add("pg_catalog.json_build_array(")
 	for i, t := range p.terms {
 		if i == 0 && p.empty {
@@ -130,18 +130,18 @@ func (p part) addPlace(s *statement) {
 	s.add(p.plan.quoted(p.plan.id), asText, ")", asText)
 }
 
-// has reports whether a place is in the part.
-func (p part) has(at geo.Place) bool { return p.empty == (at[0] == nil) }
+// has reports whether a sort key is in the part.
+func (p part) has(at geo.SortKey) bool { return p.empty == (at[0] == nil) }
 
-// beside adds the condition that a row of the part comes after a place in it, or before it.
-func (p part) beside(s *statement, at geo.Place, before bool) {
+// beside adds the condition that a row of the part comes after a sort key in it, or before it.
+func (p part) beside(s *statement, at geo.SortKey, before bool) {
 	sign := func(descending bool) string {
 		if descending != before {
 			return " < "
 		}
 		return " > "
 	}
-	if first := p.terms[0]; !p.empty { // this simpler condition lets an index start at the place
+	if first := p.terms[0]; !p.empty { // this simpler condition lets an index start at the sort key
 		s.add("(", first.sql, sign(first.descending)[:2], "= ")
 		s.bind(*at[0], first.cast)
 		s.add(") AND ")
@@ -180,9 +180,9 @@ func (p part) beside(s *statement, at geo.Place, before bool) {
 	}
 }
 
-// where adds the conditions of the query, those of the part, and the places between which the page lies. A place is nil
+// where adds the conditions of the query, those of the part, and the sort keys between which the page lies. A sort key is nil
 // if that end is open.
-func (p part) where(s *statement, c *conditions, after, before geo.Place) {
+func (p part) where(s *statement, c *conditions, after, before geo.SortKey) {
 	c.where(s)
 	joint := " WHERE "
 	if len(c.all) > 0 {
@@ -204,7 +204,7 @@ func (p part) where(s *statement, c *conditions, after, before geo.Place) {
 }
 
 // between removes the parts that lie completely before or after a page.
-func between(parts []part, after, before geo.Place) []part {
+func between(parts []part, after, before geo.SortKey) []part {
 	return slices.DeleteFunc(slices.Clone(parts), func(p part) bool {
 		beforePage := after != nil && after[0] == nil && !p.empty
 		afterPage := before != nil && before[0] != nil && p.empty
@@ -212,7 +212,7 @@ func between(parts []part, after, before geo.Place) []part {
 	})
 }
 
-// sortedPage does the same as page for a query that sorts. The result has the places of the first and the last feature.
+// sortedPage does the same as page for a query that sorts. The result has the sort keys of the first and the last feature.
 func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer, p *plan, q geo.Query, c *conditions,
 	page *geo.Page, emit func([]byte) error,
 ) (read reading, more bool, err error) {
@@ -221,18 +221,18 @@ func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *cata
 		return read, false, changed(layer, "a column that was sorted by is gone")
 	}
 	parts := order.parts()
-	var after, before geo.Place
+	var after, before geo.SortKey
 	if q.From != nil {
 		if p.key() == "" || q.From.Key != q.Order(p.key()) {
 			return read, false, geo.ErrCursor
 		}
-		after, err = geo.ParsePlace(q.From.Value, len(q.Sort))
+		after, err = geo.ParseSortKey(q.From.Value, len(q.Sort))
 		if err != nil {
 			return read, false, err
 		}
 		if q.From.Before {
 			before = after
-			after, err = s.placeBefore(ctx, conn, parts, c, before, q.Limit)
+			after, err = s.sortKeyBefore(ctx, conn, parts, c, before, q.Limit)
 			if err != nil {
 				return read, false, err
 			}
@@ -243,11 +243,11 @@ func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *cata
 	skip := q.Offset + page.Returned
 	for _, part := range between(parts, after, before) {
 		st := newStatement()
-		st.without, st.fresh, st.placed = c.without, true, true
+		st.without, st.fresh, st.hasSortKey = c.without, true, true
 		st.results = slices.Repeat([]int16{binaryFormat}, p.width()+1)
 		p.addColumns(st, q.CRS)
 		st.add(", ")
-		part.addPlace(st)
+		part.addSortKey(st)
 		p.addFrom(st)
 		part.where(st, c, after, before)
 		part.orderBy(st, false)
@@ -302,8 +302,8 @@ func (s *source) sortedPage(ctx context.Context, conn *pgxpool.Conn, layer *cata
 	return read, read.more || c.before, err
 }
 
-// placeBefore returns the place of the feature before the page that ends at a given place, or nil if there is none.
-func (s *source) placeBefore(ctx context.Context, conn *pgxpool.Conn, parts []part, c *conditions, end geo.Place, limit int) (geo.Place, error) {
+// sortKeyBefore returns the sort key of the feature before the page that ends at a given sort key, or nil if there is none.
+func (s *source) sortKeyBefore(ctx context.Context, conn *pgxpool.Conn, parts []part, c *conditions, end geo.SortKey, limit int) (geo.SortKey, error) {
 	left := limit + 1
 	parts = between(parts, nil, end)
 	slices.Reverse(parts)
@@ -311,7 +311,7 @@ func (s *source) placeBefore(ctx context.Context, conn *pgxpool.Conn, parts []pa
 		st := newStatement()
 		st.without, st.fresh, st.results = c.without, true, []int16{binaryFormat}
 		st.add("SELECT ")
-		part.addPlace(st)
+		part.addSortKey(st)
 		part.plan.addFrom(st)
 		part.where(st, c, nil, end)
 		part.orderBy(st, true)
@@ -330,7 +330,7 @@ func (s *source) placeBefore(ctx context.Context, conn *pgxpool.Conn, parts []pa
 			return nil, s.classify(ctx, err)
 		}
 		if left == 0 {
-			return geo.ParsePlace(string(last), len(part.terms))
+			return geo.ParseSortKey(string(last), len(part.terms))
 		}
 	}
 	return nil, nil

@@ -23,8 +23,8 @@ type statement struct {
 	results []int16
 	// fresh asks the server for a plan for exactly these values. Otherwise a general plan is prepared and used again.
 	fresh bool
-	// placed says that the row's place in a sorted order follows the columns of the feature.
-	placed bool
+	// hasSortKey says that the row's sort key follows the columns of the feature.
+	hasSortKey bool
 	// without adds a condition that is true for rows whose geometry cannot be converted. It is nil if no such row is
 	// known.
 	without func(*statement)
@@ -48,14 +48,16 @@ func (s *statement) add(parts ...string) {
 	}
 }
 
-// place adds the placeholder of the n-th bound value, counted from 1.
-func (s *statement) place(n int) { s.sql = strconv.AppendInt(append(s.sql, '$'), int64(n), 10) }
+// addPlaceholder adds the placeholder of the n-th bound value, counted from 1.
+func (s *statement) addPlaceholder(n int) {
+	s.sql = strconv.AppendInt(append(s.sql, '$'), int64(n), 10)
+}
 
 // bound adds the end of scratch as a value, and its placeholder with a cast to its type.
 func (s *statement) bound(from int, format int16, cast string) {
 	s.values = append(s.values, s.scratch[from:len(s.scratch):len(s.scratch)])
 	s.formats = append(s.formats, format)
-	s.place(len(s.values))
+	s.addPlaceholder(len(s.values))
 	s.add(cast)
 }
 
@@ -158,7 +160,7 @@ func (p *plan) shape() string {
 	if p.isUnset() {
 		return p.withSystem()
 	}
-	if !p.geometry.is("geography") {
+	if !p.geometry.hasType("geography") {
 		return p.quoted(p.geometry)
 	}
 	shape := p.quoted(p.geometry) + p.table.geometryCast
@@ -194,10 +196,10 @@ func (p *plan) boxed() string {
 // onMap returns SQL for a geometry in which the parts beyond the antimeridian are cut off and moved to the other side of the
 // map.
 func (p *plan) onMap(shape string, srid int) string {
-	turn := strconv.FormatFloat(geo.Turn(srid), 'f', -1, 64)
-	half := strconv.FormatFloat(geo.Turn(srid)/2, 'f', -1, 64)
-	for range max(1, p.turns.Load()) {
-		shape = p.function("ST_WrapX") + "(" + p.function("ST_WrapX") + "(" + shape + ", " + half + ", -" + turn + "), -" + half + ", " + turn + ")"
+	worldWidth := strconv.FormatFloat(geo.WorldWidth(srid), 'f', -1, 64)
+	half := strconv.FormatFloat(geo.WorldWidth(srid)/2, 'f', -1, 64)
+	for range max(1, p.wraps.Load()) {
+		shape = p.function("ST_WrapX") + "(" + p.function("ST_WrapX") + "(" + shape + ", " + half + ", -" + worldWidth + "), -" + half + ", " + worldWidth + ")"
 	}
 	return shape
 }
@@ -209,7 +211,7 @@ func (p *plan) transformed(s *statement, srid int) { p.convertible(s, p.converte
 // piece, as it does in the other sources.
 func (p *plan) converted(srid int) string {
 	direct := p.function("ST_Transform") + "(" + p.shape() + ", " + strconv.Itoa(srid) + ")"
-	if !p.folds(srid) || p.isMixed() || p.turns.Load() == 0 {
+	if !p.folds(srid) || p.isMixed() || p.wraps.Load() == 0 {
 		return direct
 	}
 	if p.srid == geo.WGS84 || p.srid == geo.WebMercator {
@@ -225,7 +227,7 @@ func (p *plan) converted(srid int) string {
 // folds reports whether ST_Transform would move parts of a geometry to the other side of the map, if it continues beyond the
 // antimeridian.
 func (p *plan) folds(srid int) bool {
-	return p.geometry.geometry != "Point" && p.srid != srid && geo.Turn(srid) > 0
+	return p.geometry.geometry != "Point" && p.srid != srid && geo.WorldWidth(srid) > 0
 }
 
 // unfolded returns SQL that converts a geometry between WGS 84 and Web Mercator. ST_Transform moves each position beyond the
@@ -233,7 +235,7 @@ func (p *plan) folds(srid int) bool {
 // to Greenwich and back, by whole degrees: they are equally long everywhere in both systems.
 func (p *plan) unfolded(shape string, from, to int) string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
-	half, degree, there := number(geo.Turn(from)/2), number(geo.Turn(from)/360), number(geo.Turn(to)/360)
+	half, degree, there := number(geo.WorldWidth(from)/2), number(geo.WorldWidth(from)/360), number(geo.WorldWidth(to)/360)
 	west, east := p.function("ST_XMin")+"(g)", p.function("ST_XMax")+"(g)"
 	convert := func(g string) string { return p.function("ST_Transform") + "(" + g + ", " + strconv.Itoa(to) + ")" }
 	move := func(g, by string) string { return p.function("ST_Translate") + "(" + g + ", " + by + ", 0)" }
@@ -254,7 +256,7 @@ func (p *plan) compared(s *statement, srid int) {
 // goesOn reports whether the table's system is one such as New Zealand's, whose eastings go on beyond the antimeridian, and has
 // geometries there.
 func (p *plan) goesOn() bool {
-	return p.geometry.geometry != "Point" && geo.Turn(p.srid) == 0 && p.turns.Load() > 0
+	return p.geometry.geometry != "Point" && geo.WorldWidth(p.srid) == 0 && p.wraps.Load() > 0
 }
 
 // inDegreesWhole returns SQL for a geometry in WGS 84 that stays in one piece at the antimeridian.
@@ -273,7 +275,7 @@ func (p *plan) inDegreesWhole() string {
 // crossesElsewhere reports whether geometries can cross the antimeridian of WGS 84 when they are converted from their own
 // degrees.
 func (p *plan) crossesElsewhere() bool {
-	return p.srid != geo.WGS84 && geo.IsInDegrees(p.srid) && p.turns.Load() > 0
+	return p.srid != geo.WGS84 && geo.IsInDegrees(p.srid) && p.wraps.Load() > 0
 }
 
 // unwrapped returns SQL for a geometry in WGS 84 that is as wide as before. ST_Transform moves the part beyond the

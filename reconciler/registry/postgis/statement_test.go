@@ -87,11 +87,11 @@ func meets(area orb.Geometry) func(*plan, *statement) {
 func TestGeometriesThatCrossElsewhere(t *testing.T) {
 	for _, test := range []struct {
 		srid    int
-		turns   int32
+		wraps   int32
 		crosses bool
 	}{{etrs89, 1, true}, {etrs89, 0, false}, {geo.WGS84, 1, false}, {utm32, 0, false}} {
 		p, s := mapPlan(t, "Polygon", test.srid), newStatement()
-		p.turns.Store(test.turns)
+		p.wraps.Store(test.wraps)
 		if p.crossesElsewhere() != test.crosses {
 			t.Errorf("%+v: crosses elsewhere: %t", test, !test.crosses)
 		}
@@ -133,7 +133,7 @@ func TestRowsOfSeveralSystems(t *testing.T) {
 		}
 	}
 	p.systems.Store(&systems{mixed: true})
-	p.turns.Store(1)
+	p.wraps.Store(1)
 	p.compared(s, geo.WGS84)
 	has(t, "an area across the antimeridian", s, "ST_ShiftLongitude")
 }
@@ -171,8 +171,8 @@ func TestHowRowsAreSorted(t *testing.T) {
 	text := func(v string) *string { return &v }
 	for _, part := range order.parts() {
 		place := newStatement()
-		part.addPlace(place)
-		beside, at := newStatement(), geo.Place{text("a"), nil, text("7")}
+		part.addSortKey(place)
+		beside, at := newStatement(), geo.SortKey{text("a"), nil, text("7")}
 		if part.empty {
 			at[0] = nil
 			has(t, "the place of a row without a name", place, "NULL::pg_catalog.text")

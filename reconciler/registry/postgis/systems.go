@@ -11,8 +11,8 @@ import (
 
 // systems says what the rows of a geometry column have that its type does not show. It is valid until the given time.
 type systems struct {
-	// turns is how many turns round the earth geometries can be away from the map.
-	turns int
+	// wraps is how many world widths geometries can be away from the map.
+	wraps int
 	// unset says that the first rows have none. Then rows without one are in the layer's system. Otherwise they are somewhere
 	// unknown, and have no geometry.
 	unset bool
@@ -22,7 +22,7 @@ type systems struct {
 	until time.Time
 }
 
-func (p *plan) isUntyped() bool { return p.geometry.is("geometry") && p.geometry.srid == 0 }
+func (p *plan) isUntyped() bool { return p.geometry.hasType("geometry") && p.geometry.srid == 0 }
 
 func (p *plan) isMixed() bool {
 	found := p.systems.Load()
@@ -52,7 +52,7 @@ func (ts *tables) systemsOf(ctx context.Context, q rowQuerier, p *plan) error {
 	known, found := ts.systems[key]
 	recent := found && begun.Before(known.until)
 	if found && !recent { // only one request looks; the others use the old result meanwhile
-		ts.systems[key] = systems{known.turns, known.unset, known.mixed, begun.Add(ts.refresh)}
+		ts.systems[key] = systems{known.wraps, known.unset, known.mixed, begun.Add(ts.refresh)}
 	}
 	ts.mu.Unlock()
 	if !recent {
@@ -67,14 +67,14 @@ func (ts *tables) systemsOf(ctx context.Context, q rowQuerier, p *plan) error {
 		ts.mu.Unlock()
 	}
 	p.systems.Store(&known)
-	p.turns.Store(int32(known.turns))
+	p.wraps.Store(int32(known.wraps))
 	return nil
 }
 
 func (p *plan) lookForSystems(ctx context.Context, q rowQuerier) (systems, error) {
 	var s systems
 	var err error
-	s.turns, err = p.lookForTurns(ctx, q)
+	s.wraps, err = p.detectWraps(ctx, q)
 	if err != nil || !p.isUntyped() {
 		return s, err
 	}
@@ -91,26 +91,27 @@ func (p *plan) lookForSystems(ctx context.Context, q rowQuerier) (systems, error
 	return s, ask(ctx, q, "SELECT EXISTS (SELECT"+from+srid+" NOT IN ("+usual+"))", &s.mixed)
 }
 
-func (p *plan) lookForTurns(ctx context.Context, q rowQuerier) (int, error) {
-	turn := geo.Turn(p.srid)
+// detectWraps finds out how many world widths the table's geometries can be away from the map.
+func (p *plan) detectWraps(ctx context.Context, q rowQuerier) (int, error) {
+	worldWidth := geo.WorldWidth(p.srid)
 	switch {
-	case p.geometry.is("geography"):
+	case p.geometry.hasType("geography"):
 		return 1, nil // see shape
-	case turn == 0 && p.geometry.geometry == "Point":
+	case worldWidth == 0 && p.geometry.geometry == "Point":
 		return 0, nil
 	}
 	box, err := p.indexExtent(ctx, q)
 	switch {
 	case err != nil:
 		return 0, err
-	case turn == 0:
+	case worldWidth == 0:
 		return btoi(p.goesBeyond(box)), nil
 	case box == nil:
-		return geo.MostTurns, nil
+		return geo.MaxWraps, nil
 	case p.srid != geo.WGS84 && geo.IsInDegrees(p.srid) && max(-box.MinX, box.MaxX) > 180-datumShift:
-		return max(1, box.Turns()), nil
+		return max(1, box.Wraps()), nil
 	}
-	return box.Turns(), nil
+	return box.Wraps(), nil
 }
 
 // goesBeyond reports whether a box in a projected system can hold something across the antimeridian. The box is nil if it is not

@@ -68,7 +68,7 @@ func (p *plan) selectTile(t geo.Tile, c *conditions, known columnStats) *stateme
 	s.without, s.fresh, s.results = c.without, c.fresh, p.formats[:1]
 	shape, geometry, id := p.alias("shape"), p.alias("geom"), p.alias("id")
 	columns := ""
-	whole := p.id.is("int2", "int4", "int8")
+	whole := p.id.hasType("int2", "int4", "int8")
 	if whole {
 		columns = ", " + id
 	}
@@ -82,7 +82,7 @@ func (p *plan) selectTile(t geo.Tile, c *conditions, known columnStats) *stateme
 		s.add(", '", id, "'")
 	}
 	s.add(") FROM (SELECT * FROM (SELECT ")
-	p.draw(s, t, shape)
+	p.addTileGeometry(s, t, shape)
 	s.add(" AS ", geometry, columns, " FROM (SELECT ")
 	p.inMercator(s, known.beyond)
 	s.add(" AS ", shape)
@@ -100,9 +100,9 @@ func (p *plan) selectTile(t geo.Tile, c *conditions, known columnStats) *stateme
 	return s
 }
 
-// draw adds a geometry in the units of the tile. PostGIS returns null for a line or an area that is too small to be visible.
+// addTileGeometry adds a geometry in the units of the tile. PostGIS returns null for a line or an area that is too small to be visible.
 // It then becomes as large as a pixel, because otherwise a town would vanish with its houses.
-func (p *plan) draw(s *statement, t geo.Tile, shape string) {
+func (p *plan) addTileGeometry(s *statement, t geo.Tile, shape string) {
 	inTile := func(add func()) {
 		s.add(p.function("ST_AsMVTGeom"), "(")
 		add()
@@ -121,7 +121,7 @@ func (p *plan) draw(s *statement, t geo.Tile, shape string) {
 			s.bindBox(p, geo.BBox{MinX: x, MinY: y, MaxX: x, MaxY: y}, geo.WebMercator)
 			s.add(")")
 		}
-		pixel := strconv.FormatFloat(geo.Turn(geo.WebMercator)/float64(int(mvt.Pixels)<<t.Matrix), 'f', -1, 64)
+		pixel := strconv.FormatFloat(geo.WorldWidth(geo.WebMercator)/float64(int(mvt.Pixels)<<t.Matrix), 'f', -1, 64)
 		s.add("CASE ", p.function("ST_Dimension"), "(", shape, ") WHEN 2 THEN ", p.function("ST_Expand"), "(")
 		closest()
 		s.add(", ", pixel, "/2) WHEN 1 THEN ", p.function("ST_MakeLine"), "(")
@@ -136,7 +136,7 @@ func (p *plan) draw(s *statement, t geo.Tile, shape string) {
 // overlaps adds the condition that a row's box overlaps the tile with its buffer, if the tile can be converted to the table's
 // system.
 func (p *plan) overlaps(s *statement, t geo.Tile, known columnStats) {
-	area, half := t.Box(mvt.Margin), geo.Turn(geo.WebMercator)/2
+	area, half := t.Box(mvt.Margin), geo.WorldWidth(geo.WebMercator)/2
 	area.MinX, area.MaxX = max(area.MinX, -half), min(area.MaxX, half) // what is beyond is drawn on the other side of the map
 	parts, converted := projection.Boxes(area, p.srid)
 	if !converted {
@@ -151,7 +151,7 @@ func (p *plan) overlaps(s *statement, t geo.Tile, known columnStats) {
 		return
 	}
 	if known.beyond {
-		parts = geo.Around(parts, known.turns)
+		parts = geo.Around(parts, known.wraps)
 	}
 	p.overlap(s, parts)
 }
@@ -183,7 +183,7 @@ func (p *plan) drawn(beyond bool) string {
 	if p.crossesElsewhere() {
 		shape = p.unwrapped()
 	}
-	if beyond && geo.Turn(p.srid) > 0 {
+	if beyond && geo.WorldWidth(p.srid) > 0 {
 		shape = p.onMap(shape, p.srid)
 	}
 	return shape
@@ -230,15 +230,15 @@ func (shown *property) inTile() string {
 		return shown.form.before + c.quoted + shown.form.after
 	case shown.declared == "string":
 		return value
-	case c.is("numeric"):
+	case c.hasType("numeric"):
 		value = c.quoted + "::pg_catalog.float8"
 	case shown.declared == "datetime" && c.isTime():
 		at := c.quoted
-		if !c.is("timestamptz") {
+		if !c.hasType("timestamptz") {
 			at = "(" + at + "::pg_catalog.timestamp AT TIME ZONE 'UTC')"
 		}
 		value = "pg_catalog.replace(pg_catalog.to_json(" + at + ") #>> '{}', '+00:00', 'Z')"
-	case c.is("bool", "int2", "int4", "int8", "float4", "float8"):
+	case c.hasType("bool", "int2", "int4", "int8", "float4", "float8"):
 		value = c.quoted
 	}
 	if condition := c.shown(c.quoted); condition != "" {

@@ -10,19 +10,19 @@ type form struct {
 
 const asText = "::pg_catalog.text"
 
-func (c *column) is(names ...string) bool { return slices.Contains(names, c.typeName) }
+func (c *column) hasType(names ...string) bool { return slices.Contains(names, c.typeName) }
 
 // isText reports whether a column holds text: strings, also those of extensions such as citext, and
 // enumerations.
 func (c *column) isText() bool { return c.category == "S" || c.category == "E" }
 
 func (c *column) isInteger() bool {
-	return c.is("int2", "int4", "int8") || (c.typeName == "numeric" && c.scale == 0)
+	return c.hasType("int2", "int4", "int8") || (c.typeName == "numeric" && c.scale == 0)
 }
 
-func (c *column) isNumber() bool { return c.isInteger() || c.is("numeric", "float4", "float8") }
+func (c *column) isNumber() bool { return c.isInteger() || c.hasType("numeric", "float4", "float8") }
 
-func (c *column) isTime() bool { return c.is("date", "timestamp", "timestamptz") }
+func (c *column) isTime() bool { return c.hasType("date", "timestamp", "timestamptz") }
 
 // holds reports whether a property of the declared type can show the column.
 func (c *column) holds(declared string) bool {
@@ -34,17 +34,17 @@ func (c *column) holds(declared string) bool {
 	case "number":
 		return c.isNumber()
 	case "boolean":
-		return c.is("bool")
+		return c.hasType("bool")
 	case "date":
-		return c.is("date")
+		return c.hasType("date")
 	case "datetime":
 		return c.isTime()
 	case "time":
-		return c.is("time", "timetz")
+		return c.hasType("time", "timetz")
 	case "uuid":
-		return c.is("uuid") || c.isText()
+		return c.hasType("uuid") || c.isText()
 	case "json":
-		return !c.is("geometry", "geography", "bytea")
+		return !c.hasType("geometry", "geography", "bytea")
 	}
 	return false
 }
@@ -57,15 +57,15 @@ func (c *column) natural() string {
 		return "integer"
 	case c.isNumber():
 		return "number"
-	case c.is("bool"):
+	case c.hasType("bool"):
 		return "boolean"
-	case c.is("date"):
+	case c.hasType("date"):
 		return "date"
 	case c.isTime():
 		return "datetime"
-	case c.is("json", "jsonb", "hstore"), c.category == "A", c.category == "C": // hstore can be cast to json
+	case c.hasType("json", "jsonb", "hstore"), c.category == "A", c.category == "C": // hstore can be cast to json
 		return "json"
-	case c.is("geometry", "geography", "bytea", "raster", "box2d", "box3d"):
+	case c.hasType("geometry", "geography", "bytea", "raster", "box2d", "box3d"):
 		return ""
 	}
 	return "string" // every type can be converted to text
@@ -85,7 +85,7 @@ func (c *column) form(declared string) form {
 	case "json":
 		return c.json()
 	}
-	if c.is("text", "varchar", "name") { // char(n) loses its padding when it becomes text
+	if c.hasType("text", "varchar", "name") { // char(n) loses its padding when it becomes text
 		return form{write: appendString}
 	}
 	return form{after: asText, write: appendString}
@@ -116,7 +116,7 @@ func (c *column) instant() form {
 
 // json returns JSON columns as they are stored, and converts others to JSON.
 func (c *column) json() form {
-	if c.is("json", "jsonb") {
+	if c.hasType("json", "jsonb") {
 		return form{after: asText, write: appendJSON}
 	}
 	return form{before: "pg_catalog.to_json(", after: ")" + asText, write: appendJSON}

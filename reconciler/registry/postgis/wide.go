@@ -28,7 +28,7 @@ const wideLimit = time.Second
 func (t *table) bigColumns() []*column {
 	var all []*column
 	for i := range t.columns {
-		if t.columns[i].is("int8") {
+		if t.columns[i].hasType("int8") {
 			all = append(all, &t.columns[i])
 		}
 	}
@@ -101,16 +101,16 @@ func (t *table) lookForWide(ctx context.Context, q rowQuerier) ([]string, error)
 
 // describe returns what a layer's features look like, given the columns with large numbers.
 func (p *plan) describe(large []string) *geo.Description {
-	description := &geo.Description{Key: p.key(), TextIDs: !p.id.is("int2", "int4", "int8")}
+	description := &geo.Description{Key: p.key(), TextIDs: !p.id.hasType("int2", "int4", "int8")}
 	for _, shown := range p.properties {
 		name := shown.column.name
 		description.Properties = append(description.Properties, catalog.Property{Name: name, Type: shown.declared})
 		switch {
-		case shown.declared == "integer" && shown.column.is("int2", "int4"):
+		case shown.declared == "integer" && shown.column.hasType("int2", "int4"):
 			description.NeedBits(name, 32)
 		case shown.declared == "integer" && (slices.Contains(large, name) || shown.column.digits > 15):
 			description.NeedBits(name, 64)
-		case shown.declared == "json" && shown.column.is("_text", "_varchar", "_bpchar"):
+		case shown.declared == "json" && shown.column.hasType("_text", "_varchar", "_bpchar"):
 			description.TextLists = append(description.TextLists, name)
 		}
 	}

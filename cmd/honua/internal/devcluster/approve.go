@@ -37,7 +37,7 @@ func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string) 
 			case !c.mayApprove(d):
 				if why := c.obstacle(d); why != "" && why != reported {
 					reported = why
-					c.say("%s", terminal.Safe(why))
+					c.say("%s", terminal.Sanitize(why))
 				}
 				return nil
 			}

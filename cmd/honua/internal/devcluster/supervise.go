@@ -87,5 +87,5 @@ func logTail(node Node) string {
 	if len(content) > limit {
 		content = content[len(content)-limit:]
 	}
-	return fmt.Sprintf("--- end of %s\n%s", node.logFile(), terminal.Safe(string(content)))
+	return fmt.Sprintf("--- end of %s\n%s", node.logFile(), terminal.Sanitize(string(content)))
 }

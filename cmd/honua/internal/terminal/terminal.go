@@ -1,4 +1,4 @@
-// Package terminal makes texts from elsewhere safe to print on a terminal.
+// Package terminal makes untrusted strings safe to print on a terminal.
 package terminal
 
 import (
@@ -6,9 +6,9 @@ import (
 	"unicode"
 )
 
-// Safe replaces control characters, because escape sequences could control the
+// Sanitize replaces control characters, because escape sequences could control the
 // terminal. It keeps line feeds and tabs.
-func Safe(text string) string {
+func Sanitize(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '\n' || r == '\t' || unicode.IsPrint(r) {
 			return r

@@ -62,16 +62,16 @@ func (t *table) emit(ctx context.Context, db *sql.DB, size int64, out reader.Sin
 	}
 	rows, err := db.QueryContext(ctx, "SELECT "+strings.Join(selected, ", ")+" FROM "+stored.QuoteIdentifier(t.name)+" NOT INDEXED") //nolint:gosec // the names are quoted
 	if err != nil {
-		return damaged(err)
+		return corruptDatabaseError(err)
 	}
 	defer func() { _ = rows.Close() }() // rows.Err returns the error
 	var f reader.Feature
 	for number := int64(1); rows.Next(); number++ {
 		if number > size/4 { // pages that refer to one page many times
-			return damaged(errors.New("it has more rows than fit into it"))
+			return corruptDatabaseError(errors.New("it has more rows than fit into it"))
 		}
 		if err := rows.Scan(targets...); err != nil {
-			return damaged(err)
+			return corruptDatabaseError(err)
 		}
 		if err := t.fill(&f, values, number); err != nil {
 			return err
@@ -80,7 +80,7 @@ func (t *table) emit(ctx context.Context, db *sql.DB, size int64, out reader.Sin
 			return err
 		}
 	}
-	return damaged(rows.Err())
+	return corruptDatabaseError(rows.Err())
 }
 
 // value takes a value from the driver without a copy. It is valid until the next row.
@@ -139,8 +139,8 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 	return nil
 }
 
-// damaged wraps an error of SQLite, or returns nil.
-func damaged(err error) error {
+// corruptDatabaseError wraps an error of SQLite, or returns nil.
+func corruptDatabaseError(err error) error {
 	if err == nil {
 		return nil
 	}

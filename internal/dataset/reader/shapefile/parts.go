@@ -50,11 +50,11 @@ func (p parts) text(ending string) (string, error) {
 	}
 	content, err := part.open()
 	if err != nil {
-		return "", damaged(ending, err)
+		return "", corruptPartError(ending, err)
 	}
 	text, err := io.ReadAll(io.LimitReader(content, 64<<10))
 	if err != nil {
-		return "", damaged(ending, err)
+		return "", corruptPartError(ending, err)
 	}
 	return strings.Trim(strings.ToValidUTF8(string(text), "?"), "\ufeff\x00 \t\r\n"), nil
 }
@@ -62,7 +62,7 @@ func (p parts) text(ending string) (string, error) {
 // drain reads the rest of a part, because an archive compares the checksum at the end.
 func drain(ending string, content io.Reader) error {
 	if _, err := io.Copy(io.Discard, content); err != nil {
-		return damaged(ending, err)
+		return corruptPartError(ending, err)
 	}
 	return nil
 }

@@ -79,8 +79,8 @@ func emit(ctx context.Context, shapes *shapes, rows *table, out reader.Sink) err
 	return ctx.Err()
 }
 
-// damaged returns the error for a part that cannot be read to its end. It never wraps io.EOF.
-func damaged(ending string, err error) error {
+// corruptPartError returns the error for a part that cannot be read to its end. It never wraps io.EOF.
+func corruptPartError(ending string, err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("the %s is cut off; export it again, and make sure that .gitattributes does not treat it as text", ending)
 	}

@@ -46,7 +46,7 @@ func openShapes(p parts) (*shapes, error) {
 	if _, found := p[".shx"]; found {
 		s.index, _, err = openWithHeader(p, ".shx")
 	} else if byteCount(header[24:]) > s.part.size {
-		err = damaged(".shp", io.EOF)
+		err = corruptPartError(".shp", io.EOF)
 	}
 	return s, err
 }
@@ -58,7 +58,7 @@ func openWithHeader(p parts, ending string) (*bufio.Reader, []byte, error) {
 		_, err = io.ReadFull(content, header)
 	}
 	if err != nil {
-		return nil, nil, damaged(ending, err)
+		return nil, nil, corruptPartError(ending, err)
 	}
 	if binary.BigEndian.Uint32(header) != fileCode {
 		return nil, nil, fmt.Errorf("the %s does not begin like that of a Shapefile", ending)
@@ -81,15 +81,15 @@ func (s *shapes) next() ([]byte, error) {
 		case errors.Is(err, io.EOF):
 			return nil, s.end()
 		case err != nil:
-			return nil, damaged(".shx", err)
+			return nil, corruptPartError(".shx", err)
 		}
 		if err := s.seek(byteCount(s.entry[:])); err != nil {
-			return nil, damaged(".shp", err)
+			return nil, corruptPartError(".shp", err)
 		}
 	}
 	indexed := byteCount(s.entry[4:])
 	if _, err := io.ReadFull(s.content, s.entry[:]); err != nil {
-		return nil, damaged(".shp", err)
+		return nil, corruptPartError(".shp", err)
 	}
 	size := byteCount(s.entry[4:])
 	s.offset, s.unread = s.offset+8+size, s.unread-8-size
@@ -104,7 +104,7 @@ func (s *shapes) next() ([]byte, error) {
 		more := min(int(size)-have, max(have, 64<<10))
 		s.record = slices.Grow(s.record, more)[:have+more]
 		if _, err := io.ReadFull(s.content, s.record[have:]); err != nil {
-			return nil, damaged(".shp", err)
+			return nil, corruptPartError(".shp", err)
 		}
 	}
 	return s.record, nil

@@ -11,8 +11,8 @@ func (h Health) troubled() (troubled, settled bool) {
 	return h == Degraded || h == Unhealthy, h == Healthy || h == Degraded || h == Unhealthy
 }
 
-// noteTurn remembers since when the health of an environment differs from the newest event about it.
-func (c *change) noteTurn(env *Environment) {
+// noteHealthChange remembers since when the health of an environment differs from the newest event about it.
+func (c *change) noteHealthChange(env *Environment) {
 	troubled, settled := env.Health.troubled()
 	c.noteHealthy(env)
 	switch {
