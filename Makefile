@@ -170,7 +170,8 @@ fuzz: ## run each fuzz target for FUZZTIME
 	@bash $(TOOLS)/fuzz.sh $(FUZZTIME)
 
 .PHONY: lint
-lint: ## golangci-lint (with its gofmt check), buf lint, and buf breaking against the released API
+lint: ## the check for dense lines, golangci-lint (with its gofmt check), buf lint, and buf breaking against the released API
+	cd $(TOOLS) && go test ./density && go run ./density $(CURDIR)
 	$(LINTER) run ./...
 	$(BUF) lint
 	$(BUF) breaking --against $(RELEASED_API)
