@@ -1,5 +1,5 @@
-// Package admin is the gRPC API for operators: deployments, environments, the
-// cluster and the audit chain.
+// Package admin implements the gRPC admin API, with which operators manage deployments, environments, the cluster and
+// the audit log.
 //
 // Every node answers. A read takes the state of this node, after it has caught
 // up with everything acknowledged before the call (linearizable, the default),

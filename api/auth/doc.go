@@ -1,4 +1,4 @@
-// Package auth identifies the callers of the admin API and finds their roles.
+// Package auth authenticates the callers of the admin API and resolves their roles.
 //
 // Callers prove who they are with a client certificate, a token of the cluster,
 // or a token of an OpenID Connect provider. Identify handles one call: it first

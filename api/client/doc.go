@@ -1,4 +1,5 @@
-// Package client calls a cluster through any of its nodes.
+// Package client is the Go client of the admin API, which reaches a cluster through any of its nodes. Together with
+// proto/honua/gitops/v1, it is the only package of this module that is meant for other programs.
 //
 // A [Client] is a grpc.ClientConnInterface, so the generated service clients can use it. It keeps calling the node that
 // answered last. If that node does not answer, it tries the others: it limits the time of each connection attempt, does

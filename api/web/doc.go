@@ -1,5 +1,5 @@
-// Package web is the HTTP server of a node. It answers health and metrics, and
-// passes other paths to the handlers for layers, webhooks and the console.
+// Package web implements a node's HTTP server. It answers health and metrics, and passes other paths to the handlers
+// for layers, webhooks and the console.
 //
 // Every node computes its health from the replicated state, from what it
 // serves, and from its contact with the leader, so that any node can be asked.

@@ -1,4 +1,4 @@
-// Package backup saves the replicated state to a directory, again and again.
+// Package backup takes scheduled backups of the replicated state.
 //
 // Every node with a directory does this by itself, from its own copy of the
 // state, so that backups do not depend on who leads. A node saves a backup when

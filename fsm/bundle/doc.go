@@ -1,5 +1,4 @@
-// Package bundle is the canonical form of a bundle: the files of one
-// environment at one commit, as they are replicated, stored and identified.
+// Package bundle defines the canonical encoding and the digest of a bundle: the files of one environment at one commit.
 //
 // Equal files make equal bytes, whoever encodes them and in whatever order the
 // files are given; the SHA-256 of those bytes is the content's digest.

@@ -1,5 +1,5 @@
-// Package checkout joins the reading of a repository with the meaning of its files, so that only the data files are
-// read that an environment names. The leader and the commands that need no cluster share it.
+// Package checkout selects the files of a commit that an environment needs, so that only the data files which its
+// configuration names are fetched. The leader and the commands that need no cluster share it.
 package checkout
 
 import (

@@ -1,4 +1,4 @@
-// Package dataset turns data files into indexes, and keeps those as a cache.
+// Package dataset imports data files into indexes, and caches the indexes on disk.
 //
 // The reader of a format (package reader) streams features into an index.Writer. That happens in a child process with
 // limits, which sends the index through a pipe. The Cache names it by all that its content depends on.

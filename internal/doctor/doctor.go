@@ -1,6 +1,5 @@
-// Package doctor checks a valid configuration on the machine of its node. It
-// finds files that others may read, certificates that expire, unknown hosts,
-// weak settings and clocks that differ, and names a remedy for each.
+// Package doctor implements the host checks of `honua config check`. It finds files that others may read, certificates
+// that expire, unknown hosts, weak settings and clocks that differ, and names a remedy for each.
 package doctor
 
 import (

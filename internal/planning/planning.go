@@ -1,4 +1,4 @@
-// Package planning makes the plan that leads from one version of an environment to another. The leader, the API and
+// Package planning computes the plan that leads from one version of an environment to another. The leader, the API and
 // `honua plan` all use it, so that they say the same (I19).
 package planning
 

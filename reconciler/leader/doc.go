@@ -1,5 +1,4 @@
-// Package leader is the leader half of the reconciler. It decides what the one
-// node that leads does next, and does it.
+// Package leader runs the leader's control loop, which polls Git, plans deployments and drives them to completion.
 //
 // # One look
 //

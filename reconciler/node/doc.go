@@ -1,5 +1,4 @@
-// Package node is the node half of the reconciler. It makes a node serve what the
-// cluster decided.
+// Package node runs each node's control loop, which stages and activates the versions that the cluster has decided on.
 //
 // # One deployment
 //

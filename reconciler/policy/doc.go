@@ -1,5 +1,5 @@
-// Package policy has the policies of environments, which say when a deployment may begin and who has to agree. It reads
-// them strictly from .gitops/deployment-policy.yaml. It has no clock: callers pass the time.
+// Package policy parses and evaluates deployment policies, which say when a deployment may start and who has to approve
+// it. It reads them strictly from .gitops/deployment-policy.yaml. It has no clock: callers pass the time.
 //
 // # Precedence
 //

@@ -1,5 +1,5 @@
-// Package admintest has a cluster for tests. It is one node without raft, with a real replicated state. The tests make
-// the leader's decisions.
+// Package admintest provides a fake cluster for tests of the admin API. It is one node without raft, with a real
+// replicated state. The tests make the leader's decisions.
 package admintest
 
 import (

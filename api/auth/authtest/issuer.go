@@ -1,5 +1,5 @@
-// Package authtest has an OpenID Connect issuer for tests. It runs on loopback, and behaves like one of the usual products
-// where they differ.
+// Package authtest provides an OpenID Connect issuer for tests. It runs on loopback, and behaves like one of the usual
+// products where they differ.
 package authtest
 
 import (

@@ -1,4 +1,5 @@
-// Package failure has the errors that package cluster shares with its internal packages. Package cluster exports them.
+// Package failure defines the errors that package cluster shares with its internal packages. Package cluster exports
+// them.
 package failure
 
 import "errors"

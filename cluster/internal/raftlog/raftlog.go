@@ -1,4 +1,4 @@
-// Package raftlog has raft write to the node's own log.
+// Package raftlog adapts the node's slog logger to the logging interface of the raft library.
 package raftlog
 
 import (

@@ -1,4 +1,5 @@
-// Package failure has the errors of reading a repository, each with a code for machines and a kind that says what to do.
+// Package failure defines the errors of reading a repository, each with a machine-readable code and a kind that tells
+// the caller how to react.
 package failure
 
 import (

@@ -1,4 +1,4 @@
-// Package pairing finds out which feature of one version of a layer is which in another, and how they differ.
+// Package pairing matches the features of two versions of a layer, and reports how they differ.
 //
 // Most real files have no ids, or row numbers, and exports rewrite whole columns and round differently each time. So
 // features are paired by what they hold. A poor choice of pairs makes the differences larger, but never hides one: each pair

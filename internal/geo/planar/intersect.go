@@ -1,4 +1,5 @@
-// Package planar compares geometries with boxes and other areas, for sources that cannot do it themselves.
+// Package planar tests geometries for intersection with boxes and polygons, for data sources that cannot do it
+// themselves.
 package planar
 
 import (

@@ -1,4 +1,4 @@
-// Package projection converts coordinates between reference systems, for sources that cannot do it themselves.
+// Package projection converts coordinates between CRSs, for data sources that cannot do it themselves.
 //
 // A System converts its coordinates to longitude and latitude in WGS 84, and back. That takes up to two steps: a map
 // projection (method), and a change of datum (shift). It supports the projections of national systems. Without a change

@@ -1,4 +1,4 @@
-// Package rawjson reads JSON that is known to be valid and has no space between its tokens. Its functions check nothing,
+// Package rawjson reads compact, already validated JSON without decoding or copying it. Its functions check nothing,
 // and their results are slices of their arguments.
 package rawjson
 

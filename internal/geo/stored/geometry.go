@@ -1,4 +1,5 @@
-// Package stored decodes values and geometries as SQLite databases, and tables that were exported from databases, store them.
+// Package stored decodes the values and geometry blobs of SQLite databases and of tables that were exported from
+// databases.
 package stored
 
 import (

@@ -1,4 +1,4 @@
-// Package connection finds out which nodes a caller means and with which credentials: from flags, variables and
+// Package connection resolves the node addresses and credentials of a client from flags, environment variables and
 // contexts. It also explains why a connection fails. Package api/client and the command line share it.
 package connection
 

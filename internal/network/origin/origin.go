@@ -1,4 +1,4 @@
-// Package origin finds out at which address a client reached a node, also if there are proxies between them.
+// Package origin determines the public URL and the client IP address of a request, also behind reverse proxies.
 package origin
 
 import (

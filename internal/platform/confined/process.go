@@ -1,5 +1,5 @@
-// Package confined runs this program again as a child process that may use little memory, to read what is not trusted: a
-// repository, or the data in it. Such a process can end at any time without harm for the node.
+// Package confined runs this binary as a child process with a memory limit, to parse untrusted input such as a
+// repository or its data files. Such a process can end at any time without harm for the node.
 package confined
 
 import (

@@ -1,4 +1,4 @@
-// Package diskspace measures file systems.
+// Package diskspace reports the size and the free space of a file system.
 package diskspace
 
 // Space is that of one file system, in bytes. Free is what a process without privileges can use.

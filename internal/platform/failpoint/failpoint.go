@@ -1,6 +1,6 @@
-// Package failpoint names the places in the code, called windows, at which a crash is most dangerous: before and after
-// each step that must survive one. In a build with the tag chaos, a test can end the process exactly there. In all
-// other builds Reach does nothing, and the binary does not contain the names of the windows.
+// Package failpoint lets tests crash the process at named points, called windows, before and after each step that must
+// survive a crash. In a build with the tag chaos, a test can end the process exactly there. In all other builds Reach
+// does nothing, and the binary does not contain the names of the windows.
 package failpoint
 
 // Window is a place in the code.

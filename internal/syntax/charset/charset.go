@@ -1,4 +1,4 @@
-// Package charset finds the encodings of text by the names that people and GIS programs give them.
+// Package charset looks up character encodings by the names that users and GIS software give them.
 package charset
 
 import (

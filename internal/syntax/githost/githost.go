@@ -1,4 +1,4 @@
-// Package githost knows how Git hosts address their web pages.
+// Package githost builds the URLs of a Git host's web pages.
 package githost
 
 import (

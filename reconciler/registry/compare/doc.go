@@ -1,4 +1,4 @@
-// Package compare finds out what readers of a layer gain and lose: features and columns.
+// Package compare compares two versions of a layer, to find the features and columns that its readers gain and lose.
 //
 // A Comparer checks and compares the files of the repository for the plan of a deployment. Find returns the features that
 // differ, for the console's map. Both read the indexes from which the layers are served, and pair features in the same way.

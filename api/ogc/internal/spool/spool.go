@@ -1,5 +1,5 @@
-// Package spool holds responses between their making and their sending, so that a slow client occupies no processor and
-// no connection to a database. The beginning of a response is in memory, and the rest in a file without a name.
+// Package spool buffers HTTP responses, so that a slow client holds neither a CPU nor a database connection. The
+// beginning of a response is kept in memory, and the rest in an unlinked temporary file.
 package spool
 
 import (

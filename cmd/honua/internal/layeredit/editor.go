@@ -1,5 +1,5 @@
-// Package layeredit writes the definitions of layers into a working tree, from what their files and tables say. It reads
-// configuration and data with the code of the nodes, so what it writes can be deployed.
+// Package layeredit implements `honua layer add`: it inspects files and tables, and writes their layer definitions into
+// a working tree. It reads configuration and data with the code of the nodes, so what it writes can be deployed.
 package layeredit
 
 import (

@@ -1,4 +1,4 @@
-// Package cell turns the names and texts of a table into the JSON of properties.
+// Package cell converts the column names and cell values of a table into JSON properties.
 package cell
 
 import (

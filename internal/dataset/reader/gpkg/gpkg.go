@@ -1,5 +1,5 @@
-// Package gpkg reads a table of a GeoPackage that anybody may have committed. It reads only what is stored: views, virtual
-// tables and computed columns would run the file's own SQL.
+// Package gpkg reads a feature table from an untrusted GeoPackage. It reads only what is stored: views, virtual tables
+// and computed columns would run the file's own SQL.
 package gpkg
 
 import (
