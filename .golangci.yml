@@ -139,6 +139,10 @@ linters:
       - path: (_test\.go|^test/)
         text: (exported|ST1005)
         linters: [revive, staticcheck]
+      # The forwarders of released names also forward those that were deprecated before they moved.
+      - path: /deprecated\.go$
+        text: SA1019
+        linters: [staticcheck]
       # Functions in a table have one signature, whether each needs all of it or not.
       - text: result \d+ .* is always nil
         linters: [unparam]

@@ -65,7 +65,8 @@ func (s *session) notificationTable(w io.Writer, list []view.Notification) error
 	}
 	for _, n := range list {
 		for _, e := range n.SetAside {
-			fmt.Fprintf(w, "%s refused %s: %s\n", terminal.Sanitize(n.Name), terminal.Sanitize(strings.Join(strings.Fields(e.Event+" "+e.Environment+" "+e.DeploymentID), " ")), terminal.Sanitize(e.Problem))
+			event := strings.Join(strings.Fields(e.Event+" "+e.Environment+" "+e.DeploymentID), " ")
+			fmt.Fprintf(w, "%s refused %s: %s\n", terminal.Sanitize(n.Name), terminal.Sanitize(event), terminal.Sanitize(e.Problem))
 		}
 	}
 	return nil

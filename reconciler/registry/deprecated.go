@@ -74,12 +74,12 @@ type BBox = geo.BBox
 
 // Time is an alias of [geo.Time].
 //
-// Deprecated: kept for programs written against 0.4.0 or earlier.
+// Deprecated: use cql.During.
 type Time = geo.Time
 
 // Filter is an alias of [geo.Filter].
 //
-// Deprecated: kept for programs written against 0.4.0 or earlier.
+// Deprecated: use cql.Comparison.
 type Filter = geo.Filter
 
 // Page is an alias of [geo.Page].

@@ -2,7 +2,7 @@ package stored
 
 import "strings"
 
-// QuoteIdentifier quotes the name of a table or column for an SQLite statement.
-func QuoteIdentifier(name string) string {
+// Quote quotes the name of a table or column for an SQLite statement.
+func Quote(name string) string {
 	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
 }

@@ -1,4 +1,4 @@
-// Package githost builds the URLs of a Git host's web pages.
+// Package githost derives the URLs of a Git host's web pages from the URL of a repository.
 package githost
 
 import (

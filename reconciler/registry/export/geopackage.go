@@ -164,22 +164,22 @@ func (g *GeoPackage) createTable(ctx context.Context) error {
 	g.nameColumns()
 	var columns []string
 	if g.key < 0 {
-		columns = append(columns, stored.QuoteIdentifier(g.fid)+" INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL")
+		columns = append(columns, stored.Quote(g.fid)+" INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL")
 	}
-	columns = append(columns, stored.QuoteIdentifier(g.geometry)+" "+kind)
+	columns = append(columns, stored.Quote(g.geometry)+" "+kind)
 	for i, p := range g.layer.Properties {
 		declared := columnType(p.Type)
 		if i == g.key {
 			declared = "INTEGER PRIMARY KEY AUTOINCREMENT NOT NULL"
 		}
-		columns = append(columns, stored.QuoteIdentifier(g.columns[i])+" "+declared)
+		columns = append(columns, stored.Quote(g.columns[i])+" "+declared)
 	}
 	table := g.table
 	for _, step := range []struct {
 		statement string
 		args      []any
 	}{
-		{"CREATE TABLE " + stored.QuoteIdentifier(table) + " (" + strings.Join(columns, ", ") + ")", nil},
+		{"CREATE TABLE " + stored.Quote(table) + " (" + strings.Join(columns, ", ") + ")", nil},
 		{"INSERT INTO gpkg_contents (table_name, data_type, identifier, description, srs_id) VALUES (?, 'features', ?, ?, ?)",
 			[]any{table, g.layer.Name, g.layer.Description, g.srid}},
 		{"INSERT INTO gpkg_geometry_columns VALUES (?, ?, ?, ?, 0, 0)", []any{table, g.geometry, kind, g.srid}},
@@ -221,15 +221,15 @@ func (g *GeoPackage) free(wanted string) string {
 
 // prepare prepares the statement that adds a feature: its geometry, its properties, and its id.
 func (g *GeoPackage) prepare(ctx context.Context) error {
-	columns := []string{stored.QuoteIdentifier(g.geometry)}
+	columns := []string{stored.Quote(g.geometry)}
 	for _, name := range g.columns {
-		columns = append(columns, stored.QuoteIdentifier(name))
+		columns = append(columns, stored.Quote(name))
 	}
 	if g.key < 0 {
-		columns = append(columns, stored.QuoteIdentifier(g.fid))
+		columns = append(columns, stored.Quote(g.fid))
 	}
 	if g.ids != "" {
-		columns = append(columns, stored.QuoteIdentifier(g.ids))
+		columns = append(columns, stored.Quote(g.ids))
 	}
 	if g.insert != nil {
 		if err := g.insert.Close(); err != nil {
@@ -237,7 +237,7 @@ func (g *GeoPackage) prepare(ctx context.Context) error {
 		}
 	}
 	var err error
-	statement := "INSERT INTO " + stored.QuoteIdentifier(g.table) + " (" + strings.Join(columns, ", ") + ") VALUES (?" + strings.Repeat(", ?", len(columns)-1) + ")" //nolint:gosec // the names are quoted
+	statement := "INSERT INTO " + stored.Quote(g.table) + " (" + strings.Join(columns, ", ") + ") VALUES (?" + strings.Repeat(", ?", len(columns)-1) + ")" //nolint:gosec // the names are quoted
 	g.insert, err = g.tx.PrepareContext(ctx, statement)
 	return err
 }
@@ -299,7 +299,7 @@ func (g *GeoPackage) Add(ctx context.Context, text []byte) error {
 func (g *GeoPackage) addRow(ctx context.Context, values []any, key, id any) error {
 	if id != nil && g.ids == "" {
 		g.ids = g.free("id")
-		if err := g.run(ctx, "ALTER TABLE "+stored.QuoteIdentifier(g.table)+" ADD COLUMN "+stored.QuoteIdentifier(g.ids)+" TEXT"); err != nil {
+		if err := g.run(ctx, "ALTER TABLE "+stored.Quote(g.table)+" ADD COLUMN "+stored.Quote(g.ids)+" TEXT"); err != nil {
 			return err
 		}
 		if err := g.prepare(ctx); err != nil {

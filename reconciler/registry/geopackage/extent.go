@@ -82,7 +82,7 @@ func (f *file) extent(ctx context.Context, t *table) (*geo.BBox, error) {
 func (f *file) root(ctx context.Context, t *table) (*geo.BBox, error) {
 	const head, cell = 4, 8 + 4*4
 	var node []byte
-	if err := f.db.QueryRowContext(ctx, "SELECT data FROM "+stored.QuoteIdentifier(t.tree.name+"_node")+" WHERE nodeno = 1").Scan(&node); err != nil {
+	if err := f.db.QueryRowContext(ctx, "SELECT data FROM "+stored.Quote(t.tree.name+"_node")+" WHERE nodeno = 1").Scan(&node); err != nil {
 		return nil, err
 	}
 	whole := emptyBox(t.srid)
@@ -104,7 +104,7 @@ func (f *file) pass(ctx context.Context, t *table, transform projection.Function
 	bounded, cancel := context.WithTimeout(ctx, passLimit)
 	defer cancel()
 	whole := emptyBox(geo.WGS84)
-	err := eachValue(bounded, f, "SELECT "+stored.QuoteIdentifier(t.geometry)+" FROM "+stored.QuoteIdentifier(t.name)+" WHERE "+stored.QuoteIdentifier(t.geometry)+" IS NOT NULL", func(value any) {
+	err := eachValue(bounded, f, "SELECT "+stored.Quote(t.geometry)+" FROM "+stored.Quote(t.name)+" WHERE "+stored.Quote(t.geometry)+" IS NOT NULL", func(value any) {
 		geometry, err := stored.GeometryIn(t.srid, value)
 		if err != nil || geometry.Empty {
 			return // shown without it

@@ -140,7 +140,7 @@ func (f *file) count(ctx context.Context, t *table, c *conditions) (int, error) 
 		}
 	}
 	var rows int
-	err := f.db.QueryRowContext(ctx, "SELECT count(*) FROM "+stored.QuoteIdentifier(t.name)+c.where(), c.args...).Scan(&rows)
+	err := f.db.QueryRowContext(ctx, "SELECT count(*) FROM "+stored.Quote(t.name)+c.where(), c.args...).Scan(&rows)
 	if err == nil && state != "" {
 		f.mu.Lock()
 		defer f.mu.Unlock()

@@ -52,14 +52,14 @@ func (g *gpkg) run(statement string, args ...any) {
 }
 
 func (g *gpkg) table(name, columns, kind string, srid int) {
-	g.run(fmt.Sprintf(`CREATE TABLE %s (%s)`, stored.QuoteIdentifier(name), columns))
+	g.run(fmt.Sprintf(`CREATE TABLE %s (%s)`, stored.Quote(name), columns))
 	g.run(`INSERT INTO gpkg_contents VALUES (?, 'features', ?)`, name, srid)
 	g.run(`INSERT INTO gpkg_geometry_columns VALUES (?, 'geom', ?, ?, 0, 0)`, name, kind, srid)
 }
 
 // rtree makes and fills the spatial index of a table.
 func (g *gpkg) rtree(name string, boxes map[int]orb.Bound) {
-	tree := stored.QuoteIdentifier("rtree_" + name + "_geom")
+	tree := stored.Quote("rtree_" + name + "_geom")
 	g.run("CREATE VIRTUAL TABLE " + tree + " USING rtree(id, minx, maxx, miny, maxy)")
 	for id, b := range boxes {
 		g.run("INSERT INTO "+tree+" VALUES (?, ?, ?, ?, ?)", id, b.Min[0], b.Max[0], b.Min[1], b.Max[1])

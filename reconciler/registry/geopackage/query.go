@@ -18,14 +18,14 @@ const countAhead = 10_000
 // selectRows reads the id, the geometry, the properties, and then the values by which the rows are sorted. Each column is
 // written as an expression, so that the SQL driver returns the stored value and does not convert texts to times.
 func (p *plan) selectRows(terms ...term) string {
-	columns := []string{"+" + stored.QuoteIdentifier(p.id.name), "+" + stored.QuoteIdentifier(p.table.geometry)}
+	columns := []string{"+" + stored.Quote(p.id.name), "+" + stored.Quote(p.table.geometry)}
 	for i := range p.properties {
 		columns = append(columns, p.properties[i].selected())
 	}
 	for _, t := range terms {
 		columns = append(columns, "+("+t.sql+")")
 	}
-	return "SELECT " + strings.Join(columns, ", ") + " FROM " + stored.QuoteIdentifier(p.table.name)
+	return "SELECT " + strings.Join(columns, ", ") + " FROM " + stored.Quote(p.table.name)
 }
 
 // Query passes a page of features to emit, in the order of their ids or of the properties that the query names.

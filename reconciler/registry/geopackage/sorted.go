@@ -22,7 +22,7 @@ func (p *plan) terms(by []geo.Sort) []term {
 		if !known {
 			continue
 		}
-		column := stored.QuoteIdentifier(p.properties[i].column.name)
+		column := stored.Quote(p.properties[i].column.name)
 		switch p.properties[i].declared {
 		case "datetime": // the same time can be written with and without a fraction
 			column = julianDay(column)
@@ -47,7 +47,7 @@ func (r *reader) orderBy(backwards bool) string {
 		}
 		b.WriteString([]string{" NULLS LAST, ", " NULLS FIRST, "}[btoi(backwards)])
 	}
-	b.WriteString(stored.QuoteIdentifier(r.plan.id.name))
+	b.WriteString(stored.Quote(r.plan.id.name))
 	if backwards {
 		b.WriteString(" DESC")
 	}
@@ -110,7 +110,7 @@ func (c *conditions) beside(r *reader, sortKey []any, before bool) {
 	if before {
 		sign = " < ?"
 	}
-	condition, args := stored.QuoteIdentifier(r.plan.id.name)+sign, []any{id}
+	condition, args := stored.Quote(r.plan.id.name)+sign, []any{id}
 	for i := len(r.terms) - 1; i >= 0; i-- { // from the last term to the first: either this term decides, or those after it
 		t, value := r.terms[i], sortKey[i]
 		if value == nil {

@@ -35,7 +35,7 @@ type tree struct{ name, id, minX, maxX, minY, maxY string }
 // condition returns SQL for the rows of a table whose boxes intersect another one. Its arguments are the other box's
 // minx, maxx, miny and maxy.
 func (t tree) condition(key string) string {
-	return stored.QuoteIdentifier(key) + " IN (SELECT " + t.id + " FROM " + stored.QuoteIdentifier(t.name) + " WHERE " + t.maxX + " >= ? AND " + t.minX +
+	return stored.Quote(key) + " IN (SELECT " + t.id + " FROM " + stored.Quote(t.name) + " WHERE " + t.maxX + " >= ? AND " + t.minX +
 		" <= ? AND " + t.maxY + " >= ? AND " + t.minY + " <= ?)"
 }
 
@@ -159,7 +159,7 @@ func (t *table) readTypes(ctx context.Context, db *sql.DB) error {
 		shows, known := stored.TypeOf(c.declared)
 		if !known && c.name != t.geometry {
 			// The declared type says nothing, so the values of the first rows decide.
-			classes, err := texts(ctx, db, "SELECT DISTINCT typeof(v) FROM (SELECT "+stored.QuoteIdentifier(c.name)+" AS v FROM "+stored.QuoteIdentifier(t.name)+
+			classes, err := texts(ctx, db, "SELECT DISTINCT typeof(v) FROM (SELECT "+stored.Quote(c.name)+" AS v FROM "+stored.Quote(t.name)+
 				" WHERE v IS NOT NULL LIMIT 1000)")
 			if err != nil {
 				return err
@@ -168,7 +168,7 @@ func (t *table) readTypes(ctx context.Context, db *sql.DB) error {
 		}
 		c.shows = shows
 		if shows == "integer" && !c.narrow() {
-			statement := "SELECT EXISTS (SELECT 1 FROM (SELECT " + stored.QuoteIdentifier(c.name) + " AS v FROM " + stored.QuoteIdentifier(t.name) +
+			statement := "SELECT EXISTS (SELECT 1 FROM (SELECT " + stored.Quote(c.name) + " AS v FROM " + stored.Quote(t.name) +
 				" LIMIT 1000) WHERE typeof(v) = 'integer' AND v NOT BETWEEN -9007199254740992 AND 9007199254740992)"
 			if err := db.QueryRowContext(ctx, statement).Scan(&c.huge); err != nil {
 				return err
@@ -187,7 +187,7 @@ func (t *table) readTypes(ctx context.Context, db *sql.DB) error {
 		c.unique = true
 		if !c.notNull { // it may have no nulls anyway, which the index shows quickly
 			var nulls bool
-			statement := "SELECT EXISTS (SELECT 1 FROM " + stored.QuoteIdentifier(t.name) + " WHERE " + stored.QuoteIdentifier(c.name) + " IS NULL)"
+			statement := "SELECT EXISTS (SELECT 1 FROM " + stored.Quote(t.name) + " WHERE " + stored.Quote(c.name) + " IS NULL)"
 			if err := db.QueryRowContext(ctx, statement).Scan(&nulls); err != nil {
 				return err
 			}

@@ -104,18 +104,18 @@ func (c *conditions) withKeys(key string, large []int64, small []mvt.Small) {
 		large = append(large, int64(one.Key))
 	}
 	list, _ := json.Marshal(large) // numbers can always be encoded
-	c.add(stored.QuoteIdentifier(key)+" IN (SELECT value FROM json_each(?))", string(list))
+	c.add(stored.Quote(key)+" IN (SELECT value FROM json_each(?))", string(list))
 }
 
 // selectGeometries is selectRows without the values of properties.
 func (p *plan) selectGeometries() string {
-	return "SELECT +" + stored.QuoteIdentifier(p.id.name) + ", +" + stored.QuoteIdentifier(p.table.geometry) + strings.Repeat(", NULL", len(p.properties)) + " FROM " + stored.QuoteIdentifier(p.table.name)
+	return "SELECT +" + stored.Quote(p.id.name) + ", +" + stored.Quote(p.table.geometry) + strings.Repeat(", NULL", len(p.properties)) + " FROM " + stored.Quote(p.table.name)
 }
 
 // hasMore reports whether more rows than the limit meet the conditions.
 func (f *file) hasMore(ctx context.Context, t *table, c *conditions, limit int) (bool, error) {
 	var found int
-	err := f.db.QueryRowContext(ctx, "SELECT count(*) FROM (SELECT 1 FROM "+stored.QuoteIdentifier(t.name)+c.where()+" LIMIT ?)", append(slices.Clone(c.args), limit+1)...).Scan(&found)
+	err := f.db.QueryRowContext(ctx, "SELECT count(*) FROM (SELECT 1 FROM "+stored.Quote(t.name)+c.where()+" LIMIT ?)", append(slices.Clone(c.args), limit+1)...).Scan(&found)
 	return found > limit, err
 }
 
@@ -144,7 +144,7 @@ func (c *conditions) within(p *plan, box geo.BBox, wraps int) {
 		c.in(p, parts)
 		return
 	}
-	c.add(stored.QuoteIdentifier(p.table.geometry) + " IS NOT NULL")
+	c.add(stored.Quote(p.table.geometry) + " IS NOT NULL")
 }
 
 // tag adds the properties of a row to a tile, as features show them.

@@ -10,9 +10,9 @@ import (
 // texts, so that its comparisons see what features show.
 func (shown *property) selected() string {
 	if shown.isText() {
-		return "CAST(" + stored.QuoteIdentifier(shown.column.name) + " AS TEXT)"
+		return "CAST(" + stored.Quote(shown.column.name) + " AS TEXT)"
 	}
-	return "+" + stored.QuoteIdentifier(shown.column.name)
+	return "+" + stored.Quote(shown.column.name)
 }
 
 // isText reports whether SQLite can compare the property's values as texts.

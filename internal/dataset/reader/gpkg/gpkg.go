@@ -56,11 +56,11 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 func (t *table) emit(ctx context.Context, db *sql.DB, size int64, out reader.Sink) error {
 	values := make([]value, len(t.columns)+1)
 	// The plus hides the declared type from the driver, which would otherwise parse dates.
-	selected, targets := []string{"+" + stored.QuoteIdentifier(t.geometry)}, []any{&values[0]}
+	selected, targets := []string{"+" + stored.Quote(t.geometry)}, []any{&values[0]}
 	for i, c := range t.columns {
-		selected, targets = append(selected, "+"+stored.QuoteIdentifier(c.written)), append(targets, &values[i+1])
+		selected, targets = append(selected, "+"+stored.Quote(c.written)), append(targets, &values[i+1])
 	}
-	rows, err := db.QueryContext(ctx, "SELECT "+strings.Join(selected, ", ")+" FROM "+stored.QuoteIdentifier(t.name)+" NOT INDEXED") //nolint:gosec // the names are quoted
+	rows, err := db.QueryContext(ctx, "SELECT "+strings.Join(selected, ", ")+" FROM "+stored.Quote(t.name)+" NOT INDEXED") //nolint:gosec // the names are quoted
 	if err != nil {
 		return corruptDatabaseError(err)
 	}
