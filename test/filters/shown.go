@@ -86,7 +86,8 @@ func conditions(p catalog.Property, value any) []string {
 	name := `"` + p.Name + `"`
 	written, _ := value.(string)
 	_, _, isTime := instant.Parse(written)
-	if value == nil || strings.ContainsRune(written, utf8.RuneError) || ((p.Type == "date" || p.Type == "datetime") && !isTime) { // no filter can write it
+	invalidTime := (p.Type == "date" || p.Type == "datetime") && !isTime
+	if value == nil || strings.ContainsRune(written, utf8.RuneError) || invalidTime { // no filter can write it
 		return []string{name + " IS NULL", name + " IS NOT NULL"}
 	}
 	text := literal(p.Type, value)

@@ -170,7 +170,8 @@ func (s *Server) admit(phase Phase, r *http.Request) (behaviour Behaviour, allow
 		s.authorized = append(s.authorized, header)
 	}
 	username, password, _ := r.BasicAuth()
-	allowed = (s.username == "" && s.password == "") || (username == s.username && password == s.password)
+	anonymous := s.username == "" && s.password == ""
+	allowed = anonymous || (username == s.username && password == s.password)
 	return s.behaviours[phase], allowed, s.version0
 }
 

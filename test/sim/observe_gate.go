@@ -128,8 +128,10 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 
 // gated reports whether a policy asks for approvals of a deployment.
 func gated(p *fsm.Policy, env *fsm.Environment, d *fsm.Deployment) bool {
-	return p.RequiresApproval || (p.MinimumRisk != fsm.RiskNone && d.Risk >= p.MinimumRisk) ||
-		(d.Rewritten && p.ApproveRewrite) || (env.AfterRollback && p.ApproveAfterRollback) || d.AfterReplaced
+	risky := p.MinimumRisk != fsm.RiskNone && d.Risk >= p.MinimumRisk
+	rewritten := d.Rewritten && p.ApproveRewrite
+	afterRollback := env.AfterRollback && p.ApproveAfterRollback
+	return p.RequiresApproval || risky || rewritten || afterRollback || d.AfterReplaced
 }
 
 // involved reports whether a person wrote or requested a deployment. It compares

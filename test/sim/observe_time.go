@@ -14,8 +14,8 @@ func (t *transition) corrected() {
 		if was == nil {
 			continue
 		}
-		if is.Sequence != was.Sequence || is.LastActivation != was.LastActivation || len(is.Waiting) != len(was.Waiting) ||
-			(was.Active != nil && (is.Active.Index != was.Active.Index || is.Active.Digest != was.Active.Digest)) {
+		activeChanged := was.Active != nil && (is.Active.Index != was.Active.Index || is.Active.Digest != was.Active.Digest)
+		if is.Sequence != was.Sequence || is.LastActivation != was.LastActivation || len(is.Waiting) != len(was.Waiting) || activeChanged {
 			t.broken("I4", "more than the time of %s changed", name)
 		}
 	}

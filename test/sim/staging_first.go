@@ -67,7 +67,9 @@ func (t *transition) tried() {
 			trials.ails = 0
 		}
 		was := t.prev.Environment(name)
-		if op := was.Operation; op != nil && op.Phase == fsm.Verifying && is.LastOutcome != was.LastOutcome && (is.LastOutcome.OK || is.Retired) {
+		op := was.Operation
+		verificationEnded := op != nil && op.Phase == fsm.Verifying && is.LastOutcome != was.LastOutcome
+		if verificationEnded && (is.LastOutcome.OK || is.Retired) {
 			trials.complete(is.Active.Digest, op.Kind == fsm.Rollback, now)
 		}
 		b.trials[name] = trials

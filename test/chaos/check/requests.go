@@ -35,8 +35,10 @@ func acknowledged(v *Verdict, e *Evidence) {
 		}
 		kept, times := state.Request(c.RequestID), recorded[c.RequestID][primary[c.Kind]]
 		executed := kept != nil && kept.Result.Refusal == nil
+		lacksAudit := always[c.Kind] && times == 0
+		reportedAsFailed := c.Outcome == history.Refused || c.Outcome == history.NotExecuted
 		switch {
-		case c.Outcome == history.OK && (!executed || (always[c.Kind] && times == 0)):
+		case c.Outcome == history.OK && (!executed || lacksAudit):
 			v.Lost++
 			v.fail("I3", "lost: %s of %s with request %s was acknowledged, remembered is %+v, audited %d times", c.Kind, c.Environment, c.RequestID, kept, times)
 		case times > 1:
@@ -44,7 +46,7 @@ func acknowledged(v *Verdict, e *Evidence) {
 			v.fail("I3", "double: %s of %s with request %s was executed %d times", c.Kind, c.Environment, c.RequestID, times)
 		case c.Outcome == history.Refused && succeeded[c.RequestID]:
 			v.fail("I3", "%s of %s with request %s was acknowledged and, repeated, refused: %s", c.Kind, c.Environment, c.RequestID, c.Error)
-		case (c.Outcome == history.Refused || c.Outcome == history.NotExecuted) && !succeeded[c.RequestID] && (executed || times > 0):
+		case reportedAsFailed && !succeeded[c.RequestID] && (executed || times > 0):
 			v.fail("I3", "%s of %s with request %s was called %s, and was executed", c.Kind, c.Environment, c.RequestID, c.Outcome)
 		}
 	}
