@@ -421,3 +421,23 @@ func TestBranchNames(t *testing.T) {
 		}
 	}
 }
+
+func TestAddressesOfOneClientShareItsRateLimit(t *testing.T) {
+	for _, test := range []struct {
+		first, second string
+		shared        bool
+	}{
+		{"[2001:db8::1%eth0]:1", "[2001:db8::2]:1", true},
+		{"192.0.2.1:1", "[::ffff:192.0.2.1]:2", true},
+		{"[2001:db8:0:1::1]:1", "[2001:db8:0:2::1]:1", false},
+		{"192.0.2.1:1", "192.0.2.2:1", false},
+	} {
+		s := newSources(Limits{SourceRate: 1, SourceBurst: 1})
+		if !s.allow(test.first, admintest.Epoch) {
+			t.Fatalf("the first delivery from %s was refused", test.first)
+		}
+		if shared := !s.allow(test.second, admintest.Epoch); shared != test.shared {
+			t.Errorf("%s and %s share a limit: %t, want %t", test.first, test.second, shared, test.shared)
+		}
+	}
+}

@@ -2,6 +2,8 @@ package datadir
 
 import (
 	"errors"
+	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
@@ -70,6 +72,23 @@ func TestStatAcceptsOnlyRegularFilesInTheDirectory(t *testing.T) {
 	for _, path := range []string{"link", "folder", "missing"} {
 		if _, err := Stat(dir, path); !errors.Is(err, geo.ErrUnavailable) {
 			t.Errorf("%s: %v", path, err)
+		}
+	}
+}
+
+// Messages name a file by its path in the data directory, and do not reveal where that directory is.
+func TestFileErrorNamesOnlyTheRelativePath(t *testing.T) {
+	const absolute = "/srv/honua/data/towns.gpkg"
+	for cause, want := range map[error]string{
+		&fs.PathError{Op: "open", Path: absolute, Err: fs.ErrPermission}: "permission denied",
+		&fs.PathError{Op: "open", Path: absolute, Err: fs.ErrNotExist}:   "it does not exist",
+		io.EOF:                       "it shrank while it was read",
+		io.ErrUnexpectedEOF:          "it shrank while it was read",
+		errors.New("not a database"): "not a database",
+	} {
+		err := FileError("towns.gpkg", cause)
+		if !errors.Is(err, geo.ErrUnavailable) || err.Error() != `data source unavailable: file "towns.gpkg": `+want {
+			t.Errorf("%v became %q, want the reason %q", cause, err, want)
 		}
 	}
 }
