@@ -14,9 +14,9 @@ const TileFeatures = 3500
 // mercatorEdge is the distance from the centre of the Web Mercator square to its edges, in metres.
 const mercatorEdge = math.Pi * 6378137
 
-// Tile is a square of the map of the world in Web Mercator. Each level has four times as many tiles as the one before.
+// Tile identifies one tile of the WebMercatorQuad tile matrix set, and says which features to put into it.
 type Tile struct {
-	Matrix, Row, Column int // from 0; rows begin in the north
+	Matrix, Row, Column int // zero-based; Matrix is the zoom level, and row 0 is the northernmost
 
 	// Name is the name of the layer in the tile.
 	Name string

@@ -63,7 +63,7 @@ type metadata struct {
 	Detected map[string]string
 
 	Incomplete              bool
-	Positions               []geo.Finding // what is wrong with the reference system
+	Positions               []geo.Finding // findings about coordinates that do not fit the CRS
 	Flaws, Repairs, Remarks notes
 
 	Blocks, Levels        []span

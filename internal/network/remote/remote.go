@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Host returns an address without its port, which differs for every connection.
+// Host strips the port from a host:port address, so that all connections from one host have the same name.
 func Host(address string) string {
 	if host, _, err := net.SplitHostPort(address); err == nil {
 		return host
