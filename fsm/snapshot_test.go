@@ -25,7 +25,7 @@ var update = flag.Bool("update", false, "write the newest golden files")
 // v1.snap never changes, because clusters have such files. The same is true for
 // this one once a release has written it. Until then, write it again (-update)
 // when records get a new field.
-const newestGolden = "v4.snap"
+const newestGolden = "v5.snap"
 
 // newestReleasedFormat is the newest format whose golden snapshot -update must leave alone.
 const newestReleasedFormat = FourthFormat
@@ -188,6 +188,7 @@ var goldenHashes = map[string]string{
 	"v2.snap": "687652c5a83f65127a3b8ead219084f5881e61a11c78acd969d998c3bdc8f7dc",
 	"v3.snap": "e08884230749ccb98731dd4a86d0b7ac3626ad736201c158ff3490469a5c6e2c",
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
+	"v5.snap": "e6166fd7088bb2a789aed308b875bfc7e1d49df40c103ed8bb6954b670053607",
 }
 
 func TestSnapshotInfo(t *testing.T) {

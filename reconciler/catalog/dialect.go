@@ -16,8 +16,11 @@ const (
 	// WithAccess also reads private layers, included files, and data files of more formats anywhere in the
 	// configuration. Nodes know it from format 4 of the log on.
 	WithAccess Dialect = 4
+	// WithChecks also reads checks, restricts rows and columns as well as layers, and imports data files by stricter
+	// rules. Nodes know it from format 5 of the log on.
+	WithChecks Dialect = 5
 	// NewestDialect is the latest that this build reads.
-	NewestDialect = WithAccess
+	NewestDialect = WithChecks
 )
 
 // Parsed is the result of reading files in a dialect.

@@ -45,3 +45,32 @@ func TestDigestsSurviveTheFourthFormat(t *testing.T) {
 		}
 	}
 }
+
+// I12: the fifth format gives no other digest to a version of the fourth. New versions get the fifth dialect only once
+// every node can read it, and their plan reads the data in the dialect that is stored.
+func TestDigestsSurviveTheFifthFormat(t *testing.T) {
+	const metadata = `{"services":[],"dataSources":[{"id":"d","type":"GeoJSON","path":"data/a.geojson"}]}`
+	read := func(metadata string) *gitsync.Reading {
+		r := readingOf(metadata, "")
+		r.Files = append(r.Files, gitsync.File{
+			Path: "environments/common/data/a.geojson", Content: []byte("{}"), SHA256: bundle.Digest([]byte("{}")), Size: 2,
+		})
+		return r
+	}
+	old := prepare("prod", "main", baseline{dialect: catalog.WithAccess}, read(metadata)).Digest
+	for _, dialect := range []catalog.Dialect{catalog.WithAccess, catalog.WithChecks} {
+		var planned catalog.Dialect
+		b := baseline{digest: old, dialect: dialect}
+		if got := prepare("prod", "main", b, read(metadata)); got.Digest != old {
+			t.Errorf("dialect %d: the digest changes; %v", dialect, got.Problems)
+		}
+		b.exposures = func(m *catalog.Model) []catalog.Problem {
+			planned = m.DataSources[0].Dialect
+			return nil
+		}
+		next, err := content.Decode(prepare("prod", "main", b, read(metadata+"\n")).Encoded)
+		if err != nil || next.Dialect != dialect || planned != dialect {
+			t.Errorf("dialect %d: the next version is stored in dialect %d and planned in %d; %v", dialect, next.Dialect, planned, err)
+		}
+	}
+}
