@@ -1,5 +1,10 @@
 package catalog
 
+import (
+	"strings"
+	"unicode"
+)
+
 // Kind is the kind of object that changes.
 type Kind string
 
@@ -36,6 +41,21 @@ type Rule struct {
 	Risk     Risk
 	Breaking bool   // clients that worked before can fail after
 	Reason   string // why it is breaking
+}
+
+// code returns the code of the rule's reasons: its kind and change in kebab case, such as "layer-id-column".
+func (r Rule) code() string {
+	var code strings.Builder
+	for i, c := range string(r.Kind) + " " + r.Change {
+		switch {
+		case c == ' ':
+			c = '-'
+		case unicode.IsUpper(c) && i > 0:
+			code.WriteByte('-')
+		}
+		code.WriteRune(unicode.ToLower(c))
+	}
+	return code.String()
 }
 
 // Rules returns the whole table of risks. A plan's risk is the highest of its changes', and Critical as soon as more
