@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
+	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 )
 
 const (
@@ -34,7 +34,7 @@ const (
 type mirrorDir struct {
 	dir      string
 	identity string
-	lock     *os.File
+	unlock   func()
 }
 
 // openMirrorDir locks the directory, and waits while another process has the lock. It fails with ErrConfig if the
@@ -53,11 +53,11 @@ func openMirrorDir(ctx context.Context, dir, identity string) (*mirrorDir, error
 	if err := os.WriteFile(filepath.Join(dir, markerFile), []byte(markerText), 0o600); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrStorage, err)
 	}
-	lock, err := takeLock(ctx, filepath.Join(dir, lockFile))
+	unlock, err := takeLock(ctx, filepath.Join(dir, lockFile))
 	if err != nil {
 		return nil, err
 	}
-	return &mirrorDir{dir: dir, identity: identity, lock: lock}, nil
+	return &mirrorDir{dir: dir, identity: identity, unlock: unlock}, nil
 }
 
 // isOurs reports whether a directory is missing, empty, or marked as a mirror of ours.
@@ -77,23 +77,17 @@ func isOurs(dir string) (bool, error) {
 	return len(entries) == 0, nil
 }
 
-func takeLock(ctx context.Context, path string) (*os.File, error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrStorage, err)
-	}
+func takeLock(ctx context.Context, path string) (unlock func(), err error) {
 	for {
-		err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+		unlock, err := filelock.TryLock(path)
 		if err == nil {
-			return file, nil
+			return unlock, nil
 		}
-		if !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR) {
-			_ = file.Close()
-			return nil, fmt.Errorf("%w: lock: %w", ErrStorage, err)
+		if !errors.Is(err, filelock.ErrLocked) {
+			return nil, fmt.Errorf("%w: %w", ErrStorage, err)
 		}
 		select {
 		case <-ctx.Done():
-			_ = file.Close()
 			return nil, ctx.Err()
 		case <-time.After(lockPatience):
 		}
@@ -101,7 +95,7 @@ func takeLock(ctx context.Context, path string) (*os.File, error) {
 }
 
 // close releases the lock.
-func (h *mirrorDir) close() { _ = h.lock.Close() }
+func (h *mirrorDir) close() { h.unlock() }
 
 // current returns the mirror in use. ok is false if there is none, or if its identity is another one.
 func (h *mirrorDir) current() (path string, ok bool) {

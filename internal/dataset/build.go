@@ -9,8 +9,6 @@ import (
 	"os"
 	"syscall"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -86,12 +84,9 @@ func (c *Cache) buildOnDisk(ctx context.Context, key string, m *meter) (*index.I
 	}
 	defer func() { _ = os.Remove(file.Name()) }() // it has been renamed, or else Prune tries again
 	err = c.build(ctx, m, func(part []byte) error {
-		var disk unix.Statfs_t
-		if c.statfs(int(file.Fd()), &disk) == nil && disk.Blocks > 0 {
-			free, total := float64(disk.Bavail)*float64(disk.Bsize), float64(disk.Blocks)*float64(disk.Bsize)
-			if free < min(float64(c.config.ReserveBytes), total/4) {
-				return syscall.ENOSPC
-			}
+		disk, statErr := c.statfs(c.config.Directory)
+		if statErr == nil && disk.Free < min(uint64(c.config.ReserveBytes), disk.Size/4) {
+			return syscall.ENOSPC
 		}
 		_, err := file.Write(part)
 		return err

@@ -6,26 +6,23 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/sys/unix"
+	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 )
 
 func TestIndexesLeaveTheReserveOfTheDisk(t *testing.T) {
 	for name, test := range map[string]struct {
-		disk   unix.Statfs_t
+		disk   diskspace.Space
 		onDisk bool
 	}{
-		"the reserve is free":       {unix.Statfs_t{Bsize: 10, Blocks: 1000, Bavail: 100}, true},
-		"less than the reserve":     {unix.Statfs_t{Bsize: 10, Blocks: 1000, Bavail: 99}, false},
-		"a quarter of a small disk": {unix.Statfs_t{Bsize: 10, Blocks: 80, Bavail: 20}, true},
-		"less than a quarter":       {unix.Statfs_t{Bsize: 10, Blocks: 80, Bavail: 19}, false},
-		"a disk without a size":     {unix.Statfs_t{}, true},
+		"the reserve is free":       {diskspace.Space{Size: 10000, Free: 1000}, true},
+		"less than the reserve":     {diskspace.Space{Size: 10000, Free: 990}, false},
+		"a quarter of a small disk": {diskspace.Space{Size: 800, Free: 200}, true},
+		"less than a quarter":       {diskspace.Space{Size: 800, Free: 190}, false},
+		"a disk without a size":     {diskspace.Space{}, true},
 	} {
 		l := newLab(t)
 		c := l.start(Config{ReserveBytes: 1000})
-		c.statfs = func(_ int, disk *unix.Statfs_t) error {
-			*disk = test.disk
-			return nil
-		}
+		c.statfs = func(string) (diskspace.Space, error) { return test.disk, nil }
 		if x := l.open(c, l.commit(pointsFile(3))); x.Len() != 3 || (x.Path() != "") != test.onDisk {
 			t.Errorf("%s: %d features in %q", name, x.Len(), x.Path())
 		}

@@ -12,9 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -55,7 +54,7 @@ const (
 type Cache struct {
 	config Config
 	slot   chan struct{} // see Acquire
-	statfs func(fd int, disk *unix.Statfs_t) error
+	statfs func(directory string) (diskspace.Space, error)
 
 	mu      sync.Mutex
 	entries map[string]*entry // by key; nil when the cache is closed
@@ -92,7 +91,7 @@ func NewCache(config Config) *Cache {
 	config.MaxMemory = cmp.Or(config.MaxMemory, DefaultMemory)
 	config.MaxTime = cmp.Or(config.MaxTime, 30*time.Minute)
 	config.MaxHeapBytes = cmp.Or(config.MaxHeapBytes, debug.SetMemoryLimit(-1)/2)
-	return &Cache{config: config, slot: make(chan struct{}, 1), statfs: unix.Fstatfs, entries: map[string]*entry{}}
+	return &Cache{config: config, slot: make(chan struct{}, 1), statfs: diskspace.Of, entries: map[string]*entry{}}
 }
 
 // Acquire waits until no other heavy child process runs, so that a node needs memory for one only. The caller must not

@@ -18,10 +18,10 @@ import (
 	"sync/atomic"
 
 	"github.com/paulmach/orb"
-	"golang.org/x/sys/unix"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
+	"github.com/honua-io/honua-gitops/internal/platform/mmap"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -64,13 +64,13 @@ func Open(path string) (*Index, error) {
 	if err != nil {
 		return nil, err
 	}
-	content, err := unix.Mmap(int(file.Fd()), 0, int(info.Size()), unix.PROT_READ, unix.MAP_SHARED)
+	content, err := mmap.Map(file, int(info.Size()))
 	if err != nil {
-		return nil, fmt.Errorf("mapping %s: %w", path, err)
+		return nil, err
 	}
 	x, err := assemble(content, &meta)
 	if err != nil {
-		return nil, errors.Join(err, unix.Munmap(content))
+		return nil, errors.Join(err, mmap.Unmap(content))
 	}
 	x.path, x.file = path, info
 	return x, nil
@@ -123,7 +123,7 @@ func (x *Index) Shared() bool { return x.users.Load() > 1 }
 // Close removes a user. The last one unmaps the file.
 func (x *Index) Close() {
 	if x.users.Add(-1) == 0 && x.file != nil {
-		_ = unix.Munmap(x.content) // it fails only for memory that is not mapped
+		_ = mmap.Unmap(x.content) // it fails only for memory that is not mapped
 	}
 }
 

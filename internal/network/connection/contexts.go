@@ -19,6 +19,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/network/login"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
+	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 )
 
 // EnvContextsFile names the file of the contexts, instead of honua/contexts.json in the user's folder for settings.
@@ -119,14 +120,11 @@ func (s Store) Update(change func(*Contexts) error) error {
 	if err := os.MkdirAll(filepath.Dir(s.path), 0o700); err != nil {
 		return err
 	}
-	lock, err := os.OpenFile(s.path+".lock", os.O_CREATE|os.O_RDWR, 0o600)
+	unlock, err := filelock.Lock(s.path + ".lock")
 	if err != nil {
 		return err
 	}
-	defer func() { _ = lock.Close() }() // it is empty, and closing unlocks it
-	if err := lockFile(lock); err != nil {
-		return fmt.Errorf("locking %s: %w", lock.Name(), err)
-	}
+	defer unlock()
 	all, err := s.Load()
 	if err != nil {
 		return err

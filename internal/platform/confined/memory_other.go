@@ -1,11 +1,10 @@
-//go:build unix && !linux
+//go:build !linux
 
 package confined
 
 import (
 	"context"
 	"runtime/debug"
-	"syscall"
 )
 
 // Watchdog does nothing here, because only Linux tells a process its use of memory cheaply.
@@ -19,6 +18,3 @@ func LimitMemory(_ context.Context, bytes int64) Watchdog {
 	debug.SetMemoryLimit(bytes)
 	return Watchdog{}
 }
-
-// attributes put a child into a process group of its own, to be killed as a whole.
-func attributes() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

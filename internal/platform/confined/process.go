@@ -8,7 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
-	"syscall"
+	"slices"
 )
 
 // Process is a child process. It is started, and then waits for its job.
@@ -71,9 +71,6 @@ func (p *Process) Pipes() (in io.WriteCloser, out io.Reader, err error) {
 // Cancel kills the process, also if it does not run yet.
 func (p *Process) Cancel() { p.cancel() }
 
-// Kill ends the process and everything it started. Call it after Pipes.
-func (p *Process) Kill() error { return syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) }
-
 // End waits for the end of the process. State is known then.
 func (p *Process) End() error {
 	defer p.cancel()
@@ -107,23 +104,11 @@ func ReachedLimit(state *os.ProcessState, limit int64) bool {
 	return state.ExitCode() == ExitMemory || (state.ExitCode() == exitCrash && MaxResident(state) > limit/2)
 }
 
-// MaxResident returns the largest amount of memory that an ended process had in use, in bytes.
-func MaxResident(state *os.ProcessState) int64 {
-	usage, ok := state.SysUsage().(*syscall.Rusage)
-	if !ok {
-		return 0
-	}
-	if runtime.GOOS == "darwin" {
-		return usage.Maxrss
-	}
-	return usage.Maxrss * 1024
-}
-
 // Environment returns those of the named variables that are set. A child gets no others, because they may hold secrets of
 // the node.
 func Environment(names ...string) []string {
 	var kept []string
-	for _, name := range append(names, "GOCOVERDIR", "GORACE") {
+	for _, name := range slices.Concat(names, systemVariables(), []string{"GOCOVERDIR", "GORACE"}) {
 		if value, ok := os.LookupEnv(name); ok {
 			kept = append(kept, name+"="+value)
 		}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 )
 
 // Write replaces the file at path. fill writes a new file beside it, with mode 0600. When the new file is on disk,
@@ -81,6 +82,9 @@ func (f Files) put(path string, fill func(File) error) error {
 
 // SyncDirectory does the same as the function SyncDirectory.
 func (f Files) SyncDirectory(path string) error {
+	if runtime.GOOS == "windows" { // it cannot flush a directory; NTFS journals renames
+		return nil
+	}
 	directory, err := f.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
@@ -30,6 +31,9 @@ type Cluster struct {
 	saying sync.Mutex
 }
 
+// lockFile keeps a second cluster from running in the same directory.
+const lockFile = "dev.lock"
+
 // New returns a cluster that does not run yet.
 func New(layout Layout, c Config) *Cluster { return &Cluster{config: c, layout: layout} }
 
@@ -42,7 +46,10 @@ func (c *Cluster) Run(ctx context.Context) error {
 	if err := hideFromGit(c.layout.dir); err != nil {
 		return fmt.Errorf("make the directory: %w", err)
 	}
-	unlock, err := lockDirectory(c.layout.dir)
+	unlock, err := filelock.TryLock(filepath.Join(c.layout.dir, lockFile))
+	if errors.Is(err, filelock.ErrLocked) {
+		return fmt.Errorf("another 'honua dev' is running in %s: stop it, or name another --dir (and --base-http and --base-port)", c.layout.dir)
+	}
 	if err != nil {
 		return err
 	}
