@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/paulmach/orb"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/cqltext"
 )
 
 // ParseText reads a filter in CQL2 text. Its errors are of type *Error.
@@ -21,7 +23,7 @@ func ParseText(text string, schema Schema) (*Filter, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.token.kind != tokenEnd {
+	if p.token.Kind != cqltext.End {
 		return nil, p.unexpected("AND, OR or the end")
 	}
 	return &Filter{root, schema.EPSG}, nil
@@ -30,20 +32,29 @@ func ParseText(text string, schema Schema) (*Filter, error) {
 type textParser struct {
 	*builder
 
-	token token // the next token
-	rest  int   // where the text after that token begins
+	token cqltext.Token // the next token
+}
+
+// advance reads the next token.
+func (p *textParser) advance() error {
+	var err error
+	p.token, err = cqltext.Next(p.text, p.token.End)
+	if err != nil {
+		return p.errorf(p.token.At, "%v", err)
+	}
+	return nil
 }
 
 func (p *textParser) unexpected(wanted string) error {
-	if p.token.kind == tokenEnd {
-		return p.errorf(p.token.at, "the filter ends where %s should stand", wanted)
+	if p.token.Kind == cqltext.End {
+		return p.errorf(p.token.At, "the filter ends where %s should stand", wanted)
 	}
-	return p.errorf(p.token.at, "%s should stand here, not %s", wanted, p.token.written(p.text))
+	return p.errorf(p.token.At, "%s should stand here, not %s", wanted, p.token.Excerpt(p.text))
 }
 
 // take skips a sign, which must be the next token.
 func (p *textParser) take(sign string) error {
-	if !p.token.isSign(sign) {
+	if !p.token.IsSign(sign) {
 		return p.unexpected(sign)
 	}
 	return p.advance()
@@ -51,7 +62,7 @@ func (p *textParser) take(sign string) error {
 
 // skip skips a keyword, if it is the next token.
 func (p *textParser) skip(keyword string) (bool, error) {
-	if !p.token.isWord(keyword) {
+	if !p.token.IsWord(keyword) {
 		return false, nil
 	}
 	return true, p.advance()
@@ -87,7 +98,7 @@ func (p *textParser) joined(keyword string, read func() (Node, error)) ([]Node, 
 }
 
 func (p *textParser) negated() (Node, error) {
-	if err := p.enter(p.token.at); err != nil {
+	if err := p.enter(p.token.At); err != nil {
 		return nil, err
 	}
 	defer p.leave()
@@ -102,7 +113,7 @@ func (p *textParser) negated() (Node, error) {
 		}
 		return node.opposite(), nil
 	}
-	if !p.token.isSign("(") {
+	if !p.token.IsSign("(") {
 		return p.predicate()
 	}
 	if err := p.advance(); err != nil {
@@ -117,15 +128,15 @@ func (p *textParser) negated() (Node, error) {
 
 // predicate reads one comparison.
 func (p *textParser) predicate() (Node, error) {
-	if p.token.isWord("S_INTERSECTS") && p.isCall() {
+	if p.token.IsWord("S_INTERSECTS") && p.token.IsCall(p.text) {
 		return p.meeting()
 	}
 	subject, err := p.operand()
 	if err != nil {
 		return nil, err
 	}
-	if p.token.kind == tokenSign {
-		operator := Operator(p.token.text)
+	if p.token.Kind == cqltext.Sign {
+		operator := Operator(p.token.Text)
 		switch operator {
 		case Equal, NotEqual, Less, Greater, LessOrEqual, GreaterOrEqual:
 			if err := p.advance(); err != nil {
@@ -179,19 +190,19 @@ func (p *textParser) nullness(subject operand) (Node, error) {
 // advanced reads LIKE, BETWEEN or IN, with the values after it.
 func (p *textParser) advanced(subject operand) (Node, error) {
 	switch {
-	case p.token.isWord("LIKE"):
+	case p.token.IsWord("LIKE"):
 		values, err := p.operands(1, "")
 		if err != nil {
 			return nil, err
 		}
 		return p.like(subject, values[0])
-	case p.token.isWord("BETWEEN"):
+	case p.token.IsWord("BETWEEN"):
 		values, err := p.operands(2, "AND")
 		if err != nil {
 			return nil, err
 		}
 		return p.between(subject, values[0], values[1])
-	case p.token.isWord("IN"):
+	case p.token.IsWord("IN"):
 		if err := p.advance(); err != nil {
 			return nil, err
 		}
@@ -247,7 +258,7 @@ func (p *textParser) each(item func() error) error {
 		if err := item(); err != nil {
 			return err
 		}
-		if !p.token.isSign(",") {
+		if !p.token.IsSign(",") {
 			return p.take(")")
 		}
 		if err := p.advance(); err != nil {
@@ -257,7 +268,7 @@ func (p *textParser) each(item func() error) error {
 }
 
 func (p *textParser) meeting() (Node, error) {
-	at := p.token.at
+	at := p.token.At
 	if err := p.advance(); err != nil {
 		return nil, err
 	}
@@ -276,24 +287,24 @@ func (p *textParser) meeting() (Node, error) {
 func (p *textParser) operand() (operand, error) {
 	t := p.token
 	switch {
-	case t.kind == tokenNumber:
-		one, err := p.number(t.at, t.text)
+	case t.Kind == cqltext.Number:
+		one, err := p.number(t.At, t.Text)
 		if err != nil {
 			return one, err
 		}
 		return one, p.advance()
-	case t.isSign("("), t.isSign("-"):
+	case t.IsSign("("), t.IsSign("-"):
 		return p.signed(false)
-	case t.kind == tokenText:
-		return operand{at: t.at, value: t.text}, p.advance()
-	case t.kind == tokenWord && p.isCall():
+	case t.Kind == cqltext.String:
+		return operand{at: t.At, value: t.Text}, p.advance()
+	case t.Kind == cqltext.Word && p.token.IsCall(p.text):
 		return p.call()
-	case t.isWord("TRUE"), t.isWord("FALSE"):
-		return operand{at: t.at, value: strings.EqualFold(t.text, "TRUE")}, p.advance()
-	case t.isWord("NULL"):
-		return operand{}, p.errorf(t.at, "nothing equals NULL: use IS NULL or IS NOT NULL")
-	case t.kind == tokenWord, t.kind == tokenName:
-		one, err := p.named(t.at, t.text)
+	case t.IsWord("TRUE"), t.IsWord("FALSE"):
+		return operand{at: t.At, value: strings.EqualFold(t.Text, "TRUE")}, p.advance()
+	case t.IsWord("NULL"):
+		return operand{}, p.errorf(t.At, "nothing equals NULL: use IS NULL or IS NOT NULL")
+	case t.Kind == cqltext.Word, t.Kind == cqltext.Name:
+		one, err := p.named(t.At, t.Text)
 		if err != nil {
 			return one, err
 		}
@@ -305,29 +316,29 @@ func (p *textParser) operand() (operand, error) {
 // signed reads a number that may be in parentheses, with a minus before any of them. QGIS writes -5 as ( - (5)).
 func (p *textParser) signed(negative bool) (operand, error) {
 	t := p.token
-	if err := p.enter(t.at); err != nil {
+	if err := p.enter(t.At); err != nil {
 		return operand{}, err
 	}
 	defer p.leave()
-	if t.kind == tokenNumber {
-		text := t.text
+	if t.Kind == cqltext.Number {
+		text := t.Text
 		if negative {
 			text = strings.TrimPrefix("-"+strings.TrimPrefix(text, "+"), "--")
 		}
-		one, err := p.number(t.at, text)
+		one, err := p.number(t.At, text)
 		if err != nil {
 			return one, err
 		}
 		return one, p.advance()
 	}
-	if !t.isSign("(") && !t.isSign("-") {
+	if !t.IsSign("(") && !t.IsSign("-") {
 		return operand{}, p.unexpected("a number")
 	}
 	if err := p.advance(); err != nil {
 		return operand{}, err
 	}
-	one, err := p.signed(negative != t.isSign("-"))
-	if err != nil || t.isSign("-") {
+	one, err := p.signed(negative != t.IsSign("-"))
+	if err != nil || t.IsSign("-") {
 		return one, err
 	}
 	return one, p.take(")")
@@ -336,7 +347,7 @@ func (p *textParser) signed(negative bool) (operand, error) {
 // call reads a value that is written like a function call.
 func (p *textParser) call() (operand, error) {
 	t := p.token
-	name := strings.ToUpper(t.text)
+	name := strings.ToUpper(t.Text)
 	if err := p.advance(); err != nil {
 		return operand{}, err
 	}
@@ -348,18 +359,18 @@ func (p *textParser) call() (operand, error) {
 		}
 		text, isText := values[0].value.(string)
 		if len(values) != 1 || !isText {
-			return operand{}, p.errorf(t.at, "%s needs one text in single quotes", name)
+			return operand{}, p.errorf(t.At, "%s needs one text in single quotes", name)
 		}
 		if name == "DATE" {
-			return operand{at: t.at, value: dayLiteral(text)}, nil
+			return operand{at: t.At, value: dayLiteral(text)}, nil
 		}
-		return operand{at: t.at, value: instantLiteral(text)}, nil
+		return operand{at: t.At, value: instantLiteral(text)}, nil
 	case "CASEI":
 		values, err := p.list()
 		if err != nil {
 			return operand{}, err
 		}
-		return p.casei(t.at, values)
+		return p.casei(t.At, values)
 	case "BBOX":
 		var numbers []float64
 		err := p.each(func() error {
@@ -370,16 +381,16 @@ func (p *textParser) call() (operand, error) {
 		if err != nil {
 			return operand{}, err
 		}
-		return p.box(t.at, numbers)
+		return p.box(t.At, numbers)
 	}
 	if _, err := p.skip("Z"); err != nil { // heights follow, which are ignored
 		return operand{}, err
 	}
-	geometry, err := p.geometry(t.at, name)
+	geometry, err := p.geometry(t.At, name)
 	if err != nil {
 		return operand{}, err
 	}
-	return p.area(t.at, geometry)
+	return p.area(t.At, geometry)
 }
 
 // geometry reads the content of the parentheses in well-known text.
@@ -402,7 +413,7 @@ func (p *textParser) geometry(at int, name string) (orb.Geometry, error) {
 	case "MULTIPOINT":
 		var points orb.MultiPoint
 		err := p.each(func() error {
-			if !p.token.isSign("(") { // the older form
+			if !p.token.IsSign("(") { // the older form
 				point, err := p.position()
 				points = append(points, point)
 				return err
@@ -462,7 +473,7 @@ func (p *textParser) position() (orb.Point, error) {
 		}
 		point[i] = number
 	}
-	if p.token.kind != tokenNumber {
+	if p.token.Kind != cqltext.Number {
 		return point, nil
 	}
 	_, err := p.coordinate()
@@ -470,10 +481,10 @@ func (p *textParser) position() (orb.Point, error) {
 }
 
 func (p *textParser) coordinate() (float64, error) {
-	if p.token.kind != tokenNumber {
+	if p.token.Kind != cqltext.Number {
 		return 0, p.unexpected("a number")
 	}
-	one, err := p.number(p.token.at, p.token.text)
+	one, err := p.number(p.token.At, p.token.Text)
 	if err != nil {
 		return 0, err
 	}
