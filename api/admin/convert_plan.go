@@ -67,6 +67,11 @@ func catalogMessage(plan catalog.Plan) *pb.Plan {
 		Warnings: plan.Warnings, Environment: plan.Environment, FromCommit: plan.FromCommit, ToCommit: plan.ToCommit,
 		Risk: pb.RiskLevel(plan.Risk), Migrations: plan.Migrations, RiskReasons: plan.RiskReasons,
 	}
+	plan = plan.LimitReasons(content.MaxReasons)
+	m.OmittedReasons = uint64(plan.OmittedReasons)
+	for _, r := range plan.Reasons {
+		m.Reasons = append(m.Reasons, &pb.PlanReason{Code: r.Code, Risk: pb.RiskLevel(r.Risk), Subject: r.Subject, Message: r.Message})
+	}
 	reasons := map[string][]string{}
 	for _, b := range plan.Breaking {
 		m.Breaking = append(m.Breaking, fmt.Sprintf("%s %s: %s", b.Kind, b.ID, b.Reason))

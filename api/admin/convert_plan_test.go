@@ -30,6 +30,7 @@ func TestPlanMessageIsWhole(t *testing.T) {
 	}
 	got := planMessage(&fsm.Deployment{Environment: "production", PreviousCommit: "c1", Commit: "c2", Risk: fsm.Critical, EstimatedMs: 1001}, catalog.Plan{
 		Warnings: []string{"a warning"}, Migrations: []string{"a table"}, RiskReasons: []string{"a reason"},
+		Reasons: []catalog.Reason{{Code: "layer-removed", Risk: catalog.RiskHigh, Subject: "parks", Message: "gone"}}, OmittedReasons: 2,
 		Added: []catalog.Item{item("roads", nil)}, Removed: []catalog.Item{item("parks", earlier)},
 		Modified: []catalog.Change{{
 			Item: item("wells", data), Fields: []string{"access"}, Breaking: true, Values: []catalog.FieldChange{{Field: "access", Before: "public", After: "private"}},
@@ -47,6 +48,7 @@ func TestPlanMessageIsWhole(t *testing.T) {
 	want := &pb.Plan{
 		Environment: "production", FromCommit: "c1", ToCommit: "c2", Risk: pb.RiskLevel_RISK_LEVEL_CRITICAL, EstimatedDurationSeconds: 2,
 		Warnings: []string{"a warning"}, Migrations: []string{"a table"}, RiskReasons: []string{"a reason"},
+		Reasons: []*pb.PlanReason{{Code: "layer-removed", Risk: pb.RiskLevel_RISK_LEVEL_HIGH, Subject: "parks", Message: "gone"}}, OmittedReasons: 2,
 		Breaking: []string{"Layer parks: gone", "Layer wells: private", "Service roads: gone"},
 		Added:    line("roads", nil),
 		Removed: line("parks", &pb.DataChange{
@@ -65,6 +67,14 @@ func TestPlanMessageIsWhole(t *testing.T) {
 	want.Modified[0].Fields, want.Modified[0].Values = []string{"access"}, []*pb.FieldChange{{Field: "access", Before: "public", After: "private"}}
 	if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// The plans of rollbacks and comparisons are not stored, so nothing else limits them.
+func TestPlanMessageLimitsReasons(t *testing.T) {
+	m := catalogMessage(catalog.Plan{Reasons: make([]catalog.Reason, 10_000)})
+	if len(m.GetReasons()) != 100 || m.GetOmittedReasons() != 9900 {
+		t.Errorf("%d reasons, %d omitted", len(m.GetReasons()), m.GetOmittedReasons())
 	}
 }
 

@@ -23,12 +23,10 @@ func WriteMarkdown(w io.Writer, p Plan) error {
 		fmt.Fprintf(out, "## Deployment Plan for %s\n\n", code(p.Environment))
 		fmt.Fprintf(out, "**Commit:** %s → %s  \n", code(shortCommit(p.FromCommit)), code(p.target()))
 	}
-	fmt.Fprintf(out, "**Risk Level:** %s  \n", p.Risk)
-	fmt.Fprintf(out, "**Estimated Duration:** %s\n", durationText(p.EstimatedDurationSeconds))
+	markdownVerdict(out, p.LimitReasons(maxTextReasons))
 	if p.Empty() {
 		fmt.Fprint(out, "\nNothing changes.\n")
 	}
-	markdownList(out, "Why this risk", p.RiskReasons, code)
 	markdownList(out, "Breaking", p.Breaking, func(b Breaking) string {
 		return fmt.Sprintf("%s %s: %s", b.Kind, code(b.ID), code(b.Reason))
 	})
@@ -43,8 +41,27 @@ func WriteMarkdown(w io.Writer, p Plan) error {
 	markdownList(out, "Removed", p.Removed, markdownItem)
 	markdownList(out, "Migrations", p.Migrations, code)
 	markdownList(out, "Warnings", p.Warnings, code)
+	fmt.Fprintf(out, "\n**Estimated Duration:** %s\n", durationText(p.EstimatedDurationSeconds))
 	_, err := w.Write(out.Bytes())
 	return err
+}
+
+func markdownVerdict(w *bytes.Buffer, p Plan) {
+	fmt.Fprintf(w, "**Risk Level:** %s\n", p.Risk)
+	if len(p.Reasons) > 0 {
+		fmt.Fprintln(w)
+	}
+	start, omitted := w.Len(), p.OmittedReasons
+	for _, r := range p.Reasons {
+		if w.Len()-start > maxMarkdownBytes {
+			omitted++
+			continue
+		}
+		fmt.Fprintf(w, "- %s%s\n", code(r.String()), p.reasonNote(r))
+	}
+	if omitted > 0 {
+		fmt.Fprintf(w, "- … and %s more\n", grouped(omitted))
+	}
 }
 
 func markdownItem(i Item) string {

@@ -10,10 +10,16 @@ import (
 	"unicode"
 )
 
-// WriteText prints a plan for people. The section "Breaking" is there only if something is.
-func WriteText(w io.Writer, p Plan) error { return writeText(w, p, itemText, changeText) }
+// maxTextReasons is how many reasons WriteText and WriteMarkdown list.
+const maxTextReasons = 10
 
-// WriteWideText is WriteText with the place of each change, as file:line:column.
+// WriteText prints a plan for people, beginning with its risk and the main reasons. The section "Breaking" is there only if
+// something is.
+func WriteText(w io.Writer, p Plan) error {
+	return writeText(w, p.LimitReasons(maxTextReasons), itemText, changeText)
+}
+
+// WriteWideText is WriteText with all reasons, and the place of each change as file:line:column.
 func WriteWideText(w io.Writer, p Plan) error {
 	return writeText(w, p, func(i Item) string {
 		if i.ID == i.File {
@@ -34,7 +40,7 @@ func writeText(w io.Writer, p Plan, item func(Item) string, change func(Change) 
 		fmt.Fprintf(out, "Deployment Plan for %s\n", printable(p.Environment))
 		fmt.Fprintf(out, "Commit: %s -> %s\n", shortCommit(p.FromCommit), p.target())
 	}
-	fmt.Fprintf(out, "Risk Level: %s\n", p.Risk)
+	writeVerdict(out, p)
 	section(out, "Added", len(p.Added), func(i int) string { return item(p.Added[i]) })
 	section(out, "Modified", len(p.Modified), func(i int) string { return change(p.Modified[i]) })
 	section(out, "Removed", len(p.Removed), func(i int) string { return item(p.Removed[i]) })
@@ -48,6 +54,16 @@ func writeText(w io.Writer, p Plan, item func(Item) string, change func(Change) 
 	fmt.Fprintf(out, "\nEstimated Duration: %s\n", durationText(p.EstimatedDurationSeconds))
 	_, err := w.Write(out.Bytes())
 	return err
+}
+
+func writeVerdict(w *bytes.Buffer, p Plan) {
+	fmt.Fprintf(w, "Risk Level: %s\n", p.Risk)
+	for _, r := range p.Reasons {
+		fmt.Fprintf(w, "  - %s%s\n", printable(r.String()), p.reasonNote(r))
+	}
+	if p.OmittedReasons > 0 {
+		fmt.Fprintf(w, "  - and %s more\n", grouped(p.OmittedReasons))
+	}
 }
 
 func section(w *bytes.Buffer, title string, count int, line func(int) string) {

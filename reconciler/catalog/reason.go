@@ -1,6 +1,13 @@
 package catalog
 
-import "slices"
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// reasonUnclassified is the code of the reasons in plans that releases before 0.5.0 have stored.
+const reasonUnclassified = "unclassified"
 
 // Reason explains one change whose risk is Medium or more.
 type Reason struct {
@@ -23,4 +30,73 @@ func (r Reason) String() string {
 // sortReasons puts the highest risk first, and keeps the order of equal risks.
 func sortReasons(reasons []Reason) {
 	slices.SortStableFunc(reasons, func(a, b Reason) int { return int(b.Risk - a.Risk) })
+}
+
+// LimitReasons returns the plan with at most limit reasons, and counts the others in OmittedReasons. The highest risks
+// stay. Within a risk every code keeps its first reason, so that thousands of similar changes cannot hide a different one.
+func (p Plan) LimitReasons(limit int) Plan {
+	if len(p.Reasons) <= limit {
+		return p
+	}
+	lowest := p.Reasons[limit].Risk // only the reasons with this risk compete
+	start := slices.IndexFunc(p.Reasons, func(r Reason) bool { return r.Risk == lowest })
+	var firsts, repeats []Reason
+	seen := map[string]bool{}
+	for _, r := range p.Reasons[start:] {
+		switch {
+		case r.Risk != lowest:
+		case seen[r.Code]:
+			repeats = append(repeats, r)
+		default:
+			firsts = append(firsts, r)
+			seen[r.Code] = true
+		}
+	}
+	p.OmittedReasons += len(p.Reasons) - limit
+	p.Reasons = slices.Concat(p.Reasons[:start], firsts, repeats)[:limit:limit]
+	return p
+}
+
+// WithReasons returns the plan with Reasons, which plans of releases before 0.5.0 lack. They are derived from RiskReasons,
+// and have the code "unclassified".
+func (p Plan) WithReasons() Plan {
+	if len(p.Reasons) > 0 || p.Risk <= RiskLow {
+		return p
+	}
+	p.Reasons = nil
+	for _, text := range p.RiskReasons {
+		if more, ok := parseMore(text); ok {
+			p.OmittedReasons += more
+			continue
+		}
+		subject, message := splitRiskReason(text)
+		p.Reasons = append(p.Reasons, Reason{Code: reasonUnclassified, Risk: p.Risk, Subject: subject, Message: message})
+	}
+	return p
+}
+
+// parseMore reads "and 6 more".
+func parseMore(text string) (int, bool) {
+	text, hasPrefix := strings.CutPrefix(text, "and ")
+	text, hasSuffix := strings.CutSuffix(text, " more")
+	count, err := strconv.Atoi(text)
+	return count, hasPrefix && hasSuffix && err == nil
+}
+
+// splitRiskReason reads "Layer roads: the layer is removed".
+func splitRiskReason(text string) (subject, message string) {
+	head, message, found := strings.Cut(text, ": ")
+	kind, subject, _ := strings.Cut(head, " ")
+	if found && slices.Contains([]Kind{KindService, KindLayer, KindDataSource, KindSetting, KindFile, KindPolicy}, Kind(kind)) {
+		return subject, message
+	}
+	return "", text
+}
+
+// reasonNote returns what follows the message of a reason in parentheses: its risk, if that is not the plan's.
+func (p Plan) reasonNote(r Reason) string {
+	if r.Risk == p.Risk {
+		return ""
+	}
+	return " (" + r.Risk.String() + ")"
 }

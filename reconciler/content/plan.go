@@ -25,6 +25,9 @@ const (
 	packedPlan  = 'Z'
 )
 
+// MaxReasons is how many reasons of a plan the cluster stores and sends.
+const MaxReasons = 100
+
 // ErrPlan means that a stored plan cannot be read.
 var ErrPlan = errors.New("the stored plan is not readable")
 
@@ -72,11 +75,12 @@ func DecodePlan(stored []byte) (catalog.Plan, error) {
 	if err := json.Unmarshal(stored, &plan); err != nil {
 		return plan, fmt.Errorf("%w: %w", ErrPlan, err)
 	}
-	return plan, nil
+	return plan.WithReasons(), nil
 }
 
 // shortened returns the plan with at most keep lines in each list.
 func shortened(plan catalog.Plan, keep int) catalog.Plan {
+	plan = plan.LimitReasons(min(keep, MaxReasons))
 	rest := func(n int) catalog.Item {
 		return catalog.Item{Kind: catalog.KindLayer, ID: fmt.Sprintf("… and %d more", n-keep)}
 	}

@@ -80,3 +80,27 @@ func TestPlansWithManyColumns(t *testing.T) {
 		t.Errorf("one long name gives %d bytes", len(stored))
 	}
 }
+
+// Reasons never take the room of the changes themselves.
+func TestStoredReasonsAreBounded(t *testing.T) {
+	plan := planOf(10_000, "")
+	for _, item := range plan.Added {
+		plan.Reasons = append(plan.Reasons, catalog.Reason{Code: "layer-table", Risk: catalog.RiskHigh, Subject: item.ID, Message: "the table changes"})
+	}
+	stored, err := EncodePlan(plan)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := DecodePlan(stored)
+	if err != nil || len(got.Added) != 10_000 || len(got.Reasons) != 100 || got.OmittedReasons != 9900 {
+		t.Errorf("%d layers, %d reasons, %d omitted, %v", len(got.Added), len(got.Reasons), got.OmittedReasons, err)
+	}
+}
+
+func TestPlanOfAnEarlierReleaseHasReasons(t *testing.T) {
+	got, err := DecodePlan([]byte(`{"risk":"High","riskReasons":["Layer roads: the layer is removed"]}`))
+	want := []catalog.Reason{{Code: "unclassified", Risk: catalog.RiskHigh, Subject: "roads", Message: "the layer is removed"}}
+	if err != nil || !cmp.Equal(got.Reasons, want) {
+		t.Errorf("%+v, %v", got.Reasons, err)
+	}
+}

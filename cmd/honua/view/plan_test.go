@@ -1,11 +1,13 @@
 package view
 
 import (
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // The change of a layer's data reads the same from the API as offline.
@@ -26,5 +28,18 @@ func TestPlanHasTheData(t *testing.T) {
 	}
 	if plan.Added[0].Data != nil || len(plan.RiskReasons) != 1 {
 		t.Errorf("%+v", plan)
+	}
+}
+
+func TestPlanHasReasons(t *testing.T) {
+	const high = pb.RiskLevel_RISK_LEVEL_HIGH
+	for code, plan := range map[string]*pb.Plan{
+		"layer-removed": {Risk: high, OmittedReasons: 3, Reasons: []*pb.PlanReason{{Code: "layer-removed", Risk: high, Subject: "roads", Message: "gone"}}},
+		"unclassified":  {Risk: high, RiskReasons: []string{"Layer roads: gone", "and 3 more"}}, // from a node of 0.4.0
+	} {
+		want := []catalog.Reason{{Code: code, Risk: catalog.RiskHigh, Subject: "roads", Message: "gone"}}
+		if got := NewPlan(plan); !slices.Equal(got.Reasons, want) || got.OmittedReasons != 3 {
+			t.Errorf("%s: %+v, %d omitted", code, got.Reasons, got.OmittedReasons)
+		}
 	}
 }

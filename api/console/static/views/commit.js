@@ -9,6 +9,7 @@ import { planKey } from './gate.js';
 import { Maps } from './maps.js';
 import { risks } from './overview.js';
 import { changesOf, sameChanges, summary, warningsOf, whatChanges } from './plan.js';
+import { riskReasons } from './verdict.js';
 import { count, riskOf, short, stateOf } from '../text.js';
 
 export function page([id], redraw) {
@@ -59,7 +60,7 @@ export function page([id], redraw) {
         !plans.value && !plans.error && h('p.soft', 'Reading the plans …'),
         groups.map(({ answers }) => section(answers.map((a) => a.deployment.environment).join(', '),
           answers.length > 1 && h('p.soft', `The same changes in ${count(answers.length, 'environment')}${summary(answers[0], 1) ? '' : ': none'}.`),
-          whatChanges(answers[0], { map: mapOf(answers) }))),
+          riskReasons(answers[0].plan), whatChanges(answers[0], { map: mapOf(answers) }))),
       ];
     },
   };

@@ -6,6 +6,7 @@ import { live } from '../live.js';
 import { failed, filters, loaded, title } from '../parts.js';
 import { Maps } from './maps.js';
 import { changesOf, line, warningsOf, whatChanges } from './plan.js';
+import { riskReasons } from './verdict.js';
 import { pager } from './deployments.js';
 import { count, moment, short } from '../text.js';
 
@@ -60,7 +61,7 @@ export function page([name], redraw) {
       return [
         head,
         h('div.pair', { 'data-key': 'pair' }, list('From', 'from', from), list('To', 'to', to)),
-        answer.error ? failed({ message: answer.error.message }) : answer.loading ? h('p.soft', 'Comparing …') : from === to ? h('p.empty', 'This is the same version.') : whatChanges(answer.value, { heading: 'Differences', map, others: warningsOf([answer.value]) }),
+        answer.error ? failed({ message: answer.error.message }) : answer.loading ? h('p.soft', 'Comparing …') : from === to ? h('p.empty', 'This is the same version.') : whatChanges(answer.value, { heading: 'Differences', map, others: [riskReasons(answer.value.plan), warningsOf([answer.value])] }),
       ];
     },
   };

@@ -10,6 +10,7 @@ import { beforeApproval, planKey } from './gate.js';
 import { Maps } from './maps.js';
 import { nextDecision } from './overview.js';
 import { whatChanges } from './plan.js';
+import { verdict } from './verdict.js';
 import { by, duration, phaseOf, riskOf, short, stateOf } from '../text.js';
 
 // Why an approval is needed, by the code of the record.
@@ -51,7 +52,7 @@ export function page([id], redraw) {
       const before = earlier(now);
       return [
         head(now, first.value),
-        progress({ ...now, planId: first.value?.deployment?.planId, warnings: first.value?.plan?.warnings }), // an approval names the plan that is shown
+        progress({ ...now, planId: first.value?.deployment?.planId, warnings: first.value?.plan?.warnings }, first.value), // an approval names the plan that is shown
         before.length > 0 && section(before.some(stopped) ? 'Waits before this one' : 'Begins by itself before this one', before.map(entry)),
         first.value?.plan && now.risk ? whatChanges(first.value, { active: active && first.value.replaces?.digest === active.activeDigest, map: maps.draw(now, first.value), others: promotions(now) }) : maps.draw(now, first.value),
         details(now),
@@ -101,11 +102,12 @@ function sentence(d) {
 }
 
 // progress is the same box in all states, so that buttons do not move while somebody wants to press them.
-function progress(d) {
+function progress(d, answer) {
   const approvals = d.approvals || [];
   const asked = stateOf(d) === 'AwaitingApproval' || gated(d);
   const why = asked ? d.approvalReasons || [] : [];
   return h('section.gates', { 'data-key': 'progress', class: `tone-${tones[stateOf(d)] || 'none'}`, 'aria-label': 'Progress' },
+    answer?.plan && d.risk && verdict(answer),
     h('p.gate-title', { role: 'status' }, sentence(d)),
     why.length > 0 && h('p.soft', { 'data-key': 'reasons' }, why.filter((reason) => reason !== 'risk' || !why.includes('requires_approval')).map((reason) => reasons[reason] || reason).join(' '),
       stateOf(d) === 'AwaitingApproval' && d.approvalExpiresAt && [' Without it, the deployment fails ', when(d.approvalExpiresAt), '.']),

@@ -6,6 +6,7 @@ import { call } from '../api.js';
 import { riskBadge } from '../parts.js';
 import { riskOf } from '../text.js';
 import { changesOf, line } from './plan.js';
+import { riskReasons } from './verdict.js';
 
 /** @typedef {{kind: string, digest: string}} Activation */
 
@@ -39,7 +40,8 @@ export function showRollbackPlan(environment, form) {
     show(place, id && h('p.soft', 'Reading the plan …'));
     if (!id) return;
     const shown = await call('DeploymentService', 'PlanDeployment', { environment, id, rollback: true }).then((answer) => [
-      h('p', 'What changes: ', riskBadge(riskOf(answer.plan.risk))),
+      riskReasons(answer.plan),
+      h('p', 'What changes: ', !answer.plan.reasons?.length && riskBadge(riskOf(answer.plan.risk))),
       (answer.plan.warnings || []).map((/** @type {string} */ text) => h('p.notice.tone-wait', text)),
       h('ul.changes', changesOf(answer).map(line)),
     ], (error) => h('p.notice.tone-bad', error.message));

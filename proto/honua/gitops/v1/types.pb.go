@@ -2805,9 +2805,13 @@ type Plan struct {
 	// What the checks of the new configuration warn of, like honua validate.
 	Warnings []string `protobuf:"bytes,11,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// The first few changes that have the plan's risk, if it is not Low.
-	RiskReasons   []string `protobuf:"bytes,12,rep,name=risk_reasons,json=riskReasons,proto3" json:"risk_reasons,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RiskReasons []string `protobuf:"bytes,12,rep,name=risk_reasons,json=riskReasons,proto3" json:"risk_reasons,omitempty"`
+	// The changes whose risk is Medium or more, the highest risk first.
+	Reasons []*PlanReason `protobuf:"bytes,13,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	// How many more reasons the plan has than are listed.
+	OmittedReasons uint64 `protobuf:"varint,14,opt,name=omitted_reasons,json=omittedReasons,proto3" json:"omitted_reasons,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Plan) Reset() {
@@ -2924,6 +2928,91 @@ func (x *Plan) GetRiskReasons() []string {
 	return nil
 }
 
+func (x *Plan) GetReasons() []*PlanReason {
+	if x != nil {
+		return x.Reasons
+	}
+	return nil
+}
+
+func (x *Plan) GetOmittedReasons() uint64 {
+	if x != nil {
+		return x.OmittedReasons
+	}
+	return 0
+}
+
+// PlanReason explains one change whose risk is Medium or more.
+type PlanReason struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The kind of change, such as layer-removed or outliers. Codes are stable; messages are not.
+	Code string    `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Risk RiskLevel `protobuf:"varint,2,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
+	// The id of the layer, service, data source or setting; empty for the whole environment.
+	Subject       string `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"`
+	Message       string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlanReason) Reset() {
+	*x = PlanReason{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlanReason) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlanReason) ProtoMessage() {}
+
+func (x *PlanReason) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlanReason.ProtoReflect.Descriptor instead.
+func (*PlanReason) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *PlanReason) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *PlanReason) GetRisk() RiskLevel {
+	if x != nil {
+		return x.Risk
+	}
+	return RiskLevel_RISK_LEVEL_UNSPECIFIED
+}
+
+func (x *PlanReason) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *PlanReason) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 // AuditRecord is one change, or one denied attempt.
 type AuditRecord struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -2949,7 +3038,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2961,7 +3050,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2974,7 +3063,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AuditRecord) GetSequence() uint64 {
@@ -3084,7 +3173,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3096,7 +3185,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3109,7 +3198,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *BackupStatus) GetDirectory() string {
@@ -3154,7 +3243,7 @@ type DataProgress struct {
 
 func (x *DataProgress) Reset() {
 	*x = DataProgress{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3166,7 +3255,7 @@ func (x *DataProgress) String() string {
 func (*DataProgress) ProtoMessage() {}
 
 func (x *DataProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3179,7 +3268,7 @@ func (x *DataProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataProgress.ProtoReflect.Descriptor instead.
 func (*DataProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DataProgress) GetNodeId() string {
@@ -3222,7 +3311,7 @@ type DataTransfer struct {
 
 func (x *DataTransfer) Reset() {
 	*x = DataTransfer{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3234,7 +3323,7 @@ func (x *DataTransfer) String() string {
 func (*DataTransfer) ProtoMessage() {}
 
 func (x *DataTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3247,7 +3336,7 @@ func (x *DataTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataTransfer.ProtoReflect.Descriptor instead.
 func (*DataTransfer) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DataTransfer) GetEnvironment() string {
@@ -3282,7 +3371,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3294,7 +3383,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3336,7 +3425,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3348,7 +3437,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3653,7 +3742,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"incomplete\x18\x16 \x01(\bR\n" +
 	"incompleteB\t\n" +
 	"\a_beforeB\b\n" +
-	"\x06_after\"\xf2\x03\n" +
+	"\x06_after\"\xd2\x04\n" +
 	"\x04Plan\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vfrom_commit\x18\x02 \x01(\tR\n" +
@@ -3670,7 +3759,15 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x1aestimated_duration_seconds\x18\n" +
 	" \x01(\x04R\x18estimatedDurationSeconds\x12\x1a\n" +
 	"\bwarnings\x18\v \x03(\tR\bwarnings\x12!\n" +
-	"\frisk_reasons\x18\f \x03(\tR\vriskReasons\"\xf6\x02\n" +
+	"\frisk_reasons\x18\f \x03(\tR\vriskReasons\x125\n" +
+	"\areasons\x18\r \x03(\v2\x1b.honua.gitops.v1.PlanReasonR\areasons\x12'\n" +
+	"\x0fomitted_reasons\x18\x0e \x01(\x04R\x0eomittedReasons\"\x84\x01\n" +
+	"\n" +
+	"PlanReason\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12.\n" +
+	"\x04risk\x18\x02 \x01(\x0e2\x1a.honua.gitops.v1.RiskLevelR\x04risk\x12\x18\n" +
+	"\asubject\x18\x03 \x01(\tR\asubject\x12\x18\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"\xf6\x02\n" +
 	"\vAuditRecord\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12*\n" +
@@ -3757,7 +3854,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -3785,76 +3882,79 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*ColumnChanges)(nil),         // 23: honua.gitops.v1.ColumnChanges
 	(*DataChange)(nil),            // 24: honua.gitops.v1.DataChange
 	(*Plan)(nil),                  // 25: honua.gitops.v1.Plan
-	(*AuditRecord)(nil),           // 26: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 27: honua.gitops.v1.BackupStatus
-	(*DataProgress)(nil),          // 28: honua.gitops.v1.DataProgress
-	(*DataTransfer)(nil),          // 29: honua.gitops.v1.DataTransfer
-	(*ColumnChanges_Renamed)(nil), // 30: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 31: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 32: honua.gitops.v1.ColumnChanges.ChangedEntry
-	(*timestamppb.Timestamp)(nil), // 33: google.protobuf.Timestamp
+	(*PlanReason)(nil),            // 26: honua.gitops.v1.PlanReason
+	(*AuditRecord)(nil),           // 27: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 28: honua.gitops.v1.BackupStatus
+	(*DataProgress)(nil),          // 29: honua.gitops.v1.DataProgress
+	(*DataTransfer)(nil),          // 30: honua.gitops.v1.DataTransfer
+	(*ColumnChanges_Renamed)(nil), // 31: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 32: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 33: honua.gitops.v1.ColumnChanges.ChangedEntry
+	(*timestamppb.Timestamp)(nil), // 34: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	33, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	34, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	33, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
-	28, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
+	34, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	29, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	33, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	33, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	33, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	34, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	34, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	34, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	6,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	7,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	33, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	34, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	8,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	33, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	34, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
 	12, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	11, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	10, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	33, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	33, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	33, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	33, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	34, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	34, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	34, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	34, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
 	9,  // 26: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
 	2,  // 27: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
 	3,  // 28: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	33, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	34, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
 	15, // 30: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
 	14, // 31: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
 	19, // 32: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
 	17, // 33: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
 	18, // 34: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
 	9,  // 35: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	29, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	30, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
 	1,  // 37: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	7,  // 38: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	33, // 39: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	33, // 40: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	33, // 41: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	34, // 39: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	34, // 40: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	34, // 41: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
 	24, // 42: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
 	22, // 43: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	30, // 44: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	31, // 45: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	32, // 46: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	31, // 44: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	32, // 45: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	33, // 46: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
 	4,  // 47: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
 	23, // 48: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
 	4,  // 49: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
 	21, // 50: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
 	21, // 51: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
 	21, // 52: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	33, // 53: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	28, // 54: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	55, // [55:55] is the sub-list for method output_type
-	55, // [55:55] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	26, // 53: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	4,  // 54: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	34, // 55: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	29, // 56: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	57, // [57:57] is the sub-list for method output_type
+	57, // [57:57] is the sub-list for method input_type
+	57, // [57:57] is the sub-list for extension type_name
+	57, // [57:57] is the sub-list for extension extendee
+	0,  // [0:57] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -3869,7 +3969,7 @@ func file_honua_gitops_v1_types_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   27,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
