@@ -26,16 +26,17 @@ type Value struct {
 // such as those of files, are left out.
 func Values(plan Plan, before, after *Model) []Value {
 	before, after = orEmpty(before), orEmpty(after)
+	was, is := indexModel(before), indexModel(after)
 	var values []Value
 	for _, change := range plan.Modified {
-		old, next := fieldsOf(before, change.Item), fieldsOf(after, change.Item)
+		old, next := was.fieldsOf(change.Item), is.fieldsOf(change.Item)
 		var layers []string
 		if change.Kind == KindDataSource {
-			layers = after.layersOf(change.ID)
+			layers = is.layersBySource[fold(change.ID)]
 		}
 		for _, field := range change.Fields {
-			if field == "properties" {
-				old[field], next[field] = changedProperties(before, after, change.ID)
+			if field == "properties" && change.Kind == KindLayer {
+				old[field], next[field] = changedProperties(was.properties(change.ID), is.properties(change.ID))
 			}
 			if old[field] != next[field] {
 				values = append(values, Value{Kind: change.Kind, ID: change.ID, Field: field, Before: old[field], After: next[field], Layers: layers})
@@ -45,27 +46,46 @@ func Values(plan Plan, before, after *Model) []Value {
 	// A setting that a file adds or leaves out has a default value on the other side.
 	old, next := before.Settings.values(), after.Settings.values()
 	for _, item := range slices.Concat(plan.Added, plan.Removed) {
-		if was, is := valueText(old[item.ID]), valueText(next[item.ID]); item.Kind == KindSetting && was != is {
-			values = append(values, Value{Kind: item.Kind, ID: item.ID, Field: changeValue, Before: was, After: is})
+		if from, to := valueText(old[item.ID]), valueText(next[item.ID]); item.Kind == KindSetting && from != to {
+			values = append(values, Value{Kind: item.Kind, ID: item.ID, Field: changeValue, Before: from, After: to})
 		}
 	}
 	return values
 }
 
-// layersOf returns the ids of the layers that use a data source.
-func (m *Model) layersOf(source string) (ids []string) {
+// modelIndex finds the objects of a model by their folded ids.
+type modelIndex struct {
+	model          *Model
+	services       map[string]*Service
+	layers         map[string]*Layer
+	sources        map[string]*DataSource
+	layersBySource map[string][]string
+}
+
+func indexModel(m *Model) modelIndex {
+	x := modelIndex{
+		model: m, services: byID(m.Services, serviceID), layers: layersByID(m), sources: byID(m.DataSources, sourceID),
+		layersBySource: map[string][]string{},
+	}
 	for _, service := range m.Services {
 		for _, layer := range service.Layers {
-			if fold(layer.DataSource) == fold(source) {
-				ids = append(ids, layer.ID)
-			}
+			source := fold(layer.DataSource)
+			x.layersBySource[source] = append(x.layersBySource[source], layer.ID)
 		}
 	}
-	return ids
+	return x
+}
+
+// properties returns the columns that a layer lists.
+func (x modelIndex) properties(layer string) []Property {
+	if l := x.layers[fold(layer)]; l != nil {
+		return l.Properties
+	}
+	return nil
 }
 
 // fieldsOf returns the values of an object by the names that a plan has for its fields.
-func fieldsOf(m *Model, item Item) map[string]string {
+func (x modelIndex) fieldsOf(item Item) map[string]string {
 	fields := map[string]string{}
 	extras := func(extra map[string]json.RawMessage) {
 		for name, value := range extra {
@@ -74,7 +94,7 @@ func fieldsOf(m *Model, item Item) map[string]string {
 	}
 	switch item.Kind {
 	case KindLayer:
-		l, found := m.Layer(item.ID)
+		l, found := x.layers[fold(item.ID)]
 		if !found {
 			break
 		}
@@ -88,14 +108,13 @@ func fieldsOf(m *Model, item Item) map[string]string {
 			fields[name] = value
 		}
 	case KindService:
-		if i := slices.IndexFunc(m.Services, func(s Service) bool { return fold(s.ID) == fold(item.ID) }); i >= 0 {
-			s := m.Services[i]
+		if s, found := x.services[fold(item.ID)]; found {
 			extras(s.Extra)
 			fields["id"], fields["title"], fields["description"] = s.ID, s.Title, s.Description
 			fields["license"], fields["attribution"] = s.Terms.License.String(), s.Terms.Attribution
 		}
 	case KindDataSource:
-		if s, found := m.DataSource(item.ID); found {
+		if s, found := x.sources[fold(item.ID)]; found {
 			extras(s.Extra)
 			fields["id"], fields["type"], fields["connectionString"], fields["description"] = s.ID, s.Type, s.ConnectionString, s.Description
 			for _, option := range s.Options.all() {
@@ -103,9 +122,9 @@ func fieldsOf(m *Model, item Item) map[string]string {
 			}
 		}
 	case KindSetting:
-		fields[changeValue] = valueText(m.Settings.values()[item.ID])
+		fields[changeValue] = valueText(x.model.Settings.values()[item.ID])
 	case KindFile:
-		extras(m.Extra[item.ID])
+		extras(x.model.Extra[item.ID])
 	}
 	return fields
 }
@@ -123,9 +142,7 @@ func valueText(value any) string {
 }
 
 // changedProperties names the properties of a layer that differ, with their types.
-func changedProperties(before, after *Model, id string) (old, next string) {
-	a, _ := before.Layer(id)
-	b, _ := after.Layer(id)
+func changedProperties(before, after []Property) (old, next string) {
 	only := func(list, other []Property) string {
 		var names []string
 		for _, p := range list {
@@ -138,5 +155,5 @@ func changedProperties(before, after *Model, id string) (old, next string) {
 		}
 		return strings.Join(names, ", ")
 	}
-	return only(a.Properties, b.Properties), only(b.Properties, a.Properties)
+	return only(before, after), only(after, before)
 }
