@@ -19,8 +19,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Raft's times for a RaftMultiplier of 1. A failover takes about twice the
-// heartbeat timeout, because both survivors must have missed the leader.
+// Raft's times for a RaftMultiplier of 1. Replacing a silent leader takes about twice
+// the heartbeat timeout, because both survivors must have missed it. A leader whose
+// process exits is replaced at once: see package failover.
 const (
 	heartbeatTimeout = 300 * time.Millisecond
 	leaseTimeout     = 200 * time.Millisecond
@@ -67,6 +68,8 @@ type Config struct {
 	RaftMultiplier int
 	// Voter: false makes a node that follows and serves and never votes.
 	Voter bool
+	// Ephemeral makes a node without a vote leave the cluster when it stops.
+	Ephemeral bool
 	// Version is shown to peers.
 	Version string
 	// TLS is nil for plaintext.
@@ -146,6 +149,9 @@ func (c *Config) Validate() error {
 	case 0, 16, 24, 32:
 	default:
 		wrong("GossipKey has %d bytes: 16, 24 or 32 are possible", len(c.GossipKey))
+	}
+	if c.Ephemeral && c.Voter {
+		wrong("Ephemeral is only possible without Voter")
 	}
 	if c.BootstrapExpect < 0 {
 		wrong("BootstrapExpect %d is negative", c.BootstrapExpect)

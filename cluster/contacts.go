@@ -57,7 +57,7 @@ func (c *contacts) ask(id raft.ServerID) {
 }
 
 func (c *contacts) unanswered(id raft.ServerID) {
-	c.change(id, func(p *contact) { p.asked, p.inFlight = time.Now(), p.inFlight-1 })
+	c.change(id, func(p *contact) { p.asked, p.inFlight = time.Now(), max(0, p.inFlight-1) })
 }
 
 func (c *contacts) answered(id raft.ServerID, lastLog uint64) {
@@ -75,6 +75,12 @@ func (c *contacts) outranks(id raft.ServerID) {
 
 func (c *contacts) admitted(id raft.ServerID) {
 	c.change(id, func(p *contact) { p.admissionAt = time.Now() })
+}
+
+func (c *contacts) forget(id raft.ServerID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.peers, id)
 }
 
 // advance notes that a peer is getting what it lacks.

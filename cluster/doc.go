@@ -26,6 +26,8 @@
 //
 //   - A node is known by its id, its data directory (incarnation) and its process (start), and never
 //     by its address. Each connection begins with a greeting that names them; see greeting.go.
+//   - A read counts only the responses of voters (internal/quorum), and a leader whose process has exited
+//     is replaced without waiting for a timeout (internal/failover).
 //   - After a failed write the process ends, because the content of the disk is unknown.
 //   - No other package imports raft, raft-boltdb or memberlist. The files on disk are in
 //     internal/storage, and gossip is in internal/gossip.

@@ -250,7 +250,7 @@ func TestGreetingsThatFail(t *testing.T) {
 	if _, err := greet(ends{&welcome, brokenPipe{}}, "b", quiet()); !errors.Is(err, io.ErrClosedPipe) {
 		t.Errorf("a greeting that did not leave: %v", err)
 	}
-	if err := answerGreeting(ends{strings.NewReader("GET / HTTP/1.1\r\n"), &answer}, quiet()); err == nil || answer.Len() > 0 {
+	if _, err := answerGreeting(ends{strings.NewReader("GET / HTTP/1.1\r\n"), &answer}, quiet()); err == nil || answer.Len() > 0 {
 		t.Errorf("it answers %q to what is no greeting: %v", &answer, err)
 	}
 }

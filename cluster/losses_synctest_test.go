@@ -26,7 +26,7 @@ const lossesPerRun = 50
 // term has one leader (I15), and equal indexes have equal hashes (I11). The seed decides on the faults, but not on the order
 // in which goroutines run.
 func TestLeaderLosses(t *testing.T) {
-	var acknowledged, doubtful, lost atomic.Int64
+	var acknowledged, doubtful, lost, fast atomic.Int64
 	t.Run("runs", func(t *testing.T) {
 		for i := range uint64((*losses + lossesPerRun - 1) / lossesPerRun) {
 			seed := *lossesFrom + i
@@ -37,12 +37,16 @@ func TestLeaderLosses(t *testing.T) {
 					acknowledged.Add(int64(len(r.acknowledged)))
 					doubtful.Add(int64(r.doubtful))
 					lost.Add(int64(r.lost))
+					fast.Add(int64(r.fast))
 				})
 			})
 		}
 	})
-	t.Logf("leaders lost: %d, writes acknowledged: %d, with an attempt of unknown outcome: %d, none lost, none twice", lost.Load(),
-		acknowledged.Load(), doubtful.Load())
+	t.Logf("leaders lost: %d, replaced by the fast path: %d, writes acknowledged: %d, with an attempt of unknown outcome: %d, none lost, none twice",
+		lost.Load(), fast.Load(), acknowledged.Load(), doubtful.Load())
+	if lost.Load() >= lossesPerRun && fast.Load() == 0 {
+		t.Error("no failover took the fast path, so the checks do not cover it")
+	}
 }
 
 // A disk that reports writes as safe too early loses acknowledged commands or votes, and the checks of TestLeaderLosses
@@ -78,7 +82,9 @@ type lossRun struct {
 	random   *rand.Rand
 	machines []*machine
 	clients
-	lost    int
+	lost int
+	// fast counts the lost leaders whose successor took the fast path.
+	fast    int
 	planted bool
 }
 
@@ -254,4 +260,7 @@ func (r *lossRun) others(lost *machine) {
 	r.await(10*time.Second, "I14: the others have a leader of their own", func() bool {
 		return slices.ContainsFunc(r.apart(lost), func(m *machine) bool { return m.node.leading.Load() != nil })
 	})
+	if slices.ContainsFunc(r.apart(lost), func(m *machine) bool { return m.node.Exited(lost.cfg.NodeID) }) {
+		r.fast++
+	}
 }

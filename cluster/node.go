@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/failover"
 	"github.com/honua-io/honua-gitops/cluster/internal/gossip"
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
@@ -42,6 +43,7 @@ type Node struct {
 	members signal
 	// transport is set before raft is.
 	transport *transport
+	failover  *failover.Coordinator
 
 	// raft is nil until this node has founded, joined or resumed a cluster.
 	raft atomic.Pointer[raft.Raft]
@@ -154,6 +156,7 @@ func newNode(cfg Config, disk *storage.Disk) (*Node, error) {
 		return nil, err
 	}
 	n.peers = newPeers(&n.cfg, n)
+	n.failover = failover.New(cfg.NodeID, failoverGroup{n}, cfg.electionTimeout(), n.log)
 	n.gossip, err = gossip.New(n.gossipConfig())
 	if err != nil {
 		return nil, err

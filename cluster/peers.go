@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -39,7 +40,7 @@ type peers struct {
 }
 
 type peerConn struct {
-	address string
+	id, address string
 	*grpc.ClientConn
 	// questions are the calls of ask that are still running. The connection is not closed before they have ended.
 	questions sync.WaitGroup
@@ -77,7 +78,7 @@ func (p *peers) keep(key, id, address string) (*peerConn, error) {
 		}
 		p.retire(key, c)
 	}
-	made := &peerConn{address: address}
+	made := &peerConn{id: id, address: address}
 	conn, err := p.dial(id, address, func() { p.drop(key, made) })
 	if err != nil {
 		return nil, err
@@ -118,6 +119,18 @@ func (p *peers) drop(key string, c *peerConn) {
 	defer p.mu.Unlock()
 	if p.conns[key] == c {
 		p.retire(key, c)
+	}
+}
+
+// forget closes the connections to the nodes that have left. gRPC would redial them for ever.
+func (p *peers) forget(departed func(id string) bool) {
+	p.mu.Lock()
+	conns := maps.Clone(p.conns)
+	p.mu.Unlock()
+	for key, c := range conns {
+		if departed(c.id) {
+			p.drop(key, c)
+		}
 	}
 }
 

@@ -53,7 +53,8 @@ func (n *Node) Run(ctx context.Context) error {
 	} else if ctx.Err() != nil {
 		err = nil
 	}
-	return errors.Join(err, n.stop(cancel, background))
+	leaves := n.cfg.Ephemeral && err == nil && n.raft.Load() != nil
+	return errors.Join(err, n.stop(cancel, background, leaves))
 }
 
 func (n *Node) start(ctx, work context.Context, background *errgroup.Group) error {
@@ -69,6 +70,7 @@ func (n *Node) start(ctx, work context.Context, background *errgroup.Group) erro
 	}
 	for _, task := range []func(context.Context) error{
 		n.runTerms, n.observe, n.watchdog, n.announce, n.catchUp, n.rememberCluster, n.compareStates, n.rememberPeers, n.rememberReplaced, n.watchHistories, n.compact, n.eraseRemoved,
+		n.failover.Run, departures{n}.run,
 	} {
 		background.Go(func() error { return task(work) })
 	}
@@ -87,6 +89,7 @@ func (n *Node) startRaftWith(diskChecked bool) (err error) {
 	if err != nil {
 		return err
 	}
+	stream.connected = n.failover.Connected
 	stream.diskChecked.Store(diskChecked)
 	logger := raftlog.New(n.log)
 	n.transport = newTransport(stream, n.contacts, n, logger)
@@ -181,7 +184,7 @@ func (n *Node) rememberCluster(ctx context.Context) error {
 
 // stop leaves in order. Each step is bounded, so that a stuck one delays the
 // end and does not prevent it.
-func (n *Node) stop(cancel context.CancelFunc, background *errgroup.Group) error {
+func (n *Node) stop(cancel context.CancelFunc, background *errgroup.Group, leaves bool) error {
 	n.stopping.Store(true)
 	n.leaders.notify()
 	n.giveAway()
@@ -189,6 +192,9 @@ func (n *Node) stop(cancel context.CancelFunc, background *errgroup.Group) error
 	var problems []error
 	if !within(workTimeout, func() { _ = background.Wait() }) {
 		problems = append(problems, errors.New("a task of this node does not end"))
+	}
+	if leaves {
+		n.leave()
 	}
 	n.gossip.Stop()
 	problems = append(problems, n.peers.close())

@@ -22,7 +22,10 @@ type peerService struct {
 // RegisterPeerService makes the node answer its peers. Do it before Run: nodes
 // ask each other before they found a cluster.
 func (n *Node) RegisterPeerService(registrar grpc.ServiceRegistrar) {
-	pb.RegisterPeerServiceServer(registrar, &peerService{n: n})
+	peers := &peerService{n: n}
+	pb.RegisterPeerServiceServer(registrar, peers)
+	pb.RegisterFailoverServiceServer(registrar, &failoverService{peers: peers, coordinator: n.failover})
+	pb.RegisterReplicaServiceServer(registrar, &replicaService{peers: peers})
 }
 
 // authorize accepts calls of nodes that are for this node, and no others.

@@ -26,6 +26,8 @@ type Stats struct {
 	// LogWrites are writes to the log, each with an fsync; LogWriteTime is their sum.
 	LogWrites    uint64
 	LogWriteTime time.Duration
+	// FastFailovers are the elections that this node started because the leader's process had exited.
+	FastFailovers uint64
 	// MembersAlive and MembersFailed are gossip's view.
 	MembersAlive, MembersFailed int
 	// PeerContact is how long ago each follower answered this leader.
@@ -38,7 +40,7 @@ func (n *Node) Stats() Stats {
 	s := Stats{
 		AppliedIndex: n.store.State().Index(), InFlight: len(n.proposals.slots),
 		Refused: n.proposals.refused.Load(), Unknown: n.proposals.unknown.Load(),
-		LogWrites: writes, LogWriteTime: writeTime,
+		LogWrites: writes, LogWriteTime: writeTime, FastFailovers: n.failover.Elections(),
 		PeerContact: map[string]time.Duration{},
 	}
 	n.proposals.stats(&s)

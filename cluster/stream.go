@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,6 +47,9 @@ type streamLayer struct {
 	patience time.Duration
 	// who decides with whom raft may talk.
 	who peerPolicy
+	// connected is told of each accepted connection, by the caller's process, and returns what to call when it closes. It
+	// can be nil, and must be set before diskChecked.
+	connected func(process string) (closed func())
 	// ungreeted counts the connections that were accepted without a greeting.
 	ungreeted atomic.Uint64
 	refused   refusedCallers
@@ -167,6 +171,16 @@ func (s *streamLayer) incarnation(id string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.met[id]
+}
+
+// forget drops what is known about a node.
+func (s *streamLayer) forget(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.met, id)
+	maps.DeleteFunc(s.failed, func(target raft.ServerAddress, _ time.Time) bool {
+		return strings.HasPrefix(string(target), id+targetSeparator)
+	})
 }
 
 // begun connects to an address and begins the connection, within the context's deadline.
@@ -325,14 +339,21 @@ func (s *streamLayer) receive(conn net.Conn) (net.Conn, error) {
 		return nil, err
 	}
 	begun := &begunConn{Conn: conn, first: first}
-	if first[0] == greetingMark {
-		if err := answerGreeting(begun, s.who); err != nil {
-			return nil, err
-		}
-	} else {
+	if first[0] != greetingMark {
 		s.ungreeted.Add(1)
+		return begun, conn.SetDeadline(time.Time{})
 	}
-	return begun, conn.SetDeadline(time.Time{})
+	caller, err := answerGreeting(begun, s.who)
+	if err != nil {
+		return nil, err
+	}
+	if err := conn.SetDeadline(time.Time{}); err != nil {
+		return nil, err
+	}
+	if s.connected != nil {
+		begun.closed = s.connected(caller.candidate())
+	}
+	return begun, nil
 }
 
 // refusedCallers remembers what was refused lately: a node that is refused comes again many times a second.

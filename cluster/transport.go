@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
+	"github.com/honua-io/honua-gitops/cluster/internal/quorum"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 )
 
@@ -35,6 +36,10 @@ type transport struct {
 	contacts *contacts
 	stream   *streamLayer
 	callers  *callers
+	// outbound sends requests. The embedded transport only receives them.
+	outbound *outbound
+	// acks has the responses that confirm linearizable reads.
+	acks quorum.Tracker
 	// local is the id of this node, and candidate the name under which others store a vote for this process.
 	local     raft.ServerID
 	candidate []byte
@@ -64,24 +69,40 @@ func (d identified) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 
 func newTransport(stream *streamLayer, contacts *contacts, addresses directory, logger hclog.Logger) *transport {
 	self := stream.who.self()
+	config := raft.NetworkTransportConfig{
+		Stream: stream, MaxPool: pooledConns, MaxRPCsInFlight: oneAtATime, Timeout: rpcTimeout, Logger: logger,
+		ServerAddressProvider: identified{addresses}, MsgpackUseNewTimeFormat: true,
+	}
 	t := &transport{
-		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream: stream, MaxPool: pooledConns, MaxRPCsInFlight: oneAtATime, Timeout: rpcTimeout, Logger: logger,
-			ServerAddressProvider: identified{addresses}, MsgpackUseNewTimeFormat: true,
-		}),
-		contacts:  contacts,
-		stream:    stream,
-		callers:   newCallers(stream, addresses.ServerAddr),
-		local:     raft.ServerID(self.Node),
-		candidate: []byte(self.candidate()),
-		directory: addresses,
+		NetworkTransport: raft.NewNetworkTransportWithConfig(&config),
+		outbound:         newOutbound(config),
+		contacts:         contacts,
+		stream:           stream,
+		callers:          newCallers(stream, addresses.ServerAddr),
+		local:            raft.ServerID(self.Node),
+		candidate:        []byte(self.candidate()),
+		directory:        addresses,
 	}
 	stream.tasks.Go(func() { t.callers.run(t.NetworkTransport.Consumer()) })
 	return t
 }
 
 // Consumer returns the requests of other nodes.
-func (t *transport) Consumer() <-chan raft.RPC { return t.callers.requests }
+func (t *transport) Consumer() <-chan raft.RPC { return t.callers.inbox.Requests() }
+
+// Close ends all connections.
+func (t *transport) Close() error {
+	t.outbound.close()
+	return t.NetworkTransport.Close()
+}
+
+// forget releases everything that is held for a peer.
+func (t *transport) forget(id raft.ServerID) {
+	t.outbound.forget(id)
+	t.stream.forget(string(id))
+	t.contacts.forget(id)
+	t.acks.Forget(string(id))
+}
 
 // EncodePeer names this process in requests. Raft stores a vote by this name, and grants it again to whoever asks under
 // the same one (raft.go, requestVote), so that it must not be an address, which another node may have later.
@@ -100,7 +121,9 @@ func (*transport) SetHeartbeatHandler(func(raft.RPC)) {}
 // RequestVote tries twice: a pooled connection to a peer that was restarted is
 // dead, and a vote lost to it costs a whole election.
 func (t *transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	err := twice(func() error { return t.NetworkTransport.RequestVote(id, target, args, resp) })
+	err := twice(func() error {
+		return t.outbound.call(id, func(peer *raft.NetworkTransport) error { return peer.RequestVote(id, target, args, resp) })
+	})
 	if err == nil {
 		err = answeredBy(string(id), resp.RPCHeader)
 	}
@@ -112,11 +135,19 @@ func (t *transport) RequestVote(id raft.ServerID, target raft.ServerAddress, arg
 
 // RequestPreVote tries twice, as RequestVote does.
 func (t *transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	err := twice(func() error { return t.NetworkTransport.RequestPreVote(id, target, args, resp) })
+	t.callers.inbox.AwaitTurn()
+	err := twice(func() error {
+		return t.outbound.call(id, func(peer *raft.NetworkTransport) error { return peer.RequestPreVote(id, target, args, resp) })
+	})
 	if err == nil {
 		err = answeredBy(string(id), resp.RPCHeader)
 	}
 	return err
+}
+
+// TimeoutNow transfers the leadership to a peer.
+func (t *transport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	return t.outbound.call(id, func(peer *raft.NetworkTransport) error { return peer.TimeoutNow(id, target, args, resp) })
 }
 
 func twice(call func() error) error {
@@ -159,12 +190,14 @@ func (t *transport) append(id raft.ServerID, target raft.ServerAddress, args *ra
 	if err := storage.Sendable(args); err != nil {
 		return err
 	}
-	err := t.NetworkTransport.AppendEntries(id, target, args, resp)
+	round := t.acks.Current()
+	err := t.outbound.call(id, func(peer *raft.NetworkTransport) error { return peer.AppendEntries(id, target, args, resp) })
 	if err == nil {
 		err = answeredBy(string(id), resp.RPCHeader)
 	}
 	if err == nil && resp.Term <= args.Term {
 		t.contacts.answered(id, resp.LastLog)
+		t.acks.Acknowledge(string(id), args.Term, round)
 	} else if err == nil {
 		t.contacts.outranks(id)
 	}
@@ -186,7 +219,9 @@ func held(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) ide
 
 // InstallSnapshot records that the peer is making progress, because a snapshot may take long.
 func (t *transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	return t.NetworkTransport.InstallSnapshot(id, target, args, resp, notedReader{data, t.contacts})
+	return t.outbound.call(id, func(peer *raft.NetworkTransport) error {
+		return peer.InstallSnapshot(id, target, args, resp, notedReader{data, t.contacts})
+	})
 }
 
 type notedReader struct {

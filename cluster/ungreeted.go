@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/singleflight"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/failover"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -57,7 +58,7 @@ func (n *Node) foundedWith(id, incarnation string) bool {
 // probeLegacyPeer checks that the right node answers if its build has no greetings, before raft sends anything. It sends a
 // pre-vote for term 0, which changes nothing, and the answer names the node.
 func probeLegacyPeer(conn net.Conn, id string, self selfID) error {
-	stream := &singleStream{conn: conn, closed: make(chan struct{})}
+	stream := newDialOnlyStream(conn.LocalAddr(), func(raft.ServerAddress, time.Duration) (net.Conn, error) { return conn, nil })
 	t := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: stream, MaxPool: 1, Timeout: handshakeTimeout, Logger: hclog.NewNullLogger(), MsgpackUseNewTimeFormat: true,
 	})
@@ -80,37 +81,12 @@ func answeredBy(id string, header raft.RPCHeader) error {
 	return nil
 }
 
-// singleStream gives a transport of raft's one connection, which stays open when the transport is closed.
-type singleStream struct {
-	conn   net.Conn
-	closed chan struct{}
-	once   sync.Once
-}
-
-// Dial returns the connection.
-func (s *singleStream) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) { return s.conn, nil }
-
-// Accept waits for the end: nobody calls.
-func (s *singleStream) Accept() (net.Conn, error) {
-	<-s.closed
-	return nil, net.ErrClosed
-}
-
-// Close ends Accept.
-func (s *singleStream) Close() error {
-	s.once.Do(func() { close(s.closed) })
-	return nil
-}
-
-// Addr returns the local end's.
-func (s *singleStream) Addr() net.Addr { return s.conn.LocalAddr() }
-
 // callers checks the requests of nodes without greetings before raft gets them.
 type callers struct {
 	stream *streamLayer
 	// addressOf is where a node listens, as far as this one knows.
 	addressOf func(raft.ServerID) (raft.ServerAddress, error)
-	requests  chan raft.RPC
+	inbox     *failover.Inbox
 	asking    singleflight.Group
 
 	mu sync.Mutex
@@ -120,7 +96,7 @@ type callers struct {
 }
 
 func newCallers(stream *streamLayer, addressOf func(raft.ServerID) (raft.ServerAddress, error)) *callers {
-	return &callers{stream: stream, addressOf: addressOf, requests: make(chan raft.RPC), known: map[raft.ServerAddress]uint64{}}
+	return &callers{stream: stream, addressOf: addressOf, inbox: failover.NewInbox(stream.closing), known: map[raft.ServerAddress]uint64{}}
 }
 
 // run passes requests to raft until the stream is closed.
@@ -130,26 +106,19 @@ func (c *callers) run(from <-chan raft.RPC) {
 		case request := <-from:
 			header := headerOf(request.Command)
 			if header == nil || strings.Contains(string(header.Addr), candidateSeparator) {
-				c.pass(request) // its connection began with a greeting
+				c.inbox.Deliver(request) // its connection began with a greeting
 				continue
 			}
 			caller := targetOf(raft.ServerID(header.ID), raft.ServerAddress(header.Addr))
 			if c.isKnown(caller) {
 				header.Addr = []byte(caller)
-				c.pass(request)
+				c.inbox.Deliver(request)
 				continue
 			}
 			c.stream.tasks.Go(func() { c.check(request, header, caller) })
 		case <-c.stream.closing:
 			return
 		}
-	}
-}
-
-func (c *callers) pass(request raft.RPC) {
-	select {
-	case c.requests <- request:
-	case <-c.stream.closing:
 	}
 }
 
@@ -176,7 +145,7 @@ func (c *callers) check(request raft.RPC, header *raft.RPCHeader, caller raft.Se
 		return
 	}
 	header.Addr = []byte(caller)
-	c.pass(request)
+	c.inbox.Deliver(request)
 }
 
 func (c *callers) ask(header *raft.RPCHeader, caller raft.ServerAddress, before uint64) error {

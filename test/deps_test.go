@@ -46,6 +46,8 @@ func folderRules() []folderRule {
 		{"cluster/internal/identity", []string{"cluster/internal/failure", "cluster/internal/storage"},
 			"who is who stands in small files, and nothing in them knows of connections or of raft's rules"},
 		{"cluster/internal/gossip", []string{"cluster/internal/failure"}, "gossip tells who is there, and knows nothing of raft or of what is decided"},
+		{"cluster/internal/quorum", nil, "which responses confirm a read can be checked without raft"},
+		{"cluster/internal/failover", nil, "when an election starts can be checked without a network"},
 		{"api", []string{"fsm", "proto", "reconciler/catalog", "reconciler/content", "reconciler/policy", "reconciler/registry"},
 			"the API answers from the state; it reaches cluster and control loops through interfaces of its own"},
 		{"api/client", []string{"proto"}, "programs that call a cluster do not link its server"},

@@ -95,6 +95,11 @@ var methods = map[string]access{
 	pb.PeerService_RaiseFormat_FullMethodName:   {node: true},
 	pb.PeerService_ChangeKeyring_FullMethodName: {node: true},
 
+	pb.FailoverService_ConfirmLeaderLoss_FullMethodName: {node: true},
+	pb.FailoverService_EndorseCandidate_FullMethodName:  {node: true},
+
+	pb.ReplicaService_Leave_FullMethodName: {node: true},
+
 	pb.BlobService_FetchBlob_FullMethodName: {node: true},
 
 	pb.NodeService_Stage_FullMethodName:         {node: true},

@@ -17,6 +17,8 @@ import (
 // nodeServices registers the services that other packages add to the server.
 func nodeServices(r grpc.ServiceRegistrar) {
 	pb.RegisterPeerServiceServer(r, &pb.UnimplementedPeerServiceServer{})
+	pb.RegisterFailoverServiceServer(r, &pb.UnimplementedFailoverServiceServer{})
+	pb.RegisterReplicaServiceServer(r, &pb.UnimplementedReplicaServiceServer{})
 	pb.RegisterNodeServiceServer(r, &pb.UnimplementedNodeServiceServer{})
 	pb.RegisterBlobServiceServer(r, &pb.UnimplementedBlobServiceServer{})
 	pb.RegisterSessionServiceServer(r, &pb.UnimplementedSessionServiceServer{})

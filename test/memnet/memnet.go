@@ -10,13 +10,14 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"syscall"
 )
 
 const backlog = 64
 
 var (
 	// ErrRefused says that nobody listens at the address.
-	ErrRefused = errors.New("memnet: connection refused")
+	ErrRefused = fmt.Errorf("memnet: %w", syscall.ECONNREFUSED)
 	// ErrDown says that this host is switched off.
 	ErrDown = errors.New("memnet: the host is down")
 )

@@ -41,6 +41,16 @@ func (g *Members) Get(id string) (m Member, ok bool) {
 	return g.whereItIs(m), ok
 }
 
+// Forget drops a member, unless it is alive.
+func (g *Members) Forget(id string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.members[id].Status != MemberAlive {
+		delete(g.members, id)
+		delete(g.moved, id)
+	}
+}
+
 // whereItIs returns a member with the addresses that it reports, if the node has proved that it listens there. Others
 // could report the same, such as a copy of the node.
 func (g *Members) whereItIs(m Member) Member {

@@ -108,6 +108,16 @@ func (p *Progress) Of(id, incarnation string) Position {
 	return Position{}
 }
 
+// Forget drops the position of a node.
+func (p *Progress) Forget(id string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if _, known := p.peers[id]; known {
+		delete(p.peers, id)
+		p.changed = true
+	}
+}
+
 // Save writes what changed since it was last written.
 func (p *Progress) Save() error {
 	p.mu.Lock()

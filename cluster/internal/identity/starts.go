@@ -95,3 +95,16 @@ func (s *Starts) Admitted(node, before, now string) error {
 func (s *Starts) Replaced(node, incarnation string) bool {
 	return slices.Contains(s.get().Replaced[node], incarnation)
 }
+
+// Forget drops what is known about a node.
+func (s *Starts) Forget(node string) error {
+	return s.update(func(c *startsContent) bool {
+		if _, known := c.Nodes[node]; !known && c.Replaced[node] == nil {
+			return false
+		}
+		c.Nodes, c.Replaced = maps.Clone(c.Nodes), maps.Clone(c.Replaced)
+		delete(c.Nodes, node)
+		delete(c.Replaced, node)
+		return true
+	})
+}

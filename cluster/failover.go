@@ -1,0 +1,143 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"syscall"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/failover"
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Exited reports whether a node is the previous leader, whose process a majority saw exit, and has not responded since.
+// Only its successor knows that, and need not wait for a timeout to consider it unavailable.
+func (n *Node) Exited(nodeID string) bool {
+	lead, replaced := n.leading.Load(), n.failover.Replaced()
+	if lead == nil || replaced.ID != nodeID || replaced.Term+1 != lead.number {
+		return false
+	}
+	return n.LastContact(nodeID).Before(lead.since)
+}
+
+// failoverGroup gives package failover access to raft and to the other voters.
+type failoverGroup struct{ n *Node }
+
+// View requires format 5, because the linearizable reads of older builds rely on the time that an election takes.
+func (g failoverGroup) View() (failover.View, bool) {
+	n := g.n
+	r := n.raft.Load()
+	if r == nil || n.usable() != nil || !n.store.State().FormatEnabled(fsm.FifthFormat) {
+		return failover.View{}, false
+	}
+	term := r.CurrentTerm()
+	process, id := r.LeaderWithID() // see transport.EncodePeer
+	view := failover.View{Leader: failover.Leader{Term: term, ID: string(id), Process: string(process)}, Voters: n.voters()}
+	view.Log.Term, view.Log.Index = n.lastEntry()
+	follows := id != "" && r.State() == raft.Follower && r.CurrentTerm() == term
+	return view, follows && slices.Contains(view.Voters, n.cfg.NodeID)
+}
+
+// Probe greets the leader's raft port.
+func (g failoverGroup) Probe(ctx context.Context, leader failover.Leader) failover.Liveness {
+	address, err := g.n.ServerAddr(raft.ServerID(leader.ID))
+	if err != nil {
+		return failover.Unknown
+	}
+	stream := g.n.transport.stream
+	var peer selfID
+	conn, err := stream.begun(ctx, string(address), func(conn net.Conn) (err error) {
+		peer, err = greet(conn, leader.ID, stream.who)
+		return err
+	})
+	if err == nil {
+		_ = conn.Close()
+	}
+	return liveness(leader, peer, err)
+}
+
+// liveness interprets a probe. A process that names itself counts even if it then refuses the connection.
+func liveness(leader failover.Leader, peer selfID, err error) failover.Liveness {
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return failover.Exited
+	case peer.StartID == "":
+		return failover.Unknown
+	case peer.candidate() == leader.Process:
+		return failover.Alive
+	default:
+		return failover.Exited
+	}
+}
+
+// Confirm asks another voter whether it has lost the leader too.
+func (g failoverGroup) Confirm(ctx context.Context, voter string, leader failover.Leader) (failover.Position, bool) {
+	conn, err := g.n.dial(voter)
+	if err != nil {
+		return failover.Position{}, false
+	}
+	response, err := pb.NewFailoverServiceClient(conn).ConfirmLeaderLoss(ctx, &pb.ConfirmLeaderLossRequest{Leader: leaderMessage(leader)})
+	return positionOf(response.GetLog()), err == nil && response.GetConfirmed()
+}
+
+// Endorse asks another voter for its endorsement.
+func (g failoverGroup) Endorse(ctx context.Context, voter string, leader failover.Leader, candidate failover.Candidate) bool {
+	conn, err := g.n.dial(voter)
+	if err != nil {
+		return false
+	}
+	response, err := pb.NewFailoverServiceClient(conn).EndorseCandidate(ctx, &pb.EndorseCandidateRequest{
+		Leader: leaderMessage(leader), CandidateId: candidate.ID, Log: positionMessage(candidate.Log),
+	})
+	return err == nil && response.GetEndorsed()
+}
+
+// Campaign makes raft start an election.
+func (g failoverGroup) Campaign(ctx context.Context, unchanged func() bool) bool {
+	return g.n.transport.callers.inbox.TimeoutNow(ctx, unchanged)
+}
+
+// failoverService answers the other voters.
+type failoverService struct {
+	pb.UnimplementedFailoverServiceServer
+	peers       *peerService
+	coordinator *failover.Coordinator
+}
+
+// ConfirmLeaderLoss says whether this node has lost the leader too.
+func (s *failoverService) ConfirmLeaderLoss(ctx context.Context, r *pb.ConfirmLeaderLossRequest) (*pb.ConfirmLeaderLossResponse, error) {
+	if err := s.peers.authorize(ctx); err != nil {
+		return nil, err
+	}
+	log, confirmed := s.coordinator.Confirm(ctx, leaderOf(r.GetLeader()))
+	return &pb.ConfirmLeaderLossResponse{Confirmed: confirmed, Log: positionMessage(log)}, nil
+}
+
+// EndorseCandidate says whether this node endorses the caller.
+func (s *failoverService) EndorseCandidate(ctx context.Context, r *pb.EndorseCandidateRequest) (*pb.EndorseCandidateResponse, error) {
+	if err := s.peers.authorize(ctx); err != nil {
+		return nil, err
+	}
+	candidate := failover.Candidate{ID: r.GetCandidateId(), Log: positionOf(r.GetLog())}
+	return &pb.EndorseCandidateResponse{Endorsed: s.coordinator.Endorse(leaderOf(r.GetLeader()), candidate)}, nil
+}
+
+func leaderMessage(l failover.Leader) *pb.LostLeader {
+	return &pb.LostLeader{Term: l.Term, NodeId: l.ID, Process: l.Process}
+}
+
+func leaderOf(m *pb.LostLeader) failover.Leader {
+	return failover.Leader{Term: m.GetTerm(), ID: m.GetNodeId(), Process: m.GetProcess()}
+}
+
+func positionMessage(p failover.Position) *pb.LogPosition {
+	return &pb.LogPosition{Term: p.Term, Index: p.Index}
+}
+
+func positionOf(m *pb.LogPosition) failover.Position {
+	return failover.Position{Term: m.GetTerm(), Index: m.GetIndex()}
+}

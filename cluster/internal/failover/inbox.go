@@ -1,0 +1,83 @@
+package failover
+
+import (
+	"context"
+
+	"github.com/hashicorp/raft"
+)
+
+// Inbox is the queue from which raft's main loop takes its requests.
+//
+// Raft obeys a TimeoutNow request without checking term or suffrage, so a late one would depose a new leader. Inbox
+// therefore checks its condition and delivers the request in one step, during which raft's term cannot change: no other
+// request gets in, and no pre-vote gets out.
+type Inbox struct {
+	requests chan raft.RPC
+	// turn is held during a delivery. It is a channel, so that waiting for it can be cancelled.
+	turn   chan struct{}
+	closed <-chan struct{}
+}
+
+// NewInbox returns an inbox that delivers requests until the channel is closed.
+func NewInbox(closed <-chan struct{}) *Inbox {
+	return &Inbox{requests: make(chan raft.RPC), turn: make(chan struct{}, 1), closed: closed}
+}
+
+// Requests returns the channel that raft consumes.
+func (i *Inbox) Requests() <-chan raft.RPC { return i.requests }
+
+// Deliver hands raft the request of another node.
+func (i *Inbox) Deliver(request raft.RPC) {
+	if i.acquire(nil) {
+		defer i.release()
+		i.send(nil, request)
+	}
+}
+
+// AwaitTurn blocks while a TimeoutNow request is being delivered. Call it before sending a pre-vote.
+func (i *Inbox) AwaitTurn() {
+	if i.acquire(nil) {
+		i.release()
+	}
+}
+
+// TimeoutNow makes raft start an election if unchanged returns true, and reports whether it did.
+func (i *Inbox) TimeoutNow(ctx context.Context, unchanged func() bool) bool {
+	if !i.acquire(ctx.Done()) {
+		return false
+	}
+	defer i.release()
+	// Raft rejects a request without a command and changes nothing. Once it has taken this one, it is done with all earlier
+	// ones, and unchanged sees their effects.
+	if !i.send(ctx.Done(), localRequest(nil)) || !unchanged() {
+		return false
+	}
+	return i.send(ctx.Done(), localRequest(&raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}))
+}
+
+// localRequest returns a request whose response nobody reads.
+func localRequest(command any) raft.RPC {
+	return raft.RPC{Command: command, RespChan: make(chan raft.RPCResponse, 1)}
+}
+
+func (i *Inbox) acquire(cancelled <-chan struct{}) bool {
+	select {
+	case i.turn <- struct{}{}:
+		return true
+	case <-cancelled:
+	case <-i.closed:
+	}
+	return false
+}
+
+func (i *Inbox) release() { <-i.turn }
+
+func (i *Inbox) send(cancelled <-chan struct{}, request raft.RPC) bool {
+	select {
+	case i.requests <- request:
+		return true
+	case <-cancelled:
+	case <-i.closed:
+	}
+	return false
+}

@@ -1,0 +1,92 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// leaveTimeout limits how long an ephemeral replica that stops tries to leave. It outlasts an election.
+const leaveTimeout = 2 * time.Second
+
+// leave asks the leader to remove this node. If that fails, the leader removes it once gossip reports that it left, or after
+// Config.NonvoterExpiry.
+func (n *Node) leave() {
+	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout) //nolint:forbidigo // stopping begins when the context has ended
+	defer cancel()
+	err := n.requestLeave(ctx)
+	for (passing(err) || errors.Is(err, ErrUnknownOutcome)) && clock.Sleep(ctx, 5*retryPause) {
+		err = n.requestLeave(ctx)
+	}
+	if err != nil {
+		n.log.Warn("this replica stops without leaving the cluster", "error", err)
+		return
+	}
+	n.log.Info("this replica has left the cluster")
+}
+
+func (n *Node) requestLeave(ctx context.Context) error {
+	leader, _ := n.leader()
+	conn, err := n.dial(leader)
+	if err != nil {
+		return ErrNoLeader
+	}
+	ctx, sent := withSent(ctx)
+	_, err = pb.NewReplicaServiceClient(conn).Leave(ctx, &pb.LeaveRequest{NodeId: n.cfg.NodeID, Incarnation: n.Incarnation()})
+	if err != nil {
+		return peerError(err, sent.Load())
+	}
+	return nil
+}
+
+// replicaService answers read replicas on the leader.
+type replicaService struct {
+	pb.UnimplementedReplicaServiceServer
+	peers *peerService
+}
+
+// Leave removes the calling replica. It can be repeated.
+func (s *replicaService) Leave(ctx context.Context, r *pb.LeaveRequest) (*pb.LeaveResponse, error) {
+	if err := s.peers.authorize(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.remove(ctx, r.GetNodeId(), r.GetIncarnation()); err != nil {
+		return nil, s.peers.n.rpcError(err)
+	}
+	return &pb.LeaveResponse{}, nil
+}
+
+func (s *replicaService) remove(ctx context.Context, id, incarnation string) error {
+	n := s.peers.n
+	if err := n.lock(ctx); err != nil {
+		return err
+	}
+	defer n.unlock()
+	lead, err := n.established()
+	if err != nil {
+		return err
+	}
+	server, ok := n.server(id)
+	if !ok {
+		return nil
+	}
+	if server.Suffrage == raft.Voter {
+		return fmt.Errorf("%w: %s is a voter, and only an operator removes voters", ErrDenied, id)
+	}
+	if record := n.store.State().Node(id); record != nil && record.Incarnation != incarnation {
+		return fmt.Errorf("%w: %s has another data directory now", ErrDenied, id)
+	}
+	if err := n.checkLastHolder(id); err != nil {
+		return err
+	}
+	if _, err := n.dropServer(ctx, lead, server.ID); err != nil {
+		return err
+	}
+	return n.forget(ctx, lead.number, id, "left the cluster")
+}
