@@ -59,6 +59,8 @@ type attempts struct {
 	unknown bool
 	// answered is set once a node answered that it cannot help now.
 	answered bool
+	// interrupted is set once an attempt ended without an answer.
+	interrupted bool
 	// lost is the time since which no node could be reached, or zero if one can.
 	lost time.Time
 	last error
@@ -160,7 +162,12 @@ func (a *attempts) failed(ctx context.Context, node *endpoint, silent bool, err 
 		a.client.pool.hint(leader, now)
 	}
 	a.client.config.Logger.Debug("trying again", "method", a.call.method, "address", node.address, "error", err)
-	pause(ctx, now.Sub(a.started))
+	// A node whose process exits is replaced within milliseconds, and the other nodes hold the call until then.
+	firstBreak := opinion == unclear && !a.interrupted
+	a.interrupted = a.interrupted || firstBreak
+	if !firstBreak {
+		pause(ctx, now.Sub(a.started))
+	}
 	return false, nil
 }
 

@@ -24,6 +24,8 @@ type Group struct {
 	LastContact time.Duration
 	// PeerContact is how long ago each follower answered this leader; empty elsewhere.
 	PeerContact map[string]time.Duration
+	// FastFailovers are the elections that this node started because the leader's process had exited.
+	FastFailovers uint64
 	// MembersAlive and MembersFailed count the members as gossip sees them.
 	MembersAlive, MembersFailed int
 }
@@ -32,7 +34,7 @@ type Group struct {
 type groupCollector struct {
 	group func() Group
 
-	commit, logWrites, inFlight, proposals, leaderContact, peerContact, members *prometheus.Desc
+	commit, logWrites, inFlight, proposals, leaderContact, peerContact, fastFailovers, members *prometheus.Desc
 }
 
 // NewGroupCollector makes the metrics of what group returns at each scrape.
@@ -48,13 +50,14 @@ func NewGroupCollector(group func() Group) prometheus.Collector {
 		proposals:     d("raft_proposal_failures_total", "Proposals at this node that were not executed (refused), or whose outcome is not known (unknown).", "outcome"),
 		leaderContact: d("raft_leader_last_contact_seconds", "How long ago this node heard from its leader; 0 on the leader."),
 		peerContact:   d("raft_peer_last_contact_seconds", "How long ago a follower answered this leader.", "peer"),
+		fastFailovers: d("raft_fast_failovers_total", "Elections that this node started without a timeout, because the leader's process had exited."),
 		members:       d("gossip_members", "Members that gossip sees, by status.", "status"),
 	}
 }
 
 // Describe sends the descriptions.
 func (c *groupCollector) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{c.commit, c.logWrites, c.inFlight, c.proposals, c.leaderContact, c.peerContact, c.members} {
+	for _, d := range []*prometheus.Desc{c.commit, c.logWrites, c.inFlight, c.proposals, c.leaderContact, c.peerContact, c.fastFailovers, c.members} {
 		out <- d
 	}
 }
@@ -75,6 +78,7 @@ func (c *groupCollector) Collect(out chan<- prometheus.Metric) {
 	for peer, since := range g.PeerContact {
 		gauge(out, c.peerContact, since.Seconds(), peer)
 	}
+	out <- prometheus.MustNewConstMetric(c.fastFailovers, prometheus.CounterValue, float64(g.FastFailovers))
 	gauge(out, c.members, float64(g.MembersAlive), "alive")
 	gauge(out, c.members, float64(g.MembersFailed), "failed")
 }

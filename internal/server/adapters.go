@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -78,10 +79,14 @@ func (g *group) ids(votersOnly bool) []string {
 	return ids
 }
 
-// Silence returns how long raft has not heard from a server.
+// Silence returns how long raft has not heard from a server. A previous leader whose process has exited exceeds every
+// timeout, so that a running deployment does not wait for it.
 func (g *group) Silence(id string) time.Duration {
 	if id == g.cluster.NodeID() {
 		return 0
+	}
+	if g.cluster.Exited(id) {
+		return math.MaxInt64
 	}
 	g.mu.Lock()
 	since := g.since

@@ -30,7 +30,7 @@ func (srv *Server) groupNumbers() web.Group {
 		Commits: s.Commits, CommitTime: s.CommitTime, CommitBuckets: s.CommitBuckets,
 		InFlight: s.InFlight, Refused: s.Refused, Unknown: s.Unknown,
 		LogWrites: s.LogWrites, LogWriteTime: s.LogWriteTime,
-		LastContact: s.LastContact, PeerContact: s.PeerContact,
+		LastContact: s.LastContact, PeerContact: s.PeerContact, FastFailovers: s.FastFailovers,
 		MembersAlive: s.MembersAlive, MembersFailed: s.MembersFailed,
 	}
 }
