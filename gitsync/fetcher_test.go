@@ -59,6 +59,22 @@ func readsContent(t *testing.T, m *Mirror, commit, content string) {
 
 func mirrorSize(m *Mirror) int64 { return (&mirrorDir{dir: m.config.MirrorDir}).size() }
 
+// Azure DevOps serves partial clones, but announces only allow-tip-sha1-in-want.
+func TestPartialCloneFromAzureDevOps(t *testing.T) {
+	s := newSite(t)
+	s.allowFilters()
+	s.http.SpeakVersion0()
+	s.http.Without([]string{"allow-reachable-sha1-in-want"}, nil)
+	s.nightly(1)
+	s.nightly(2)
+	last, content := s.nightly(3)
+	m := s.open(s.httpURL())
+	readsContent(t, m, last, content)
+	if mirrorSize(m) > 2*nightlyBytes {
+		t.Errorf("%d bytes were fetched", mirrorSize(m))
+	}
+}
+
 func TestOldContentsAreNotFetched(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *site, url string, login func(*Config)) {
 		s.allowFilters()

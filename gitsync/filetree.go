@@ -85,8 +85,6 @@ func (d diskTree) list(folder entry) ([]object.TreeEntry, error) {
 	return entries, nil
 }
 
-func (diskTree) fetch(context.Context, []entry) error { return nil }
-
 func (d diskTree) open(file entry, limit int64) (io.ReadCloser, int64, error) {
 	info, err := os.Lstat(d.path(file))
 	switch {

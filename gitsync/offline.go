@@ -8,9 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 
-	"github.com/go-git/go-git/v5"
 	"github.com/go-git/go-git/v5/plumbing"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
@@ -39,25 +37,62 @@ func ReadLocal(ctx context.Context, dir string, request Request, limits Limits) 
 	return readRevision(ctx, dir, request, limits.withDefaults())
 }
 
-func readDisk(ctx context.Context, dir string, request Request, limits Limits) (reading *Reading, err error) {
-	if !repository.IsDir(filepath.Join(dir, environmentsFolder, request.Environment)) {
-		return nil, fmt.Errorf("%w: there is no folder %s/%s in %s", ErrConfig, environmentsFolder, request.Environment, dir)
+// ErrNoEnvironment means that an environment has no folder on disk. It wraps ErrConfig.
+var ErrNoEnvironment = fmt.Errorf("%w: there is no folder", ErrConfig)
+
+func readDisk(ctx context.Context, dir string, request Request, limits Limits) (*Reading, error) {
+	tree, err := openWorkTree(ctx, dir, limits)
+	if err != nil {
+		return nil, err
 	}
-	reading = &Reading{}
-	files := newCollector(diskTree(dir), tasks(request)[0], &caller{requests: []Request{request}}, limits)
+	defer tree.close()
+	folder := environmentsFolder + "/" + request.Environment
+	if !tree.hasFolder(folder) {
+		return nil, fmt.Errorf("%w %s in %s", ErrNoEnvironment, folder, dir)
+	}
+	reading := &Reading{}
+	files := newCollector(tree, tasks(request)[0], &caller{requests: []Request{request}}, limits)
 	if err := files.collect(ctx, roots{}, reading); err != nil {
 		return nil, err
 	}
-	if exists(filepath.Join(dir, policyFolder, policyFile)) {
-		reading.Policy, err = files.readPolicy(ctx, roots{})
-	} else {
-		err = misnamedPolicy(filesIn(filepath.Join(dir, policyFolder)))
+	policy, found, err := tree.policy()
+	if found {
+		reading.Policy, err = files.readPolicy(ctx, roots{policy: policy})
 	}
 	if err != nil {
 		return nil, err
 	}
-	reading.Environments, err = ListEnvironments(dir)
+	reading.Environments, err = tree.environments()
 	return reading, err
+}
+
+// LocalEnvironments returns the sorted names of the environments in dir at a revision, which is empty for the files on
+// disk. It returns none if there is no folder environments.
+func LocalEnvironments(ctx context.Context, dir, revision string) ([]string, error) {
+	if revision == "" {
+		tree, err := openWorkTree(ctx, dir, Limits{})
+		if err != nil {
+			return nil, err
+		}
+		defer tree.close()
+		return tree.environments()
+	}
+	clone, directory, commit, err := findRevision(ctx, dir, revision)
+	if err != nil {
+		return nil, err
+	}
+	store, err := clone.objects(commit)(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer store.Close()
+	store.directory = directory
+	head, err := store.commit(plumbing.NewHash(commit))
+	if err != nil {
+		return nil, err
+	}
+	parts, err := store.roots(head.tree, commonFolder)
+	return parts.environments, err
 }
 
 // Locate returns the repository that a folder is in, and the folder's path there, which is "" for its root. It fails
@@ -118,79 +153,38 @@ func ReadRevision(ctx context.Context, dir, revision, environment string, limits
 	return readRevision(ctx, dir, Request{Commit: revision, Environment: environment}, limits.withDefaults())
 }
 
-func readRevision(ctx context.Context, dir string, request Request, limits Limits) (reading *Reading, err error) {
+// findRevision returns the clone that dir is in, the path of dir in it, and the commit that a revision names.
+func findRevision(ctx context.Context, dir, revision string) (clone localGit, directory, commit string, err error) {
 	root, directory, err := Locate(dir)
 	if err != nil {
-		return nil, err
+		return "", "", "", err
 	}
-	if directory != "" { // else messages name the folder as it was given
-		dir = root
+	clone = localGit(root)
+	if directory == "" { // messages name the folder as it was given
+		clone = localGit(dir)
 	}
+	commit, err = clone.resolve(ctx, revision)
+	return clone, directory, commit, err
+}
+
+func readRevision(ctx context.Context, dir string, request Request, limits Limits) (reading *Reading, err error) {
 	revision := request.Commit
-	request.Commit, err = resolveRevision(dir, revision)
+	clone, directory, commit, err := findRevision(ctx, dir, revision)
 	if err != nil {
 		return nil, err
 	}
+	request.Commit = commit
 	if err := request.validate(); err != nil {
 		return nil, err
 	}
 	j := job{Directory: directory, Limits: limits, Requests: tasks(request)}
 	to := &caller{requests: []Request{request}, answers: func(_ int, r *Reading, e error) { reading, err = r, e }}
-	to.failRest(j.each(ctx, localObjects(dir, nil), isStale, to))
-	if errors.Is(err, errNoDirectory) && repository.IsDir(filepath.Join(root, directory, environmentsFolder)) { // the configuration is newer
-		return &Reading{Commit: CommitInfo{SHA: request.Commit}, NoEnvironment: true, Relation: New}, nil
+	to.failRest(j.each(ctx, clone.objects(commit), isStale, to))
+	if errors.Is(err, errNoDirectory) && repository.IsDir(filepath.Join(dir, environmentsFolder)) { // the configuration is newer
+		return &Reading{Commit: CommitInfo{SHA: commit}, NoEnvironment: true, Relation: New}, nil
 	}
 	if isStale(err) {
-		err = fmt.Errorf("%w%s", err, fetchHint(dir, revision))
+		err = fmt.Errorf("%w%s", err, fetchHint(string(clone), revision))
 	}
 	return reading, err
-}
-
-func resolveRevision(dir, revision string) (string, error) {
-	opened, err := git.PlainOpenWithOptions(dir, &git.PlainOpenOptions{EnableDotGitCommonDir: true})
-	if errors.Is(err, git.ErrRepositoryNotExists) {
-		return "", fmt.Errorf("%w: %s is not a Git repository", ErrConfig, dir)
-	}
-	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrUnavailable, err)
-	}
-	hash, err := opened.ResolveRevision(plumbing.Revision(revision))
-	if err != nil {
-		return "", fmt.Errorf("%w: revision %q: %w%s", ErrConfig, revision, err, fetchHint(dir, revision))
-	}
-	return hash.String(), nil
-}
-
-// fetchHint names the command that fetches a missing revision. Continuous integration often clones only one branch, and
-// its newest commit.
-func fetchHint(dir, revision string) string {
-	shallow := false
-	if found, err := repository.Find(dir); err == nil {
-		shallow = exists(filepath.Join(found.Common, "shallow"))
-	}
-	branch, remote := strings.CutPrefix(revision, "origin/")
-	branch = strings.TrimRight(branch, "~^0123456789")
-	command := "git -C " + shellQuote(dir) + " fetch"
-	if shallow {
-		command += " --unshallow"
-	}
-	if remote && validateBranch(branch) == nil {
-		command += " origin " + shellQuote(branch+":refs/remotes/origin/"+branch)
-	}
-	switch {
-	case shallow:
-		return "; this clone is shallow, it has the newest commits only: run " + command
-	case remote:
-		return "; if the branch exists, run " + command
-	}
-	return ""
-}
-
-// shellQuote returns a word for people to paste into a shell.
-func shellQuote(word string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:@%+=-"
-	if word != "" && strings.Trim(word, plain) == "" {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

@@ -24,6 +24,15 @@ type Layout struct {
 // or submodule whose .git is a file. It fails with ErrUnavailable if there is none, and with
 // ErrUnsupported if its format is not the one that is read here.
 func Find(dir string) (Layout, error) {
+	found, err := FindObjects(dir)
+	if err == nil && IsDir(filepath.Join(found.Common, "reftable")) {
+		return Layout{}, fmt.Errorf("%w: it stores refs as a reftable; run `git refs migrate --ref-format=files` in it", failure.ErrUnsupported)
+	}
+	return found, err
+}
+
+// FindObjects is like Find, for callers that do not read refs.
+func FindObjects(dir string) (Layout, error) {
 	own, err := gitFolder(dir)
 	if err != nil {
 		return Layout{}, err
@@ -34,9 +43,6 @@ func Find(dir string) (Layout, error) {
 	}
 	if !IsDir(filepath.Join(found.Common, "objects")) {
 		return Layout{}, fmt.Errorf("%w: %s is not a Git repository", failure.ErrUnavailable, dir)
-	}
-	if IsDir(filepath.Join(found.Common, "reftable")) {
-		return Layout{}, fmt.Errorf("%w: it stores refs as a reftable", failure.ErrUnsupported)
 	}
 	return found, nil
 }

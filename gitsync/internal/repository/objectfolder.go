@@ -79,11 +79,12 @@ func (s *objectFolder) look() error {
 	if s.looked {
 		return nil
 	}
-	names, err := filepath.Glob(filepath.Join(s.dir, "pack", "pack-*.idx"))
+	names, err := fs.Glob(os.DirFS(s.dir), "pack/pack-*.idx") // the folder's own path may contain brackets
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
+		name = filepath.Join(s.dir, name)
 		if slices.ContainsFunc(s.packs, func(p *storedPack) bool { return p.index.file.Name() == name }) {
 			continue
 		}
