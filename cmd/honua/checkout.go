@@ -18,6 +18,14 @@ func (*session) openCheckout(dir string) (*checkout.Checkout, error) {
 	return checkout.Open(dir, readLimits(limits))
 }
 
+// directoryOf returns the optional argument DIR, which defaults to the current directory.
+func directoryOf(args []string) string {
+	if len(args) == 0 {
+		return "."
+	}
+	return args[0]
+}
+
 // readLimits returns the limits that matter without a fetch.
 func readLimits(l config.Limits) gitsync.Limits {
 	return gitsync.Limits{

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/planning"
@@ -24,20 +26,26 @@ func newPlanCommand(s *session) *cobra.Command {
 	var exitCode bool
 	var between between
 	command := &cobra.Command{
-		Use:   "plan DIR (-e ENVIRONMENT [--from REV [--to REV]] | --between ENVIRONMENT ENVIRONMENT [--to REV])",
+		Use:   "plan [DIR] [-e ENVIRONMENT] [--from REV [--to REV] | --between ENVIRONMENT ENVIRONMENT [--to REV]]",
 		Short: "Show what a commit would change; needs no cluster",
 		Long: `Show what changes between two revisions of a configuration repository: layers, services, data
 sources and settings, what breaks clients, and the risk. For pull requests: -o markdown.
 Revisions are what git understands: branches, tags, HEAD~2, commits.
-Without --from, compare the working tree with HEAD.
+Without --from, compare the working tree with HEAD. DIR defaults to the current directory.
+Without -e, plan every environment; -o json then prints {"environments": [PLAN...], "failed": [NAME...]}.
 
 With --between staging production, show what production would get if it had the configuration of
 staging, at one revision. Policies are not compared.`,
-		Example: `  honua plan . -e production
-  honua plan . --from origin/main -e production
-  honua plan . --from v1.2 --to v1.3 -e production -o markdown --exit-code
-  honua plan . --between staging production`,
-		Args: func(cmd *cobra.Command, args []string) error { return cobra.ExactArgs(1+between.second())(cmd, args) },
+		Example: `  honua plan
+  honua plan --from origin/main -e production
+  honua plan gis --from v1.2 --to v1.3 -e production -o markdown --exit-code
+  honua plan --between staging production`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if between.set && between.argumentIndex == len(args) {
+				return errors.New("--between needs two environments")
+			}
+			return cobra.RangeArgs(between.second(), 1+between.second())(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkPlanFlags(cmd); err != nil {
 				return err
@@ -45,7 +53,7 @@ staging, at one revision. Policies are not compared.`,
 			if err := s.checkFormat(formatMarkdown); err != nil {
 				return err
 			}
-			dir, other := args[0], ""
+			dir, other := directoryOf(args), ""
 			if between.set {
 				dir, other = between.split(args)
 			}
@@ -54,17 +62,17 @@ staging, at one revision. Policies are not compared.`,
 				return err
 			}
 			defer local.Close()
+			if !between.set && !cmd.Flags().Changed("from") {
+				from, to = "HEAD", workingTree
+			}
 			var plan catalog.Plan
 			switch {
 			case between.set:
 				plan, err = s.planBetween(cmd.Context(), local, to, between.environment, other)
-			case !cmd.Flags().Changed("from"):
-				plan, err = s.planSince(cmd.Context(), local, "HEAD", workingTree, environment)
-			default:
-				if to == "HEAD" && uncommitted(cmd.Context(), local, environment) {
-					fmt.Fprintf(s.err, "%s has uncommitted changes, which this plan leaves out. To see them, leave out --from.\n", terminal.Sanitize(environment))
-				}
+			case cmd.Flags().Changed("environment"):
 				plan, err = s.planSince(cmd.Context(), local, from, to, environment)
+			default:
+				return s.planAll(cmd.Context(), local, from, to, exitCode)
 			}
 			if err != nil {
 				return err
@@ -73,7 +81,7 @@ staging, at one revision. Policies are not compared.`,
 		},
 	}
 	between.count = command.Flags().NArg
-	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (required without --between)")
+	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (default: all)")
 	command.Flags().StringVar(&from, "from", "", "the revision to compare with; without it, the working tree is compared with HEAD")
 	command.Flags().StringVar(&to, "to", "HEAD", "the revision to look at")
 	command.Flags().Var(&between, "between", "compare two `ENVIRONMENTS` at one revision, such as: --between staging production")
@@ -107,10 +115,10 @@ func (b *between) second() int {
 	return 0
 }
 
-// split returns the folder and the second environment of the two arguments.
+// split returns the folder and the second environment of the arguments.
 func (b *between) split(args []string) (dir, environment string) {
 	if b.argumentIndex == 0 {
-		return args[1], args[0]
+		return directoryOf(args[1:]), args[0]
 	}
 	return args[0], args[1]
 }
@@ -123,18 +131,13 @@ func checkPlanFlags(cmd *cobra.Command) error {
 			return &usageError{cmd, fmt.Errorf("--%s names no revision", name)}
 		}
 	}
-	var missing []string
 	for _, name := range []string{"environment", "from"} {
-		given := cmd.Flags().Changed(name)
-		switch {
-		case compares && given:
+		if compares && cmd.Flags().Changed(name) {
 			return &usageError{cmd, fmt.Errorf("--between names both environments, and compares them at one revision (--to): leave out --%s", name)}
-		case !compares && !given && (name == "environment" || cmd.Flags().Changed("to")):
-			missing = append(missing, name)
 		}
 	}
-	if len(missing) > 0 {
-		return missingError(cmd, missing)
+	if !compares && cmd.Flags().Changed("to") && !cmd.Flags().Changed("from") {
+		return missingError(cmd, []string{"from"})
 	}
 	return nil
 }
@@ -156,12 +159,16 @@ func uncommitted(ctx context.Context, local *checkout.Checkout, environment stri
 
 // planSince compares two revisions of an environment.
 func (s *session) planSince(ctx context.Context, local *checkout.Checkout, from, to, environment string) (catalog.Plan, error) {
+	if to == "HEAD" && uncommitted(ctx, local, environment) {
+		fmt.Fprintf(s.err, "%s has uncommitted changes, which this plan leaves out. To see them, leave out --from.\n", terminal.Sanitize(environment))
+	}
 	before, err := s.revision(ctx, local, from, environment)
 	if err != nil {
 		return catalog.Plan{}, err
 	}
 	after, err := s.revision(ctx, local, to, environment)
-	if err != nil {
+	deleted := errors.Is(err, gitsync.ErrNoEnvironment) && before.Model != nil && local.HasWorkingTree()
+	if err != nil && !deleted {
 		return catalog.Plan{}, err
 	}
 	plan, problems := planning.Make(planning.Request{Environment: environment, Before: before, After: after, Compare: features(ctx, local)})

@@ -1,13 +1,17 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -21,6 +25,15 @@ type validation struct {
 	Services    int           `json:"services"`
 	Layers      int           `json:"layers"`
 	Problems    []problemView `json:"problems"`
+
+	// unchecked is the number of layers that were not compared with their data.
+	unchecked int
+}
+
+// allValidations is the output of `validate` without -e.
+type allValidations struct {
+	Valid        bool         `json:"valid"`
+	Environments []validation `json:"environments"`
 }
 
 // problemView is one problem in a file.
@@ -37,47 +50,108 @@ type problemView struct {
 func newValidateCommand(s *session) *cobra.Command {
 	var environment, revision, data string
 	command := &cobra.Command{
-		Use:   "validate DIR -e ENVIRONMENT",
-		Short: "Show all mistakes in the files of an environment; needs no cluster",
-		Long: `Show all mistakes in the files of an environment, one on each line, as file:line:column: field: message. The exit code is
+		Use:   "validate [DIR] [-e ENVIRONMENT]",
+		Short: "Show all mistakes in the configuration; needs no cluster",
+		Long: `Show all mistakes in the configuration, one on each line, as file:line:column: field: message. The exit code is
 1 if there is an error, and 0 if there are only warnings. Without --revision, the command reads the files as they are on
 disk, committed or not.
 
+DIR defaults to the current directory. Without -e, every environment is validated; -o json then prints
+{"valid": BOOLEAN, "environments": [RESULT...]}.
+
 Layers are compared with their data, as each node does before a deployment, if the data are in the repository. With --data
 FOLDER, all layers are.`,
-		Example: "  honua validate . -e production\n  honua validate . -e production --revision HEAD -o json\n  honua validate . -e production --data /var/honua/data",
-		Args:    cobra.ExactArgs(1),
+		Example: "  honua validate\n  honua validate gis -e production --revision HEAD -o json\n  honua validate -e production --data /var/honua/data",
+		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			local, err := s.openCheckout(args[0])
+			dir := directoryOf(args)
+			local, err := s.openCheckout(dir)
 			if err != nil {
 				return err
 			}
 			defer local.Close()
-			version, err := local.Read(cmd.Context(), revision, environment)
-			if err != nil {
-				return err
+			job := validator{local: local, dir: dir, revision: revision, data: data}
+			if cmd.Flags().Changed("environment") {
+				return s.validateOne(cmd.Context(), job, environment)
 			}
-			v := validate(version)
-			unchecked := 0
-			if v.Valid {
-				found, others, err := compareWithData(cmd.Context(), version.Parse().Model, data, local.DataDirectory())
-				if err != nil {
-					return err
-				}
-				v.Valid, unchecked = !catalog.HasErrors(found), others
-				v.Problems = append(v.Problems, problemViews(append(found, local.Exposures(cmd.Context(), revision, version)...))...)
-			}
-			return s.printValidation(v, args[0], revision, unchecked)
+			return s.validateAll(cmd.Context(), job)
 		},
 	}
-	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (required)")
+	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (default: all)")
 	command.Flags().StringVar(&revision, "revision", "", "check this revision instead of the files on disk")
 	command.Flags().StringVar(&data, "data", "", "compare all layers with their data: files in this folder, and databases")
-	required(command, "environment")
 	return command
+}
+
+// validator validates the environments of one configuration at one revision.
+type validator struct {
+	local               *checkout.Checkout
+	dir, revision, data string
+}
+
+func (s *session) validateOne(ctx context.Context, job validator, environment string) error {
+	v, err := job.run(ctx, environment)
+	rejected, isRejected := rejection(environment, err)
+	switch {
+	case isRejected && s.structured():
+		return errors.Join(err, s.print(rejected, nil))
+	case err != nil:
+		return err
+	}
+	return s.printValidations(v, job, v)
+}
+
+func (s *session) validateAll(ctx context.Context, job validator) error {
+	environments, err := job.local.Environments(ctx, job.revision)
+	if err != nil {
+		return err
+	}
+	all := allValidations{Valid: true}
+	for _, environment := range environments {
+		v, err := job.run(ctx, environment)
+		if rejected, ok := rejection(environment, err); ok {
+			v, err = rejected, nil
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", terminal.Sanitize(environment), err)
+		}
+		all.Valid = all.Valid && v.Valid
+		all.Environments = append(all.Environments, v)
+	}
+	return s.printValidations(all, job, all.Environments...)
+}
+
+// rejection returns the result for an environment with a file that nodes refuse to read, such as a symbolic link. Other
+// errors are not the configuration's fault.
+func rejection(environment string, err error) (v validation, ok bool) {
+	rejected, ok := errors.AsType[*gitsync.RejectedTreeError](err)
+	if !ok {
+		return validation{}, false
+	}
+	problem := problemView{File: rejected.Path, Message: rejected.Reason, Severity: catalog.Error.String(), Code: gitsync.Code(err)}
+	return validation{Environment: environment, Problems: []problemView{problem}}, true
+}
+
+// run validates the files of an environment and, if they are valid, compares its layers with their data.
+func (job validator) run(ctx context.Context, environment string) (validation, error) {
+	version, err := job.local.Read(ctx, job.revision, environment)
+	if err != nil {
+		return validation{}, err
+	}
+	v := validate(version)
+	if !v.Valid {
+		return v, nil
+	}
+	found, unchecked, err := compareWithData(ctx, version.Parse().Model, job.data, job.local.DataDirectory())
+	if err != nil {
+		return validation{}, err
+	}
+	v.Valid, v.unchecked = !catalog.HasErrors(found), unchecked
+	v.Problems = append(v.Problems, problemViews(append(found, job.local.Exposures(ctx, job.revision, version)...))...)
+	return v, nil
 }
 
 // validate checks an environment's files, and the policy file of the repository.
@@ -113,34 +187,51 @@ func problemViews(problems []catalog.Problem) []problemView {
 	return views
 }
 
-// printValidation prints problems in a form that editors understand. Paths are relative to the working directory,
-// except for files in a revision. unchecked is how many layers were not compared with their data.
-func (s *session) printValidation(v validation, dir, revision string, unchecked int) error {
-	err := s.print(v, func(w io.Writer) error {
-		for _, p := range v.Problems {
-			position := catalog.Position{File: p.File, Line: p.Line, Column: p.Column}
-			if revision == "" && p.File != "" {
-				position.File = filepath.Join(dir, filepath.FromSlash(p.File))
+// printValidations prints value for programs, or the results for people. It returns errSaid if one of them is invalid.
+func (s *session) printValidations(value any, job validator, results ...validation) error {
+	err := s.print(value, func(w io.Writer) error {
+		printed := map[problemView]bool{} // environments share files, and so their problems
+		for _, v := range results {
+			for _, p := range v.Problems {
+				if !printed[p] {
+					fmt.Fprintln(w, terminal.Sanitize(job.describe(p)))
+				}
+				printed[p] = true
 			}
-			text := catalog.Problem{Position: position, Field: p.Field, Message: p.Message}.Error()
-			if p.Severity != catalog.Error.String() {
-				text += " (" + p.Severity + ")"
-			}
-			fmt.Fprintln(w, terminal.Sanitize(text))
-		}
-		if v.Valid {
-			fmt.Fprintf(w, "%s is valid: %s, %s\n", v.Environment, count(v.Services, "service"), count(v.Layers, "layer"))
-			if unchecked > 0 { // only a comparison with the data can find this
-				fmt.Fprintf(w, "The data of %s are not in the repository and were not checked: --data FOLDER compares tables and columns, and names layers that get slower from page to page.\n",
-					count(unchecked, "layer"))
+			if v.Valid {
+				v.printSummary(w)
+			} else if len(results) > 1 {
+				fmt.Fprintf(w, "%s is not valid\n", terminal.Sanitize(v.Environment))
 			}
 		}
 		return nil
 	})
-	if err == nil && !v.Valid {
+	if err == nil && slices.ContainsFunc(results, func(v validation) bool { return !v.Valid }) {
 		return errSaid
 	}
 	return err
+}
+
+// describe formats a problem so that editors understand it. Paths are relative to the working directory, except for
+// files in a revision.
+func (job validator) describe(p problemView) string {
+	position := catalog.Position{File: p.File, Line: p.Line, Column: p.Column}
+	if job.revision == workingTree && p.File != "" {
+		position.File = filepath.Join(job.dir, filepath.FromSlash(p.File))
+	}
+	text := catalog.Problem{Position: position, Field: p.Field, Message: p.Message}.Error()
+	if p.Severity != catalog.Error.String() {
+		text += " (" + p.Severity + ")"
+	}
+	return text
+}
+
+func (v validation) printSummary(w io.Writer) {
+	fmt.Fprintf(w, "%s is valid: %s, %s\n", v.Environment, count(v.Services, "service"), count(v.Layers, "layer"))
+	if v.unchecked > 0 {
+		fmt.Fprintf(w, "The data of %s are not in the repository and were not checked: --data FOLDER compares tables and columns, and names layers that get slower from page to page.\n",
+			count(v.unchecked, "layer"))
+	}
 }
 
 func count(n int, what string) string {

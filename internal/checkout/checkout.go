@@ -6,10 +6,12 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/gitsync"
@@ -41,6 +43,30 @@ func (c *Checkout) DataDirectory() string { return string(c.data) }
 
 // Locate returns the copy of a data file that was read.
 func (c *Checkout) Locate(file catalog.DataFile) string { return c.data.path(file.SHA256) }
+
+// Environments returns the sorted names of the environments that exist at any of the revisions, where "" is the files on
+// disk. It fails if there are none, so that a wrong folder cannot pass a check.
+func (c *Checkout) Environments(ctx context.Context, revisions ...string) ([]string, error) {
+	var all []string
+	for _, revision := range revisions {
+		names, err := gitsync.LocalEnvironments(ctx, c.dir, revision)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, names...)
+	}
+	if len(all) == 0 {
+		return nil, fmt.Errorf("no environments found in %s: name the folder that contains environments/, or run `honua init`", c.dir)
+	}
+	slices.Sort(all)
+	return slices.Compact(all), nil
+}
+
+// HasWorkingTree reports whether the configuration is on disk, which it is not in a bare repository.
+func (c *Checkout) HasWorkingTree() bool {
+	_, err := os.Stat(filepath.Join(c.dir, "environments"))
+	return err == nil
+}
 
 // Version is one environment at one revision.
 type Version struct {
