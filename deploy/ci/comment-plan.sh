@@ -1,59 +1,103 @@
 #!/usr/bin/env bash
 # Checks a pull request of a configuration repository, and writes what it would change into one comment, which it edits when
-# the request changes. It fails only if the request breaks an environment. Where the job's token may not comment, as for
-# forks, the plan is in the log of the job, and at GitHub in its summary. It needs git, curl, jq and honua, and a checkout
-# with its whole history.
+# the request changes. It fails if the request breaks an environment, and also if it cannot check the request. Where the job's
+# token may not comment, as for forks, the plan is in the log of the job, and at GitHub in its summary. It needs git, curl, jq
+# and honua, and a checkout with its whole history, which may be sparse or partial.
 #
-#   BASE      a commit of the branch into which the request goes
-#   COMMENTS  the address of the request's comments in the API of the Git host
-#   COMMENT   the address of one comment, with ID at its end for its id
-#   UPDATE    the method that changes a comment: PATCH at GitHub and Gitea, PUT at GitLab
-#   AUTH      the header that lets it comment
+#   HONUA_DIRECTORY  the folder that contains environments/, from the repository's root, as in GitOps.Directory;
+#                    by default the current folder
+#   BASE             a commit of the branch into which the request goes
+#   COMMENTS         the URL of the request's comments in the API of the Git host
+#   COMMENT          the URL of one comment, with ID at its end for its id
+#   UPDATE           the method that changes a comment: PATCH at GitHub and Gitea, PUT at GitLab
+#   AUTH             the header that lets it comment
 set -euo pipefail
 mark='<!-- honua plan -->'
 longest=60000 # bytes; GitHub accepts comments of 65,536 characters
-# What others have merged since the request began is no part of it.
-base=$(git merge-base HEAD "$BASE" 2>/dev/null) || base=$BASE
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 touch "$work/broken" "$work/changed"
 unchanged=()
 
-folder_at() { # REVISION ENVIRONMENT
-  git cat-file -e "$1:environments/$2" 2>/dev/null
+fail() { # HEADING FILE: the file becomes an indented block, in which Markdown has no effect
+  printf '## %s\n\n' "$1"
+  sed 's/^/    /' "$2"
+  echo
+} >>"$work/broken"
+
+environments_at() { # REVISION: one name on each line
+  git ls-tree -dz --name-only "$1" environments/ | tr '\0' '\n' | sed -e 's|^environments/||' -e '/^common$/d'
 }
 
-errors_at() { # REVISION ENVIRONMENT: without lines and columns, which move with every change
-  { honua validate . -e "$2" --revision "$1" -o json 2>/dev/null || true; } |
-    jq --compact-output '.problems[] | select(.severity == "error") | [.file, .field, .message]' | sort --unique
-}
-
-broken_before() { # ENVIRONMENT: whether it has no error that it did not have before
-  folder_at "$base" "$1" && ! honua validate . -e "$1" --revision "$base" &>/dev/null &&
-    [[ -z $(comm -13 <(errors_at "$base" "$1") <(errors_at HEAD "$1")) ]]
-}
-
-check() { # ENVIRONMENT
-  local problems plan code=0
-  if folder_at HEAD "$1" && ! problems=$(honua validate . -e "$1" --revision HEAD 2>&1); then
-    if broken_before "$1"; then
-      printf '## `%s` is not valid\n\nThis request does not change that.\n\n' "$1" >>"$work/changed"
-    else
-      printf '## `%s` is not valid\n\n' "$1" >>"$work/broken"
-      sed 's/^/    /' <<<"$problems" >>"$work/broken" # an indented block, in which Markdown has no effect
-      echo >>"$work/broken"
-    fi
+# Prints valid, invalid, or unknown if honua gave no verdict. It leaves the errors in $work/SIDE.errors, without lines and
+# columns, which move with every change.
+verdict() { # SIDE REVISION ENVIRONMENT
+  local result=$work/$1.json code=0
+  : >"$work/$1.errors"
+  if ! grep -qxF -e "$3" "$work/$1.environments"; then
+    echo valid
     return
   fi
-  plan=$(honua plan . --from "$base" -e "$1" -o markdown --exit-code 2>"$work/error") || code=$?
-  case $code in
-    0) unchanged+=("$1") ;;
-    2) printf '%s\n\n' "$plan" >>"$work/changed" ;;
-    *)
-      cat "$work/error" >&2
-      printf '## `%s` cannot be compared\n\nIt is valid now, but was not valid before, or the checkout lacks its history.\n\n' "$1" >>"$work/changed"
+  honua validate . -e "$3" --revision "$2" -o json >"$result" 2>"$work/error" || code=$?
+  case "$code $(jq .valid "$result")" in
+    '0 true') echo valid ;;
+    '1 false')
+      jq --compact-output '.problems[] | select(.severity == "error") | [.file, .field, .message]' "$result" | sort -u >"$work/$1.errors"
+      echo invalid
       ;;
+    *) echo unknown ;;
   esac
+}
+
+check_invalid() { # ENVIRONMENT
+  if [[ $(verdict base "$base" "$1") == invalid && -z $(comm -13 "$work/base.errors" "$work/head.errors") ]]; then
+    printf '## `%s` is not valid\n\nThis request does not change that.\n\n' "$1" >>"$work/changed"
+    return
+  fi
+  honua validate . -e "$1" --revision HEAD &>"$work/error" || true
+  fail "\`$1\` is not valid" "$work/error"
+}
+
+check_valid() { # ENVIRONMENT
+  local plan code=0
+  plan=$(honua plan . --from "$base" -e "$1" -o markdown --exit-code 2>"$work/plan.error") || code=$?
+  if [[ $code == 0 && -n $plan ]]; then
+    unchanged+=("$1")
+  elif [[ $code == 2 && -n $plan ]]; then # a crash exits with 2 as well, but prints no plan
+    printf '%s\n\n' "$plan" >>"$work/changed"
+  elif [[ $code == 1 && $(verdict base "$base" "$1") == invalid ]]; then
+    cat "$work/plan.error" >&2
+    printf '## `%s` cannot be compared\n\nIt is valid now, but was not valid before.\n\n' "$1" >>"$work/changed"
+  else
+    fail "\`$1\` has no plan" "$work/plan.error"
+  fi
+}
+
+check_request() {
+  local environment root
+  if [[ -n ${HONUA_DIRECTORY:-} ]] && ! { root=$(git rev-parse --show-toplevel) && cd "$root/$HONUA_DIRECTORY"; } 2>"$work/error"; then
+    fail 'HONUA_DIRECTORY is not a folder of this checkout' "$work/error"
+    return
+  fi
+  # What others have merged since the request began is no part of it.
+  base=$(git merge-base HEAD "$BASE" 2>/dev/null) || base=$BASE
+  if ! { environments_at "$base" >"$work/base.environments" && environments_at HEAD >"$work/head.environments"; } 2>"$work/error"; then
+    fail 'The checkout lacks the base commit: fetch the whole history' "$work/error"
+    return
+  fi
+  if [[ ! -s $work/head.environments ]]; then
+    echo 'Set HONUA_DIRECTORY to the folder that contains environments/.' >"$work/error"
+    fail 'No environments found' "$work/error"
+    return
+  fi
+  sort -u "$work/base.environments" "$work/head.environments" >"$work/environments"
+  while IFS= read -r -u 3 environment; do
+    case $(verdict head HEAD "$environment") in
+      valid) check_valid "$environment" ;;
+      invalid) check_invalid "$environment" ;;
+      *) fail "\`$environment\` could not be checked" "$work/error" ;;
+    esac
+  done 3<"$work/environments"
 }
 
 shorten() { # FILE BYTES: whole lines only
@@ -93,10 +137,7 @@ comment() {
   call POST "$COMMENTS" --data "@$work/body.json"
 }
 
-while IFS= read -r -d '' folder; do
-  [[ $folder == environments/common ]] || check "${folder#environments/}"
-done < <({ git ls-tree -dz --name-only "$base" environments/ || true; git ls-tree -dz --name-only HEAD environments/; } 2>/dev/null | sort --zero-terminated --unique)
-
+check_request
 {
   echo "$mark"
   cat "$work/broken" "$work/changed"

@@ -14,8 +14,9 @@ jobs:
         with: { go-version: stable }
       - run: go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
         env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
-      - run: .gitea/comment-plan.sh
+      - run: bash .gitea/comment-plan.sh
         env:
+          HONUA_DIRECTORY: . # the folder that contains environments/
           BASE: ${{ github.event.pull_request.base.sha }}
           COMMENTS: ${{ github.server_url }}/api/v1/repos/${{ github.repository }}/issues/${{ github.event.number }}/comments
           COMMENT: ${{ github.server_url }}/api/v1/repos/${{ github.repository }}/issues/comments/ID

@@ -12,9 +12,9 @@ jobs:
   wait:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with: { go-version: stable, cache: false }
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with: { path: ~/go/bin/honua, key: "honua-${{ runner.arch }}-${{ vars.HONUA_VERSION }}" }
       - run: test -x ~/go/bin/honua || go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
         env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }

@@ -11,16 +11,17 @@ jobs:
   plan:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with: { fetch-depth: 0 } # plans compare commits
-      - uses: actions/setup-go@v5
-        with: { go-version: stable }
-      - uses: actions/cache@v4
+      - uses: actions/setup-go@v6
+        with: { go-version: stable, cache: false }
+      - uses: actions/cache@v5
         with: { path: ~/go/bin/honua, key: "honua-${{ runner.arch }}-${{ vars.HONUA_VERSION }}" }
       - run: test -x ~/go/bin/honua || go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
         env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
-      - run: .github/comment-plan.sh
+      - run: bash .github/comment-plan.sh
         env:
+          HONUA_DIRECTORY: . # the folder that contains environments/
           BASE: HEAD^1 # the checkout is a merge; its first parent is the branch into which the request goes
           COMMENTS: ${{ github.api_url }}/repos/${{ github.repository }}/issues/${{ github.event.number }}/comments
           COMMENT: ${{ github.api_url }}/repos/${{ github.repository }}/issues/comments/ID

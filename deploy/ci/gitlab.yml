@@ -9,6 +9,7 @@ honua-plan:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   variables:
     GIT_DEPTH: 0 # plans compare commits
+    HONUA_DIRECTORY: . # the folder that contains environments/
   script:
     - apt-get update && apt-get install --yes --no-install-recommends curl jq
     - go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
@@ -16,4 +17,4 @@ honua-plan:
     - export BASE="${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}"
     - export COMMENTS="$CI_API_V4_URL/projects/$CI_MERGE_REQUEST_PROJECT_ID/merge_requests/$CI_MERGE_REQUEST_IID/notes"
     - 'export COMMENT="$COMMENTS/ID" UPDATE=PUT AUTH="PRIVATE-TOKEN: ${HONUA_COMMENT_TOKEN:-}"'
-    - .gitlab/comment-plan.sh
+    - bash .gitlab/comment-plan.sh

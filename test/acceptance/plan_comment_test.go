@@ -29,6 +29,8 @@ type gitHost struct {
 	others   int
 	// readOnly means that the job's token may only read, like that of a fork.
 	readOnly bool
+	// variables are added to the job's environment.
+	variables []string
 }
 
 // longestComment is GitHub's limit, characters.
@@ -97,6 +99,7 @@ func (h *gitHost) plan(repo *harness.Repo, base string) (comment, summary string
 	command.Dir = repo.Dir
 	command.Env = append(os.Environ(), "PATH="+harness.Programs(h.t)+":"+os.Getenv("PATH"), "BASE="+base, "GITHUB_STEP_SUMMARY="+file,
 		"COMMENTS="+h.address+"7/comments", "COMMENT="+h.address+"comments/ID", "UPDATE=PATCH", "AUTH=Authorization: Bearer token")
+	command.Env = append(command.Env, h.variables...)
 	out, err := command.CombinedOutput()
 	h.t.Logf("%.4000s", out)
 	written, readErr := os.ReadFile(file)
@@ -233,4 +236,46 @@ func TestPlanJobsFailOnlyForTheChange(t *testing.T) {
 			t.Error("a request that breaks it passes")
 		}
 	})
+}
+
+// The job never passes a request that it has not checked.
+func TestPlanJobsFailClosed(t *testing.T) {
+	t.Parallel()
+	if !tools(t) {
+		return
+	}
+	repo := harness.NewRepo(t, filepath.Join(t.TempDir(), "config"), development)
+	repo.SetTitle(development, "Towns")
+	expect := func(base string, wantGreen bool, text string, variables ...string) {
+		t.Helper()
+		host := newGitHost(t)
+		host.variables = variables
+		if comment, _, green := host.plan(repo, base); green != wantGreen || !strings.Contains(comment, text) {
+			t.Errorf("%v: green is %t, want %t and %q in:\n%s", variables, green, wantGreen, text, comment)
+		}
+	}
+	// failing returns a PATH in which one command of honua exits without output.
+	failing := func(command string, code int) string {
+		dir := t.TempDir()
+		script := fmt.Sprintf("#!/bin/sh\n[ $1 = %s ] && exit %d\nexec '%s/honua' \"$@\"\n", command, code, harness.Programs(t))
+		if err := os.WriteFile(filepath.Join(dir, "honua"), []byte(script), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		return "PATH=" + dir + ":" + os.Getenv("PATH")
+	}
+	expect("HEAD~1", false, "could not be checked", failing("validate", 1))
+	expect("HEAD~1", false, "has no plan", failing("plan", 1))
+	expect("HEAD~1", false, "has no plan", failing("plan", 2))
+	expect(strings.Repeat("1", 40), false, "lacks the base commit")
+
+	repo.Write("gis/README.md", "Layers")
+	repo.Git("mv", "environments", "gis/environments")
+	repo.Commit("Move the configuration")
+	repo.Git("sparse-checkout", "set", "gis")
+	expect("HEAD~1", false, "No environments found")
+	expect("HEAD~1", false, "not a folder of this checkout", "HONUA_DIRECTORY=maps")
+	expect("HEAD~1", true, "Deployment Plan for `"+development, "HONUA_DIRECTORY=gis")
+	repo.Write("gis/environments/"+development+"/metadata.json", "{ broken")
+	repo.Commit("Break it")
+	expect("HEAD~1", false, "Invalid JSON", "HONUA_DIRECTORY=gis")
 }
