@@ -84,9 +84,8 @@ func (c *Cache) buildOnDisk(ctx context.Context, key string, m *meter) (*index.I
 	}
 	defer func() { _ = os.Remove(file.Name()) }() // it has been renamed, or else Prune tries again
 	err = c.build(ctx, m, func(part []byte) error {
-		disk, statErr := c.statfs(c.config.Directory)
-		if statErr == nil && disk.Free < min(uint64(c.config.ReserveBytes), disk.Size/4) {
-			return syscall.ENOSPC
+		if err := c.checkReserve(0); err != nil {
+			return err
 		}
 		_, err := file.Write(part)
 		return err
@@ -103,6 +102,16 @@ func (c *Cache) buildOnDisk(ctx context.Context, key string, m *meter) (*index.I
 		return nil, m.noRoom(err)
 	}
 	return x, nil
+}
+
+// checkReserve returns ENOSPC if writing so many bytes would leave less than the reserve of the disk.
+func (c *Cache) checkReserve(size int64) error {
+	disk, err := c.statfs(c.config.Directory)
+	known := err == nil && disk.Size > 0
+	if known && disk.Free < uint64(size)+min(uint64(c.config.ReserveBytes), disk.Size/4) {
+		return syscall.ENOSPC
+	}
+	return nil
 }
 
 func (c *Cache) buildInMemory(ctx context.Context, m *meter) (*index.Index, error) {

@@ -26,10 +26,12 @@ type Config struct {
 	// Locate returns where a file is on this machine.
 	Locate func(catalog.DataFile) string
 	Logger *slog.Logger
+	// Scheduler runs the builds of column indexes, which it is given one at a time. If it is nil, queries always scan.
+	Scheduler Scheduler
 
-	// MaxMemory limits the child process, in bytes. Default DefaultMemory.
+	// MaxMemory limits the child process, in bytes. The build of a column index may use half as much. Default DefaultMemory.
 	MaxMemory int64
-	// MaxTime limits one import. Default 30 minutes.
+	// MaxTime limits one import, or the build of one column index. Default 30 minutes.
 	MaxTime time.Duration
 	// MaxHeapBytes limits all indexes in memory together. Default: half of Go's memory limit.
 	MaxHeapBytes int64
@@ -62,6 +64,7 @@ type Cache struct {
 	retired []*entry
 	// removed is that of the last Prune. Without it, a caller could open an index just before it is swept, and so keep it.
 	removed func(sha256 string) bool
+	columns columnQueue
 }
 
 // entry is an index, the work on it, or the reason why its files are invalid.
@@ -91,7 +94,10 @@ func NewCache(config Config) *Cache {
 	config.MaxMemory = cmp.Or(config.MaxMemory, DefaultMemory)
 	config.MaxTime = cmp.Or(config.MaxTime, 30*time.Minute)
 	config.MaxHeapBytes = cmp.Or(config.MaxHeapBytes, debug.SetMemoryLimit(-1)/2)
-	return &Cache{config: config, slot: make(chan struct{}, 1), statfs: diskspace.Of, entries: map[string]*entry{}}
+	return &Cache{
+		config: config, slot: make(chan struct{}, 1), statfs: diskspace.Of, entries: map[string]*entry{},
+		columns: columnQueue{blocked: map[columnID]time.Time{}},
+	}
 }
 
 // Acquire waits until no other heavy child process runs, so that a node needs memory for one only. The caller must not
@@ -195,6 +201,7 @@ func (c *Cache) publish(ctx context.Context, key string, e *entry, x *index.Inde
 	switch {
 	case err == nil:
 		x.Retain()
+		c.indexColumnsOnDemand(key, e.spec, x)
 	case !errors.Is(err, ErrInvalid): // the next attempt may succeed
 		delete(c.entries, key)
 	}
@@ -213,7 +220,7 @@ func (c *Cache) heapBytes() (size int64) {
 	return size
 }
 
-// Close ends the imports and waits for them. The files stay, and open indexes can be used until they are closed.
+// Close ends the imports and builds, and waits for them. The files stay, and open indexes can be used until they are closed.
 func (c *Cache) Close() {
 	c.mu.Lock()
 	entries := c.entries
@@ -224,8 +231,12 @@ func (c *Cache) Close() {
 		}
 	}
 	c.entries, c.retired = nil, nil
+	ends := c.cancelColumn()
 	c.mu.Unlock()
 	for _, e := range entries {
-		<-e.done
+		ends = append(ends, e.done)
+	}
+	for _, done := range ends {
+		<-done
 	}
 }

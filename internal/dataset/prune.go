@@ -17,8 +17,8 @@ import (
 // errRemoved ends the import of a file that must not be kept.
 var errRemoved = errors.New("a data file has been removed from the cluster")
 
-// Prune deletes the indexes that are not kept, not in use and not new, and whatever a crash has left behind. Those of a
-// removed file are deleted in any case, and revoked. removed may be nil.
+// Prune deletes the indexes that are not kept, not in use and not new, with their column indexes, and whatever a crash has left
+// behind. Those of a removed file are deleted in any case, and revoked. removed may be nil.
 func (c *Cache) Prune(keep []Spec, removed func(sha256 string) bool) error {
 	kept := make(map[string]bool, len(keep))
 	for _, spec := range keep {
@@ -41,10 +41,11 @@ func (c *Cache) Prune(keep []Spec, removed func(sha256 string) bool) error {
 		return e.evict(e.spec.has(removed), now.Before(e.expires))
 	})
 	c.retired = slices.DeleteFunc(c.retired, func(e *entry) bool { return e.evict(e.spec.has(removed), false) })
+	maps.DeleteFunc(c.columns.blocked, func(_ columnID, until time.Time) bool { return !until.IsZero() && now.After(until) })
 	return c.sweep(kept)
 }
 
-// cancelImports ends the imports of removed files, refuses new ones, and returns what to wait for.
+// cancelImports ends the imports and column builds of removed files, refuses new ones, and returns what to wait for.
 func (c *Cache) cancelImports(removed func(sha256 string) bool) (ends []<-chan struct{}) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -55,7 +56,7 @@ func (c *Cache) cancelImports(removed func(sha256 string) bool) (ends []<-chan s
 			ends = append(ends, e.done)
 		}
 	}
-	return ends
+	return append(ends, c.cancelColumn()...)
 }
 
 // evict gives up an entry unless it is still needed, and reports whether it did.
@@ -85,8 +86,10 @@ func (c *Cache) sweep(kept map[string]bool) error {
 		key, _, _ := strings.Cut(file.Name(), ".")
 		e := c.entries[key]
 		building := e != nil && e.building()
-		needed := file.Name() == key+indexEnding && (e != nil || kept[key])
-		if building || needed {
+		sorting := e != nil && c.columns.running != nil && c.columns.running.key == key
+		complete := file.Name() == key+indexEnding || strings.HasSuffix(file.Name(), columnEnding)
+		needed := complete && (e != nil || kept[key])
+		if building || sorting || needed {
 			continue
 		}
 		deleted, err = true, errors.Join(err, os.RemoveAll(filepath.Join(c.config.Directory, file.Name())))
@@ -107,8 +110,11 @@ func (c *Cache) Discard(spec Spec) {
 		return
 	}
 	delete(c.entries, key)
+	c.cancelColumn() // it cleans up after itself
 	if e.index != nil {
-		_ = os.Remove(e.index.Path()) // Prune tries again
+		for _, path := range append(c.columnFiles(key), e.index.Path()) {
+			_ = os.Remove(path) // Prune tries again
+		}
 		e.index.Close()
 	}
 }

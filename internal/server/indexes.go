@@ -24,6 +24,7 @@ func (srv *Server) newIndexes() *dataset.Cache {
 		Locate: func(file catalog.DataFile) string { return filepath.Join(root, node.DataFolder, file.SHA256) },
 		// The child counts for the node's cgroup, and has to end before the kernel ends them both.
 		MaxMemory: min(dataset.DefaultMemory, cgroupMemory(os.DirFS("/"))/2), ReserveBytes: indexReserve,
+		Scheduler: dataset.RunNow,
 	})
 }
 

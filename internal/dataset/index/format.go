@@ -172,8 +172,8 @@ func extendArray[T element](o *output, s *span, values []T) {
 }
 
 // finish writes the metadata and the trailer.
-func (o *output) finish(m *metadata) error {
-	text, err := json.Marshal(m)
+func (o *output) finish(meta any) error {
+	text, err := json.Marshal(meta)
 	if err != nil {
 		return err
 	}
@@ -184,24 +184,32 @@ func (o *output) finish(m *metadata) error {
 	return o.err
 }
 
-// readMetadata verifies a whole index, and returns its metadata.
-func readMetadata(from io.ReaderAt, size int64) (m metadata, err error) {
+// verify checks the checksum of a whole file, and decodes its metadata.
+func verify(from io.ReaderAt, size int64, meta any) error {
 	var trailer struct{ Bytes, Version, Sum uint32 }
 	if size < trailerBytes {
-		return m, ErrDamaged
+		return ErrDamaged
 	}
 	if err := binary.Read(io.NewSectionReader(from, size-trailerBytes, trailerBytes), binary.NativeEndian, &trailer); err != nil {
-		return m, err
+		return err
 	}
 	sum := crc32.New(crc32.MakeTable(crc32.Castagnoli))
 	if _, err := io.CopyBuffer(sum, io.NewSectionReader(from, 0, size-crc32.Size), make([]byte, min(size, 256<<10))); err != nil {
-		return m, err
+		return err
 	}
 	if trailer.Version != Version || trailer.Sum != sum.Sum32() {
-		return m, ErrDamaged
+		return ErrDamaged
 	}
-	if err := json.NewDecoder(io.NewSectionReader(from, size-trailerBytes-int64(trailer.Bytes), int64(trailer.Bytes))).Decode(&m); err != nil {
-		return m, fmt.Errorf("%w: %w", ErrDamaged, err)
+	if err := json.NewDecoder(io.NewSectionReader(from, size-trailerBytes-int64(trailer.Bytes), int64(trailer.Bytes))).Decode(meta); err != nil {
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	return nil
+}
+
+// readMetadata verifies a whole index, and returns its metadata.
+func readMetadata(from io.ReaderAt, size int64) (m metadata, err error) {
+	if err := verify(from, size, &m); err != nil {
+		return m, err
 	}
 	m.Summary.byName = make(map[string]*column, len(m.Summary.Columns))
 	for _, c := range m.Summary.Columns {

@@ -3,32 +3,34 @@
 //
 // The file is mapped into memory, and answers are copied from it. So a request costs as little as if the features were on
 // the heap, but the kernel decides how much of them stays in memory.
+//
+// Filters and sorts use column indexes, which are separate files that are built on demand. A query binds its filter to
+// those that exist (condition.go), and chooses the cheapest way to its page (search.go).
 package index
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io/fs"
+	"io"
 	"maps"
-	"os"
 	"runtime"
 	"runtime/debug"
 	"slices"
-	"sync/atomic"
+	"sync"
 
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
-	"github.com/honua-io/honua-gitops/internal/platform/mmap"
+	"github.com/honua-io/honua-gitops/internal/platform/lru"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Index is an open index. Its methods may be called concurrently. Features are counted from 0, in the order of their
 // files. The bytes that methods return must not be changed, nor used after Close.
 type Index struct {
-	content         []byte
+	*mapping
+
 	meta            metadata
 	columns         []catalog.Property
 	blocks          [][]entry
@@ -40,40 +42,27 @@ type Index struct {
 
 	// These are made at their first use.
 	ids     idCache
-	orders  orders
 	visible visible
-
-	path    string
-	file    fs.FileInfo // nil if the index is on the heap
-	users   atomic.Int64
-	revoked atomic.Bool
+	indexed columnSet
+	counts  *lru.Cache[countKey, int]
+	sets    sync.Pool // of *featureSet
 }
 
 // Open verifies the checksum of a file and maps it. The caller closes the index.
 func Open(path string) (*Index, error) {
-	file, err := os.Open(path)
+	var meta metadata
+	m, err := openMapping(path, func(from io.ReaderAt, size int64) (err error) {
+		meta, err = readMetadata(from, size)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }() // it was only read, and the mapping outlives it
-	info, err := file.Stat()
+	x, err := assemble(m, &meta)
 	if err != nil {
-		return nil, err
+		m.release()
 	}
-	meta, err := readMetadata(file, info.Size())
-	if err != nil {
-		return nil, err
-	}
-	content, err := mmap.Map(file, int(info.Size()))
-	if err != nil {
-		return nil, err
-	}
-	x, err := assemble(content, &meta)
-	if err != nil {
-		return nil, errors.Join(err, mmap.Unmap(content))
-	}
-	x.path, x.file = path, info
-	return x, nil
+	return x, err
 }
 
 // Load opens an index that was written to memory.
@@ -82,11 +71,12 @@ func Load(content []byte) (*Index, error) {
 	if err != nil {
 		return nil, err
 	}
-	return assemble(content, &meta)
+	return assemble(newMapping(content), &meta)
 }
 
-func assemble(content []byte, meta *metadata) (*Index, error) {
-	x := &Index{content: content, meta: *meta, columns: meta.Summary.all(), ids: idCache{byColumn: map[string]*IDs{}}}
+func assemble(m *mapping, meta *metadata) (*Index, error) {
+	content := m.content
+	x := &Index{mapping: m, meta: *meta, columns: meta.Summary.all(), ids: idCache{byColumn: map[string]*IDs{}}}
 	damaged := false
 	for _, block := range meta.Blocks {
 		x.blocks = append(x.blocks, arrayAt[entry](content, block, &damaged))
@@ -104,48 +94,15 @@ func assemble(content []byte, meta *metadata) (*Index, error) {
 	if meta.Extent != nil {
 		x.beyond, x.wraps = meta.Extent.IsBeyond(), meta.Extent.Wraps()
 	}
-	x.users.Store(1)
+	x.counts = lru.New[countKey, int](keptCounts, keptCounts)
 	return x, nil
 }
 
-// Retain adds a user, who has to call Close. It returns false if the last user has closed the index.
-func (x *Index) Retain() bool {
-	for {
-		if users := x.users.Load(); users == 0 || x.users.CompareAndSwap(users, users+1) {
-			return users > 0
-		}
-	}
-}
-
-// Shared reports whether the index has more than one user.
-func (x *Index) Shared() bool { return x.users.Load() > 1 }
-
-// Close removes a user. The last one unmaps the file.
+// Close removes a user. The last one unmaps the file, and those of its columns.
 func (x *Index) Close() {
-	if x.users.Add(-1) == 0 && x.file != nil {
-		_ = mmap.Unmap(x.content) // it fails only for memory that is not mapped
+	if x.release() {
+		x.indexed.close()
 	}
-}
-
-// Revoke tells the users that the index must not be served any more.
-func (x *Index) Revoke() { x.revoked.Store(true) }
-
-// Revoked reports whether the index was damaged, or its data were removed, after it was opened.
-func (x *Index) Revoked() bool { return x.revoked.Load() }
-
-// Intact reports whether the file is still as it was opened. If somebody wrote to it, the index is revoked. One whose
-// file was only deleted can still be read.
-func (x *Index) Intact() bool {
-	if x.file != nil {
-		now, err := os.Stat(x.path)
-		if err != nil || !os.SameFile(now, x.file) {
-			return false
-		}
-		if now.Size() != x.file.Size() || !now.ModTime().Equal(x.file.ModTime()) {
-			x.Revoke()
-		}
-	}
-	return !x.Revoked()
 }
 
 // Guard calls a function that reads the index. If the disk cannot deliver a page, which would otherwise end the process,
@@ -166,12 +123,6 @@ func (x *Index) Guard(read func() error) (err error) {
 	}()
 	return read()
 }
-
-// Path returns the file of the index, or "" if it is in memory.
-func (x *Index) Path() string { return x.path }
-
-// Size returns the size of the index in bytes.
-func (x *Index) Size() int64 { return int64(len(x.content)) }
 
 // Len returns the number of features.
 func (x *Index) Len() int { return x.meta.Count }

@@ -1,73 +1,155 @@
 package index
 
 import (
-	"strconv"
-	"strings"
+	"cmp"
+	"iter"
+	"slices"
+	"sort"
 
-	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
 
-// section is the part of a file's features from which a page is taken: from first up to but not including last. If
-// backwards is set, the page is at the end of the section, otherwise at its beginning.
-type section struct {
-	first, last int
-	backwards   bool
+// sortKey is a column by which features are sorted.
+type sortKey struct {
+	Column
+
+	descending bool
+	index      *columnIndex // nil: the values are read from the features
 }
 
-// section returns the section for a query. Features stay in the order of the file. A cursor names a feature by its id
-// and its position; the position is used if the feature no longer exists.
-func (x *Index) section(ids *IDs, q geo.Query) (section, error) {
-	all := section{last: x.Len()}
-	if q.From == nil {
-		return all, nil
+// mirror converts between positions in the key's column index and positions in the key's direction. Features without a
+// value come last in both.
+func (k *sortKey) mirror(position int) int {
+	if k.descending && position < k.index.meta.Values {
+		return k.index.meta.Values - 1 - position
 	}
-	if ids.key() == "" || q.From.Key != ids.key() {
-		return all, geo.ErrCursor
-	}
-	at, exists, err := x.named(ids, q.From.Value)
-	if err != nil {
-		return all, err
-	}
-	if q.From.Before {
-		return section{last: at, backwards: true}, nil
-	}
-	if exists {
-		at++
-	}
-	return section{first: at, last: x.Len()}, nil
+	return position
 }
 
-// named returns the position of the feature in a cursor. If the feature no longer exists, it returns the position where the
-// feature was.
-func (x *Index) named(ids *IDs, text string) (at int, exists bool, err error) {
-	position, id, found := strings.Cut(text, ":")
-	ordinal, err := strconv.Atoi(position)
-	if !found || err != nil || ordinal < 1 {
-		return 0, false, geo.ErrCursor
-	}
-	at, exists = ids.find(id)
-	if !exists {
-		at = min(ordinal-1, x.Len())
-	}
-	return at, exists, nil
+// mirrorRange is mirror for a range that has values only, or none.
+func (k *sortKey) mirrorRange(r cql.Range) cql.Range {
+	first, last := k.mirror(r.From), k.mirror(r.To-1)
+	return cql.Range{From: min(first, last), To: max(first, last) + 1}
 }
 
-// cursorValue returns a cursor's value for a feature, in the form that named reads.
-func (x *Index) cursorValue(ids *IDs, index int) string {
-	return strconv.Itoa(index+1) + ":" + string(rawjson.Plain(ids.At(index, nil)))
+// rank returns a position in the key's direction that all features with the same value have, and no others.
+func (k *sortKey) rank(feature int) int { return k.mirror(int(k.index.ranks[feature])) }
+
+// group returns the features that have the same value as the one at a position in the key's direction, in file order, and
+// their positions.
+func (k *sortKey) group(position int) (features []uint32, positions cql.Range) {
+	r := k.index.group(k.mirror(position))
+	return k.index.order[r.From:r.To], k.mirrorRange(r)
 }
 
-// setCursors sets the cursors of the pages before and after this one.
-func (x *Index) setCursors(page *geo.Page, ids *IDs, order *sorted, q geo.Query, first, last int, more bool) {
-	key := ids.key()
-	switch {
-	case key == "":
-	case page.Returned == 0:
-		page.SetCursors(q, q.Order(key), "", "", false)
-	case order != nil:
-		page.SetCursors(q, q.Order(key), order.sortKey(x, ids, first), order.sortKey(x, ids, last), more)
-	default:
-		page.SetCursors(q, key, x.cursorValue(ids, first), x.cursorValue(ids, last), more)
+// ordering is the order of a query, and the part of it from which the page is taken. Features that are equal in all keys
+// are in file order.
+type ordering struct {
+	sorter
+
+	keys []sortKey
+	// cursor is where the page begins, or where it ends if backwards is set. It is nil for the first page.
+	cursor    *boundary
+	backwards bool
+}
+
+// boundary is the place in an ordering just before a feature, which need not exist.
+type boundary struct {
+	values []any // for the keys without an index
+	// ranks are for the keys with an index: 2r+1 for the value with rank r, and 2p for a value that no feature has and that
+	// would be at position p.
+	ranks   []int
+	feature int
+}
+
+// boundaryAt returns the boundary before a feature with these values.
+func (o *ordering) boundaryAt(values []any, feature int) *boundary {
+	b := &boundary{values: values, ranks: make([]int, len(values)), feature: feature}
+	for i := range o.keys {
+		key := &o.keys[i]
+		if key.index == nil {
+			continue
+		}
+		featureAt := func(position int) int { return int(key.index.order[key.mirror(position)]) }
+		compare := func(position int) int {
+			return cql.CompareSortValues(o.data.key(key.Column, featureAt(position)), values[i], key.descending)
+		}
+		position := sort.Search(o.data.Len(), func(p int) bool { return compare(p) >= 0 })
+		b.ranks[i] = 2 * position
+		if position < o.data.Len() && compare(position) == 0 {
+			b.ranks[i] = 2*key.rank(featureAt(position)) + 1
+		}
+	}
+	return b
+}
+
+// boundaryOf returns the boundary before a feature of the file.
+func (o *ordering) boundaryOf(feature int) *boundary {
+	b := &boundary{values: make([]any, len(o.keys)), ranks: make([]int, len(o.keys)), feature: feature}
+	for i := range o.keys {
+		if key := &o.keys[i]; key.index != nil {
+			b.ranks[i] = 2*key.rank(feature) + 1
+		} else {
+			b.values[i] = o.data.key(key.Column, feature)
+		}
+	}
+	return b
+}
+
+// beyond reports whether a feature lies beyond a boundary in the direction of reading.
+func (o *ordering) beyond(feature int, b *boundary) bool {
+	for i := range o.keys {
+		var order int
+		if key := &o.keys[i]; key.index != nil {
+			order = cmp.Compare(2*key.rank(feature)+1, b.ranks[i])
+		} else {
+			order = cql.CompareSortValues(o.data.key(key.Column, feature), b.values[i], key.descending)
+		}
+		if order != 0 {
+			return (order < 0) == o.backwards
+		}
+	}
+	return (feature < b.feature) == o.backwards
+}
+
+// first returns the first count features beyond the cursor, in the direction of reading. It holds about twice as many in
+// memory: when its buffer is full, it keeps the better half, and from then on takes only features that beat the last of these.
+func (o *ordering) first(features iter.Seq[int], count int) []sortEntry {
+	const minBuffer = 128
+	var best []sortEntry
+	var cutoff *boundary
+	for feature := range features {
+		if o.ended() {
+			return nil
+		}
+		beaten := cutoff != nil && o.beyond(feature, cutoff)
+		if beaten || (o.cursor != nil && !o.beyond(feature, o.cursor)) {
+			continue
+		}
+		best = append(best, sortEntry{feature: uint32(feature)})
+		if len(best) == max(2*count, minBuffer) {
+			best = o.truncate(best, count)
+			cutoff = o.boundaryOf(int(best[count-1].feature))
+		}
+	}
+	return o.truncate(best, count)
+}
+
+// truncate sorts entries in the direction of reading, and returns the first count of them.
+func (o *ordering) truncate(entries []sortEntry, count int) []sortEntry {
+	o.sortByAll(entries, o.keys)
+	if o.backwards {
+		slices.Reverse(entries)
+	}
+	return entries[:min(count, len(entries))]
+}
+
+func featuresOf(entries []sortEntry) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for _, e := range entries {
+			if !yield(int(e.feature)) {
+				return
+			}
+		}
 	}
 }

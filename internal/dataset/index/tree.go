@@ -136,3 +136,25 @@ func (t *tree) searchNode(level, from int, area box, found func(item uint32, ins
 		}
 	}
 }
+
+// estimate returns an upper bound for the number of items that search finds, without reading the lowest level. It stops
+// counting at limit.
+func (t *tree) estimate(area box, limit int) int {
+	top := len(t.levels) - 1
+	return t.estimateNode(top, 0, area, limit)
+}
+
+func (t *tree) estimateNode(level, from int, area box, limit int) (count int) {
+	boxes := t.levels[level]
+	for at := from; at < min(from+fanout, len(boxes)) && count < limit; at++ {
+		b := boxes[at].wide()
+		switch {
+		case !b.meets(area):
+		case level <= 1 || b.inside(area):
+			count += 1 << (level * fanoutBits)
+		default:
+			count += t.estimateNode(level-1, at*fanout, area, limit-count)
+		}
+	}
+	return count
+}

@@ -115,6 +115,9 @@ type moment int64
 func keyOf(value any, propertyType string) any {
 	switch v := value.(type) {
 	case string:
+		if propertyType == "string" {
+			return value // converting v would allocate
+		}
 		return textKey(v, propertyType)
 	case time.Time:
 		return moment(v.UnixMicro())
@@ -124,7 +127,7 @@ func keyOf(value any, propertyType string) any {
 		}
 	case int64:
 		if isNumeric(propertyType) {
-			return v
+			return value
 		}
 	case float64:
 		switch {
@@ -132,7 +135,7 @@ func keyOf(value any, propertyType string) any {
 		case v == math.Trunc(v) && v >= -(1<<63) && v < 1<<63:
 			return int64(v)
 		default:
-			return v
+			return value
 		}
 	case json.Number:
 		if isNumeric(propertyType) {

@@ -35,7 +35,11 @@ type decimal string
 func decimalKey(text json.Number) any {
 	value, ok := ParseNumber(text.String())
 	if long, isLong := value.(json.Number); isLong {
-		return decimal(rational(long.String()).RatString())
+		exact := rational(long.String())
+		if exact.IsInt() && exact.Num().IsInt64() { // such as 9007199254740993.0
+			return exact.Num().Int64()
+		}
+		return decimal(exact.RatString())
 	}
 	if !ok {
 		return nil

@@ -1,0 +1,120 @@
+package index
+
+import (
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/geojson"
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
+)
+
+// areaCondition holds for the features that intersect an area, and for those without a geometry, which are in every area
+// (/req/core/fc-bbox-response C).
+type areaCondition struct {
+	data  *Index
+	where *area
+	// implied means that the area only surrounds those of a filter, which decides. It narrows down the candidates by their
+	// boxes, and needs no test.
+	implied bool
+	ended   func() bool
+}
+
+func (c *areaCondition) holds(feature int) bool {
+	return c.implied || c.data.entry(feature).geometry == 0 || c.data.meets(feature, c.where)
+}
+
+func (c *areaCondition) estimate(limit int) int {
+	count := len(c.data.withoutGeometry)
+	for _, part := range c.where.parts {
+		count += c.data.tree.estimate(part, limit-count)
+	}
+	return count
+}
+
+// collect reads only the features on the edge of the area.
+func (c *areaCondition) collect(into *featureSet) bool {
+	for _, item := range c.data.withoutGeometry {
+		into.add(item)
+	}
+	for _, part := range c.where.parts {
+		c.data.tree.search(part, func(item uint32, inside bool) {
+			certain := inside && c.where.transform == nil
+			if c.implied || certain || (!c.ended() && c.data.meets(int(item), c.where)) {
+				into.add(item)
+			}
+		})
+	}
+	return true
+}
+
+// meets reports whether a feature is in an area. If its box does not decide that, the geometry does.
+func (x *Index) meets(index int, where *area) bool {
+	for i, part := range where.parts {
+		b := x.entry(index).box
+		if !b.meets(part) {
+			continue
+		}
+		if b.inside(part) && where.transform == nil {
+			return true
+		}
+		geometry, err := geojson.Parse(x.Geometry(index))
+		if err == nil && where.transform != nil {
+			geometry = projection.Geometry(geometry, where.transform)
+			part = where.foreign[i]
+		}
+		if err == nil && planar.Intersects(geometry, part.bound()) {
+			return true
+		}
+	}
+	return false
+}
+
+// area is the area in which a query searches; nil means everywhere.
+type area struct {
+	parts []box // in degrees
+	// transform converts degrees to the system of the query's box, if the box is not a box in degrees. Then parts are
+	// slightly larger than the box, and foreign has the box itself.
+	transform projection.Function
+	foreign   []box
+}
+
+func (x *Index) areaOf(b *geo.BBox) (*area, error) {
+	if b == nil {
+		return nil, nil
+	}
+	if parts, upright := projection.Boxes(*b, geo.WGS84); upright {
+		return &area{parts: boxesOf(x.around(parts))}, nil
+	}
+	there, known := projection.Between(geo.WGS84, b.EPSG())
+	back, _ := projection.Between(b.EPSG(), geo.WGS84)
+	if !known {
+		return nil, fmt.Errorf("%w: EPSG:%d", geo.ErrCRS, b.EPSG())
+	}
+	where := &area{transform: there}
+	for _, part := range b.Parts() {
+		image, ok := projection.Image(part, back)
+		if !ok {
+			image = geo.BBox{MinX: -360, MinY: -90, MaxX: 360, MaxY: 90}
+		}
+		copies := x.around([]geo.BBox{part}) // if its system continues beyond the antimeridian, too
+		for i, one := range x.around([]geo.BBox{image}) {
+			where.parts = append(where.parts, boxesOf([]geo.BBox{one})...)
+			where.foreign = append(where.foreign, boxesOf(copies[min(i, len(copies)-1):][:1])...)
+		}
+	}
+	return where, nil
+}
+
+// around adds copies of boxes in degrees if the file has longitudes beyond the antimeridian.
+func (x *Index) around(parts []geo.BBox) []geo.BBox {
+	return geo.Around(parts, x.wraps)
+}
+
+func boxesOf(parts []geo.BBox) []box {
+	var boxes []box
+	for _, part := range parts {
+		boxes = append(boxes, box{part.MinX, part.MinY, part.MaxX, part.MaxY})
+	}
+	return boxes
+}

@@ -1,0 +1,137 @@
+package index
+
+import (
+	"context"
+	"encoding/binary"
+	"hash/crc32"
+	"io"
+	"slices"
+	"sort"
+
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+)
+
+// A column index is a file beside an index, with two arrays, metadata, and the same trailer:
+//
+//	order   the features, sorted by their values; equal ones are in file order, and those without a value come last
+//	ranks   for each feature, the position in order at which its value begins
+//
+// It holds no values. A binary search reads them from the index, and turns a condition into ranges of positions. These
+// give the number of matches by subtraction, the matches as slices of order, and a test of any feature by its rank.
+
+// columnVersion changes with the layout, and with the order of values.
+const columnVersion = 1
+
+// Column names a property, and the type as which its values are compared: a result of cql.KeyType.
+type Column struct{ Name, Type string }
+
+// columnMetadata describes a column index.
+type columnMetadata struct {
+	Version  int
+	Column   Column
+	Checksum uint32 // of the index to which it belongs
+	Values   int    // the number of features with a value of the type
+	Misfits  bool   // some have a value of another type
+
+	Order, Ranks span
+}
+
+// columnIndex is an open column index.
+type columnIndex struct {
+	*mapping
+
+	meta         columnMetadata
+	order, ranks []uint32
+}
+
+// ColumnCost returns the approximate size of one column index, and the memory that WriteColumn needs, in bytes.
+func (x *Index) ColumnCost() (disk, memory int64) {
+	const orderAndRank, entryAndRank = 4 + 4, 16 + 4
+	return orderAndRank * int64(x.Len()), entryAndRank * int64(x.Len())
+}
+
+func (x *Index) checksum() uint32 {
+	return binary.NativeEndian.Uint32(x.content[len(x.content)-crc32.Size:])
+}
+
+// key returns a feature's value in the form that is compared, or nil.
+func (x *Index) key(c Column, feature int) any {
+	return cql.Key(scalar(rawjson.Member(x.Properties(feature), c.Name)), c.Type)
+}
+
+// WriteColumn sorts the features by a column, and writes its index. It stops soon after the context has ended.
+func (x *Index) WriteColumn(ctx context.Context, c Column, to io.Writer) error {
+	entries := make([]sortEntry, x.Len())
+	for i := range entries {
+		entries[i].feature = uint32(i)
+	}
+	meta := columnMetadata{Version: columnVersion, Column: c, Checksum: x.checksum(), Values: x.Len()}
+	ranks, position := make([]uint32, x.Len()), 0
+	s := sorter{data: x, ended: endedFunc(ctx)}
+	s.sort(entries, &sortKey{Column: c}, func(equal []sortEntry) {
+		if equal[0].abbreviation == nullAbbreviation {
+			meta.Values = position
+			meta.Misfits = slices.ContainsFunc(equal, func(e sortEntry) bool {
+				return s.ended() || !rawjson.IsNull(rawjson.Member(x.Properties(int(e.feature)), c.Name))
+			})
+		}
+		for _, e := range equal {
+			ranks[e.feature] = uint32(position)
+		}
+		position += len(equal)
+	})
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	out := &output{to: to}
+	meta.Order = writeArray[uint32](out, nil)
+	var features [blockFeatures]uint32
+	for block := range slices.Chunk(entries, blockFeatures) {
+		for i, e := range block {
+			features[i] = e.feature
+		}
+		extendArray(out, &meta.Order, features[:len(block)])
+	}
+	meta.Ranks = writeArray(out, ranks)
+	return out.finish(&meta)
+}
+
+// openColumn verifies and maps a column index. It returns ErrDamaged also for that of another column or index.
+func (x *Index) openColumn(c Column, path string) (*columnIndex, error) {
+	var meta columnMetadata
+	m, err := openMapping(path, func(from io.ReaderAt, size int64) error { return verify(from, size, &meta) })
+	if err != nil {
+		return nil, err
+	}
+	damaged := meta.Version != columnVersion || meta.Column != c || meta.Checksum != x.checksum()
+	opened := &columnIndex{mapping: m, meta: meta}
+	opened.order = arrayAt[uint32](m.content, meta.Order, &damaged)
+	opened.ranks = arrayAt[uint32](m.content, meta.Ranks, &damaged)
+	if damaged || len(opened.order) != x.Len() || len(opened.ranks) != x.Len() {
+		m.release()
+		return nil, ErrDamaged
+	}
+	return opened, nil
+}
+
+func (c *columnIndex) keys(x *Index) cql.SortedKeys {
+	return cql.SortedKeys{
+		Len: len(c.order), Values: c.meta.Values, Misfits: c.meta.Misfits,
+		At: func(position int) any { return x.key(c.meta.Column, int(c.order[position])) },
+	}
+}
+
+// group returns the positions that have the same value as this one. Most groups are small, so it looks for the end with
+// steps that double.
+func (c *columnIndex) group(position int) cql.Range {
+	rank := c.ranks[c.order[position]]
+	beyond := func(p int) bool { return p >= len(c.order) || c.ranks[c.order[p]] != rank }
+	step := 1
+	for !beyond(position + step) {
+		position += step
+		step *= 2
+	}
+	end := position + 1 + sort.Search(step-1, func(i int) bool { return beyond(position + 1 + i) })
+	return cql.Range{From: int(rank), To: end}
+}
