@@ -27,7 +27,10 @@ func observed(t *testing.T) (*Server, *Metrics) {
 	metrics.ObservePoll("main", "", 3*time.Millisecond)
 	metrics.ObservePoll("main", "repository_unavailable", time.Second)
 	metrics.ObserveFetch("main", "", 30*time.Millisecond)
-	for _, c := range []prometheus.Collector{NewGroupCollector(testGroup), NewMachineCollector(testMachine()), NewBackupCollector(testBackups)} {
+	columns := func() ColumnIndexes { return ColumnIndexes{Open: 3, Bytes: 24_000, Pending: 2, Built: 4, Failed: 1} }
+	for _, c := range []prometheus.Collector{
+		NewGroupCollector(testGroup), NewMachineCollector(testMachine()), NewBackupCollector(testBackups), NewColumnCollector(columns),
+	} {
 		if err := metrics.Register(c); err != nil {
 			t.Fatal(err)
 		}

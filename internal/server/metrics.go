@@ -11,6 +11,10 @@ func (srv *Server) measure() error {
 	if err := srv.metrics.Register(web.NewGroupCollector(srv.groupNumbers)); err != nil {
 		return err
 	}
+	columns := func() web.ColumnIndexes { return web.ColumnIndexes(srv.indexes.ColumnStats()) }
+	if err := srv.metrics.Register(web.NewColumnCollector(columns)); err != nil {
+		return err
+	}
 	if srv.backups != nil {
 		if err := srv.metrics.Register(web.NewBackupCollector(srv.webBackups)); err != nil {
 			return err
