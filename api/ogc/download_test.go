@@ -157,6 +157,20 @@ func TestDownloadsKeepNothingInMemory(t *testing.T) {
 	}
 }
 
+// Each query of a file counts all its matches, so a query for each page would make a download quadratic.
+func TestDownloadOfAFileIsOneQuery(t *testing.T) {
+	for file, want := range map[bool]int{true: 1, false: 3} {
+		queries := 0
+		h := scriptedHandler(t, scripted{failAfter: -1, file: file, queries: &queries})
+		h.config.Scratch = t.TempDir()
+		recorder := httptest.NewRecorder()
+		h.ServeHTTP(recorder, httptest.NewRequest(http.MethodGet, "/ogc/collections/towns/items?f=csv&limit=25000", nil))
+		if lines := strings.Count(recorder.Body.String(), "\n"); lines != 25_001 || queries != want {
+			t.Errorf("file %t: %d lines from %d queries", file, lines, queries)
+		}
+	}
+}
+
 // discardingAt is a client that calls begins when the response begins.
 type discardingAt struct {
 	discarding

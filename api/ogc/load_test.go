@@ -118,7 +118,9 @@ func ofOneDigest(got *httptest.ResponseRecorder) error {
 // scripted is a data source that returns as many features as requested, or fails after a given number.
 type scripted struct {
 	registry.Source
-	failAfter int // -1: never
+	failAfter int  // -1: never
+	file      bool // it stands in for a GeoJSON file, and not for a database
+	queries   *int // counts them, unless it is nil
 }
 
 var errScripted = fmt.Errorf("%w: connection reset", geo.ErrUnavailable)
@@ -128,6 +130,9 @@ func (s scripted) Version(context.Context) (string, error)                      
 func (s scripted) Close() error                                                 { return nil }
 
 func (s scripted) Query(_ context.Context, _ *catalog.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
+	if s.queries != nil {
+		*s.queries++
+	}
 	feature := []byte(`{"type":"Feature","geometry":null,"properties":{"padding":"` + strings.Repeat("x", 400) + `"}}`)
 	for i := range q.Limit {
 		if i == s.failAfter {
@@ -144,13 +149,15 @@ func scriptedHandler(t testing.TB, source scripted) *Handler {
 	t.Helper()
 	logger := slog.New(slog.DiscardHandler)
 	r, err := registry.New(registry.Config{
-		Drivers: map[string]registry.Driver{"Scripted": source}, Logger: logger, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
+		Drivers: map[string]registry.Driver{"Scripted": source, catalog.TypeGeoJSON: source}, Logger: logger, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	model := generation(0)
-	model.DataSources[0].Type = "Scripted"
+	if !source.file {
+		model.DataSources[0].Type = "Scripted"
+	}
 	c, problems := r.Build(t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: model})
 	if c == nil {
 		t.Fatal(problems)

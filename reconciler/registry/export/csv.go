@@ -1,13 +1,17 @@
 package export
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
 // CSV writes a table with one line for each feature: its id, its properties, and its geometry as WKT. For points there
@@ -18,6 +22,10 @@ type CSV struct {
 	line   []byte
 	ids    bool // the table has a column of ids
 	points bool
+
+	columns   map[string]int // the positions of the properties
+	values    [][]byte       // of the present feature
+	compacted bytes.Buffer
 }
 
 // byteOrderMark tells Excel that a file is in UTF-8.
@@ -35,8 +43,10 @@ func NewCSV(out io.Writer, layer Layer, spreadsheet bool) (*CSV, error) {
 	if c.ids {
 		names = append(names, layer.free("id"))
 	}
-	for _, p := range layer.Properties {
+	c.columns, c.values = make(map[string]int, len(layer.Properties)), make([][]byte, len(layer.Properties))
+	for i, p := range layer.Properties {
 		names = append(names, p.Name)
+		c.columns[p.Name] = i
 	}
 	if c.points {
 		x, y := "x", "y"
@@ -50,8 +60,8 @@ func NewCSV(out io.Writer, layer Layer, spreadsheet bool) (*CSV, error) {
 		if i > 0 {
 			c.line = append(c.line, ',')
 		}
-		if strings.ContainsAny(name, ",\"\r\n") || isFormula(name) {
-			c.line = appendQuoted(c.line, name)
+		if strings.ContainsAny(name, ",\"\r\n") || isFormula([]byte(name)) {
+			c.line = appendQuoted(c.line, []byte(name))
 		} else {
 			c.line = append(c.line, name...)
 		}
@@ -60,80 +70,105 @@ func NewCSV(out io.Writer, layer Layer, spreadsheet bool) (*CSV, error) {
 }
 
 func (c *CSV) end() error {
-	_, err := c.out.Write(append(c.line, '\n'))
+	c.line = append(c.line, '\n')
+	_, err := c.out.Write(c.line)
 	c.line = c.line[:0]
 	return err
 }
 
 // Add writes a feature.
 func (c *CSV) Add(_ context.Context, text []byte) error {
-	f, err := parse(text)
-	if err != nil {
-		return err
+	if !c.layer.Compact {
+		c.compacted.Reset()
+		if err := json.Compact(&c.compacted, text); err != nil {
+			return fmt.Errorf("%w: %w", errNoFeature, err)
+		}
+		text = c.compacted.Bytes()
+	}
+	if !bytes.HasPrefix(text, []byte("{")) {
+		return errNoFeature
+	}
+	var id []byte
+	var shape geometry
+	clear(c.values)
+	for name, value := range rawjson.Members(text) {
+		switch string(name) {
+		case "id":
+			id = value
+		case "geometry":
+			shape = geometryOf(value)
+		case "properties":
+			c.readProperties(value)
+		}
 	}
 	if c.ids {
-		c.line = append(appendValue(c.line, f.ID), ',')
+		c.line = append(appendValue(c.line, id), ',')
 	}
-	for _, p := range c.layer.Properties {
-		c.line = append(appendValue(c.line, f.Properties[p.Name]), ',')
-	}
-	var shape geometry
-	if !isNull(f.Geometry) {
-		if err := json.Unmarshal(f.Geometry, &shape); err != nil {
-			return err
-		}
+	for _, value := range c.values {
+		c.line = append(appendValue(c.line, value), ',')
 	}
 	if c.points {
-		var position []json.Number
-		if shape.Type == "Point" {
-			if err := json.Unmarshal(shape.Coordinates, &position); err != nil {
-				return err
-			}
-		}
-		for i := range 2 {
-			if i < len(position) {
-				c.line = append(c.line, position[i]...)
-			}
-			c.line = append(c.line, ',')
-		}
+		x, y := shape.position()
+		c.line = append(append(c.line, x...), ',')
+		c.line = append(append(c.line, y...), ',')
 	}
-	if shape.Type != "" {
+	if len(shape.kind) > 0 {
 		c.line = append(shape.appendWKT(append(c.line, '"')), '"')
 	}
 	return c.end()
+}
+
+// readProperties puts the values of a feature into their columns.
+func (c *CSV) readProperties(object []byte) {
+	next := 0 // most features have their properties in the order of the columns
+	for name, value := range rawjson.Members(object) {
+		at, known := next, next < len(c.values) && c.layer.Properties[next].Name == string(name)
+		if !known {
+			at, known = c.columns[string(name)]
+		}
+		if known {
+			c.values[at], next = value, at+1
+		}
+	}
 }
 
 // Close does nothing, because every line is already written.
 func (c *CSV) Close(context.Context) error { return nil }
 
 // appendValue writes texts in quotes, so that programs can distinguish them from numbers, and null as an empty field.
-func appendValue(out []byte, value json.RawMessage) []byte {
+func appendValue(out, value []byte) []byte {
 	switch {
 	case isNull(value):
 		return out
+	case rawjson.IsString(value) && utf8.Valid(value):
+		return appendQuoted(out, rawjson.Text(value))
 	case value[0] == '"', value[0] == '{', value[0] == '[':
-		return appendQuoted(out, textOf(value))
+		return appendQuoted(out, []byte(textOf(value)))
 	}
 	return append(out, value...)
 }
 
-func appendQuoted(out []byte, text string) []byte {
+func appendQuoted(out, text []byte) []byte {
 	out = append(out, '"')
 	if isFormula(text) {
 		out = append(out, '\'')
 	}
-	return append(append(out, strings.ReplaceAll(text, `"`, `""`)...), '"')
+	for {
+		before, after, found := bytes.Cut(text, []byte(`"`))
+		out = append(append(out, before...), '"')
+		if !found {
+			return out
+		}
+		out, text = append(out, '"'), after
+	}
 }
 
 // isFormula reports whether a spreadsheet would interpret a text as a formula, even in quotes
 // (https://owasp.org/www-community/attacks/CSV_Injection). Numbers such as -1 are harmless.
-func isFormula(text string) bool {
-	if text == "" || !strings.ContainsAny(text[:1], "=+-@\t\r") {
+func isFormula(text []byte) bool {
+	if len(text) <= 1 || strings.IndexByte("=+-@\t\r", text[0]) < 0 {
 		return false
 	}
-	if len(text) == 1 {
-		return false
-	}
-	_, err := strconv.ParseFloat(text, 64)
+	_, err := strconv.ParseFloat(string(text), 64)
 	return err != nil
 }

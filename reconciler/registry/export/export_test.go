@@ -26,11 +26,7 @@ func TestWKT(t *testing.T) {
 		`{"type":"LineString","coordinates":[]}`:                                                                                              "LINESTRING EMPTY",
 		`{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[1,2]},{"type":"LineString","coordinates":[[1,2],[3,4]]}]}`: "GEOMETRYCOLLECTION (POINT (1 2),LINESTRING (1 2,3 4))",
 	} {
-		var g geometry
-		if err := json.Unmarshal([]byte(text), &g); err != nil {
-			t.Fatal(err)
-		}
-		if got := string(g.appendWKT(nil)); got != want {
+		if got := string(geometryOf([]byte(text)).appendWKT(nil)); got != want {
 			t.Errorf("%s: %s", text, got)
 		}
 	}
@@ -73,6 +69,25 @@ func TestCSV(t *testing.T) {
 `
 	if diff := cmp.Diff(want, out.String()); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestCSVOfFeaturesInAnyLayout(t *testing.T) {
+	const want = `1,"Süd` + "\ufffd" + `",,0.5,,,,,7,51,"POINT (7 51)"` + "\n"
+	for _, text := range []string{
+		`{"properties":{"unknown":1,"share":0.5,"n\u0061me":"S\u00fcd\ufffd"},"geometry":{"coordinates":[7,51],"type":"Point"},"id":1}`,
+		`{ "id": 1, "geometry": {"type": "Point", "coordinates": [ 7, 51 ]},` + "\n" + `"properties": {"name": "Süd` + "\xff" + `", "share": 0.5} }`,
+	} {
+		var out strings.Builder
+		c, err := NewCSV(&out, layer(), false)
+		if err := errors.Join(err, c.Add(t.Context(), []byte(text))); err != nil || !strings.HasSuffix(out.String(), "WKT\n"+want) {
+			t.Errorf("%s: %q, %v", text, out.String(), err)
+		}
+		for _, wrong := range []string{"", "[]", text[:len(text)-1]} {
+			if err := c.Add(t.Context(), []byte(wrong)); !errors.Is(err, errNoFeature) {
+				t.Errorf("%s: %v", wrong, err)
+			}
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package export
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -27,6 +28,8 @@ type Layer struct {
 	GeometryType string
 	// SRID is the EPSG code of the coordinates; 0 stands for WGS 84. Files have longitude or easting first.
 	SRID int
+	// Compact promises that the features are valid JSON without white space, so that a writer need not check them.
+	Compact bool
 }
 
 // Writer writes one file.
@@ -36,6 +39,8 @@ type Writer interface {
 	// Close completes the file.
 	Close(ctx context.Context) error
 }
+
+var errNoFeature = errors.New("a source handed out what is no feature")
 
 // feature is a decoded GeoJSON Feature object.
 type feature struct {
@@ -47,7 +52,7 @@ type feature struct {
 func parse(text []byte) (feature, error) {
 	var f feature
 	if err := json.Unmarshal(text, &f); err != nil {
-		return f, fmt.Errorf("a source handed out what is no feature: %w", err)
+		return f, fmt.Errorf("%w: %w", errNoFeature, err)
 	}
 	return f, nil
 }

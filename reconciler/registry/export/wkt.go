@@ -1,20 +1,46 @@
 package export
 
 import (
-	"encoding/json"
-	"strings"
+	"bytes"
+	"unicode"
+
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// geometry is a GeoJSON geometry object.
-type geometry struct {
-	Type        string
-	Coordinates json.RawMessage
-	Geometries  []geometry
+// geometry has the members of a GeoJSON geometry object, as slices of its compact text.
+type geometry struct{ kind, coordinates, geometries []byte }
+
+func geometryOf(object []byte) (g geometry) {
+	for name, value := range rawjson.Members(object) {
+		switch string(name) {
+		case "type":
+			g.kind = rawjson.Plain(value)
+		case "coordinates":
+			g.coordinates = value
+		case "geometries":
+			g.geometries = value
+		}
+	}
+	return g
+}
+
+// position returns the first two coordinates of a point, and nothing for other geometries.
+func (g geometry) position() (x, y []byte) {
+	if string(g.kind) != "Point" {
+		return nil, nil
+	}
+	for number := range rawjson.Elements(g.coordinates) {
+		if x != nil {
+			return x, number
+		}
+		x = number
+	}
+	return x, nil
 }
 
 // depth returns the number of arrays around a position.
 func (g geometry) depth() int {
-	switch g.Type {
+	switch string(g.kind) {
 	case "Point":
 		return 0
 	case "Polygon", "MultiLineString":
@@ -27,28 +53,28 @@ func (g geometry) depth() int {
 
 // appendWKT writes well-known text (OGC 06-103r4) without changing the numbers.
 func (g geometry) appendWKT(out []byte) []byte {
-	out = append(out, strings.ToUpper(g.Type)...)
-	if g.Type == "GeometryCollection" {
-		if len(g.Geometries) == 0 {
-			return append(out, " EMPTY"...)
-		}
-		for i, part := range g.Geometries {
-			out = part.appendWKT(append(out, []string{" (", ","}[min(i, 1)]...))
-		}
-		return append(out, ')')
+	for _, letter := range g.kind {
+		out = append(out, byte(unicode.ToUpper(rune(letter))))
 	}
-	text := strings.Join(strings.Fields(string(g.Coordinates)), "")
-	if !strings.ContainsAny(text, "0123456789") {
+	if string(g.kind) == "GeometryCollection" {
+		separator, end := " (", " EMPTY"
+		for part := range rawjson.Elements(g.geometries) {
+			out = geometryOf(part).appendWKT(append(out, separator...))
+			separator, end = ",", ")"
+		}
+		return append(out, end...)
+	}
+	if !bytes.ContainsAny(g.coordinates, "0123456789") {
 		return append(out, " EMPTY"...)
 	}
-	position, _, _ := strings.Cut(strings.TrimLeft(text, "["), "]")
-	if strings.Count(position, ",") > 1 {
+	position, _, _ := bytes.Cut(bytes.TrimLeft(g.coordinates, "["), []byte("]"))
+	if bytes.Count(position, []byte(",")) > 1 {
 		out = append(out, " Z"...)
 	}
 	out = append(out, ' ')
 	level, positions := 0, g.depth()
-	bare := g.Type != "Point" && g.Type != "MultiPoint" // only in these types each position has its own parentheses
-	for _, c := range []byte(text) {
+	bare := string(g.kind) != "Point" && string(g.kind) != "MultiPoint" // only in these types each position has its own parentheses
+	for _, c := range g.coordinates {
 		switch c {
 		case '[':
 			if level < positions || !bare {
