@@ -176,7 +176,8 @@ func (b *binder) bind(node cql.Node) allOf {
 func (b *binder) alternatives(node cql.Node, scan *scanCondition) condition {
 	var parts anyOf
 	for _, part := range flatten[cql.Any](node) {
-		switch terms := b.terms(part); len(terms) {
+		terms := b.terms(part)
+		switch len(terms) {
 		case 0: // TRUE
 			return scan
 		case 1:

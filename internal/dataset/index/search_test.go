@@ -101,7 +101,8 @@ func newSample(r *rand.Rand, count int) *sample {
 		var members []string
 		for _, c := range s.columns {
 			value := c.value(r, id)
-			switch dice := r.IntN(20); {
+			dice := r.IntN(20)
+			switch {
 			case dice == 0:
 				continue
 			case dice == 1 || c.Name == "empty":
@@ -149,7 +150,8 @@ func (s *sample) filter(r *rand.Rand, depth int) string {
 		return oneOf(r, "", "", "NOT ") + "(" + s.filter(r, depth-1) + oneOf(r, " AND ", " AND ", " OR ") + s.filter(r, depth-1) + ")"
 	}
 	c, not := oneOf(r, s.columns...), oneOf(r, "", "", "NOT ")
-	switch dice := r.IntN(10); {
+	dice := r.IntN(10)
+	switch {
 	case dice == 0:
 		return c.Name + " IS " + not + "NULL"
 	case dice == 1:
