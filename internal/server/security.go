@@ -146,6 +146,9 @@ func (srv *Server) grpcCredentials() (credentials.TransportCredentials, error) {
 	if err != nil {
 		return nil, err
 	}
+	if srv.nodeFiles != nil && srv.config.API.TLS.Enabled() {
+		server = srv.nodeFiles.WithAlternative(server)
+	}
 	if srv.nodeFiles != nil {
 		nodes, err := srv.nodeFiles.ServerConfig(tlsfiles.RequireClientCerts, srv.role(), "h2")
 		if err != nil {

@@ -18,6 +18,7 @@ import (
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/internal/network/login"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 )
@@ -53,13 +54,21 @@ func (c *Context) Credential() string {
 	return NoCredential
 }
 
-// LoadTLS returns the TLS configuration of the context, or nil for none.
+// LoadTLS returns the TLS configuration for the gRPC connections of the context, or nil for none.
 func (c *Context) LoadTLS() (*tls.Config, error) {
 	config, err := LoadTLS(c.CA, c.Cert, c.Key)
 	if config == nil && err == nil && c.TLS {
 		config = &tls.Config{MinVersion: tls.VersionTLS13}
 	}
-	return config, err
+	if err != nil || c.CA == "" {
+		return config, err
+	}
+	ca, err := os.ReadFile(c.CA)
+	if err != nil {
+		return nil, fmt.Errorf("%w: CA file: %w", ErrConfig, err)
+	}
+	config.NextProtos = append([]string{"h2"}, tlsfiles.TrustHints(ca)...) // for a node that has a web certificate too
+	return config, nil
 }
 
 // Contexts is the content of the file.
@@ -112,9 +121,15 @@ func (s Store) Load() (*Contexts, error) {
 	return all, nil
 }
 
+// usable reports whether contexts can be saved, which they cannot without a home or in /dev/null.
+func (s Store) usable() bool {
+	info, err := os.Stat(s.path)
+	return s.path != "" && (err != nil || info.Mode().IsRegular())
+}
+
 // Update changes the contexts while no other process does. It writes nothing if change fails.
 func (s Store) Update(change func(*Contexts) error) error {
-	if info, err := os.Stat(s.path); s.path == "" || (err == nil && !info.Mode().IsRegular()) {
+	if !s.usable() {
 		return fmt.Errorf("%w: there is no file for contexts: set HOME or %s", ErrConfig, EnvContextsFile)
 	}
 	if err := os.MkdirAll(filepath.Dir(s.path), 0o700); err != nil {
