@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -145,5 +146,13 @@ func TestDenialsAtTheEnd(t *testing.T) {
 	d := &denials{proposer: &recorded{fail: 1000}, nodeID: func() string { return "n1" }, now: time.Now, logger: slog.New(slog.DiscardHandler)}
 	if d.record(over, &pb.DenialValue{}) {
 		t.Error("it is on record, although there was no leader")
+	}
+}
+
+func TestACallerWhoseGroupsAreUnavailableIsAskedToRetry(t *testing.T) {
+	a := serve(t, as(Identity{Name: "olga", Authentication: "oidc", Roles: map[string]Role{AllEnvironments: Viewer}, RolesIncomplete: true}))
+	_, err := a.environments.PauseEnvironment(t.Context(), &pb.PauseEnvironmentRequest{Environment: "production", Reason: "mine"})
+	if err == nil || !strings.Contains(err.Error(), "try again later") {
+		t.Error(err)
 	}
 }

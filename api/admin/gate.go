@@ -37,6 +37,9 @@ func (c *core) admit(ctx context.Context, method string) (context.Context, error
 }
 
 func (c *core) deny(i Identity, method, why string) error {
+	if i.RolesIncomplete {
+		why = "your groups cannot be fetched from the issuer, and your other roles do not allow this; try again later"
+	}
 	c.denied(i, method, why)
 	return &problem{failure: Denied, message: why}
 }

@@ -56,7 +56,12 @@ type Identity struct {
 	TokenID string
 	// Groups are the groups in the credential, which give roles.
 	Groups []string
+	// RolesIncomplete means that the caller's groups could not be fetched, so that Roles may lack some.
+	RolesIncomplete bool
 }
+
+// MayReadMore reports whether the caller may be entitled to private layers that Reads denies at the moment.
+func (i Identity) MayReadMore() bool { return i.RolesIncomplete }
 
 // RoleIn returns the role in one environment. If environment is empty, it
 // returns the highest role that the identity has in any.

@@ -44,6 +44,8 @@ type Claims struct {
 	Groups   []string
 	// GroupsOmitted means that the issuer left the groups out of the token, because there are too many.
 	GroupsOmitted bool
+	// GroupsUnavailable means that the groups come from the issuer's UserInfo endpoint, which is down.
+	GroupsUnavailable bool
 }
 
 // Config of an Authenticator.

@@ -32,6 +32,9 @@ type Finding struct{ Key, Message string }
 
 // Examine reads the issuer's documents, and returns what does not fit. groups means that groups have roles here.
 func (o *OIDC) Examine(ctx context.Context, groups bool) []Finding {
+	if o.config.KeysFile != "" { // NewOIDC has read it, and the issuer is never contacted
+		return nil
+	}
 	document, err := login.Discover(ctx, o.client, o.config.Issuer)
 	if err != nil {
 		return []Finding{{"Issuer", fmt.Sprintf("cannot be asked, so that nobody can sign in there: %v", err)}}

@@ -118,6 +118,10 @@ func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Ide
 	}
 	to.Name, to.Authentication, to.Groups = claims.Identity, ByOIDC, a.configured(claims.Groups)
 	to.Roles = a.grouped(claims.Identity, claims.Groups)
+	to.RolesIncomplete = claims.GroupsUnavailable && len(a.config.Groups) > 0
+	if to.RolesIncomplete && len(to.Roles) == 0 {
+		return fmt.Errorf("the groups of %s cannot be fetched from the issuer's UserInfo endpoint; %w", claims.Identity, ErrIssuerUnavailable)
+	}
 	if claims.GroupsOmitted && len(to.Roles) == 0 {
 		return fmt.Errorf("%w: %s is in more groups than the issuer writes into a token, so that no role is known; "+
 			"let the issuer write only the groups that are assigned to this application", ErrJWT, claims.Identity)

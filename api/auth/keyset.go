@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"os"
 	"sync"
 	"time"
 
@@ -31,7 +33,8 @@ var (
 // keySet has an issuer's keys. The key set of the library is not used for two reasons: it asks the issuer for each
 // unknown key, so that strangers could cause any number of requests, and it never forgets a key.
 type keySet struct {
-	url        string
+	// The keys come from file if it is set, and else from url.
+	url, file  string
 	client     *http.Client
 	algorithms []jose.SignatureAlgorithm
 	now        func() time.Time
@@ -83,7 +86,7 @@ func (k *keySet) find(ctx context.Context, id string) []jose.JSONWebKey {
 		keys, err := k.fetch(context.WithoutCancel(ctx)) // for all callers, also if this one leaves
 		k.failed = err != nil
 		if k.failed {
-			k.log.WarnContext(ctx, "the OIDC issuer's keys cannot be fetched", "url", k.url, "error", err)
+			k.log.WarnContext(ctx, "the OIDC issuer's keys cannot be fetched", "url", cmp.Or(k.file, k.url), "error", err)
 			return found
 		}
 		k.keys, k.fetched = keys, now
@@ -105,9 +108,11 @@ func (k *keySet) named(id string) []jose.JSONWebKey {
 	return found
 }
 
-// fetch asks the issuer for its keys. It ignores symmetric and private keys, and keys that it does not understand, such
-// as those of a new kind (RFC 7517, section 5).
+// fetch returns the issuer's current keys.
 func (k *keySet) fetch(ctx context.Context) ([]jose.JSONWebKey, error) {
+	if k.file != "" {
+		return k.readFile()
+	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, k.url, nil)
 	if err != nil {
 		return nil, err
@@ -120,17 +125,36 @@ func (k *keySet) fetch(ctx context.Context) ([]jose.JSONWebKey, error) {
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the issuer answers %s", response.Status)
 	}
+	return k.decode(response.Body)
+}
+
+func (k *keySet) readFile() ([]jose.JSONWebKey, error) {
+	file, err := os.Open(k.file)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	keys, err := k.decode(file)
+	if err != nil {
+		return nil, fmt.Errorf("%s is not a JSON Web Key Set with public keys: %w", k.file, err)
+	}
+	return keys, nil
+}
+
+// decode reads a JSON Web Key Set. It ignores symmetric and private keys, and keys that it does not understand, such as
+// those of a new kind (RFC 7517, section 5).
+func (k *keySet) decode(from io.Reader) ([]jose.JSONWebKey, error) {
 	var set struct {
 		Keys []json.RawMessage `json:"keys"`
 	}
-	if err := json.NewDecoder(io.LimitReader(response.Body, maxKeySet)).Decode(&set); err != nil {
+	if err := json.NewDecoder(io.LimitReader(from, maxKeySet)).Decode(&set); err != nil {
 		return nil, err
 	}
 	var usable []jose.JSONWebKey
 	for _, encoded := range set.Keys {
 		var key jose.JSONWebKey
 		if err := key.UnmarshalJSON(encoded); err != nil {
-			k.log.DebugContext(ctx, "a key of the OIDC issuer is not understood and is left out", "error", err)
+			k.log.Debug("a key of the OIDC issuer is not understood and is left out", "error", err)
 			continue
 		}
 		if key.Valid() && key.IsPublic() && key.Use != "enc" {

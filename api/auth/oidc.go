@@ -18,6 +18,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	jose "github.com/go-jose/go-jose/v4"
 	"golang.org/x/oauth2"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/honua-io/honua-gitops/internal/network/login"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
@@ -49,6 +50,9 @@ type OIDCConfig struct {
 	GroupsClaim string
 	// Authorities are trusted instead of the system's for connections to the provider. May be nil.
 	Authorities *x509.CertPool
+	// KeysFile is a JSON Web Key Set. If it is set, the provider is never contacted, and the file is read again as its
+	// keys would be fetched again.
+	KeysFile string
 	// Now is the clock; default time.Now.
 	Now func() time.Time
 	// Logger gets the reason if the issuer's keys cannot be fetched. It may be nil.
@@ -78,7 +82,8 @@ type OIDC struct {
 	// tried is when the issuer was last asked where its keys are.
 	tried time.Time
 	// userInfo has answers by the hash of the access token.
-	userInfo *lru.Cache[[sha256.Size]byte, cachedUserInfo]
+	userInfo       *lru.Cache[[sha256.Size]byte, cachedUserInfo]
+	askingUserInfo singleflight.Group
 }
 
 // NewOIDC returns a verifier, or an error that wraps ErrConfig.
@@ -111,10 +116,17 @@ func NewOIDC(c OIDCConfig) (*OIDC, error) {
 		Proxy: http.ProxyFromEnvironment, TLSHandshakeTimeout: issuerTimeout, IdleConnTimeout: time.Minute,
 		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: c.Authorities},
 	}
-	return &OIDC{
+	o := &OIDC{
 		config: c, client: &http.Client{Transport: transport, Timeout: issuerTimeout},
 		userInfo: lru.New[[sha256.Size]byte, cachedUserInfo](userInfoEntries, userInfoBytes),
-	}, nil
+	}
+	if c.KeysFile != "" {
+		o.keys = &keySet{file: c.KeysFile, algorithms: o.algorithms(), now: c.Now, log: c.Logger}
+		if _, err := o.keys.readFile(); err != nil {
+			return nil, fmt.Errorf("%w: KeysFile: %w", ErrConfig, err)
+		}
+	}
+	return o, nil
 }
 
 // Verify checks a token's signature, issuer, audience and times. If an access token is appended, as honua login does it, claims
@@ -129,11 +141,14 @@ func (o *OIDC) Verify(ctx context.Context, token string) (Claims, error) {
 	if err := verified.Claims(&all); err != nil {
 		return Claims{}, fmt.Errorf("%w: its claims are not readable", ErrJWT)
 	}
-	// Without groups, the roles of the identity still count.
-	if err := o.askUserInfo(ctx, all, access, checkedFor); err != nil && all[o.config.IdentityClaim] == nil {
-		return Claims{}, fmt.Errorf("%w: %w", ErrJWT, err)
+	infoErr := o.askUserInfo(ctx, all, access, checkedFor)
+	if infoErr != nil && all[o.config.IdentityClaim] == nil {
+		return Claims{}, fmt.Errorf("%w: %w", ErrJWT, infoErr)
 	}
-	return o.claims(all)
+	// Without groups, the roles of the identity still count.
+	claims, err := o.claims(all)
+	claims.GroupsUnavailable = errors.Is(infoErr, ErrIssuerUnavailable) && o.lacksGroups(all)
+	return claims, err
 }
 
 func (o *OIDC) verify(ctx context.Context, token string) (*oidc.IDToken, error) {

@@ -36,6 +36,8 @@ type session struct {
 	GroupsOmitted bool     `json:"o,omitempty"`
 	// GroupsFromUserInfo means that the ID token had none.
 	GroupsFromUserInfo bool `json:"f,omitempty"`
+	// GroupsUnavailable means that UserInfo was down when the groups were last requested.
+	GroupsUnavailable bool `json:"d,omitempty"`
 	// Refresh is the issuer's token that renews the session. Without one, the session lasts as long as the ID token.
 	Refresh string `json:"r,omitempty"`
 	// Checked is when the issuer last said that the person may sign in, and Until when the session ends for good, both in

@@ -25,8 +25,10 @@ const (
 	userInfoBytes   = 8 << 20
 )
 
+// cachedUserInfo is an answer of UserInfo, or the reason why there was none.
 type cachedUserInfo struct {
 	claims  claimSet
+	err     error
 	fetched time.Time
 }
 
@@ -53,7 +55,8 @@ func (o *OIDC) complete(all, info claimSet) error {
 	return nil
 }
 
-// askUserInfo completes claims with an answer that is younger than maxAge, if the issuer has such an endpoint.
+// askUserInfo completes claims with an answer that is younger than maxAge, if the issuer has such an endpoint. After a
+// failure it does not ask about the same token for issuerPause.
 func (o *OIDC) askUserInfo(ctx context.Context, all claimSet, access string, maxAge time.Duration) error {
 	if access == "" || !login.SecureURL(o.about.UserInfo) {
 		return nil
@@ -62,24 +65,41 @@ func (o *OIDC) askUserInfo(ctx context.Context, all claimSet, access string, max
 	o.mu.Lock()
 	info, known := o.userInfo.Get(key)
 	o.mu.Unlock()
-	if now := o.config.Now(); !known || now.Sub(info.fetched) >= maxAge {
-		info = cachedUserInfo{fetched: now}
-		body, err := o.fetchUserInfo(ctx, access)
-		if err == nil {
-			err = json.Unmarshal(body, &info.claims)
-		}
-		if err != nil {
-			o.config.Logger.WarnContext(ctx, "the OIDC issuer's UserInfo cannot be fetched", "error", err)
-			if errors.Is(err, ErrIssuerUnavailable) {
-				return fmt.Errorf("%w (%w)", errUserInfo, ErrIssuerUnavailable)
-			}
-			return errUserInfo
-		}
-		o.mu.Lock()
-		o.userInfo.Add(key, info, len(body))
-		o.mu.Unlock()
+	if info.err != nil {
+		maxAge = min(maxAge, issuerPause)
+	}
+	if !known || o.config.Now().Sub(info.fetched) >= maxAge {
+		// A map requests many tiles at once. They share one request, which outlives a caller that leaves.
+		shared, _, _ := o.askingUserInfo.Do(access, func() (any, error) {
+			return o.refreshUserInfo(context.WithoutCancel(ctx), key, access), nil
+		})
+		info, _ = shared.(cachedUserInfo)
+	}
+	if info.err != nil {
+		return info.err
 	}
 	return o.complete(all, info.claims)
+}
+
+// refreshUserInfo asks the issuer, and caches the outcome.
+func (o *OIDC) refreshUserInfo(ctx context.Context, key [sha256.Size]byte, access string) cachedUserInfo {
+	var info cachedUserInfo
+	body, err := o.fetchUserInfo(ctx, access)
+	if err == nil {
+		err = json.Unmarshal(body, &info.claims)
+	}
+	if err != nil {
+		o.config.Logger.WarnContext(ctx, "the OIDC issuer's UserInfo cannot be fetched", "error", err)
+		info.err = errUserInfo
+	}
+	if errors.Is(err, ErrIssuerUnavailable) {
+		info.err = fmt.Errorf("%w (%w)", errUserInfo, ErrIssuerUnavailable)
+	}
+	info.fetched = o.config.Now()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.userInfo.Add(key, info, len(body))
+	return info
 }
 
 func (o *OIDC) fetchUserInfo(ctx context.Context, access string) ([]byte, error) {
@@ -100,8 +120,11 @@ func (o *OIDC) fetchUserInfo(ctx context.Context, access string) ([]byte, error)
 		return nil, fmt.Errorf("the issuer answers %s", answer.Status)
 	}
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxKeySet))
-	if err == nil && strings.HasPrefix(answer.Header.Get("Content-Type"), "application/jwt") {
+	if err != nil {
+		return nil, fmt.Errorf("%w (%w)", err, ErrIssuerUnavailable)
+	}
+	if strings.HasPrefix(answer.Header.Get("Content-Type"), "application/jwt") {
 		return o.keys.VerifySignature(ctx, strings.TrimSpace(string(body)))
 	}
-	return body, err
+	return body, nil
 }

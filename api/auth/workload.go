@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -81,7 +82,11 @@ func (a *Authenticator) byWorkload(ctx context.Context, token string, to *admin.
 			continue
 		}
 		isJob = true
-		if _, err := w.Issuer.verify(ctx, token); err != nil {
+		_, err := w.Issuer.verify(ctx, token)
+		if errors.Is(err, ErrIssuerUnavailable) && w.Issuer.config.KeysFile == "" {
+			return true, fmt.Errorf("%w; if the issuer refuses anonymous requests, set Auth.Workloads.%s.KeysFile", err, w.Name)
+		}
+		if err != nil {
 			return true, err
 		}
 		if name := w.mismatch(claims); name != "" {

@@ -17,6 +17,9 @@ type Reader interface {
 	Reads(environment, service string) bool
 }
 
+// partialReader is a Reader whose roles may be known only in part, as during an outage of the identity provider.
+type partialReader interface{ MayReadMore() bool }
+
 // ErrUnverifiable is wrapped by errors of Config.Identify that do not say that the credentials are wrong.
 var ErrUnverifiable = errors.New("the credentials cannot be checked at the moment")
 
@@ -24,8 +27,9 @@ var ErrUnverifiable = errors.New("the credentials cannot be checked at the momen
 const loginParameter = "login"
 
 const (
-	challenge = `Basic realm="Honua", charset="UTF-8"`
-	noStore   = "private, no-store"
+	basicChallenge  = `Basic realm="Honua", charset="UTF-8"`
+	bearerChallenge = `Bearer realm="Honua"`
+	noStore         = "private, no-store"
 )
 
 // privacy says which layers of a catalog are private.
@@ -98,7 +102,14 @@ func (x *exchange) authorize() bool {
 		v.readable = slices.DeleteFunc(slices.Clone(x.documents.services), func(service string) bool { return !reads(service) })
 	case public || (exists && reads(service)):
 		v.layer, v.private = layer, private
-	default:
+	}
+	withheld := v.layer == nil && (named || len(v.readable) < len(x.documents.services))
+	partial, ok := v.reader.(partialReader)
+	switch {
+	case withheld && ok && partial.MayReadMore():
+		x.unavailable("Your groups cannot be checked at the moment.")
+		return false
+	case withheld && named:
 		x.problem(http.StatusNotFound, "There is no such collection.")
 		return false
 	}
@@ -136,7 +147,8 @@ func (x *exchange) authenticate(required, public bool) bool {
 }
 
 func (x *exchange) challenge(detail string) {
-	x.w.Header().Set("WWW-Authenticate", challenge)
+	x.w.Header().Set("WWW-Authenticate", basicChallenge) // first, because desktop clients prompt only for this one
+	x.w.Header().Add("WWW-Authenticate", bearerChallenge)
 	x.problem(http.StatusUnauthorized, detail)
 }
 

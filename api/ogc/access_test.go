@@ -2,7 +2,9 @@ package ogc
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -178,5 +180,57 @@ func TestPagesOfferToSignIn(t *testing.T) {
 	}
 	if page := b.get("/ogc/collections/pipes?f=html", "Authorization", "water"); !bytes.Contains(page.body, []byte("HONUA_TOKEN")) {
 		t.Errorf("the commands for a private layer have no token:\n%s", page.body)
+	}
+}
+
+// incompleteReader reads one service, and may have roles that are not known at the moment.
+type incompleteReader struct{ serviceReader }
+
+func (incompleteReader) MayReadMore() bool { return true }
+
+func TestAReaderWhoseGroupsAreUnavailableIsAskedToRetry(t *testing.T) {
+	b := privateBench(t)
+	b.handler.config.Identify = func(http.ResponseWriter, *http.Request) (Reader, error) { return incompleteReader{"water"}, nil }
+	for path, status := range map[string]int{"/towns": 200, "/pipes": 200, "/cables": 503, "/nothing": 503, "": 503} {
+		if r := b.get("/ogc/collections" + path); r.StatusCode != status {
+			t.Errorf("%q: %s, want %d", path, r.Status, status)
+		}
+	}
+}
+
+// OGC API Features, /req/oas30/security, and RFC 6750, section 3.
+func TestAccessControlIsDescribed(t *testing.T) {
+	if r := townBench(t, func(*Config) {}).get("/ogc/api"); strings.Contains(string(r.body), "security") {
+		t.Error("an environment without private layers describes security schemes")
+	}
+	b := privateBench(t)
+	var api struct {
+		Components struct {
+			SecuritySchemes map[string]struct{ Type, Scheme string }
+		}
+		Security []map[string][]string
+		Paths    map[string]struct {
+			Get struct {
+				Security  []map[string][]string
+				Responses map[string]any
+			}
+		}
+	}
+	if err := json.Unmarshal(b.get("/ogc/api", "Authorization", "water").body, &api); err != nil {
+		t.Fatal(err)
+	}
+	pipes, towns := api.Paths["/collections/pipes/items"].Get, api.Paths["/collections/towns/items"].Get
+	got := fmt.Sprint(api.Components.SecuritySchemes, api.Security, pipes.Security, towns.Security)
+	const want = "map[basic:{http basic} bearer:{http bearer}] [map[] map[bearer:[]] map[basic:[]]] [map[bearer:[]] map[basic:[]]] []"
+	if got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+	for path, item := range api.Paths {
+		if item.Get.Responses["401"] == nil {
+			t.Errorf("%s does not list the status 401", path)
+		}
+	}
+	if challenges := b.get("/ogc/collections/pipes").Header.Values("WWW-Authenticate"); !slices.Contains(challenges, `Bearer realm="Honua"`) {
+		t.Errorf("challenges: %q", challenges)
 	}
 }

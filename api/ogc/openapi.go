@@ -15,8 +15,9 @@ const maxDescribed = 200
 // object is a JSON object; its keys are written in alphabetical order.
 type object = map[string]any
 
-// apiDocument returns the OpenAPI 3.0 definition of the API for some layers of a catalog.
-func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer) any {
+// apiDocument returns the OpenAPI 3.0 definition of the API for some layers of a catalog. private has all of its
+// private layers.
+func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer, private map[*registry.Layer]string) any {
 	settings := c.Model().Settings.Ogc
 	paths := object{
 		"/":                           get("landing", "Landing page", references("documentFormat"), reply("The landing page", "landing")),
@@ -41,7 +42,11 @@ func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer) any
 	if len(layers) <= maxDescribed {
 		for _, layer := range layers {
 			definition := layer.Definition()
-			paths["/collections/"+url.PathEscape(definition.ID)+"/items"] = describedItems(definition)
+			items := describedItems(definition)
+			if _, isPrivate := private[layer]; isPrivate {
+				operationOf(items)["security"] = securityRequirements()
+			}
+			paths["/collections/"+url.PathEscape(definition.ID)+"/items"] = items
 		}
 	}
 	info := object{
@@ -53,17 +58,46 @@ func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer) any
 		setText(named, "url", license.URL)
 		info["license"] = named
 	}
-	return object{
-		"openapi": "3.0.3",
-		"info":    info,
-		"servers": []object{{"url": base}},
-		"paths":   paths,
-		"components": object{
-			"parameters": apiParameters(settings, layers),
-			"schemas":    apiSchemas(),
-			"responses":  object{"Problem": problemReply()},
-		},
+	components := object{
+		"parameters": apiParameters(settings, layers),
+		"schemas":    apiSchemas(),
+		"responses":  object{"Problem": problemReply()},
 	}
+	document := object{
+		"openapi":    "3.0.3",
+		"info":       info,
+		"servers":    []object{{"url": base}},
+		"paths":      paths,
+		"components": components,
+	}
+	if len(private) > 0 {
+		components["securitySchemes"] = securitySchemes()
+		document["security"] = append([]object{{}}, securityRequirements()...) // the empty one makes credentials optional
+		for _, path := range paths {
+			responses, _ := operationOf(path)["responses"].(object)
+			responses["401"] = object{"$ref": "#/components/responses/Problem"}
+		}
+	}
+	return document
+}
+
+func securitySchemes() object {
+	return object{
+		"bearer": object{"type": "http", "scheme": "bearer", "description": "A token that may read private layers."},
+		"basic":  object{"type": "http", "scheme": "basic", "description": "The same token as the password, with any user name."},
+	}
+}
+
+// securityRequirements returns the alternatives of which a request has to meet one.
+func securityRequirements() []object {
+	return []object{{"bearer": []string{}}, {"basic": []string{}}}
+}
+
+// operationOf returns the only operation of a result of get.
+func operationOf(path any) object {
+	item, _ := path.(object)
+	operation, _ := item["get"].(object)
+	return operation
 }
 
 // describedItems returns the path of one collection's items, with a parameter for each property that can be filtered
@@ -87,7 +121,7 @@ func describedItems(layer *catalog.Layer) object {
 	}
 	answer := itemsReply()
 	operation := get("items-"+layer.ID, "Features of "+titleOf(layer), parameters, answer)
-	operation["get"].(object)["x-feature-properties"] = object{"type": "object", "properties": properties}
+	operationOf(operation)["x-feature-properties"] = object{"type": "object", "properties": properties}
 	return operation
 }
 

@@ -109,7 +109,7 @@ func (x *exchange) document() any {
 	case routeConformance:
 		return conformanceDocument()
 	case routeAPI:
-		return apiDocument(x.base, x.documents.catalog, x.layers())
+		return apiDocument(x.base, x.documents.catalog, x.layers(), x.documents.private)
 	case routeMatrixSets:
 		return matrixSetsDocument(x.base)
 	case routeMatrixSet:

@@ -14,7 +14,9 @@ func checkWorkloads(ctx context.Context, file string, c *config.Config, to *doct
 	for _, name := range sortedKeys(c.Auth.Workloads) {
 		w, key := c.Auth.Workloads[name], "Auth.Workloads."+name
 		authorities, fileErr := auth.Authorities(w.CAFile)
-		issuer, err := auth.NewOIDC(auth.OIDCConfig{Issuer: w.Issuer, Audience: w.Audience, Algorithms: auth.OIDCAlgorithms(), IdentityClaim: "sub", Authorities: authorities})
+		issuer, err := auth.NewOIDC(auth.OIDCConfig{
+			Issuer: w.Issuer, Audience: w.Audience, Algorithms: auth.OIDCAlgorithms(), IdentityClaim: "sub", Authorities: authorities, KeysFile: w.KeysFile,
+		})
 		if err := cmp.Or(fileErr, err); err != nil {
 			to.Valid = false
 			to.Problems = append(to.Problems, doctor.Finding{Source: file, Key: key, Message: "cannot be used: " + err.Error()})

@@ -48,7 +48,7 @@ sign-in for as long as the issuer allows. Without ADDRESS, sign in to the curren
 	}
 	command.Flags().StringVar(&flags.name, "name", "", "name of the context (default: the first address)")
 	command.Flags().BoolVar(&flags.device, "device", false, "sign in with a code on another device, such as over SSH")
-	command.Flags().Uint16Var(&flags.port, "callback-port", 0, "port of http://127.0.0.1/callback, if the issuer wants a fixed one")
+	command.Flags().Uint16Var(&flags.port, "callback-port", 0, "port of http://127.0.0.1/callback (default: the cluster's Auth.Oidc.CliCallbackPort, or any)")
 	command.Flags().StringVar(&flags.issuerCA, "issuer-ca", "", "file with the issuer's authority, if the system does not trust it, PEM")
 	return command
 }
@@ -149,7 +149,7 @@ func (s *session) signIn(ctx context.Context, flags loginFlags) (*login.Session,
 			fmt.Fprintf(s.err, "Open this page on any device, and enter the code %s:\n\n  %s\n\n", terminal.Sanitize(code), terminal.Sanitize(page))
 		})
 	}
-	return issuer.WithBrowser(ctx, flags.port, func(page string) {
+	return issuer.WithBrowser(ctx, cmp.Or(flags.port, uint16(config.GetCallbackPort())), func(page string) {
 		fmt.Fprintf(s.err, "Sign in on this page, with a browser on this machine (or use --device):\n\n  %s\n\n", terminal.Sanitize(page))
 		s.openBrowser(ctx, page)
 	})

@@ -41,7 +41,9 @@ type OIDC struct {
 	ClientSecret Secret
 	// CLIClientID belongs to honua login. Its secret, if the issuer insists on one, is public.
 	CLIClientID, CLIClientSecret string
-	Scopes                       []string
+	// CLICallbackPort is the port to which the browser returns from the issuer, or 0 for any.
+	CLICallbackPort int
+	Scopes          []string
 	// Groups has the roles of each group that a token can name.
 	Groups map[string]Access
 }
@@ -96,6 +98,8 @@ func (o *OIDC) describe(t *table) {
 	one(t, "ClientId", plain(), &o.ClientID, derived("people need a token"), "The id of the console at the issuer. Register <Ui.PublicUrl>/ui/login/callback there.")
 	one(t, "ClientSecret", secret(), &o.ClientSecret, derived("none"), "The secret for ClientId, if the issuer gave one. ${NAME} and ${file:PATH} are expanded at each use.")
 	one(t, "CliClientId", plain(), &o.CLIClientID, derived("no honua login"), "The id of a public client. Register http://127.0.0.1/callback there.")
+	one(t, "CliCallbackPort", count(65535), &o.CLICallbackPort, derived("any free port"),
+		"The port in the redirect URI of honua login, for issuers such as Okta that compare it.")
 	one(t, "CliClientSecret", plain(), &o.CLIClientSecret, derived("none"), "Only for issuers such as Google. Nodes give it to everybody.")
 	list(t, "Scopes", plain(), &o.Scopes, "What a sign-in asks for. Default: email, profile, groups and offline_access, if the issuer lists them.")
 	each(t, "Groups", "<group>", &o.Groups, (*Access).ofGroup)

@@ -11,8 +11,10 @@ import (
 // Workload gives roles to CI jobs and pods whose own token has certain claims.
 type Workload struct {
 	Issuer, Audience, CAFile string
-	Claims                   map[string]string
-	Roles                    []string
+	// KeysFile replaces the requests for the issuer's keys.
+	KeysFile string
+	Claims   map[string]string
+	Roles    []string
 }
 
 func (w *Workload) describe(t *table) {
@@ -21,6 +23,7 @@ func (w *Workload) describe(t *table) {
 	eachOne(t, "Claims", "<claim>", plain(), &w.Claims, "All have to match. * stands for any text.")
 	list(t, "Roles", grant(), &w.Roles, "The roles of these jobs.")
 	one(t, "CaFile", plain(), &w.CAFile, derived("the system's authorities"), "The issuer's authorities, PEM.")
+	one(t, "KeysFile", plain(), &w.KeysFile, derived("fetched from the issuer"), "The issuer's public keys as a JSON Web Key Set, if nodes cannot fetch them anonymously.")
 }
 
 // namesOwner reports whether one of the claims can tell the operator's jobs from those of a stranger, who also has a branch
@@ -46,7 +49,8 @@ func (c *Config) checkWorkloads() (problems Problems) {
 		refuse := func(key, format string, args ...any) {
 			problems = append(problems, c.problem("Auth.Workloads."+name+"."+key, format, args...))
 		}
-		if !login.SecureURL(w.Issuer) {
+		neverContacted := w.KeysFile != "" && w.Issuer != ""
+		if !neverContacted && !login.SecureURL(w.Issuer) {
 			refuse("Issuer", `%q is not an https URL; for example "https://token.actions.githubusercontent.com"`, w.Issuer)
 		}
 		switch {

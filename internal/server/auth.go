@@ -103,7 +103,9 @@ func workloads(configured map[string]config.Workload, log *slog.Logger) ([]auth.
 		w := configured[name]
 		roles, rolesErr := auth.ParseGrants(w.Roles...)
 		authorities, fileErr := auth.Authorities(w.CAFile)
-		verifier, err := auth.NewOIDC(auth.OIDCConfig{Issuer: w.Issuer, Audience: w.Audience, Algorithms: auth.OIDCAlgorithms(), Authorities: authorities, Logger: log})
+		verifier, err := auth.NewOIDC(auth.OIDCConfig{
+			Issuer: w.Issuer, Audience: w.Audience, Algorithms: auth.OIDCAlgorithms(), Authorities: authorities, KeysFile: w.KeysFile, Logger: log,
+		})
 		if err := cmp.Or(rolesErr, fileErr, err); err != nil {
 			return nil, fmt.Errorf("Auth.Workloads.%s: %w", name, err)
 		}
@@ -121,7 +123,9 @@ func loginConfig(c config.OIDC) *pb.GetLoginConfigResponse {
 	if len(c.Groups) > 0 {
 		claims = append(claims, c.GroupsClaim)
 	}
-	return &pb.GetLoginConfigResponse{Issuer: c.Issuer, ClientId: c.CLIClientID, ClientSecret: c.CLIClientSecret, Scopes: c.Scopes, Claims: claims}
+	return &pb.GetLoginConfigResponse{
+		Issuer: c.Issuer, ClientId: c.CLIClientID, ClientSecret: c.CLIClientSecret, Scopes: c.Scopes, Claims: claims, CallbackPort: uint32(c.CLICallbackPort),
+	}
 }
 
 // allowAll allows all calls, because authentication is off. If there is TLS,

@@ -40,16 +40,22 @@ func (srv *Server) openCredentials() {
 	}
 }
 
-// identifyReader implements ogc.Config.Identify.
-func (srv *Server) identifyReader(w http.ResponseWriter, r *http.Request) (_ ogc.Reader, err error) {
-	token, inHeader := "", len(r.Header["Authorization"]) > 0
-	if inHeader {
-		token, err = auth.TokenOf(r)
-	} else if srv.console != nil {
+// identifyReader implements ogc.Config.Identify. An Authorization header that is not addressed to this cluster, such as
+// the password of a reverse proxy, counts as none.
+func (srv *Server) identifyReader(w http.ResponseWriter, r *http.Request) (ogc.Reader, error) {
+	if srv.readers == nil {
+		return nil, nil
+	}
+	token, err := auth.TokenOf(r)
+	inHeader := err == nil && srv.readers.Recognizes(token)
+	if !inHeader {
+		token = ""
+	}
+	if !inHeader && srv.console != nil {
 		token = srv.console.Session(w, r)
 	}
-	if token == "" || srv.readers == nil {
-		return nil, err
+	if token == "" {
+		return nil, nil
 	}
 	identity, err := srv.readers.IdentifyReader(r.Context(), token, srv.credentials.upToDate())
 	switch {

@@ -151,3 +151,56 @@ func TestConsoleCertificateLocksNobodyOut(t *testing.T) {
 	}})
 	createToken(t, c, "viewer")
 }
+
+// Both certificates are valid for the address that clients dial, but come from different CAs.
+func TestWebCertificateOfAnotherCALocksNobodyOut(t *testing.T) {
+	t.Parallel()
+	web := t.TempDir()
+	harness.CLI(t, nil, "tls", "ca", "--dir", web).Expect(t, 0)
+	harness.CLI(t, nil, "tls", "server", "--dir", web, "--name", "web").Expect(t, 0)
+	c := harness.Start(t, harness.Options{Nodes: 1, Secure: true, Idle: true, Adjust: func(_ *harness.Node, settings harness.Section) {
+		settings["Api"].(harness.Section)["Tls"] = harness.Section{"CertFile": filepath.Join(web, "web.pem"), "KeyFile": filepath.Join(web, "web.key")}
+	}})
+	c.Nodes[0].Start()
+	for _, ca := range []string{c.CAFile(), filepath.Join(web, "ca.pem")} {
+		harness.Eventually(t, harness.StartWithin, func() error {
+			if result := c.CLI("whoami", "--ca", ca); result.Code != 0 {
+				return fmt.Errorf("trusting %s: %s", ca, result.Err)
+			}
+			return nil
+		})
+	}
+}
+
+// A reverse proxy with a password of its own passes its Authorization header on.
+func TestCredentialsOfAProxyDoNotClosePublicLayers(t *testing.T) {
+	t.Parallel()
+	c := harness.Start(t, harness.Options{Nodes: 1, Idle: true, Adjust: func(_ *harness.Node, settings harness.Section) {
+		settings["Auth"] = harness.Section{"Enabled": false, "ReadersOnly": true}
+	}})
+	c.Repo.Write("environments/"+development+"/metadata.json", `{"services": [{"id": "gis", "title": "GIS", "layers": [
+		{"id": "cities", "title": "Cities", "datasource": "files", "table": "cities", "geometryType": "Point", "srid": 4326},
+		{"id": "staff", "title": "Staff", "datasource": "files", "table": "cities", "geometryType": "Point", "srid": 4326, "access": "private"}]}]}`)
+	commit := c.Repo.Commit("Add a private layer")
+	c.Nodes[0].Start()
+	c.AwaitServed(development, commit)
+	for header, public := range map[string]int{
+		"Basic c3RhZmY6bWFkZS11cA==": 200, "Negotiate YWJj": 200, "Bearer of-the-proxy": 200, "Bearer honua_revoked": 401,
+	} {
+		for path, want := range map[string]int{"": public, "/cities/items": public, "/staff/items": 401} {
+			request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+c.Nodes[0].HTTP+"/ogc/collections"+path, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			request.Header.Set("Authorization", header)
+			answer, err := http.DefaultClient.Do(request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			answer.Body.Close()
+			if answer.StatusCode != want {
+				t.Errorf("%q with %s: %s, want %d", path, header, answer.Status, want)
+			}
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"sync"
 
 	"golang.org/x/oauth2"
@@ -53,6 +54,11 @@ func (c *Client) begin(ctx context.Context) (context.Context, *flow, error) {
 func (f *flow) finish(answer *oauth2.Token, err error) (*Session, error) {
 	if err != nil {
 		return nil, describe(err)
+	}
+	f.session.Granted = f.config.Scopes
+	listed, _ := answer.Extra("scope").(string) // it may be omitted if all were granted (RFC 6749, section 5.1)
+	if listed != "" {
+		f.session.Granted = f.document.ScopesFor(strings.Fields(listed))
 	}
 	return f.session, f.session.accept(answer)
 }

@@ -76,3 +76,41 @@ func TestASignInThatCannotWorkSaysWhy(t *testing.T) {
 		}
 	}
 }
+
+func TestASignInIsRenewedBeforeTheAccessTokenThatNodesNeedExpires(t *testing.T) {
+	issuer := authtest.New(t, authtest.Products()["Dex"], time.Now)
+	issuer.Withhold(nil, "groups")
+	issuer.Alter(func(answer map[string]any) int { answer["expires_in"] = 20; return http.StatusOK })
+	for claim, due := range map[string]bool{"groups": true, "email": false} {
+		session, err := (&login.Client{Issuer: issuer.URL, ID: authtest.CLIClientID, Claims: []string{claim}}).WithBrowser(t.Context(), 0, browse(t))
+		if err != nil || session.Due() != due {
+			t.Errorf("nodes read %s: %+v, %v", claim, session, err)
+		}
+	}
+}
+
+func TestRenewalsRepeatTheGrantedScopes(t *testing.T) {
+	issuer := authtest.New(t, authtest.Products()["Dex"], time.Now)
+	var sent url.Values
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_ = r.ParseForm()
+		sent = r.PostForm
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"access_token": "new", "id_token": %q}`, issuer.Sign(map[string]any{"iat": 1}))
+	}))
+	defer endpoint.Close()
+	for granted, want := range map[string]string{"": "openid email groups offline_access", "email openid": "email openid", "email": "openid email"} {
+		issuer.Alter(func(answer map[string]any) int { answer["scope"] = granted; return http.StatusOK })
+		client := login.Client{Issuer: issuer.URL, ID: authtest.CLIClientID, Scopes: []string{"email", "groups", "offline_access"}}
+		session, err := client.WithBrowser(t.Context(), 0, browse(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		refresh := session.Refresh
+		session.TokenURL = endpoint.URL
+		err = session.Renew(t.Context())
+		if err != nil || sent.Get("scope") != want || sent.Get("refresh_token") != refresh || session.Refresh != refresh {
+			t.Errorf("granted %q: sent %v, %v", granted, sent, err)
+		}
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"golang.org/x/oauth2"
+	"golang.org/x/oauth2/clientcredentials"
 )
 
 // ErrEnded means that the person has to sign in again.
@@ -67,6 +68,8 @@ type Session struct {
 	Token   string    `json:"token"`
 	Expires time.Time `json:"expires"`
 	Refresh string    `json:"refresh,omitempty"`
+	// Granted are the scopes that the issuer granted. Renewals repeat them, or Okta sends no ID token.
+	Granted []string `json:"grantedScopes,omitempty"`
 }
 
 // Due reports whether the token should be renewed.
@@ -81,7 +84,7 @@ func (s *Session) config() *oauth2.Config {
 
 // accept takes the tokens of an answer. The access token goes to the nodes only if they need it.
 func (s *Session) accept(answer *oauth2.Token) error {
-	s.Refresh = answer.RefreshToken
+	s.Refresh = cmp.Or(answer.RefreshToken, s.Refresh)
 	id, _ := answer.Extra("id_token").(string)
 	claims := UnverifiedClaims(id)
 	var issued, expires float64
@@ -93,6 +96,9 @@ func (s *Session) accept(answer *oauth2.Token) error {
 	s.Token, s.Expires = id, time.Unix(min(int64(expires), now+int64(expires-issued)), 0)
 	if slices.ContainsFunc(s.Claims, func(name string) bool { return claims[name] == nil }) {
 		s.Token = JoinTokens(id, answer.AccessToken)
+		if !answer.Expiry.IsZero() && answer.Expiry.Before(s.Expires) { // Okta's access tokens can expire long before its ID tokens
+			s.Expires = answer.Expiry.Round(0)
+		}
 	}
 	return nil
 }
@@ -108,7 +114,12 @@ func (s *Session) Renew(ctx context.Context) error {
 	}
 	// An interrupted command must not lose the answer, because the issuer may give it only once.
 	ctx = context.WithValue(context.WithoutCancel(ctx), oauth2.HTTPClient, client)
-	answer, err := s.config().TokenSource(ctx, &oauth2.Token{RefreshToken: s.Refresh}).Token()
+	// oauth2.Config cannot send scopes with a refresh token. This type lets its caller choose the grant.
+	renewal := clientcredentials.Config{
+		ClientID: s.ID, ClientSecret: s.Secret, TokenURL: s.TokenURL, AuthStyle: oauth2.AuthStyleInParams, Scopes: s.Granted,
+		EndpointParams: url.Values{"grant_type": {"refresh_token"}, "refresh_token": {s.Refresh}},
+	}
+	answer, err := renewal.Token(ctx)
 	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) && EndsSession(refused.ErrorCode) {
 		s.Token, s.Refresh, s.Expires = "", "", time.Time{}
 		return fmt.Errorf("%w: %w", ErrEnded, describe(err))

@@ -68,7 +68,9 @@ type GetLoginConfigResponse struct {
 	Scopes []string `protobuf:"bytes,4,rep,name=scopes,proto3" json:"scopes,omitempty"`
 	// The claims that the node reads. If the ID token lacks one, append "~" and the access
 	// token in base64url without padding, and the node asks the issuer's UserInfo endpoint.
-	Claims        []string `protobuf:"bytes,5,rep,name=claims,proto3" json:"claims,omitempty"`
+	Claims []string `protobuf:"bytes,5,rep,name=claims,proto3" json:"claims,omitempty"`
+	// The port of the redirect URI http://127.0.0.1:PORT/callback; 0 for any.
+	CallbackPort  uint32 `protobuf:"varint,6,opt,name=callback_port,json=callbackPort,proto3" json:"callback_port,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -136,6 +138,13 @@ func (x *GetLoginConfigResponse) GetClaims() []string {
 		return x.Claims
 	}
 	return nil
+}
+
+func (x *GetLoginConfigResponse) GetCallbackPort() uint32 {
+	if x != nil {
+		return x.CallbackPort
+	}
+	return 0
 }
 
 type GetIdentityRequest struct {
@@ -251,13 +260,14 @@ var File_honua_gitops_v1_identity_service_proto protoreflect.FileDescriptor
 const file_honua_gitops_v1_identity_service_proto_rawDesc = "" +
 	"\n" +
 	"&honua/gitops/v1/identity_service.proto\x12\x0fhonua.gitops.v1\"\x17\n" +
-	"\x15GetLoginConfigRequest\"\xa2\x01\n" +
+	"\x15GetLoginConfigRequest\"\xc7\x01\n" +
 	"\x16GetLoginConfigResponse\x12\x16\n" +
 	"\x06issuer\x18\x01 \x01(\tR\x06issuer\x12\x1b\n" +
 	"\tclient_id\x18\x02 \x01(\tR\bclientId\x12#\n" +
 	"\rclient_secret\x18\x03 \x01(\tR\fclientSecret\x12\x16\n" +
 	"\x06scopes\x18\x04 \x03(\tR\x06scopes\x12\x16\n" +
-	"\x06claims\x18\x05 \x03(\tR\x06claims\"\x14\n" +
+	"\x06claims\x18\x05 \x03(\tR\x06claims\x12#\n" +
+	"\rcallback_port\x18\x06 \x01(\rR\fcallbackPort\"\x14\n" +
 	"\x12GetIdentityRequest\"\x7f\n" +
 	"\x13GetIdentityResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12&\n" +
