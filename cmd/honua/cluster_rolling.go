@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"time"
@@ -96,7 +95,7 @@ func (r *rolling) restart(ctx context.Context, node string) error {
 	if err != nil {
 		return fmt.Errorf("its gRPC address: %w", err)
 	}
-	command := exec.CommandContext(ctx, "sh", "-c", r.command)
+	command := shellCommand(ctx, r.command)
 	command.Env = append(os.Environ(), "HONUA_NODE="+node, "HONUA_HOST="+host)
 	command.Stdout, command.Stderr = r.session.out, r.session.err
 	if err := command.Run(); err != nil {

@@ -19,6 +19,9 @@ func newServerCommand(s *session) *cobra.Command {
 		Args:    cobra.NoArgs,
 		Example: "  honua server --config /etc/honua/appsettings.Production.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := checkRunsNodes(cmd.CommandPath()); err != nil {
+				return err
+			}
 			return server.Serve(cmd.Context(), file, s.err)
 		},
 	}

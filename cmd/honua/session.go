@@ -38,14 +38,20 @@ func newSession(in io.Reader, out, err io.Writer, env func(string) string) *sess
 	dumb := env("TERM") == "dumb"
 	return &session{
 		in: in, out: out, err: err, env: env, interactive: isTerminal(in),
-		live:   isTerminal(err) && !dumb,
-		colour: isTerminal(out) && !dumb && env("NO_COLOR") == "",
+		live:   showsANSI(err) && !dumb,
+		colour: showsANSI(out) && !dumb && env("NO_COLOR") == "",
 	}
 }
 
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))
+}
+
+// showsANSI reports whether a stream is a terminal that interprets escape sequences.
+func showsANSI(stream io.Writer) bool {
+	file, ok := stream.(*os.File)
+	return ok && isTerminal(file) && enableANSI(file)
 }
 
 // target returns the nodes and credentials that flags, variables and the context name.
@@ -60,7 +66,7 @@ func (s *session) target() (connection.Target, error) {
 	return s.resolved, s.resolveErr
 }
 
-// nameContext says once in which context a command changes something.
+// nameContext says once which context a command uses.
 func (s *session) nameContext() {
 	s.naming.Do(func() {
 		if target, err := s.target(); err == nil && target.Context != "" {

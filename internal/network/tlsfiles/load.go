@@ -10,6 +10,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -126,7 +127,10 @@ func verifyChain(chain []*x509.Certificate, roots *x509.CertPool, now time.Time,
 // root may be readable by a group, if this process does not run as root.
 // Kubernetes mounts secrets like this for a pod with an fsGroup. Only members
 // of that group can read the file, and only root can change it.
-func OthersMayRead(info fs.FileInfo) bool { return othersMayRead(info, os.Geteuid()) }
+// On Windows, access control lists protect files, and the mode says nothing.
+func OthersMayRead(info fs.FileInfo) bool {
+	return runtime.GOOS != "windows" && othersMayRead(info, os.Geteuid())
+}
 
 func othersMayRead(info fs.FileInfo, euid int) bool {
 	forbidden := fs.FileMode(0o077)

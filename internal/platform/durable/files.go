@@ -70,8 +70,8 @@ func (Disk) CreateTemp(directory, pattern string) (string, File, error) {
 	return file.Name(), file, nil
 }
 
-// Rename calls os.Rename.
-func (Disk) Rename(from, to string) error { return os.Rename(from, to) }
+// Rename is like os.Rename.
+func (Disk) Rename(from, to string) error { return rename(from, to) }
 
 // Remove calls os.Remove.
 func (Disk) Remove(name string) error { return os.Remove(name) }
