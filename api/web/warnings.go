@@ -32,7 +32,7 @@ func (v view) warnings(now time.Time) []notice {
 	case keys == "":
 	case v.contact.Overruled:
 		add("settings-overruled", "`honua settings apply` has overruled this node's settings file in "+keys,
-			"change the file too; otherwise its old values return with the next change of the file")
+			"change the file too and restart the node; otherwise its old values return with the next change of the file")
 	default:
 		add("settings-differ", "this node's settings file differs from what is in force in "+keys,
 			"make the nodes' files equal and restart this one, or put them in force with honua settings apply")

@@ -110,7 +110,8 @@ func overruled(c view.ClusterStatus) []string {
 	}
 	var lines []string
 	for _, keys := range sortedKeys(nodes) {
-		lines = append(lines, fmt.Sprintf("%s: honua settings apply has overruled the settings file in %s: change the file too, or its old values return with the next change of the file",
+		lines = append(lines, fmt.Sprintf("%s: honua settings apply has overruled the settings file in %s: "+
+			"change the file too and restart the node, or its old values return with the next change of the file",
 			strings.Join(nodes[keys], ", "), keys))
 	}
 	return lines

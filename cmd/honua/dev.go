@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/devcluster"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
@@ -36,6 +37,9 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 		Example: "  honua dev\n  honua dev --repo . -e staging,production\n  honua dev --nodes 5 --dir /tmp/cluster --base-http 8000 --base-port 8700",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := checkRunsNodes(cmd.CommandPath()); err != nil {
+				return err
+			}
 			o.Environments = strings.Split(environments.String(), ",")
 			layout, err := devcluster.Plan(o, cmd.Flags().Changed)
 			if err != nil {
@@ -50,6 +54,7 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 			}
 			return devcluster.New(layout, devcluster.Config{
 				Executable: executable, Out: s.out, Restart: devcluster.RestartPolicy{Never: noRestart, After: restartAfter},
+				Contexts: connection.NewStore(s.env), Warning: s.elsewhereWarning(layout.Addresses()),
 			}).Run(cmd.Context())
 		},
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -55,7 +56,7 @@ func (s *session) waitFor(ctx context.Context, name, commit string) error {
 		}
 	})
 	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))
-	if err := s.watched(ctx, err, state); err != nil {
+	if err := s.watched(ctx, err, state+waitingFor(last)); err != nil {
 		return err
 	}
 	commit = strings.ToLower(commit)
@@ -66,6 +67,20 @@ func (s *session) waitFor(ctx context.Context, name, commit string) error {
 		_, err := fmt.Fprintln(w, state)
 		return err
 	})
+}
+
+// waitingFor says why the deployments of an environment have not started, as the continuation of a sentence.
+func waitingFor(e *pb.Environment) string {
+	var text strings.Builder
+	for _, d := range view.NewEnvironment(e).Waiting {
+		switch {
+		case d.State == "AwaitingApproval":
+			fmt.Fprintf(&text, "; %s awaits approval", d.ID)
+		case d.WaitingFor != "":
+			fmt.Fprintf(&text, "; %s %s", d.ID, terminal.Sanitize(d.WaitingFor))
+		}
+	}
+	return text.String()
 }
 
 func orNothing(text string) string {

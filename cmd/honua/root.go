@@ -32,11 +32,7 @@ func newRootCommand(s *session) *cobra.Command {
 	root.SetErr(s.err)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return &usageError{cmd, err} })
 	s.flags.register(root.PersistentFlags())
-	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
-		if cmd.Flags().Lookup("request-id") != nil { // before the command asks for a confirmation
-			s.nameContext()
-		}
-	}
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return s.guardContext(cmd) }
 	root.AddGroup(
 		&cobra.Group{ID: groupRun, Title: "Run:"},
 		&cobra.Group{ID: groupOperate, Title: "Operate a cluster:"},

@@ -29,6 +29,9 @@ func newStatusCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
+			if !s.structured() {
+				s.nameContext()
+			}
 			o, err := s.overview(cmd.Context(), read)
 			if err != nil {
 				return err

@@ -50,7 +50,11 @@ func wrongArguments(cmd *cobra.Command, args []string) error {
 	if cmd.HasAvailableSubCommands() {
 		meant := ""
 		cmd.SuggestionsMinimumDistance = 2 // letters that may be wrong
-		if names := cmd.SuggestionsFor(args[0]); len(names) > 0 {
+		names := nestedCommands(cmd, args[0])
+		if len(names) == 0 {
+			names = cmd.SuggestionsFor(args[0])
+		}
+		if len(names) > 0 {
 			meant = "; did you mean " + strings.Join(names, " or ") + "?"
 		}
 		return fmt.Errorf("unknown command %q for %q%s", args[0], cmd.CommandPath(), meant)
@@ -62,6 +66,19 @@ func wrongArguments(cmd *cobra.Command, args []string) error {
 		return errors.New("an argument is missing")
 	}
 	return fmt.Errorf("wrong number of arguments: %s", strings.Join(args, " "))
+}
+
+// nestedCommands finds a command whose group was left out, such as "deployment approve" for "approve".
+func nestedCommands(parent *cobra.Command, name string) []string {
+	var found []string
+	for _, group := range parent.Commands() {
+		for _, command := range group.Commands() {
+			if command.Name() == name {
+				found = append(found, group.Name()+" "+name)
+			}
+		}
+	}
+	return found
 }
 
 // missingFlags returns the required flags of a command that are not set.

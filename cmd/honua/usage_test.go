@@ -15,6 +15,8 @@ func TestWrongCommandLines(t *testing.T) {
 		"deployment aprove a":             `unknown command "aprove" for "honua deployment"; did you mean approve?`,
 		"deployment frobnicate":           "unknown command \"frobnicate\" for \"honua deployment\"\nSee",
 		"environment pause production":    "--reason is required\nUsage: honua environment pause ENVIRONMENT|--all --reason WHY [flags]",
+		"approve":                         `unknown command "approve" for "honua"; did you mean deployment approve?`,
+		"rollback":                        `unknown command "rollback" for "honua"; did you mean deployment rollback?`,
 		"plan --to main":                  "--from is required",
 		"health alive":                    `"alive" is not one of live, ready, gitops`,
 		"status --wrong":                  "unknown flag: --wrong\nUsage: honua status [flags]",

@@ -4,8 +4,10 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -79,13 +81,18 @@ func TestPeopleAndJobsSignInToTwoClusters(t *testing.T) {
 	keycloak, dex := authtest.New(t, authtest.Products()["Keycloak"], time.Now), authtest.New(t, authtest.Products()["Dex"], time.Now)
 	dex.Withhold(section{"sub": "1234", "email": authtest.Olga, "groups": "gis"}, "email", "groups")
 	platform := authtest.New(t, authtest.Products()["Dex"], time.Now)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	callbackPort := netip.MustParseAddrPort(listener.Addr().String()).Port()
 	start := func(issuer *authtest.Issuer, role string) *harness.Cluster {
 		return harness.Start(t, harness.Options{Nodes: 1, Secure: true, Adjust: func(_ *harness.Node, settings section) {
 			job := func(claims section) section {
 				return section{"Issuer": platform.URL, "Audience": role, "Claims": claims, "Roles": []string{"viewer@development"}}
 			}
 			settings["Auth"] = section{
-				"Oidc":      section{"Issuer": issuer.URL, "CliClientId": authtest.CLIClientID, "Groups": section{"gis": section{"Roles": []string{role}}}},
+				"Oidc":      section{"Issuer": issuer.URL, "CliClientId": authtest.CLIClientID, "CliCallbackPort": callbackPort, "Groups": section{"gis": section{"Roles": []string{role}}}},
 				"Workloads": section{"ci": job(section{"repository": "city/gis", "ref": "refs/heads/main"}), "pod": job(section{"kubernetes.io/namespace": "gis"})},
 			}
 		}})
@@ -94,7 +101,11 @@ func TestPeopleAndJobsSignInToTwoClusters(t *testing.T) {
 	at := func(c *harness.Cluster) string { return " " + c.Nodes[0].GRPC + " --ca " + c.CAFile() }
 	w := workstation{t, t.TempDir()}
 
-	w.prints("olga@example.org.*approver", 0, "login --name north"+at(north))
+	w.prints("no place to come back to", 1, "login --name north"+at(north))
+	if err := listener.Close(); err != nil {
+		t.Fatal(err)
+	}
+	w.prints(fmt.Sprintf("%d%%2Fcallback.*olga@example.org.*approver", callbackPort), 0, "login --name north"+at(north))
 	w.prints("enter the code.*olga@example.org.*viewer", 0, "login --device --name south"+at(south))
 	if t.Failed() {
 		t.FailNow() // without a context, commands would go to the default address
@@ -106,7 +117,7 @@ func TestPeopleAndJobsSignInToTwoClusters(t *testing.T) {
 	w.prints("^Context: south .*needs the role", 4, "environment pause development --reason test")
 	w.run(0, "context use north")
 	w.prints("^Context: north ", 0, "environment pause development --reason test")
-	w.prints("^Leader.*paused by olga", 2, "status --exit-code")
+	w.prints("^Context: north [^\n]*\nLeader.*paused by olga", 2, "status --exit-code")
 	w.prints("viewer", 0, "whoami", "HONUA_CONTEXT=south")
 	w.prints("no credentials", 4, "whoami --address"+at(south))
 

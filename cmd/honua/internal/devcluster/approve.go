@@ -20,7 +20,7 @@ var errServing = errors.New("the environment serves a commit")
 // awaitFirstDeployment says why an environment serves nothing yet. It approves the commit that this command made itself,
 // because a new cluster would otherwise never be ready. The operator decides about all other commits.
 func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string) error {
-	cluster, err := client.New(client.Config{Addresses: c.layout.addresses()})
+	cluster, err := client.New(client.Config{Addresses: c.layout.Addresses()})
 	if err != nil {
 		return err
 	}

@@ -42,8 +42,40 @@ func TestDevFollowsTheBranchOfALinkedWorkingTree(t *testing.T) {
 			t.Errorf("on %s: %+v", branch, g)
 		}
 	}
+	d.says(t, "environments/staging is not on the branch trunk")
 	d.stop(t)
 	if status := git(linked, "status", "--porcelain"); status != "" {
 		t.Errorf("the cluster's files would be committed:\n%s", status)
+	}
+}
+
+func TestDevAsksForAFirstCommit(t *testing.T) {
+	repo := t.TempDir()
+	if out, err := exec.Command("git", "init", repo).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	d := startDev(t, freePorts(t, Options{Nodes: 1, Dir: t.TempDir(), Repo: repo, Environments: []string{"development"}}), RestartPolicy{Never: true})
+	if err := <-d.ended; err == nil || !strings.Contains(err.Error(), "has no commit yet") {
+		t.Error(err)
+	}
+}
+
+func TestReasonsOfANodeAreShownAsSentences(t *testing.T) {
+	body := map[string]any{"reasons": []any{map[string]any{"code": "git-unavailable", "message": "the repository cannot be read"}}}
+	if got := notReadyReasons(body); got != "the repository cannot be read" {
+		t.Error(got)
+	}
+}
+
+func TestSuggestedCommandsNameTheDevCluster(t *testing.T) {
+	layout, err := Plan(Options{Nodes: 1, Dir: t.TempDir(), Environments: []string{"production"}, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	New(layout, Config{}).next(&out)
+	commands := strings.Count(out.String(), "  honua ")
+	if commands == 0 || strings.Count(out.String(), " --address 127.0.0.1:7700\n") != commands {
+		t.Error(out.String())
 	}
 }

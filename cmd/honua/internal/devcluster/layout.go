@@ -49,8 +49,8 @@ func (l Layout) recordFile() string    { return filepath.Join(l.dir, "dev.json")
 func (l Layout) nodesFile() string     { return filepath.Join(l.dir, "nodes.json") }
 func (l Layout) dataDirectory() string { return filepath.Join(l.dir, "data") }
 
-// addresses returns the gRPC addresses of all nodes.
-func (l Layout) addresses() []string {
+// Addresses returns the gRPC addresses of all nodes.
+func (l Layout) Addresses() []string {
 	var list []string
 	for _, node := range l.nodes {
 		list = append(list, node.grpc)

@@ -74,6 +74,9 @@ func notReadyReasons(body map[string]any) string {
 	var texts []string
 	list, _ := body["reasons"].([]any)
 	for _, reason := range list {
+		if fields, ok := reason.(map[string]any); ok {
+			reason = fields["message"]
+		}
 		texts = append(texts, fmt.Sprint(reason))
 	}
 	return cmp.Or(strings.Join(texts, "; "), "it says that it is not ready")

@@ -7,9 +7,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
@@ -21,6 +24,10 @@ type Config struct {
 	// Out receives messages for people.
 	Out     io.Writer
 	Restart RestartPolicy
+	// Contexts is where other commands see that the cluster runs.
+	Contexts connection.Store
+	// Warning is printed with the suggested commands, unless it is empty.
+	Warning string
 }
 
 // Cluster runs a cluster on this machine.
@@ -40,6 +47,11 @@ func New(layout Layout, c Config) *Cluster { return &Cluster{config: c, layout: 
 // Run runs the cluster. It returns when the context has ended and all nodes have stopped, or when the cluster could not
 // be started.
 func (c *Cluster) Run(ctx context.Context) error {
+	if !c.layout.ownRepo {
+		if err := c.checkCommitted(ctx); err != nil {
+			return err
+		}
+	}
 	if err := os.MkdirAll(c.layout.dir, 0o755); err != nil {
 		return fmt.Errorf("make the directory: %w", err)
 	}
@@ -56,6 +68,12 @@ func (c *Cluster) Run(ctx context.Context) error {
 	defer unlock()
 	if err := c.layout.checkPorts(ctx); err != nil {
 		return err
+	}
+	unmark, err := c.config.Contexts.MarkDevCluster(ctx, c.layout.Addresses())
+	if err == nil {
+		defer unmark()
+	} else {
+		c.say("commands will not ask before they change another cluster: %v", err)
 	}
 	for {
 		if err := c.prepare(); err != nil {
@@ -93,6 +111,23 @@ func (c *Cluster) prepare() error {
 	}
 	l.record.Scaffolded = l.scaffolded
 	return writeFileAtomically(l.recordFile(), l.record)
+}
+
+// checkCommitted fails if the branch has no commit, and says which environments it lacks, because the nodes would wait
+// for them in silence.
+func (c *Cluster) checkCommitted(ctx context.Context) error {
+	const remedy = "nodes deploy only commits: run `git add -A` and `git commit` first"
+	l := c.layout
+	committed, err := gitsync.LocalEnvironments(ctx, filepath.Join(l.repo, l.directory), "refs/heads/"+l.branch)
+	if errors.Is(err, gitsync.ErrConfig) {
+		return fmt.Errorf("the branch %s in %s has no commit yet, and %s", l.branch, l.repo, remedy)
+	}
+	for _, name := range l.environments {
+		if err == nil && !slices.Contains(committed, name) { // the nodes report other errors
+			c.say("environments/%s is not on the branch %s, and %s", name, l.branch, remedy)
+		}
+	}
+	return nil
 }
 
 // supervise runs the nodes until the context ends. Everything that it starts has ended when it returns.

@@ -49,6 +49,9 @@ func (c *Cluster) welcome(ctx context.Context, took time.Duration) {
 	if token, err := c.layout.token(); err == nil { // the nodes could not have started otherwise
 		fmt.Fprintf(&text, "Token for private layers, as the password with any user name: %s\n\n", token)
 	}
+	if c.config.Warning != "" {
+		fmt.Fprintf(&text, "%s\n\n", c.config.Warning)
+	}
 	fmt.Fprintf(&text, "ready: %d nodes serve %s after %s; Ctrl-C stops them\n", len(c.layout.nodes), c.served(ctx), seconds(took))
 	c.saying.Lock()
 	defer c.saying.Unlock()
@@ -81,12 +84,10 @@ func servedText(environments []string, readiness map[string]any) string {
 // seconds formats a duration for progress messages.
 func seconds(d time.Duration) string { return fmt.Sprintf("%.1fs", d.Seconds()) }
 
-// next suggests commands. They name the address if this cluster does not have the default one.
+// next suggests commands. They name the address, so that they reach this cluster whatever context is current.
 func (c *Cluster) next(w io.Writer) {
-	first, address := c.layout.nodes[0], ""
-	if first.grpc != connection.DefaultAddress {
-		address = " --address " + first.grpc
-	}
+	first := c.layout.nodes[0]
+	address := " --address " + first.grpc
 	requests := ""
 	if c.layout.ownRepo {
 		requests = "\n  curl 'http://" + first.http + "/ogc/collections/cities/items?limit=10'"
@@ -110,7 +111,7 @@ Try, in another terminal:
 
 // leader returns the id of the leader, or "" if no node knows it yet.
 func (c *Cluster) leader(ctx context.Context) string {
-	cluster, err := client.New(client.Config{Addresses: c.layout.addresses(), Timeout: 2 * time.Second})
+	cluster, err := client.New(client.Config{Addresses: c.layout.Addresses(), Timeout: 2 * time.Second})
 	if err != nil {
 		return ""
 	}
