@@ -239,8 +239,8 @@ func (s *session) revision(ctx context.Context, local *checkout.Checkout, name, 
 	if err := s.refuseRevision(environment, name, problems); err != nil {
 		return planning.Version{}, err
 	}
-	found.Model, found.Policy = model, rules
-	for _, problem := range append(problems, local.Exposures(ctx, name, version)...) { // only warnings are left here
+	found.Model, found.Policy, found.Exposures = model, rules, local.Exposures(ctx, name, version)
+	for _, problem := range problems { // only warnings are left here
 		found.Warnings = append(found.Warnings, problem.Error())
 	}
 	return found, nil

@@ -57,10 +57,10 @@ func (v Version) Components() []fsm.Component {
 	for _, service := range v.Model.Services {
 		for _, layer := range service.Layers {
 			source := sources[layer.DataSource]
-			if layer.Private { // apart from the layer, so that a private staging vouches for a public production
+			if v.hasAccessComponent(&layer) { // apart from the layer, so that a private staging vouches for a public production
 				list = append(list, fsm.Component{Name: fsm.AccessPrefix + strings.ToLower(layer.ID), Definition: digest(true)})
 			}
-			layer.Field, layer.Private = "", false
+			layer.Field, layer.Private, layer.AccessFile = "", false, ""
 			if source.Data.SHA256 != "" {
 				layer.DataSource = ""
 			}
@@ -71,6 +71,12 @@ func (v Version) Components() []fsm.Component {
 	}
 	slices.SortFunc(list, func(a, b fsm.Component) int { return cmp.Compare(a.Name, b.Name) })
 	return list
+}
+
+// hasAccessComponent reports whether a layer is private in a way that a gate has to notice. An environment that is private
+// as a whole would hide that a commit makes one of its layers private. Earlier dialects keep the manifests that are stored.
+func (v Version) hasAccessComponent(layer *catalog.Layer) bool {
+	return layer.Private && (v.Dialect < catalog.WithChecks || layer.AccessFile != "")
 }
 
 // dataDigest leaves out the paths, so that files which are copied to another environment stay the same.

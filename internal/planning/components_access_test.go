@@ -23,3 +23,20 @@ func TestAccessIsAComponentOfItsOwn(t *testing.T) {
 		t.Errorf("%q differ", differing)
 	}
 }
+
+// I21: a gate sees that a commit makes a layer private, also where the whole environment is private.
+func TestAccessOfALayerInAPrivateEnvironment(t *testing.T) {
+	components := func(dialect catalog.Dialect, accessFile string) []fsm.Component {
+		layer := catalog.Layer{ID: "wells", Private: true, AccessFile: accessFile}
+		return Version{Dialect: dialect, Model: &catalog.Model{Services: []catalog.Service{{ID: "s", Layers: []catalog.Layer{layer}}}}}.Components()
+	}
+	for dialect, want := range map[catalog.Dialect][]string{catalog.WithAccess: nil, catalog.WithChecks: {"access to wells"}} {
+		var differing []string
+		for _, is := range fsm.ChangedComponents(components(dialect, ""), components(dialect, "wells.yaml")) {
+			differing = append(differing, is.Name)
+		}
+		if !slices.Equal(differing, want) {
+			t.Errorf("dialect %d: %q differ", dialect, differing)
+		}
+	}
+}

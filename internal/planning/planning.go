@@ -4,7 +4,6 @@ package planning
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
@@ -21,12 +20,16 @@ type Version struct {
 	Policy []byte
 	// Warnings are those about the configuration files.
 	Warnings []string
+	// Exposures are the result of catalog.Model.Exposures. A plan has only those that the earlier version lacks.
+	Exposures []catalog.Problem
+	// Dialect is that of its bundle, if it has one.
+	Dialect catalog.Dialect
 }
 
 // VersionOf parses a bundle. The error is its first catalog.Problem.
 func VersionOf(environment, commit string, b content.Bundle) (Version, error) {
 	parsed := b.Parse(environment)
-	v := Version{Commit: commit, Model: parsed.Model, Policy: b.Policy}
+	v := Version{Commit: commit, Model: parsed.Model, Policy: b.Policy, Dialect: b.Dialect}
 	for _, problem := range parsed.Problems {
 		if problem.Severity == catalog.Error {
 			return Version{}, problem
@@ -54,31 +57,56 @@ func FallbackPolicy(state *fsm.State, environment string) []byte {
 	return nil
 }
 
-// Make returns the plan, and the errors that keep the new version from being served. The caller sets the list of commits
+// Make returns the plan, and the errors that keep the new version from being deployed. The caller sets the list of commits
 // and the duration.
 func Make(r Request) (catalog.Plan, []catalog.Problem) {
-	plan := catalog.Diff(r.Before.Model, r.After.Model)
+	changes := r.compare()
+	plan := catalog.DiffWithData(r.Before.Model, r.After.Model, changes)
 	plan.Environment = r.Environment
-	if !bytes.Equal(r.Before.Policy, r.After.Policy) {
+	switch {
+	case bytes.Equal(r.Before.Policy, r.After.Policy):
+	case r.replacesRules():
+		plan.AddPolicyValues(r.Environment, policy.File, r.policyChanges())
+	default:
 		plan.AddPolicy(r.Environment, policy.File, r.policyChanges())
 	}
-	return r.complete(plan)
+	plan, errs := r.complete(plan, changes)
+	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
+}
+
+// replacesRules reports whether the values of a policy change that somebody chose: that of the active version, or one in
+// the settings. A first deployment may replace the built-in default, because it has to satisfy both policies.
+func (r Request) replacesRules() bool {
+	before := r.policyOf(r.Before)
+	isDefault := r.Before.Model == nil && bytes.Equal(before, Request{Environment: r.Environment}.policyOf(Version{}))
+	return !isDefault && len(catalog.DiffJSON(before, r.policyOf(r.After))) > 0
+}
+
+// compare checks and compares the data, if the request asks for it.
+func (r Request) compare() []catalog.LayerData {
+	if r.Compare == nil {
+		return nil
+	}
+	return r.Compare(r.Before.Model, r.After.Model)
 }
 
 // Promotion is Make for two environments: After is the one whose configuration Before gets. Policies are not compared.
 func Promotion(r Request) (catalog.Plan, []catalog.Problem) {
-	return r.complete(catalog.Promotion(r.After.Model, r.Before.Model))
+	changes := r.compare()
+	return r.complete(catalog.PromotionWithData(r.After.Model, r.Before.Model, changes), changes)
 }
 
 // complete adds the commits, the warnings, the columns of filters and the data to the difference of the configurations.
-func (r Request) complete(plan catalog.Plan) (catalog.Plan, []catalog.Problem) {
+func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catalog.Plan, []catalog.Problem) {
 	plan.FromCommit, plan.ToCommit = r.Before.Commit, r.After.Commit
-	plan.Warnings = slices.Concat(plan.Warnings, r.After.Warnings)
+	for _, problem := range catalog.NewProblems(r.After.Exposures, r.Before.Exposures) { // first, because lists are truncated
+		plan.Warnings = append(plan.Warnings, problem.Error())
+	}
+	plan.Warnings = append(plan.Warnings, r.After.Warnings...)
 	plan.Migrations = catalog.Migrations(r.Before.Model, r.After.Model, cql.PropertyNames)
 	if r.Compare == nil {
 		return plan, nil
 	}
-	changes := r.Compare(r.Before.Model, r.After.Model)
 	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes) // a commit cannot relax the policy for itself
 	plan.AddData(changes)
 	var errs []catalog.Problem

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -69,19 +70,19 @@ func TestWhatAPlanNames(t *testing.T) {
 		"another database": {elsewhere, catalog.RiskMedium, []string{"publishes every column of the table", "pg needs the table parcels"}},
 		"another table":    {layers(all, `"table":"owners"`), catalog.RiskHigh, []string{"publishes every column of the table", "pg needs the table owners with the column geom"}},
 
-		"a second layer": {layers(use+"]", use+`]},{"id":"copy","title":"C","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,`+all), catalog.RiskLow,
-			[]string{"layer copy reads the same data as layer parcels, and can show more of them: every column"}},
+		"a second layer": {layers(use+"]", use+`]},{"id":"copy","title":"C","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,`+all), catalog.RiskHigh,
+			[]string{"shows every other column, which layer parcels of the same data withholds"}},
 		"another id column": {layers(use+`],"idColumn":"id"`, use+`],"idColumn":"owner"`), catalog.RiskHigh, []string{"idColumn: id -> owner"}},
 
 		"a filter":    {layers(all+`,"filter":"open = TRUE"`, all+filter), catalog.RiskHigh, []string{"pg needs the columns land use, date, area in the table parcels"}},
 		"the catalog": {Request{Before: about(`"title":"Maps"`), After: about(`"title":"Atlas","contact":"hunter2"`)}, catalog.RiskMedium, []string{"catalog.title: Maps -> Atlas"}},
 
 		"a first policy":       {Request{After: Version{Policy: lax}}, catalog.RiskHigh, []string{"requiresApproval: true -> false"}},
-		"back to the settings": {Request{Before: Version{Policy: two}, Fallback: lax}, catalog.RiskHigh, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},
+		"back to the settings": {Request{Before: Version{Policy: two}, Fallback: lax}, catalog.RiskCritical, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},
 		"an equal policy":      {Request{After: Version{Policy: lax}, Fallback: lax}, catalog.RiskHigh, []string{"the settings of the cluster -> the repository, with the same values"}},
 
-		"a default, written down": {settings(``, `"Cors":{"AllowedOrigins":[]}`), catalog.RiskMedium, []string{"stays []"}},
-		"a default, taken out":    {settings(`"Cors":{"AllowedOrigins":[]}`, ``), catalog.RiskMedium, []string{"stays []"}},
+		"a default, written down": {settings(``, `"Cors":{"AllowedOrigins":[]}`), catalog.RiskLow, []string{"stays []"}},
+		"a default, taken out":    {settings(`"Cors":{"AllowedOrigins":[]}`, ``), catalog.RiskLow, []string{"stays []"}},
 		"a known setting":         {settings(``, `"Cors":{"AllowedOrigins":["*"]}`), catalog.RiskMedium, []string{`[] -> ["*"]`}},
 		"unknown settings": {settings(`"Mail":{"Port":25,"Url":"hunter2"}`, `"Mail":{"Port":587,"Url":["hunter2"],"Password":4711}`), catalog.RiskMedium,
 			[]string{"Port: 25 -> 587", "Url: *** -> ***", "Password: none -> ***"}},
@@ -116,5 +117,46 @@ func TestUnknownColumnsAreARisk(t *testing.T) {
 		if plan.Risk != want {
 			t.Errorf("%v, not %v", plan.Risk, want)
 		}
+	}
+}
+
+// I5: a policy with any threshold asks before its values change. Only the built-in default may give way to a first commit.
+func TestRiskOfAPolicyChange(t *testing.T) {
+	normalised := func(approvers int) []byte {
+		p := policy.Default("production")
+		p.MinimumApprovers = approvers
+		text, err := p.Normalise()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text
+	}
+	builtIn, two, three, model := normalised(1), normalised(2), normalised(3), &catalog.Model{}
+	for name, test := range map[string]struct {
+		before   Version
+		fallback []byte
+		want     catalog.Risk
+	}{
+		"the active policy":                {Version{Model: model, Policy: two}, nil, catalog.RiskCritical},
+		"the default of a running one":     {Version{Model: model}, builtIn, catalog.RiskCritical},
+		"the same values as the settings":  {Version{Model: model}, three, catalog.RiskHigh},
+		"a first one, over the default":    {Version{}, builtIn, catalog.RiskHigh},
+		"a first one, over a chosen value": {Version{}, two, catalog.RiskCritical},
+	} {
+		plan, _ := Make(Request{Environment: "production", Before: test.before, After: Version{Model: model, Policy: three}, Fallback: test.fallback})
+		if plan.Risk != test.want {
+			t.Errorf("%s: %s %q", name, plan.Risk, plan.RiskReasons)
+		}
+	}
+}
+
+func TestPlansHaveOnlyNewExposuresAndErrors(t *testing.T) {
+	old, added := catalog.Problem{Message: "old", Severity: catalog.Warning}, catalog.Problem{Message: "new", Severity: catalog.Warning}
+	version := func(problems ...catalog.Problem) Version {
+		return Version{Model: &catalog.Model{Ineffective: problems}, Exposures: problems, Warnings: []string{"other"}}
+	}
+	plan, errs := Make(Request{Environment: "production", Before: version(old), After: version(old, added)})
+	if !slices.Equal(plan.Warnings, []string{"new", "other"}) || len(errs) != 1 || errs[0].Message != "new" {
+		t.Errorf("%q, %v", plan.Warnings, errs)
 	}
 }

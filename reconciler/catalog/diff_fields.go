@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -11,6 +12,10 @@ import (
 type fieldChange struct {
 	field, rule, detail string
 	before, after       string // the values, if the plan shows them
+	// quoted replaces detail in Reason.Message. It quotes a filter, which notifications must not.
+	quoted string
+	// atMost lowers the risk of the rule, unless it is zero.
+	atMost Risk
 }
 
 // fieldList collects the changed fields of one subject.
@@ -23,10 +28,24 @@ func (l *fieldList) check(field string, changed bool) {
 	}
 }
 
+// values is check for a field whose values the plan shows.
+func (l *fieldList) values(field, old, next string) {
+	if old != next {
+		*l = append(*l, fieldChange{field: field, rule: field, before: cmp.Or(old, "none"), after: cmp.Or(next, "none")})
+	}
+}
+
 // extras adds the unknown properties that differ, sorted by name.
 func (l *fieldList) extras(old, next map[string]json.RawMessage) {
 	for _, name := range changedNames(old, next) {
-		*l = append(*l, fieldChange{field: name, rule: changeUnknown, detail: "unknown property " + shorten(name) + " changed"})
+		switch {
+		case isLabel(name):
+			*l = append(*l, fieldChange{field: name, rule: changeLabel})
+		case fold(name) == "enabled" && string(old[name])+string(next[name]) == "true":
+			l.stated(name, true)
+		default:
+			*l = append(*l, fieldChange{field: name, rule: changeUnknown, detail: "unknown property " + shorten(name) + " changed"})
+		}
 	}
 }
 

@@ -43,7 +43,7 @@ func (d *differ) dataSources(before, after *Model) {
 		}
 		fields.check("description", earlier.Description != source.Description)
 		fields.extras(earlier.Extra, source.Extra)
-		d.modified(subject, fields)
+		d.modified(subject, append(fields, d.stated[ruleKey{KindDataSource, fold(source.ID)}]...))
 	}
 	for i := range before.DataSources {
 		source := &before.DataSources[i]
@@ -56,18 +56,28 @@ func (d *differ) dataSources(before, after *Model) {
 // settings compares the settings in the files. It leaves out those that no file has.
 func (d *differ) settings(before, after Settings) {
 	old, now := before.values(), after.values()
+	// settingChange returns the rule for a setting that is added or removed, which may leave its value as it is.
+	settingChange := func(name, change string) string {
+		if sameJSON(old[name], now[name]) || (name == accessSetting && before.Ogc.Private == after.Ogc.Private) {
+			return changeStated
+		}
+		return change
+	}
 	for _, name := range slices.Sorted(maps.Keys(after.Sources)) {
 		subject := subject{kind: KindSetting, id: name, at: after.Sources[name]}
 		if _, found := before.Sources[name]; !found {
 			subject.detail = settingText(name, old[name], now[name])
-			d.added(subject)
+			d.plan.Added = append(d.plan.Added, subject.item())
+			d.judge(subject, settingChange(name, changeAdded), "")
 		} else if !sameJSON(old[name], now[name]) {
 			d.modified(subject, valueChanges(changeValue, settingValues(name, old[name], now[name])))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(before.Sources)) {
 		if _, found := after.Sources[name]; !found {
-			d.removed(subject{kind: KindSetting, id: name, at: before.Sources[name], detail: settingText(name, old[name], now[name])})
+			subject := subject{kind: KindSetting, id: name, at: before.Sources[name], detail: settingText(name, old[name], now[name])}
+			d.plan.Removed = append(d.plan.Removed, subject.item())
+			d.judge(subject, settingChange(name, changeRemoved), "")
 		}
 	}
 }
@@ -120,6 +130,9 @@ func (d *differ) files(before, after *Model) {
 func catalogChanges(old, next []byte) (changes []fieldChange) {
 	values := DiffJSON(old, next)
 	for _, v := range values {
+		if isLabel(v.Field) {
+			changes = append(changes, fieldChange{field: "catalog." + v.Field, rule: changeLabel})
+		}
 		if slices.Contains([]string{"title", "description", "attribution", "license", "license.name", "license.url"}, v.Field) {
 			v.Field = "catalog." + v.Field
 			changes = append(changes, valueChanges(changeUnknown, []FieldChange{v})...)

@@ -1,8 +1,8 @@
 package catalog
 
 import (
-	"cmp"
 	"slices"
+	"strings"
 )
 
 func (d *differ) services(before, after *Model) {
@@ -16,14 +16,7 @@ func (d *differ) services(before, after *Model) {
 			d.added(subject)
 			continue
 		}
-		var fields fieldList
-		fields.check("id", earlier.ID != service.ID)
-		fields.check("title", earlier.Title != service.Title)
-		fields.check("description", earlier.Description != service.Description)
-		fields.terms(earlier.Terms, service.Terms)
-		fields.access(earlier.Private, service.Private)
-		fields.extras(earlier.Extra, service.Extra)
-		d.modified(subject, fields)
+		d.modified(subject, serviceFields(earlier, service))
 	}
 	for i := range before.Services {
 		service := &before.Services[i]
@@ -34,56 +27,111 @@ func (d *differ) services(before, after *Model) {
 	}
 }
 
-func (d *differ) layers(before, after *Model) {
+func serviceFields(old, next *Service) (fields fieldList) {
+	fields.check("id", old.ID != next.ID)
+	fields.check("title", old.Title != next.Title)
+	fields.check("description", old.Description != next.Description)
+	fields.terms(old.Terms, next.Terms)
+	fields.access(old.Private, next.Private)
+	fields.extras(old.Extra, next.Extra)
+	return fields
+}
+
+func (d *differ) layers(before, after *Model, gains *exposureDiff) {
 	old, now := layersByID(before), layersByID(after)
 	pair := pairer(before, after)
-	disclosed := disclosures(before, after)
-	d.plan.Warnings = uncovered(before, after, func(l *Layer) bool { return old[fold(l.ID)] == nil })
 	d.plan.Removal.LayersBefore = before.LayerCount()
-	for s := range after.Services {
-		for i := range after.Services[s].Layers {
-			layer := &after.Services[s].Layers[i]
-			subject := layerSubject(layer)
-			if earlier, found := old[fold(layer.ID)]; found {
-				columns, words := pair(earlier, layer).columnChanges()
-				subject.detail = words
-				d.modified(subject, append(accessChanges(earlier, layer, disclosed[layer]), layerFields(earlier, layer, columns)...))
-			} else {
-				d.addedLayer(subject, layer, disclosed[layer])
-			}
+	for layer := range after.layers() {
+		p := pair(old[fold(layer.ID)], layer)
+		if p.Before == nil {
+			d.addedLayer(p, gains.changes(nil, layer))
+		} else {
+			d.modifiedLayer(p, gains.changes(p.Before, layer))
 		}
 	}
-	for s := range before.Services {
-		for i := range before.Services[s].Layers {
-			layer := &before.Services[s].Layers[i]
-			if _, found := now[fold(layer.ID)]; !found {
-				d.plan.Removal.LayersRemoved++
-				d.removed(layerSubject(layer))
-			}
+	for layer := range before.layers() {
+		if _, found := now[fold(layer.ID)]; !found {
+			d.plan.Removal.LayersRemoved++
+			d.removed(layerSubject(layer))
 		}
 	}
+}
+
+// addedLayer adds a new layer, and says what it shows to whom.
+func (d *differ) addedLayer(p DataPair, exposure []fieldChange) {
+	var columns []string
+	if data := d.data[fold(p.After.ID)]; data != nil {
+		columns = data.Columns
+	}
+	s := layerSubject(p.After)
+	s.detail = joinClauses(append(accessClauses(exposure), publication(p.After, p.NewSource, columns)))
+	d.added(s)
+	for _, c := range exposure {
+		d.judgeField(s, c)
+	}
+}
+
+func (d *differ) modifiedLayer(p DataPair, exposure []fieldChange) {
+	columns, words := p.columnChanges()
+	changes := slices.Concat(exposure, p.layerFields(columns), d.stated[ruleKey{KindLayer, fold(p.After.ID)}])
+	clauses := accessClauses(exposure)
+	for _, c := range filterChanges(p.Before, p.After) {
+		clauses = append(clauses, c.detail)
+	}
+	if !d.data[fold(p.After.ID)].namesColumns() {
+		clauses = append(clauses, words)
+	}
+	s := layerSubject(p.After)
+	s.detail = joinClauses(clauses)
+	d.modified(s, changes)
+}
+
+// isExposureField reports whether a change of the field adds a clause to the line of its layer.
+func isExposureField(field string) bool { return field == "access" || field == "filter" }
+
+// accessClauses returns the gains that the values of the fields do not show.
+func accessClauses(exposure []fieldChange) (clauses []string) {
+	for _, c := range exposure {
+		if c.field == "access" && c.before == "" {
+			clauses = append(clauses, c.detail)
+		}
+	}
+	return clauses
+}
+
+func joinClauses(clauses []string) string {
+	return strings.Join(slices.DeleteFunc(clauses, func(clause string) bool { return clause == "" }), "; ")
 }
 
 func layerSubject(l *Layer) subject {
 	return subject{kind: KindLayer, id: l.ID, service: l.Service, at: l.Pos}
 }
 
-func layerFields(old, next *Layer, columns []fieldChange) []fieldChange {
+func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
+	old, next := p.Before, p.After
 	var fields fieldList
 	fields.check("id", old.ID != next.ID)
-	fields.check("service", fold(old.Service) != fold(next.Service))
+	if fold(old.Service) != fold(next.Service) {
+		fields = append(fields, fieldChange{
+			field: "service", rule: "service", before: old.Service, after: next.Service, detail: "the layer moves from service " + old.Service + " to " + next.Service,
+		})
+	}
 	fields.check("title", old.Title != next.Title)
 	fields.check("description", old.Description != next.Description)
 	fields.terms(old.Terms, next.Terms)
-	fields.check("datasource", fold(old.DataSource) != fold(next.DataSource))
-	fields.check("table", old.Table != next.Table)
+	switch {
+	case fold(old.DataSource) == fold(next.DataSource):
+	case p.renamedSource():
+		fields = append(fields, fieldChange{field: "datasource", rule: changeSourceRenamed, before: old.DataSource, after: next.DataSource})
+	default:
+		fields.values("datasource", old.DataSource, next.DataSource)
+	}
+	fields.values("table", old.Table, next.Table)
 	fields.check("geometryColumn", old.GeometryColumn != next.GeometryColumn)
 	fields.check("geometryType", old.GeometryType != next.GeometryType)
 	fields.check("srid", old.SRID != next.SRID)
-	if old.IDColumn != next.IDColumn { // readers get its values, also if properties does not list it
-		fields = append(fields, fieldChange{field: "idColumn", rule: "idColumn", before: cmp.Or(old.IDColumn, "none"), after: cmp.Or(next.IDColumn, "none")})
-	}
-	fields.check("filter", old.Filter != next.Filter)
+	fields.values("idColumn", old.IDColumn, next.IDColumn) // readers get its values, also if properties does not list it
+	fields = append(fields, filterChanges(old, next)...)
 	fields = append(fields, columns...)
 	fields.check("bbox", !slices.Equal(old.BBox, next.BBox))
 	fields.extras(old.Extra, next.Extra)
@@ -99,13 +147,15 @@ func sameProperty(a, b Property) bool {
 	return a.Name == b.Name && a.Type == b.Type && len(changedNames(a.Extra, b.Extra)) == 0
 }
 
+// sameButLabels is sameProperty without keywords and aliases.
+func sameButLabels(a, b Property) bool {
+	return a.Name == b.Name && a.Type == b.Type && len(slices.DeleteFunc(changedNames(a.Extra, b.Extra), isLabel)) == 0
+}
+
 func layersByID(m *Model) map[string]*Layer {
 	index := make(map[string]*Layer, m.LayerCount())
-	for s := range m.Services {
-		for i := range m.Services[s].Layers {
-			layer := &m.Services[s].Layers[i]
-			index[fold(layer.ID)] = layer
-		}
+	for layer := range m.layers() {
+		index[fold(layer.ID)] = layer
 	}
 	return index
 }

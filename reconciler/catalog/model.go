@@ -26,6 +26,10 @@ type Model struct {
 	Extra map[string]map[string]json.RawMessage
 	// InForce are the restrictions of the environment that serves the model, if they are known; see Restricted.
 	InForce []string `json:",omitempty"`
+	// KeptFor has the layers that only InForce makes private, as KeptPrivate returns them.
+	KeptFor map[string]string `json:",omitempty"`
+	// Ineffective are the warnings with CodeIneffective.
+	Ineffective []Problem `json:",omitempty"`
 }
 
 // Service is a named group of layers.
@@ -59,6 +63,8 @@ type Layer struct {
 	Field string
 	// Private means that only readers see it: the layer, its service or its environment says so.
 	Private bool
+	// AccessFile is the file in which the layer or its service says so. It is empty if neither does.
+	AccessFile string `json:",omitempty"`
 }
 
 // Property is a column that features show. Type is one of PropertyTypes.

@@ -62,6 +62,7 @@ func ParseWith(dialect Dialect, environment string, files []File, data []DataFil
 	p.checkLimits()
 	p.checkCors()
 	p.reportEffectless()
+	p.checkHidingKeys()
 	parsed := Parsed{
 		Model: p.model, Problems: p.problems.sorted(), Dialect: p.problems.earliest(), Need: p.problems.needed, Must: p.problems.must,
 		Ignored: p.problems.ignored,

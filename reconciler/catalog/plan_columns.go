@@ -175,6 +175,9 @@ func listChanges(old, next []Property) (changes []fieldChange, words string) {
 	if slices.EqualFunc(sorted(old), sorted(next), sameProperty) {
 		return []fieldChange{{field: "properties", rule: changePropertyOrder}}, ""
 	}
+	if slices.EqualFunc(sorted(old), sorted(next), sameButLabels) {
+		return []fieldChange{{field: "properties", rule: changeLabel}}, ""
+	}
 	return []fieldChange{{field: "properties", rule: "properties"}}, ""
 }
 

@@ -8,8 +8,11 @@ import (
 
 // Promotion compares two environments: the plan has what changes in one of them if it gets the configuration of the
 // other. A file in the folder of the one is the same as the file with this name in the folder of the other.
-func Promotion(source, target *Model) Plan {
-	plan := Diff(target, source.movedTo(target.Environment))
+func Promotion(source, target *Model) Plan { return PromotionWithData(source, target, nil) }
+
+// PromotionWithData is Promotion for a caller that has compared the data, as in DiffWithData.
+func PromotionWithData(source, target *Model, data []LayerData) Plan {
+	plan := DiffWithData(target, source.movedTo(target.Environment), data)
 	plan.ConfigurationOf = source.Environment
 	return plan
 }
@@ -32,7 +35,11 @@ func (m *Model) movedTo(environment string) *Model {
 	slices.SortFunc(moved.Files, func(a, b FileDigest) int { return strings.Compare(a.Path, b.Path) })
 	moved.DataSources = slices.Clone(m.DataSources)
 	for i := range moved.DataSources {
-		moved.DataSources[i].Data.Path = move(moved.DataSources[i].Data.Path)
+		source := &moved.DataSources[i]
+		source.Data.Path, source.Files = move(source.Data.Path), slices.Clone(source.Files)
+		for j := range source.Files {
+			source.Files[j].Path = move(source.Files[j].Path)
+		}
 	}
 	moved.Extra = make(map[string]map[string]json.RawMessage, len(m.Extra))
 	for path, properties := range m.Extra {

@@ -71,6 +71,8 @@ func Rules() []Rule {
 		{KindService, "license", RiskMedium, false, ""},
 		{KindService, "attribution", RiskLow, false, ""},
 		{KindService, "access", RiskMedium, false, ""},
+		{KindService, changeLabel, RiskLow, false, ""},
+		{KindService, changeStated, RiskLow, false, ""},
 		{KindService, changeUnknown, RiskMedium, false, ""},
 
 		{KindLayer, changeAdded, RiskLow, false, ""},
@@ -82,6 +84,7 @@ func Rules() []Rule {
 		{KindLayer, "license", RiskMedium, false, ""},
 		{KindLayer, "attribution", RiskLow, false, ""},
 		{KindLayer, "datasource", RiskHigh, true, "the data source changes"},
+		{KindLayer, changeSourceRenamed, RiskLow, false, ""},
 		{KindLayer, "table", RiskHigh, true, "the table changes"},
 		{KindLayer, "geometryColumn", RiskHigh, true, "the geometry column changes"},
 		{KindLayer, "geometryType", RiskHigh, true, "the geometry type changes"},
@@ -89,8 +92,13 @@ func Rules() []Rule {
 		{KindLayer, "idColumn", RiskHigh, true, "the id column changes, and features' ids with it"},
 		{KindLayer, changePublic, RiskCritical, false, ""},
 		{KindLayer, changePrivateData, RiskCritical, false, ""},
+		{KindLayer, changeOtherService, RiskHigh, false, ""},
+		{KindLayer, changeWithheldData, RiskHigh, false, ""},
 		{KindLayer, changePrivate, RiskHigh, true, "the layer becomes private, so clients need credentials"},
 		{KindLayer, "filter", RiskHigh, false, ""}, // it decides which features are public
+		{KindLayer, changeFilterWider, RiskHigh, false, ""},
+		{KindLayer, changeFilterHidden, RiskHigh, false, ""},
+		{KindLayer, changeFilterSpacing, RiskLow, false, ""},
 		{KindLayer, "properties", RiskMedium, false, ""},
 		{KindLayer, changePropertyRemoved, RiskHigh, true, "a property is removed"},
 		{KindLayer, changePropertyType, RiskHigh, true, "a property's type changes"},
@@ -99,6 +107,8 @@ func Rules() []Rule {
 		{KindLayer, changeBrokenExport, RiskHigh, false, ""},
 		{KindLayer, "bbox", RiskLow, false, ""},
 		{KindLayer, changeFeatures, RiskLow, false, ""}, // the policy says from which loss on the risk is higher
+		{KindLayer, changeLabel, RiskLow, false, ""},
+		{KindLayer, changeStated, RiskLow, false, ""},
 		{KindLayer, changeUnknown, RiskMedium, false, ""},
 
 		{KindDataSource, changeAdded, RiskLow, false, ""},
@@ -109,20 +119,25 @@ func Rules() []Rule {
 		{KindDataSource, "path", RiskLow, false, ""}, // what changes in the data has a risk of its own
 		{KindDataSource, changeFileOption, RiskMedium, false, ""},
 		{KindDataSource, "description", RiskLow, false, ""},
+		{KindDataSource, changeLabel, RiskLow, false, ""},
+		{KindDataSource, changeStated, RiskLow, false, ""},
 		{KindDataSource, changeUnknown, RiskMedium, false, ""},
 
 		{KindSetting, changeAdded, RiskMedium, false, ""},
 		{KindSetting, changeRemoved, RiskMedium, false, ""},
 		{KindSetting, changeValue, RiskMedium, false, ""},
+		{KindSetting, changeStated, RiskLow, false, ""},
 
 		{KindFile, changeAdded, RiskLow, false, ""}, // nothing that is served comes from such a file
 		{KindFile, changeRemoved, RiskLow, false, ""},
 		{KindFile, changeContent, RiskLow, false, ""},
+		{KindFile, changeLabel, RiskLow, false, ""},
 		{KindFile, changeUnknown, RiskMedium, false, ""},
 
 		{KindPolicy, changeAdded, RiskHigh, false, ""}, // the policy decides who may approve changes
 		{KindPolicy, changeRemoved, RiskHigh, false, ""},
 		{KindPolicy, changeContent, RiskHigh, false, ""},
+		{KindPolicy, changeValue, RiskCritical, false, ""}, // so that every policy with a threshold asks before it is weakened
 	}
 }
 

@@ -58,7 +58,7 @@ func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, poli
 		slices.SortFunc(c.Files, func(a, b catalog.File) int { return cmp.Compare(a.Path, b.Path) })
 	case parsed.Model != nil:
 		c.Data = parsed.Model.DataFiles()
-		c.Restrictions = parsed.Model.Restrictions()
+		c.Restrictions = parsed.Model.RestrictionsIn(dialect)
 	default: // the digest is needed to hold this commit, which has errors
 		c.Data = f.data
 	}

@@ -64,7 +64,7 @@ func TestDigestsSurviveTheFifthFormat(t *testing.T) {
 		if got := prepare("prod", "main", b, read(metadata)); got.Digest != old {
 			t.Errorf("dialect %d: the digest changes; %v", dialect, got.Problems)
 		}
-		b.exposures = func(m *catalog.Model) []catalog.Problem {
+		b.exposures = func(_, m *catalog.Model) []catalog.Problem {
 			planned = m.DataSources[0].Dialect
 			return nil
 		}

@@ -5,17 +5,36 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// exposures warns of data that are private in a model and public in it or in what another environment serves, and the reverse.
-func (w *BranchWatcher) exposures(state *fsm.State, model *catalog.Model) []catalog.Problem {
-	var others []*catalog.Model
-	hasPrivate := model.FirstPrivateLayer() != nil
+// exposures returns the warnings of catalog.Model.Exposures that a change causes, within its environment and against what
+// the other environments serve. before may be nil.
+func (w *BranchWatcher) exposures(state *fsm.State, before, after *catalog.Model) []catalog.Problem {
+	var served, following []*catalog.Model
+	hasPrivate := after.FirstPrivateLayer() != nil
 	for env := range state.Environments() {
-		if env.Name == model.Environment || (!hasPrivate && len(state.Restrictions(env.Name)) == 0) {
+		if env.Name == after.Environment || (!hasPrivate && len(state.Restrictions(env.Name)) == 0) {
 			continue
 		}
-		if b, err := w.baseline(state, env); err == nil && b.model != nil { // its own poll reports the error
-			others = append(others, b.model)
+		b, err := w.baseline(state, env)
+		if err != nil || b.model == nil { // its own poll reports the error
+			continue
 		}
+		served = append(served, b.model)
+		if w.watches(env) {
+			b.model = b.model.WithSharedAccess(after)
+		}
+		following = append(following, b.model)
 	}
-	return model.Exposures(others...)
+	found := after.Exposures(following...)
+	if len(found) == 0 {
+		return nil
+	}
+	return catalog.NewProblems(found, before.Exposures(served...))
+}
+
+// warnFirst adds warnings ahead of the others, which must not push them past a limit.
+func (c *Candidate) warnFirst(problems []catalog.Problem) {
+	others := c.Warnings
+	c.Warnings = nil
+	c.warn(problems)
+	c.Warnings = append(c.Warnings, others...)
 }

@@ -3,6 +3,8 @@ package leader
 import (
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func TestPlanWarnsOfDataThatAnotherEnvironmentPublishes(t *testing.T) {
@@ -18,5 +20,14 @@ func TestPlanWarnsOfDataThatAnotherEnvironmentPublishes(t *testing.T) {
 		if all := strings.Join(warnings, "\n"); strings.Contains(all, "stage") != test.warns || len(warnings) > 1 {
 			t.Errorf("%+v: %q", test, warnings)
 		}
+	}
+}
+
+func TestExposuresComeBeforeOtherWarnings(t *testing.T) {
+	c := &Candidate{}
+	c.warn(make([]catalog.Problem, 2*maxWarnings))
+	c.warnFirst([]catalog.Problem{{Message: "exposed", Severity: catalog.Warning}})
+	if c.Warnings[0] != "exposed" {
+		t.Errorf("the first warning is %q", c.Warnings[0])
 	}
 }

@@ -155,7 +155,7 @@ func TestComparisonRunsBesideThePoller(t *testing.T) {
 		switch {
 		case broken && (len(d.Proposals) != 1 || d.Proposals[0].Payload.GetCreateDeployment().GetReasonCode() != "validation_failed"):
 			t.Errorf("a broken file: %+v", d)
-		case !broken && (len(d.Uploads) != 1 || c.compared().plan.Added[1].Summary() != "3 added"):
+		case !broken && (len(d.Uploads) != 1 || c.compared().plan.Added[1].Data.String() != "3 added"):
 			t.Errorf("a good file: %+v, %+v", d, c.compared().plan)
 		}
 	}

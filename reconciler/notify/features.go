@@ -25,11 +25,13 @@ func planOf(state *fsm.State, e *fsm.Event) catalog.Plan {
 		return catalog.Plan{} // the message says what matters without it
 	}
 	plan.Warnings = append(gateWarnings(d), plan.Warnings...)
-	return plan
+	return plan.WithoutFilters()
 }
 
 // planSummary is what a message says of a plan, in the words of the plan.
 type planSummary struct {
+	// RiskReasons has the changes that give the plan its risk.
+	RiskReasons string `json:"riskReasons,omitempty"`
 	// Features says how the features and columns of layers change.
 	Features string `json:"features,omitempty"`
 	// Values has the fields whose values the plan shows, such as those of the policy and of settings.
@@ -67,7 +69,8 @@ func summarize(plan catalog.Plan) planSummary {
 		add(i)
 	}
 	return planSummary{
-		Features: firstFew(layers, "layers"), Values: firstFew(values, "changes"),
+		RiskReasons: strings.Join(plan.RiskReasons, "; "),
+		Features:    firstFew(layers, "layers"), Values: firstFew(values, "changes"),
 		Migrations: firstFew(plan.Migrations, "tables"), Warnings: firstFew(plan.Warnings, "warnings"),
 	}
 }
@@ -82,6 +85,7 @@ func firstFew(texts []string, what string) string {
 // addPlan adds what a deployment changes to its message.
 func (m *message) addPlan(plan catalog.Plan) {
 	m.plan = summarize(plan)
+	m.add("Why this risk", m.plan.RiskReasons)
 	m.add("Features", m.plan.Features)
 	m.add("Values", m.plan.Values)
 	m.add("Migrations", m.plan.Migrations)

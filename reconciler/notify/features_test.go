@@ -58,11 +58,38 @@ func TestMessagesSayWhatThePlanSays(t *testing.T) {
 	var m message
 	m.addPlan(plan)
 	want := []fact{
+		{"Why this risk", "Policy production: requiresApproval: true -> false"},
 		{"Features", "wells: publishes the column phone"},
 		{"Values", "Policy production (requiresApproval: true -> false); Setting Ogc.MaxLimit (10000 -> 50)"},
 		{"Migrations", "pg needs the column phone in the table wells"}, {"Warnings", "one; two"},
 	}
 	if !slices.Equal(m.facts, want) {
 		t.Errorf("%q, not %q", m.facts, want)
+	}
+}
+
+// A message gives the real reason for the risk, and says how a filter changes without quoting it.
+func TestMessagesDescribeFiltersWithoutTheirText(t *testing.T) {
+	model := func(layers ...catalog.Layer) *catalog.Model {
+		return &catalog.Model{Services: []catalog.Service{{ID: "s", Layers: layers}}, Settings: catalog.DefaultSettings()}
+	}
+	before := model(catalog.Layer{ID: "homes", Filter: "name <> 'secret'"}, catalog.Layer{ID: "roads"})
+	after := model(catalog.Layer{ID: "homes"}, catalog.Layer{ID: "roads", Filter: "a = 'secret'"}, catalog.Layer{ID: "wells", Filter: "b = 'secret'"})
+	encoded, err := content.EncodePlan(catalog.Diff(before, after))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := newRig(t, &pb.NotificationValue{Name: "hook", Type: "webhook", Url: "${URL}"})
+	id := r.approval()
+	r.Store().State().Deployment(id).Plan = encoded // only this test has the record
+	all := r.server(ok(""))
+	r.send("hook")
+	body := (*all)[0].body
+	for _, want := range []string{
+		`"riskReasons":"Layer homes: the filter is removed, so all rows become public`, "roads: a filter is added", "only rows that a filter selects",
+	} {
+		if !strings.Contains(body, want) || strings.Contains(body, "secret") {
+			t.Errorf("want %q and no filter in %s", want, body)
+		}
 	}
 }

@@ -171,7 +171,7 @@ func title(e *fsm.Event) string {
 // approvalReasons say why an approval is needed, by the code in the record.
 var approvalReasons = map[string]string{
 	fsm.ReasonPolicy:        "The policy of this environment asks for it.",
-	fsm.ReasonRisk:          "The change can break clients.",
+	fsm.ReasonRisk:          "The policy asks for an approval at this level of risk.",
 	fsm.ReasonRewritten:     "The branch was rewritten.",
 	fsm.ReasonAfterRollback: "It is the first change after a rollback.",
 	fsm.ReasonAfterReplaced: "The environment that it waited for has replaced this change: better wait for the newer commit.",

@@ -86,6 +86,11 @@ func (c *Comparer) layer(ctx context.Context, from *files, p catalog.DataPair, m
 		data.Change.Reason = "the new data cannot be read: " + firstLine(err.Error())
 		return data
 	}
+	if p.Before == nil {
+		for _, column := range next.side.Columns {
+			data.Columns = append(data.Columns, column.Name)
+		}
+	}
 	old, err := from.view(ctx, p.OldSource, p.Before)
 	defer old.close()
 	switch {

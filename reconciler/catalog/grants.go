@@ -1,0 +1,140 @@
+package catalog
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"iter"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/syntax/glob"
+)
+
+// layers yields the layers of all services.
+func (m *Model) layers() iter.Seq[*Layer] {
+	return func(yield func(*Layer) bool) {
+		for i := range m.Services {
+			for j := range m.Services[i].Layers {
+				if !yield(&m.Services[i].Layers[j]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// grants returns the exposure of the model: one grant for each layer, in their order. The model may be nil.
+func (m *Model) grants() []exposure.Grant {
+	m = orEmpty(m)
+	type table struct{ source, name string }
+	sources, resolved := byID(m.DataSources, sourceID), map[table][]exposure.Source{}
+	grants := make([]exposure.Grant, 0, m.LayerCount())
+	for layer := range m.layers() {
+		g := exposure.Grant{Layer: layer.ID, Rows: exposure.ParseRows(layer.Filter)}
+		if layer.Private {
+			g.Audience = fold(cmp.Or(m.KeptFor[layer.ID], layer.Service))
+		}
+		if source := sources[fold(layer.DataSource)]; source != nil {
+			key := table{source.ID, layer.Table}
+			if resolved[key] == nil {
+				resolved[key] = source.resolve(layer.Table)
+			}
+			g.Sources, g.Columns = resolved[key], layer.publishedColumns(source)
+		}
+		grants = append(grants, g)
+	}
+	return grants
+}
+
+// publishedColumns returns all that a reader gets of each feature: properties, id and geometry.
+func (l *Layer) publishedColumns(source *DataSource) exposure.Columns {
+	columns := propertyNames(l.Properties)
+	if len(columns) == 0 {
+		columns = append(columns, exposure.OtherColumns)
+	}
+	hasOwnIDs := source.Type != TypeCSV && source.Type != TypeShapefile // these have only row numbers
+	keyIsColumn := source.Type != TypeGeoJSON && len(l.Properties) == 0
+	if hasOwnIDs && (l.IDColumn == "" || keyIsColumn) {
+		columns = append(columns, exposure.FeatureIDs)
+	}
+	if l.IDColumn != "" {
+		columns = append(columns, l.IDColumn)
+	}
+	geometry := exposure.Geometry()
+	switch source.Type {
+	case TypePostgreSQL, TypeSQLite:
+		geometry = exposure.Geometry(l.GeometryColumn)
+	case TypeCSV:
+		geometry = exposure.Geometry(source.Options.X, source.Options.Y, source.Options.WKT)
+	}
+	return exposure.NewColumns(append(columns, geometry)...)
+}
+
+// resolve returns what a layer with the given table reads from the data source: a table, or each of its files.
+func (s *DataSource) resolve(table string) (sources []exposure.Source) {
+	var common exposure.Source
+	switch s.Type {
+	case TypePostgreSQL:
+		names := TableNames(table)
+		common.Table = strings.TrimPrefix(names[0].Schema+"."+names[0].Table, ".")
+		for _, name := range names {
+			common.Names = append(common.Names, fold(name.Table))
+		}
+		common.Location = exposure.Database(connectionDigest(s.ConnectionString))
+		return []exposure.Source{common}
+	case TypeGeoPackage, TypeSQLite, TypeShapefile:
+		if table != "" {
+			common.Table = fold(table)
+			common.Names = []string{fold(TableNames(table)[0].Table)}
+		}
+	}
+	if s.ConnectionString != "" {
+		common.Location = exposure.NodeFile(FilePath(s.ConnectionString))
+		return []exposure.Source{common}
+	}
+	if name := path.Clean(s.Path); glob.IsPattern(name) {
+		common.Pattern = name
+	}
+	for _, file := range s.Files {
+		ending := fold(path.Ext(file.Path))
+		isCompanion := s.Type == TypeShapefile && ending != ".shp" && ending != ".zip" && len(sources) > 0
+		switch {
+		case !isCompanion:
+			common.Location, common.Contents = exposure.RepositoryFile(file.Path), []string{file.SHA256}
+			sources = append(sources, common)
+		case ending == ".dbf": // the other companions are often identical for unrelated layers
+			last := &sources[len(sources)-1]
+			last.Contents = append(last.Contents, file.SHA256)
+		}
+	}
+	return sources
+}
+
+// connectionDigest identifies the database behind a connection string, in any order of its keywords. It leaves out those
+// that cannot change which tables and rows are read, so that a new password or timeout is not a new source.
+func connectionDigest(connection string) string {
+	parts := strings.Split(connection, ";")
+	if u, err := url.Parse(connection); err == nil && u.Host != "" {
+		parts = append(strings.Split(u.RawQuery, "&"), "url="+u.User.Username()+"@"+u.Host+u.Path)
+	} else if strings.ContainsAny(connection, `"'`) { // a quoted value may contain semicolons
+		parts = []string{"quoted=" + connection}
+	}
+	var significant []string
+	for _, part := range parts {
+		keyword, value, _ := strings.Cut(part, "=")
+		keyword = strings.NewReplacer(" ", "", "_", "").Replace(fold(keyword))
+		incidental := slices.ContainsFunc([]string{"password", "pwd", "pool", "timeout", "ssl", "applicationname", "keepalive"}, func(word string) bool {
+			return strings.Contains(keyword, word)
+		})
+		hasMoreKeywords := strings.Contains(value, " ") && strings.Contains(value, "=") // as in "password=x host=y"
+		if keyword != "" && (!incidental || hasMoreKeywords || strings.Contains(keyword, "${")) {
+			significant = append(significant, keyword+"="+strings.TrimSpace(value))
+		}
+	}
+	slices.Sort(significant)
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(significant, ";"))))
+}

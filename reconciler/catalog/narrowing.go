@@ -1,0 +1,66 @@
+package catalog
+
+import (
+	"fmt"
+	"slices"
+)
+
+// OnlyNarrows reports whether some audience loses access to something between two models, and none gains any.
+func OnlyNarrows(old, next *Model) bool {
+	e := newExposureDiff(old, next, nil)
+	return len(e.gains) == 0 && e.change.HasLoss()
+}
+
+// Narrowed returns the subjects of a plan whose change only narrows exposure, as Plan.Risks names them, such as "Layer
+// wells".
+func Narrowed(old, next *Model) map[string]bool {
+	before, after := orEmpty(old), orEmpty(next)
+	narrowed := map[string]bool{}
+	add := func(kind Kind, id string) { narrowed[fmt.Sprintf("%s %s", kind, id)] = true }
+	if after.Settings.Ogc.Private {
+		add(KindSetting, accessSetting)
+	}
+	services := byID(after.Services, serviceID)
+	for i := range before.Services {
+		was := &before.Services[i]
+		if is := services[fold(was.ID)]; is == nil || (is.Private && !was.Private && len(serviceFields(was, is)) == 1) {
+			add(KindService, was.ID)
+		}
+	}
+	gains, later, pair := newExposureDiff(old, next, nil).gains, layersByID(after), pairer(before, after)
+	for was := range before.layers() {
+		if is := later[fold(was.ID)]; is == nil || (gains[is.ID] == nil && pair(was, is).onlyHides()) {
+			add(KindLayer, was.ID)
+		}
+	}
+	return narrowed
+}
+
+// onlyHides reports whether a layer that gains nothing reads the same data, and differs in nothing of Medium risk or more
+// but its access, its filter and the columns that it leaves out.
+func (p DataPair) onlyHides() bool {
+	if !p.sameTable() || p.OldSource.Options != p.NewSource.Options {
+		return false
+	}
+	columns := DiffColumns(p.Before.Properties, p.After.Properties)
+	if len(columns.Retyped) > 0 {
+		return false
+	}
+	hidden := *p.Before
+	hidden.Filter = p.After.Filter
+	if p.After.Private && !p.Before.Private {
+		hidden.Service = p.After.Service
+	}
+	p.Before = &hidden
+	rules := ruleIndex()
+	return !slices.ContainsFunc(p.layerFields(nil), func(c fieldChange) bool { return rules[ruleKey{KindLayer, c.rule}].Risk > RiskLow })
+}
+
+// Withheld describes what a waiting version gives to an audience, compared with the active one, that the newest version
+// withholds. The list has one entry for each layer, and no filter text. active may be nil.
+func Withheld(active, waiting, newest *Model) (list []string) {
+	for _, gain := range newExposureDiff(active, waiting, nil).change.GainsWithheldBy(newest.grants()) {
+		list = append(list, fmt.Sprintf("%s (%s, for %s)", gain.Layer, columnsText(gain.Gained), audienceText(gain.Grant)))
+	}
+	return list
+}

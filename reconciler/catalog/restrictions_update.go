@@ -1,0 +1,106 @@
+package catalog
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/exposure"
+)
+
+// maxAddedRestrictions bounds the restrictions that one activation adds beside those of its bundle, in bytes. They
+// travel in one log entry.
+const maxAddedRestrictions = 128 << 10
+
+// additions collects restrictions up to maxAddedRestrictions.
+type additions struct {
+	entries []string
+	bytes   int
+}
+
+func (a *additions) add(entry string) (fits bool) {
+	if a.bytes+len(entry) > maxAddedRestrictions {
+		return false
+	}
+	a.entries, a.bytes = append(a.entries, entry), a.bytes+len(entry)
+	return true
+}
+
+// unstoredRestrictions returns the restrictions on rows and columns of the active model that are not stored, because it
+// was deployed before WithChecks. Earlier dialects restrict a source only if no public layer reads it.
+func (m *Model) unstoredRestrictions(stored []string) []exposure.Restriction {
+	if m == nil || m.FirstPrivateLayer() == nil {
+		return nil
+	}
+	return slices.DeleteFunc(exposure.Restrict(m.grants()), func(r exposure.Restriction) bool {
+		_, isStored := slices.BinarySearch(stored, grantEntry(&r))
+		return isStored || len(r.Public) == 0
+	})
+}
+
+// DeploymentRestrictions returns how the stored restrictions change when next replaces active, which may be nil. What a
+// private layer showed stays restricted after the layer is gone, apart from exactly what next publishes.
+func DeploymentRestrictions(stored []string, active, next *Model) (lifts func(restriction string) bool, added []string) {
+	var changed additions
+	version, outdated := exposure.NewVersion(next.grants()), map[string]bool{}
+	for _, r := range grantRestrictions(stored) {
+		entry := grantEntry(&r)
+		carried, needed := version.Carry(r)
+		outdated[entry] = !needed || (grantEntry(&carried) != entry && changed.add(grantEntry(&carried)))
+	}
+	for _, r := range active.unstoredRestrictions(stored) {
+		if carried, needed := version.Carry(r); needed {
+			changed.add(grantEntry(&carried))
+		}
+	}
+	contradicted := next.Lifts()
+	return func(restriction string) bool { return outdated[restriction] || contradicted(restriction) }, changed.entries
+}
+
+// RollbackRestrictions returns the restrictions that a rollback or a restore adds to the stored ones when target replaces
+// active. They keep private each layer with which the public would gain something that a private layer shows. Either model
+// may be nil.
+func RollbackRestrictions(stored []string, active, target *Model) []string {
+	var added additions
+	before := orEmpty(active).Restricted(stored)
+	for found := target != nil; found; {
+		found = false
+		after := target.Restricted(slices.Concat(stored, added.entries))
+		e := newExposureDiff(before, after, nil)
+		for layer := range after.layers() {
+			gain := e.gains[layer.ID]
+			if layer.Private || gain == nil || gain.Private == nil {
+				continue
+			}
+			if !added.add(keyLayer + fold(layer.ID) + " " + gain.Private.Audience) {
+				return []string{keyEnvironment + " "}
+			}
+			found = true // it is a private layer now, which others may disclose
+		}
+	}
+	for _, r := range active.unstoredRestrictions(stored) {
+		added.add(grantEntry(&r))
+	}
+	return added.entries
+}
+
+func grantEntry(r *exposure.Restriction) string { return keyGrant + r.String() + " " + r.Audience }
+
+// parseGrantEntry reads a restriction on rows and columns. isGrant is false for the other kinds.
+func parseGrantEntry(restriction string) (r exposure.Restriction, isGrant bool, err error) {
+	key, service := splitRestriction(restriction)
+	text, isGrant := strings.CutPrefix(key, keyGrant)
+	if isGrant {
+		r, err = exposure.ParseRestriction(text, service)
+	}
+	return r, isGrant, err
+}
+
+// grantRestrictions returns the restrictions on rows and columns that can be read.
+func grantRestrictions(restrictions []string) (list []exposure.Restriction) {
+	for _, entry := range restrictions {
+		if r, isGrant, err := parseGrantEntry(entry); isGrant && err == nil {
+			list = append(list, r)
+		}
+	}
+	return list
+}
