@@ -55,6 +55,7 @@ func folderRules() []folderRule {
 		{"internal/geo", []string{"reconciler/catalog"}, "geometries, CRSs, filters and tiles are values, whichever source they come from"},
 		{"internal/dataset", []string{"reconciler/catalog"}, "data files are read and indexed without a cluster, and without the registry that serves them"},
 		{"internal/blobstore/replicator", []string{"fsm", "proto"}, "it compares a disk with the state, and knows nothing of what the files mean"},
+		{"internal/replica", []string{"fsm", "proto"}, "it compares the statuses of nodes, and does not know how layers are served"},
 		{"internal/checkout", []string{"gitsync", "reconciler/catalog"}, "which files belong to a version can be asked offline, without a cluster"},
 		{"internal/scaffold", []string{"gitsync"}, "it makes a repository, and knows nothing of clusters"},
 		{"cmd/honua/internal/devcluster", []string{"api/client", "cmd/honua/internal/terminal", "gitsync", "proto"}, "it runs nodes as processes, on the branch of a working tree"},

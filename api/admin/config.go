@@ -63,6 +63,8 @@ type Config struct {
 	Compare Compare
 	// Data has the data files. Nil: only those in the state can be compared, saved and restored.
 	Data DataStore
+	// Ephemeral means that this node is a read replica that lacks the files of older versions, and so takes no backups.
+	Ephemeral bool
 	// Debug collects the files of a support bundle about this node. It may be nil.
 	Debug Collect
 	// Denied is called for each denied call. known says whether the caller was identified. It may be nil.

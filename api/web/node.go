@@ -48,6 +48,8 @@ type Contact struct {
 	Unwritten string
 	// Certificates says which certificates of the node have expired or soon will, with file and date.
 	Certificates []string
+	// Replica is nil for a voter.
+	Replica *Replica
 }
 
 // Backups is the state of a node's scheduled backups. Counters begin with the

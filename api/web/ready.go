@@ -35,7 +35,7 @@ type readyEnvironment struct {
 
 // ready answers 200 while the node serves an activated content of every
 // environment that has one, and has not halted. If that may be out of date, the
-// body and StaleHeader say so.
+// body and StaleHeader say so. A read replica also has to keep up (I23).
 //
 // With ?for=rollout, it also wants contact with a leader during the first minute after a start. Whoever replaces one node
 // after the other can then wait until the others reach the new one. A cluster without a leader still gets its requests.
@@ -59,6 +59,12 @@ func (h *Health) ready(w http.ResponseWriter, r *http.Request) {
 	answer(w, codeOf(document.Status), document)
 }
 
+// Ready reports whether /health/ready answers 200.
+func (h *Health) Ready() bool {
+	document, _ := readiness(look(h.node), h.now())
+	return document.Ready && !h.stopping.Load()
+}
+
 // rolloutPatience is how long after a start a rollout waits for a leader.
 const rolloutPatience = time.Minute
 
@@ -66,7 +72,7 @@ const rolloutPatience = time.Minute
 func readiness(v view, now time.Time) (document readyDocument, stale string) {
 	document = readyDocument{
 		NodeID: v.contact.NodeID, LeaderID: v.contact.LeaderID, AppliedIndex: v.contact.AppliedIndex,
-		Reasons: v.notReady(), Warnings: v.warnings(now), Environments: []readyEnvironment{},
+		Reasons: append(v.notReady(), v.replicaNotReady(now)...), Warnings: v.warnings(now), Environments: []readyEnvironment{},
 	}
 	all := v.staleNode()
 	for _, e := range v.environments {

@@ -14,7 +14,9 @@ type view struct {
 	// initialised means that the cluster has settings.
 	initialised  bool
 	pollInterval time.Duration
-	environments []environmentView
+	// replicatedNow is the time of the newest entry that the node has applied.
+	replicatedNow time.Time
+	environments  []environmentView
 }
 
 // environmentView has the cluster's decisions about one environment, and what
@@ -24,10 +26,12 @@ type environmentView struct {
 	// served is what this node serves; its digest is empty for nothing.
 	served Served
 	// active is the content that every node has to serve. It is nil before the first activation.
-	active    *fsm.Active
-	lastPoll  time.Time
-	nextPoll  time.Time
-	pollError string
+	active *fsm.Active
+	// behindSince is only meaningful while the node is behind.
+	behindSince time.Time
+	lastPoll    time.Time
+	nextPoll    time.Time
+	pollError   string
 	// pause is the pause of the environment or of all environments, or nil. held is the reason why the newest commit is
 	// held, or "".
 	pause *fsm.Pause
@@ -39,7 +43,7 @@ type environmentView struct {
 // applied any entry, the view only has what it serves.
 func look(n Node) view {
 	state := n.State()
-	v := view{contact: n.Contact()}
+	v := view{contact: n.Contact(), replicatedNow: moment(state.Now())}
 	if s := state.Settings(); s != nil {
 		v.initialised, v.pollInterval = true, time.Duration(s.PollInterval)*time.Millisecond
 	}
@@ -52,7 +56,7 @@ func look(n Node) view {
 		delete(served, e.Name)
 		if !e.Retired || serving {
 			v.environments = append(v.environments, environmentView{
-				name: e.Name, served: s, active: e.Active,
+				name: e.Name, served: s, active: e.Active, behindSince: behindSince(state, s),
 				lastPoll: moment(e.LastPoll), nextPoll: moment(e.NextPoll), pollError: pollFailure(e),
 				pause: cmp.Or(e.Pause, state.Meta().Freeze), held: heldFor(state, e),
 			})

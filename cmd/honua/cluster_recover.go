@@ -67,6 +67,10 @@ messages of a halted node name this entry. Do this on every node, then start the
 			if skip != "" {
 				return s.skipEntry(settings, skip, yes)
 			}
+			if settings.Cluster.Ephemeral {
+				return errors.New("this node is an ephemeral read replica, which lacks the data files of older versions and cannot become a voter: " +
+					"recover on a voter, or restore a backup")
+			}
 			logger, err := s.warnings(settings)
 			if err != nil {
 				return err

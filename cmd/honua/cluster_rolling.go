@@ -25,7 +25,9 @@ id in HONUA_NODE and its host in HONUA_HOST; it has to return when the node's pr
 
 Before each node, every node has to be healthy. After it, the node has to run as a new process, be healthy and have applied
 what the cluster had applied, and the cluster has to have its quorum, within --within; otherwise nothing more is restarted,
-and the command says which node, why, and what is left to do.`
+and the command says which node, why, and what is left to do.
+
+A read replica that does not respond blocks nothing, and is only restarted if you name it.`
 
 // rolling is one rolling restart.
 type rolling struct {
@@ -55,6 +57,9 @@ func newRollingRestartCommand(s *session) *cobra.Command {
 // errRolling means that a rolling restart did not reach its end.
 var errRolling = errors.New("the rolling restart was ended")
 
+// errReplicaGone means that there is nothing to restart, as after an autoscaler has removed a replica.
+var errReplicaGone = errors.New("this read replica has left or does not respond")
+
 func (r *rolling) run(ctx context.Context) error {
 	status, err := r.status(ctx)
 	if err != nil {
@@ -70,7 +75,12 @@ func (r *rolling) run(ctx context.Context) error {
 	fmt.Fprintf(r.session.out, "Restarting %s, one after another\n", strings.Join(order, ", "))
 	for i, node := range order {
 		begun := time.Now()
-		if err := r.restart(ctx, node); err != nil {
+		err := r.restart(ctx, node, serverOf(status, node).Voter)
+		if errors.Is(err, errReplicaGone) {
+			fmt.Fprintf(r.session.out, "%s is skipped: %v\n", node, err)
+			continue
+		}
+		if err != nil {
 			return fmt.Errorf("%w at %s: %w; not begun: %s. Once `honua cluster status` shows all nodes healthy, run it again for those that are left",
 				errRolling, node, err, orElse(strings.Join(order[i+1:], ", "), "none"))
 		}
@@ -80,7 +90,7 @@ func (r *rolling) run(ctx context.Context) error {
 }
 
 // restart restarts one node of a healthy cluster, and waits until the cluster is healthy again.
-func (r *rolling) restart(ctx context.Context, node string) error {
+func (r *rolling) restart(ctx context.Context, node string, voter bool) error {
 	ctx, cancel := context.WithTimeout(ctx, r.within)
 	defer cancel()
 	before, err := r.until(ctx, unwell)
@@ -88,6 +98,10 @@ func (r *rolling) restart(ctx context.Context, node string) error {
 		return err
 	}
 	server := serverOf(before, node)
+	gone := server == nil || silentReplica(*server)
+	if gone && !voter && len(r.nodes) == 0 {
+		return errReplicaGone
+	}
 	if server == nil {
 		return errors.New("it is not in the cluster any more")
 	}
@@ -107,6 +121,8 @@ func (r *rolling) restart(ctx context.Context, node string) error {
 		switch {
 		case after == nil:
 			return "it is not in the cluster any more"
+		case silentReplica(*after):
+			return "it does not respond"
 		case sameProcess(server, after):
 			return "it was not restarted: its process is the one from before"
 		case after.AppliedIndex < mark:
@@ -154,6 +170,9 @@ func unwell(status view.ClusterStatus) string {
 		return fmt.Sprintf("there is no leader: %d voters have to reach each other", status.Quorum)
 	}
 	for _, server := range status.Servers {
+		if silentReplica(server) {
+			continue
+		}
 		// People restart nodes to put new settings in force. On the way there, the files differ.
 		notices := slices.DeleteFunc(slices.Clone(server.Notices), func(n string) bool { return strings.HasPrefix(n, admin.SettingsNotice) })
 		if !server.Healthy && (len(notices) > 0 || len(server.Notices) == 0) {
@@ -162,6 +181,9 @@ func unwell(status view.ClusterStatus) string {
 	}
 	return ""
 }
+
+// silentReplica reports whether a node has no vote and does not respond. The quorum does not depend on it.
+func silentReplica(server view.Server) bool { return !server.Voter && server.Started == nil }
 
 func serverOf(status view.ClusterStatus, id string) *view.Server {
 	for i := range status.Servers {

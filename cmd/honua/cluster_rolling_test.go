@@ -17,10 +17,12 @@ func TestWhatStopsARollingRestart(t *testing.T) {
 		server view.Server
 		reason string
 	}{
-		{"healthy", view.Server{Healthy: true}, ""},
-		{"other settings", view.Server{Notices: []string{settings}}, ""},
-		{"other settings, and a fault", view.Server{Notices: []string{settings, "unavailable"}}, "node1: unavailable"},
-		{"a fault without words", view.Server{}, "node1: not healthy"},
+		{"healthy", view.Server{Voter: true, Healthy: true}, ""},
+		{"other settings", view.Server{Voter: true, Notices: []string{settings}}, ""},
+		{"other settings, and a fault", view.Server{Voter: true, Notices: []string{settings, "unavailable"}}, "node1: unavailable"},
+		{"a fault without words", view.Server{Voter: true}, "node1: not healthy"},
+		{"a silent replica", view.Server{Notices: []string{"did not answer"}}, ""},
+		{"a replica with a fault", view.Server{Started: &view.Time{}, Notices: []string{"halted"}}, "node1: halted"},
 	} {
 		tt.server.ID = "node1"
 		status := view.ClusterStatus{ClusterID: "c", NodeID: "node1", LeaderID: "node1", HasQuorum: true, Quorum: 1, Servers: []view.Server{tt.server}}

@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -22,7 +24,7 @@ func newEnvironmentWaitCommand(s *session) *cobra.Command {
 		Use:   "wait ENVIRONMENT --commit SHA",
 		Short: "Wait until an environment serves the files of a commit",
 		Long: `Wait until an environment serves the files of a commit: the commit is deployed, its files are the same as
-those that are deployed, or a later commit has brought its change.
+those that are deployed, or a later commit has brought its change. It also waits for every read replica that is ready.
 The exit code is 1 if the deployment fails or was rolled back, and 3 if --timeout is over before.`,
 		Example: "  honua environment wait production --commit $(git rev-parse HEAD) --timeout 2m",
 		Args:    cobra.ExactArgs(1),
@@ -56,6 +58,9 @@ func (s *session) waitFor(ctx context.Context, name, commit string) error {
 		}
 	})
 	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))
+	if behind, ok := errors.AsType[*client.ReplicasBehindError](err); ok {
+		state += ", but these read replicas are behind: " + strings.Join(behind.Replicas, ", ")
+	}
 	if err := s.watched(ctx, err, state+waitingFor(last)); err != nil {
 		return err
 	}

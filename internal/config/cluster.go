@@ -32,7 +32,9 @@ type Cluster struct {
 	RaftMultiplier int
 	// Voter is false for a node that never votes.
 	Voter bool
-	TLS   TLS
+	// Ephemeral is set for a read replica whose disk is disposable.
+	Ephemeral bool
+	TLS       TLS
 	// Insecure allows plain text on addresses other than loopback.
 	Insecure bool
 	// Name is the cluster's name. Gossip messages and nodes' certificates carry it.
@@ -73,7 +75,9 @@ func (c *Cluster) describe(t *table) {
 	one(t, "GossipKey", secret(), &c.GossipKey, preset{},
 		"Key that encrypts gossip: 16, 24 or 32 bytes in base64. Required if other machines reach the node, unless Cluster.Insecure is true. ${NAME} and ${file:PATH} are expanded.")
 	one(t, "RaftMultiplier", count(20), &c.RaftMultiplier, defaultsTo("1"), "Multiplies the election timeouts, for slow networks.")
-	one(t, "Voter", flag(), &c.Voter, defaultsTo("true"), "false: the node receives and serves everything, and never votes.")
+	one(t, "Voter", flag(), &c.Voter, defaultsTo("true"), "false: the node is a read replica, which serves everything and never votes.")
+	one(t, "Ephemeral", flag(), &c.Ephemeral, defaultsTo("false"),
+		"For autoscaled read replicas: the node fetches only the active, previous and staging versions, and leaves the cluster on SIGTERM. Requires Voter: false.")
 	t.section("Tls", func(t *table) {
 		c.TLS.describe(t, "Required if other machines reach the node, unless Cluster.Insecure is true.")
 	})

@@ -47,7 +47,7 @@ func TestAllProblemsAtOnce(t *testing.T) {
 		`app.json:12:50: Cluster.Join.1: "b" is not an address; write "10.0.0.1:7702"`,
 		`environment variable Cluster__RaftMultiplier: Cluster.RaftMultiplier: "fast" is not a whole number; write 1`,
 		`app.json:12:106: Cluster.Voter: 1 is neither true nor false; write true`,
-		`app.json:12:70: Cluster.Frobnicate: unknown key; the keys here are NodeId, DataDirectory, RaftAddress, GossipAddress, AdvertiseHost, BootstrapExpect, Join, GossipKey, RaftMultiplier, Voter, Tls, Insecure, Name`,
+		`app.json:12:70: Cluster.Frobnicate: unknown key; the keys here are NodeId, DataDirectory, RaftAddress, GossipAddress, AdvertiseHost, BootstrapExpect, Join, GossipKey, RaftMultiplier, Voter, Ephemeral, Tls, Insecure, Name`,
 		`app.json:13:10: Api: a list is not a section; write { … }`,
 		`app.json:3:22: GitOps.RepositoryUrl: contains a password; move it to GitOps.Credentials.Password`,
 		`app.json:5:51: GitOps.Watcher.Environment: "common" cannot be an environment; use letters, digits, ".", "_" and "-", at most 63, and not "common"`,

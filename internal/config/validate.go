@@ -117,6 +117,13 @@ func (c *Config) checkCluster() (problems Problems) {
 	if c.Cluster.DataDirectory == "" {
 		problems = append(problems, c.problem("Cluster.DataDirectory", `is required; for example "/var/honua/cluster"`))
 	}
+	if c.Cluster.Ephemeral && c.Cluster.Voter {
+		problems = append(problems, c.problem("Cluster.Ephemeral", "is only for read replicas; set Cluster.Voter: false, or remove it"))
+	}
+	if c.Cluster.Ephemeral && c.Backup.Directory != "" {
+		problems = append(problems, c.problem("Backup.Directory",
+			`cannot be used with Cluster.Ephemeral, because such a replica lacks the files of older versions; set it to "", and take backups on a voter`))
+	}
 	if !strings.Contains(c.Cluster.GossipKey.Reveal(), "${") {
 		if _, err := c.Cluster.DecodeGossipKey(); err != nil {
 			problems = append(problems, c.problem("Cluster.GossipKey", "must be 16, 24 or 32 bytes in base64; make one with: head -c 32 /dev/urandom | base64"))

@@ -135,6 +135,7 @@ func (t *tenure) watch(ctx context.Context, members []string) {
 		if !slices.Contains(members, id) {
 			stop()
 			delete(t.watched, id)
+			delete(t.asked, id)
 		}
 	}
 	for _, id := range members {

@@ -78,10 +78,10 @@ func TestEverythingThatANodeReportsIsNews(t *testing.T) {
 			continue
 		}
 		if field.IsList() {
-			served := field.Message().Fields()
+			served := kept.Get(i).Message().Fields()
 			for k := range served.Len() {
 				news := proto.CloneOf(said)
-				alter(news.ProtoReflect().Get(field).List().Get(1).Message(), served.Get(k))
+				alter(news.ProtoReflect().Get(field).List().Get(1).Message(), field.Message().Fields().ByName(served.Get(k).Name()))
 				if reported(node, news) {
 					t.Errorf("another %s of what it serves is no news", served.Get(k).Name())
 				}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -61,6 +63,14 @@ func TestAnnouncements(t *testing.T) {
 	l.lead(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: asks}}})
 	waiting := l.record("points.geojson", "cities", "towns")
 	eventually(t, func() bool { return log.has("level=INFO", "honua deployment approve "+waiting, "requires_approval") })
+
+	// Whoever edits the approval file wants to approve, so the warning names the command too.
+	file := filepath.Join(n.config.ApprovalDirectory, waiting+".json")
+	eventually(t, func() bool { return os.Remove(file) == nil })
+	eventually(t, func() bool {
+		n.inspectFiles(t.Context(), labEnvironment)
+		return log.has("level=WARN", msgDrift, "honua deployment approve "+waiting)
+	})
 }
 
 // Only the end of a deployment is logged as one, not a rollback to it.

@@ -63,10 +63,10 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 	if files {
 		found.drift = append(found.drift, n.inspectFiles(ctx, s.Environment)...)
 	}
-	results, ok := n.config.Registry.Probe(ctx, s.Environment)
+	results, ok := n.probeLayers(ctx, s.Environment)
 	if (files || slices.ContainsFunc(results, n.failsOnDataFile(s.Environment))) && n.repairData(ctx, s.Environment) {
 		found.drift = append(found.drift, Drift{Kind: DriftContent, Object: s.Environment, Message: "a data file was damaged or missing on this node's disk", Corrected: true})
-		results, ok = n.config.Registry.Probe(ctx, s.Environment)
+		results, ok = n.probeLayers(ctx, s.Environment)
 	}
 	for _, r := range results {
 		found.drift = append(found.drift, driftOf(r)...)

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -203,7 +204,11 @@ func (v *views) edited(path string) bool {
 
 // drifted logs that a file was edited, and counts it as repaired, because it is written again.
 func (v *views) drifted(ctx context.Context, environment, path string) {
-	v.node.config.Logger.WarnContext(ctx, msgDrift, "file", path)
+	log := v.node.config.Logger.With("file", path)
+	if filepath.Dir(path) == filepath.Clean(v.node.config.ApprovalDirectory) {
+		log = log.With("command", "honua deployment approve "+strings.TrimSuffix(filepath.Base(path), ".json"))
+	}
+	log.WarnContext(ctx, msgDrift)
 	v.node.meter.corrected(environment, DriftFile)
 }
 

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -75,6 +76,10 @@ type Cluster struct {
 	// admin are the credentials of the harness itself, if the cluster asks for some.
 	admin     Credentials
 	gossipKey string
+	ports     Ports
+
+	mu       sync.Mutex
+	replicas []*Node
 }
 
 // Start makes a repository and starts a cluster that follows it. It returns when every node serves every environment.
@@ -120,7 +125,11 @@ func prepare(t testing.TB, options Options) *Cluster {
 	}
 	for _, node := range c.Nodes {
 		node.tls = c.TLS(c.admin)
-		node.writeSettings(c.settings(node))
+		settings := c.settings(node)
+		if options.Adjust != nil {
+			options.Adjust(node, settings)
+		}
+		node.writeSettings(settings)
 	}
 	return c
 }
@@ -128,28 +137,31 @@ func prepare(t testing.TB, options Options) *Cluster {
 // place gives the nodes their addresses.
 func (c *Cluster) place() {
 	c.t.Helper()
-	program := c.options.Program
-	if program == "" {
-		program = Binary(c.t)
+	if c.options.Program == "" {
+		c.options.Program = Binary(c.t)
 	}
-	var ports Ports
 	if c.options.Host == nil {
-		ports = TakePorts(c.t)
+		c.ports = TakePorts(c.t)
 	}
 	for i := range c.options.Nodes {
-		id, base := "node"+strconv.Itoa(i+1), ports.Base()+portsPerNode*i
-		n := &Node{
-			ID: id, Dir: filepath.Join(c.Dir, id), HTTP: loopback(ports.HTTP() + i),
-			GRPC: loopback(base), Raft: loopback(base + 1), Gossip: loopback(base + 2),
-			t: c.t, program: program, launch: c.options.Launch,
-		}
-		if c.options.Host != nil {
-			host := c.options.Host(i)
-			n.HTTP, n.GRPC = net.JoinHostPort(host, "5000"), net.JoinHostPort(host, "7700")
-			n.Raft, n.Gossip = net.JoinHostPort(host, "7701"), net.JoinHostPort(host, "7702")
-		}
-		c.Nodes = append(c.Nodes, n)
+		c.Nodes = append(c.Nodes, c.nodeAt(i, "node"+strconv.Itoa(i+1)))
 	}
+}
+
+// nodeAt returns a node with the addresses of an index.
+func (c *Cluster) nodeAt(i int, id string) *Node {
+	base := c.ports.Base() + portsPerNode*i
+	n := &Node{
+		ID: id, Dir: filepath.Join(c.Dir, id), HTTP: loopback(c.ports.HTTP() + i),
+		GRPC: loopback(base), Raft: loopback(base + 1), Gossip: loopback(base + 2),
+		t: c.t, program: c.options.Program, launch: c.options.Launch,
+	}
+	if c.options.Host != nil {
+		host := c.options.Host(i)
+		n.HTTP, n.GRPC = net.JoinHostPort(host, "5000"), net.JoinHostPort(host, "7700")
+		n.Raft, n.Gossip = net.JoinHostPort(host, "7701"), net.JoinHostPort(host, "7702")
+	}
+	return n
 }
 
 // DataDirectory is the folder of the nodes' GeoJSON files.
@@ -191,22 +203,20 @@ func (c *Cluster) settings(node *Node) Section {
 	if c.options.Secure {
 		c.addSecurity(node, settings)
 	}
-	if c.options.Adjust != nil {
-		c.options.Adjust(node, settings)
-	}
 	return settings
 }
 
 // end runs when the test ends.
 func (c *Cluster) end() {
-	for _, node := range c.Nodes {
+	all := slices.Concat(c.Nodes, c.Replicas())
+	for _, node := range all {
 		node.end()
 	}
 	if c.client != nil {
 		c.client.Close()
 	}
 	if c.t.Failed() {
-		for _, node := range c.Nodes {
+		for _, node := range all {
 			c.t.Logf("--- the end of %s's log\n%s", node.ID, node.logTail())
 		}
 	}

@@ -46,7 +46,7 @@ func (c *Cluster) secure() {
 	c.t.Helper()
 	CLI(c.t, nil, "tls", "ca", "--dir", c.pki(), "--cluster", ClusterName).Expect(c.t, 0)
 	for _, node := range c.Nodes {
-		CLI(c.t, nil, "tls", "server", "--dir", c.pki(), "--cluster", ClusterName, "--name", node.ID).Expect(c.t, 0)
+		c.issueServer(node)
 	}
 	c.admin = c.IssueClient("root", "--role", "admin")
 	key := make([]byte, 32)
@@ -54,6 +54,11 @@ func (c *Cluster) secure() {
 		c.t.Fatal(err)
 	}
 	c.gossipKey = base64.StdEncoding.EncodeToString(key)
+}
+
+func (c *Cluster) issueServer(node *Node) {
+	c.t.Helper()
+	CLI(c.t, nil, "tls", "server", "--dir", c.pki(), "--cluster", ClusterName, "--name", node.ID).Expect(c.t, 0)
 }
 
 // NodeFiles returns a node's own certificate and key.

@@ -27,12 +27,18 @@ const development = "development"
 // commitCity commits a data file with one city, and the data source that reads it. It returns the commit and the SHA-256
 // of the file.
 func commitCity(r *harness.Repo, name string) (commit, hash string) {
-	content := fmt.Sprintf(`{"type":"FeatureCollection","features":[
-  {"type":"Feature","id":1,"properties":{"name":%q,"population":7},"geometry":{"type":"Point","coordinates":[1,2]}}]}`, name)
+	content, hash := cityFile(name)
 	r.Write("environments/"+development+"/data/towns.geojson", content)
 	r.Write("environments/"+development+"/datasources.json", `{"datasources":[{"id":"files","type":"GeoJSON","path":"data/towns.geojson"}]}`)
+	return r.Commit("Change the towns"), hash
+}
+
+// cityFile returns a data file with one city.
+func cityFile(name string) (content, hash string) {
+	content = fmt.Sprintf(`{"type":"FeatureCollection","features":[
+  {"type":"Feature","id":1,"properties":{"name":%q,"population":7},"geometry":{"type":"Point","coordinates":[1,2]}}]}`, name)
 	sum := sha256.Sum256([]byte(content))
-	return r.Commit("Change the towns"), hex.EncodeToString(sum[:])
+	return content, hex.EncodeToString(sum[:])
 }
 
 // showsCity checks what visitors of a node get.

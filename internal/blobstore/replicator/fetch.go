@@ -18,9 +18,13 @@ import (
 // ErrNoHolder means that a node lacks a file, and knows of no other node that has it.
 var ErrNoHolder = errors.New("no node has it")
 
-// FetchReserved deletes what nothing needs, and gets the files for which a commit or a restore waits.
+// FetchReserved deletes what nothing needs, and gets the files for which a commit or a restore waits. An ephemeral
+// replica leaves those to the voters.
 func (r *Replicator) FetchReserved(ctx context.Context) error {
 	failed := r.Prune()
+	if r.config.Ephemeral {
+		return failed
+	}
 	for reservation := range r.config.Store.State().Reservations() {
 		var missing []string
 		for _, f := range reservation.Files {
@@ -37,8 +41,8 @@ func (r *Replicator) FetchReserved(ctx context.Context) error {
 	return failed
 }
 
-// FetchRetained gets the files of all versions that the cluster keeps. From format 4 on that includes those in the
-// state, so that they can leave it.
+// FetchRetained gets the files of all versions that the cluster keeps, or the working set of an ephemeral replica. From
+// format 4 on that includes those in the state, so that they can leave it.
 func (r *Replicator) FetchRetained(ctx context.Context) error {
 	state := r.config.Store.State()
 	if !state.FormatEnabled(fsm.FourthFormat) {
@@ -46,7 +50,7 @@ func (r *Replicator) FetchRetained(ctx context.Context) error {
 	}
 	var missing []string
 	for f := range state.DataFiles() {
-		if f.Complete() && f.Reservations == 0 && !r.blobs.Has(f.SHA256) {
+		if f.Complete() && f.Reservations == 0 && !r.blobs.Has(f.SHA256) && r.working.has(state, f.SHA256) {
 			missing = append(missing, f.SHA256)
 		}
 	}
@@ -73,6 +77,7 @@ func (r *Replicator) Ensure(ctx context.Context, hashes []string, task *Task) er
 	for i, hash := range hashes {
 		files[i] = cmp.Or(state.DataFile(hash), &fsm.DataFile{SHA256: hash, Path: hash})
 		total += files[i].Size
+		r.working.borrow(state, hash, r.config.Now())
 	}
 	var failed error
 	for _, f := range files {

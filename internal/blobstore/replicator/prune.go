@@ -17,9 +17,11 @@ func (r *Replicator) Prune() error { return r.prune(reservationGrace) }
 func (r *Replicator) prune(grace time.Duration) error {
 	recent, served := r.recentlyReserved(grace), sync.OnceValue(r.config.Served)
 	return r.blobs.Prune(func(hash string) bool {
-		f := r.config.Store.State().DataFile(hash) // the newest, since this node may have just called itself a holder
+		state := r.config.Store.State() // the newest, since this node may have just called itself a holder
+		f := state.DataFile(hash)
+		retained := f != nil && r.working.keeps(state, f, r.config.Now())
 		_, wasReserved := recent[hash]
-		return f != nil || wasReserved || served()[hash]
+		return retained || wasReserved || served()[hash]
 	})
 }
 
@@ -47,7 +49,7 @@ func (r *Replicator) recentlyReserved(within time.Duration) map[string]time.Time
 	}
 	maps.DeleteFunc(r.failures, func(hash string, _ error) bool {
 		f := state.DataFile(hash)
-		return f == nil || !f.Complete() || r.blobs.Has(hash)
+		return f == nil || !f.Complete() || r.blobs.Has(hash) || !r.working.has(state, hash)
 	})
 	return maps.Clone(r.releasedAt)
 }

@@ -40,8 +40,10 @@ type Config struct {
 	Cluster Cluster
 	// Served returns the files that this node's layers read. The state may have dropped them.
 	Served func() map[string]bool
-	Now    func() time.Time
-	Logger *slog.Logger
+	// Ephemeral keeps only the files of the active, previous and staging versions.
+	Ephemeral bool
+	Now       func() time.Time
+	Logger    *slog.Logger
 }
 
 // ErrConfig means that a Config is incomplete.
@@ -61,6 +63,8 @@ type Replicator struct {
 	config   Config
 	blobs    *blobstore.Store
 	progress progress
+	// working is nil unless the node is ephemeral.
+	working *workingSet
 	// diskChanged wakes the loop that reports.
 	diskChanged chan struct{}
 
@@ -79,6 +83,9 @@ func Open(config Config) (*Replicator, error) {
 		return nil, err
 	}
 	r := &Replicator{config: config, diskChanged: make(chan struct{}, 1), failures: map[string]error{}, releasedAt: map[string]time.Time{}}
+	if config.Ephemeral {
+		r.working = &workingSet{borrowed: map[string]time.Time{}}
+	}
 	var err error
 	r.blobs, err = blobstore.Open(blobstore.Config{Directory: config.Directory, Files: config.Files, Room: config.Room, Banned: r.Removed, Size: r.size})
 	return r, err

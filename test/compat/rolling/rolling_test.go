@@ -91,3 +91,33 @@ func upgradeAndBack(t *testing.T, old string) {
 	}
 	t.Logf("%d writes", len(w.acknowledged))
 }
+
+// A cluster of the last release and this build replaces a killed leader of either build (I14). It waits for the timeouts,
+// because the fast path needs a format that the release does not know.
+func TestMixedClusterFailsOver(t *testing.T) {
+	c := harness.Start(t, harness.Options{Program: released.Binary(t, released.Fourth), PollSeconds: 3600})
+	upgraded := c.Nodes[:2]
+	for _, n := range upgraded {
+		n.Stop()
+		n.Use(harness.Binary(t))
+		n.Start()
+		n.AwaitReady()
+	}
+	for _, leader := range c.Nodes {
+		lead(t, c, leader)
+		leader.Kill()
+		c.CLI("environment", "pause", "development", "--reason", "after "+leader.ID).Expect(t, 0)
+		c.CLI("environment", "resume", "development").Expect(t, 0)
+		for _, n := range upgraded {
+			if n == leader {
+				continue
+			}
+			if count, err := n.Metric(t.Context(), "honua_raft_fast_failovers_total"); err != nil || count > 0 {
+				t.Errorf("%s took the fast path %v times: %v", n.ID, count, err)
+			}
+		}
+		leader.Start()
+		leader.AwaitReady()
+		c.AwaitEqualStates()
+	}
+}

@@ -133,9 +133,11 @@ type GetEnvironmentRequest struct {
 	// Say also what configuration is in force and where each value comes from.
 	IncludeConfiguration bool `protobuf:"varint,3,opt,name=include_configuration,json=includeConfiguration,proto3" json:"include_configuration,omitempty"`
 	// Say also which deployment brought this commit. The beginning of its name is enough.
-	Commit        string `protobuf:"bytes,4,opt,name=commit,proto3" json:"commit,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Commit string `protobuf:"bytes,4,opt,name=commit,proto3" json:"commit,omitempty"`
+	// Also list the read replicas that are ready and serve an earlier activation than this one.
+	ReplicasBehindActivation uint64 `protobuf:"varint,5,opt,name=replicas_behind_activation,json=replicasBehindActivation,proto3" json:"replicas_behind_activation,omitempty"`
+	unknownFields            protoimpl.UnknownFields
+	sizeCache                protoimpl.SizeCache
 }
 
 func (x *GetEnvironmentRequest) Reset() {
@@ -196,6 +198,13 @@ func (x *GetEnvironmentRequest) GetCommit() string {
 	return ""
 }
 
+func (x *GetEnvironmentRequest) GetReplicasBehindActivation() uint64 {
+	if x != nil {
+		return x.ReplicasBehindActivation
+	}
+	return 0
+}
+
 type GetEnvironmentResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Environment  *Environment           `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
@@ -204,9 +213,11 @@ type GetEnvironmentResponse struct {
 	// Absent unless asked for, and where nothing is active.
 	Configuration *Configuration `protobuf:"bytes,4,opt,name=configuration,proto3" json:"configuration,omitempty"`
 	// Absent unless the active version is known to descend from the commit that was asked for.
-	BroughtBy     *Deployment `protobuf:"bytes,5,opt,name=brought_by,json=broughtBy,proto3" json:"brought_by,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BroughtBy *Deployment `protobuf:"bytes,5,opt,name=brought_by,json=broughtBy,proto3" json:"brought_by,omitempty"`
+	// Node ids, sorted. Empty unless replicas_behind_activation is set.
+	ReplicasBehind []string `protobuf:"bytes,6,rep,name=replicas_behind,json=replicasBehind,proto3" json:"replicas_behind,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetEnvironmentResponse) Reset() {
@@ -270,6 +281,13 @@ func (x *GetEnvironmentResponse) GetConfiguration() *Configuration {
 func (x *GetEnvironmentResponse) GetBroughtBy() *Deployment {
 	if x != nil {
 		return x.BroughtBy
+	}
+	return nil
+}
+
+func (x *GetEnvironmentResponse) GetReplicasBehind() []string {
+	if x != nil {
+		return x.ReplicasBehind
 	}
 	return nil
 }
@@ -1478,19 +1496,21 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\x18ListEnvironmentsResponse\x12@\n" +
 	"\fenvironments\x18\x01 \x03(\v2\x1c.honua.gitops.v1.EnvironmentR\fenvironments\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12.\n" +
-	"\x06freeze\x18\x03 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\"\xb8\x01\n" +
+	"\x06freeze\x18\x03 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\"\xf6\x01\n" +
 	"\x15GetEnvironmentRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12>\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x123\n" +
 	"\x15include_configuration\x18\x03 \x01(\bR\x14includeConfiguration\x12\x16\n" +
-	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xaf\x02\n" +
+	"\x06commit\x18\x04 \x01(\tR\x06commit\x12<\n" +
+	"\x1areplicas_behind_activation\x18\x05 \x01(\x04R\x18replicasBehindActivation\"\xd8\x02\n" +
 	"\x16GetEnvironmentResponse\x12>\n" +
 	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12.\n" +
 	"\x06freeze\x18\x03 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\x12D\n" +
 	"\rconfiguration\x18\x04 \x01(\v2\x1e.honua.gitops.v1.ConfigurationR\rconfiguration\x12:\n" +
 	"\n" +
-	"brought_by\x18\x05 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\tbroughtBy\"\xb7\x01\n" +
+	"brought_by\x18\x05 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\tbroughtBy\x12'\n" +
+	"\x0freplicas_behind\x18\x06 \x03(\tR\x0ereplicasBehind\"\xb7\x01\n" +
 	"\rConfiguration\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12A\n" +
 	"\bsettings\x18\x02 \x03(\v2%.honua.gitops.v1.ConfigurationSettingR\bsettings\x12K\n" +

@@ -1590,8 +1590,10 @@ type ServedContent struct {
 	ActivationIndex uint64                 `protobuf:"varint,3,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
 	Digest          string                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
 	// Healthy, or what is wrong.
-	Healthy       bool   `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
-	Message       string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
+	Healthy bool   `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
+	Message string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
+	// The layers that failed their last probe. Builds before format 5 leave it empty.
+	BrokenLayers  []string `protobuf:"bytes,7,rep,name=broken_layers,json=brokenLayers,proto3" json:"broken_layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1668,6 +1670,13 @@ func (x *ServedContent) GetMessage() string {
 	return ""
 }
 
+func (x *ServedContent) GetBrokenLayers() []string {
+	if x != nil {
+		return x.BrokenLayers
+	}
+	return nil
+}
+
 type GetNodeStatusResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	NodeId         string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
@@ -1703,7 +1712,9 @@ type GetNodeStatusResponse struct {
 	// The free space on the disk of the data directory; 0 if it is not known.
 	FreeBytes int64 `protobuf:"varint,22,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
 	// On request: the SHA-256 of the files in the data directory that layers read, by path, as last computed.
-	LayerFiles    map[string]string `protobuf:"bytes,40,rep,name=layer_files,json=layerFiles,proto3" json:"layer_files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	LayerFiles map[string]string `protobuf:"bytes,40,rep,name=layer_files,json=layerFiles,proto3" json:"layer_files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The node is a read replica that answers 503 on /health/ready.
+	NotReady      bool `protobuf:"varint,41,opt,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1897,6 +1908,13 @@ func (x *GetNodeStatusResponse) GetLayerFiles() map[string]string {
 		return x.LayerFiles
 	}
 	return nil
+}
+
+func (x *GetNodeStatusResponse) GetNotReady() bool {
+	if x != nil {
+		return x.NotReady
+	}
+	return false
 }
 
 // ChangeKeyringRequest asks for one step; none only lists.
@@ -2387,14 +2405,15 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x14GetNodeStatusRequest\x12'\n" +
 	"\x0fsettings_digest\x18\x01 \x01(\tR\x0esettingsDigest\x12.\n" +
 	"\x13include_layer_files\x18\n" +
-	" \x01(\bR\x11includeLayerFiles\"\xbe\x01\n" +
+	" \x01(\bR\x11includeLayerFiles\"\xe3\x01\n" +
 	"\rServedContent\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12)\n" +
 	"\x10activation_index\x18\x03 \x01(\x04R\x0factivationIndex\x12\x16\n" +
 	"\x06digest\x18\x04 \x01(\tR\x06digest\x12\x18\n" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
-	"\amessage\x18\x06 \x01(\tR\amessage\"\xa3\b\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
+	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\"\xc0\b\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -2423,7 +2442,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\n" +
 	"free_bytes\x18\x16 \x01(\x03R\tfreeBytes\x12W\n" +
 	"\vlayer_files\x18( \x03(\v26.honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntryR\n" +
-	"layerFiles\x1a>\n" +
+	"layerFiles\x12\x1b\n" +
+	"\tnot_ready\x18) \x01(\bR\bnotReady\x1a>\n" +
 	"\x10OwnSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +

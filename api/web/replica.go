@@ -1,0 +1,70 @@
+package web
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+)
+
+// maxReplicaLag is how long a read replica may be behind in its default environment and still be ready.
+const maxReplicaLag = 5 * time.Second
+
+// Replica is what readiness needs to know about a read replica.
+type Replica struct {
+	// DefaultEnvironment is the environment at /ogc.
+	DefaultEnvironment string
+	// LayersChecked is false until its layers have been compared with those of the voters.
+	LayersChecked bool
+	// MissingLayers is the number of its layers that the voters serve and this replica cannot.
+	MissingLayers int
+}
+
+// replicaNotReady lists the reasons why a read replica should get no requests although it serves (I23). Without a leader there
+// are none, because the voters may be no better off. The reasons name no layer, which may be private.
+func (v view) replicaNotReady(now time.Time) []notice {
+	replica := v.contact.Replica
+	if replica == nil || !v.connected() {
+		return nil
+	}
+	var reasons []notice
+	for _, e := range v.environments {
+		if e.name != replica.DefaultEnvironment || !e.serves() {
+			continue
+		}
+		if e.behind() && v.lag(e, now) >= maxReplicaLag {
+			reasons = append(reasons, notice{
+				"replica-behind",
+				fmt.Sprintf("environment %s: this replica serves activation %d, and the newest is %d", e.name, e.served.Index, e.active.Index),
+				"wait until it has caught up; if it does not, check its CPU, disk and network, and its log messages",
+			})
+		}
+		switch {
+		case !replica.LayersChecked:
+			reasons = append(reasons, notice{"replica-unchecked", "environment " + e.name + ": this replica has not checked its layers yet", "wait a moment"})
+		case replica.MissingLayers > 0:
+			reasons = append(reasons, notice{
+				"replica-layers",
+				fmt.Sprintf("environment %s: this replica cannot serve %d of the layers that the voters serve", e.name, replica.MissingLayers),
+				"`honua status` names them; give this replica the same files, secrets and network access as the voters",
+			})
+		}
+	}
+	return reasons
+}
+
+// lag returns the age of the oldest activation that the node does not serve yet. The replicated clock is a lower bound for the
+// time, in case the node's own clock is behind.
+func (v view) lag(e environmentView, now time.Time) time.Duration {
+	return max(now.Sub(e.behindSince), v.replicatedNow.Sub(e.behindSince))
+}
+
+// behindSince returns the time of the first activation after the served one. It is the zero time, and so long ago, if that
+// activation is no longer on record or the cluster was restored since.
+func behindSince(state *fsm.State, served Served) time.Time {
+	next := state.Activation(served.Environment, served.Index+1)
+	if next == nil || next.Epoch != served.Epoch {
+		return time.Time{}
+	}
+	return moment(next.At)
+}

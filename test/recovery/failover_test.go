@@ -1,0 +1,109 @@
+package recovery
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+// longTimeouts keeps a busy machine from causing an election, or from outlasting the fast path.
+func longTimeouts(_ *harness.Node, settings harness.Section) {
+	settings["Cluster"].(harness.Section)["RaftMultiplier"] = 5
+}
+
+func fastFailovers(t *testing.T, nodes []*harness.Node) (count float64) {
+	t.Helper()
+	for _, n := range nodes {
+		value, err := n.Metric(t.Context(), "honua_raft_fast_failovers_total")
+		if err != nil {
+			t.Fatal(err)
+		}
+		count += value
+	}
+	return count
+}
+
+func termAt(t *testing.T, n *harness.Node) uint64 {
+	t.Helper()
+	status, err := n.Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return status.GetTerm()
+}
+
+// pause makes a write through a client of all nodes.
+func pause(t *testing.T, c *harness.Cluster, environment string) {
+	t.Helper()
+	request := &pb.PauseEnvironmentRequest{Environment: environment, Reason: "a drill"}
+	if _, err := c.Client().Environments().PauseEnvironment(t.Context(), request); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// After kill -9, one election by the fast path finds the next leader (I14, I15).
+func TestKilledLeaderIsReplacedByTheFastPath(t *testing.T) {
+	for _, voters := range []int{3, 5} {
+		for _, secure := range []bool{false, true} {
+			t.Run(fmt.Sprintf("voters=%d,tls=%t", voters, secure), func(t *testing.T) {
+				t.Parallel()
+				c := harness.Start(t, harness.Options{Nodes: voters, Secure: secure, PollSeconds: 3600, Adjust: longTimeouts})
+				for range voters / 2 { // five voters lose a second leader while the first is down
+					leader := c.Leader()
+					var survivors []*harness.Node
+					for _, n := range c.Others(leader) {
+						if n.Running() {
+							survivors = append(survivors, n)
+						}
+					}
+					c.AwaitEqualStates()
+					term, before := termAt(t, leader), fastFailovers(t, survivors)
+					leader.Kill()
+					pause(t, c, development)
+					if next, fast := termAt(t, c.Leader()), fastFailovers(t, survivors)-before; next != term+1 || fast != 1 {
+						t.Fatalf("term %d follows %d, after %v elections by the fast path", next, term, fast)
+					}
+				}
+			})
+		}
+	}
+}
+
+// The killed leader takes part in the running deployment. Its successor knows that it is gone, and does not wait until it
+// has been silent for two seconds.
+func TestNewLeaderResumesADeploymentAtOnce(t *testing.T) {
+	t.Parallel()
+	c := harness.Start(t, harness.Options{Environments: []string{development, "staging"}, Adjust: longTimeouts})
+	replica := startReplica(c, 0)
+	unblock := blockDownload(t, replica, "Aosta")
+	commit, _ := commitCity(c.Repo, "Aosta")
+	awaitPhase(t, c, pb.DeploymentPhase_DEPLOYMENT_PHASE_ACTIVATING)
+	leader := c.Leader()
+	leader.Kill()
+	pause(t, c, "staging")
+	unblock()
+	c.AwaitServed(development, commit)
+	if d := c.AwaitSettled(development).GetCurrentDeployment(); d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED {
+		t.Fatalf("the deployment is %v", d.GetState())
+	}
+
+	audit, err := c.Client().Audit().ListAuditRecords(t.Context(), &pb.ListAuditRecordsRequest{PageSize: 500})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var elected, unavailable time.Time
+	for _, r := range audit.GetRecords() {
+		if r.GetAction() == "environment.pause" {
+			elected = r.GetAt().AsTime()
+		}
+		if r.GetAction() == "node.unavailable" && r.GetObject() == leader.ID {
+			unavailable = r.GetAt().AsTime()
+		}
+	}
+	if elected.IsZero() || unavailable.IsZero() || unavailable.Sub(elected) > 1500*time.Millisecond {
+		t.Errorf("the new leader took a write at %v, and only the timeout made the old one unavailable, at %v", elected, unavailable)
+	}
+}
