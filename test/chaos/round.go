@@ -18,7 +18,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -126,7 +126,7 @@ func (r *round) open() error {
 // start starts the network, the repository and the cluster. It approves the deployments that wait until every node
 // serves.
 func (r *round) start(ctx context.Context) (err error) {
-	r.network, err = cell.NewNetwork(ctx, r.Nodes, r.Seed)
+	r.network, err = cell.NewNetwork(ctx, r.Nodes+faults.ReplicaHosts, r.Seed)
 	if err != nil {
 		return err
 	}
@@ -154,6 +154,7 @@ func (r *round) start(ctx context.Context) (err error) {
 	r.doer = faults.New(faults.Config{
 		Cluster: r.cluster, Network: r.network, Git: r.git, Repository: r.repo, Leader: r.leaders.newest,
 		Disks: r.disks, WebhookSecret: webhookSecret, Applied: r.applied, Begun: r.begun,
+		AdjustReplica: adjustSettings, PollReplica: r.pollReplica,
 	})
 	return r.approveUntil(ctx, harness.StartWithin, r.ready)
 }
@@ -166,13 +167,18 @@ func policy(e history.Environment) harness.Section {
 	return p
 }
 
-// adjust allows connections without TLS between hosts. It also keeps all deployments, because the checks need them.
+// adjust gives a voter its disk and its settings.
 func (r *round) adjust(n *harness.Node, settings harness.Section) {
 	if faults.NeedDisks(r.Kinds) {
 		if err := r.disks.Add(n); err != nil {
 			r.t.Fatal(err)
 		}
 	}
+	adjustSettings(settings)
+}
+
+// adjustSettings allows connections without TLS between hosts. It also keeps all deployments, because the checks need them.
+func adjustSettings(settings harness.Section) {
 	settings["Cluster"].(harness.Section)["Insecure"] = true
 	gitops := settings["GitOps"].(harness.Section)
 	gitops["HistoryLimit"] = 10_000
@@ -182,15 +188,19 @@ func (r *round) adjust(n *harness.Node, settings harness.Section) {
 // launch starts a node on its own host.
 func (r *round) launch(n *harness.Node, command *exec.Cmd) *exec.Cmd {
 	command.Env = append(os.Environ(), faults.Environment(n)...)
-	return r.network.Command(slices.Index(nodeNames(r.Nodes), n.ID), command)
+	host := 0
+	for !strings.HasPrefix(n.HTTP, cell.Host(host)+":") {
+		host++
+	}
+	return r.network.Command(host, command)
 }
 
-// nodeNames are the ids that the harness gives to nodes.
-func nodeNames(count int) (names []string) {
-	for i := range count {
-		names = append(names, fmt.Sprintf("node%d", i+1))
-	}
-	return names
+// pollReplica records what a read replica serves, until stop is called.
+func (r *round) pollReplica(ctx context.Context, n *harness.Node) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var polling sync.WaitGroup
+	polling.Go(func() { clients.Poll(ctx, []*harness.Node{n}, environments(), r.polls, r.begun) })
+	return func() { cancel(); polling.Wait() }
 }
 
 // rage does faults while clients and pollers are at work.
@@ -241,15 +251,25 @@ func (r *round) record(ends []history.End) error {
 		Seed: r.Seed, Environments: environments(), Length: time.Since(r.begun), Faults: r.faults,
 		Commits: r.cluster.Repo.Commits(), Rewrites: r.repo.rewrites, Ends: ends, Leaders: r.leaders.list(), Planted: r.Planted,
 	}
-	for _, n := range r.cluster.Nodes {
-		end.Nodes = append(end.Nodes, n.Dir)
+	end.Nodes, err = r.folders(r.cluster.Nodes)
+	if err != nil {
+		return err
 	}
-	for i, dir := range end.Nodes {
-		relative, err := filepath.Rel(r.Dir, dir)
-		if err != nil {
-			return err
-		}
-		end.Nodes[i] = relative
+	end.Replicas, err = r.folders(r.cluster.Replicas())
+	if err != nil {
+		return err
 	}
 	return history.WriteRound(r.Dir, end)
+}
+
+// folders returns the folders of nodes, relative to that of the round.
+func (r *round) folders(nodes []*harness.Node) (folders []string, err error) {
+	for _, n := range nodes {
+		relative, err := filepath.Rel(r.Dir, n.Dir)
+		if err != nil {
+			return nil, err
+		}
+		folders = append(folders, relative)
+	}
+	return folders, nil
 }

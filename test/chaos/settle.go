@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -123,7 +124,7 @@ func (r *round) rested(ctx context.Context, newest string) error {
 	}
 	data, err := r.cluster.Client().DataFiles().ListDataFiles(ctx, &pb.ListDataFilesRequest{})
 	for _, f := range data.GetFiles() {
-		if len(f.GetNodes()) < len(r.cluster.Nodes) {
+		if slices.ContainsFunc(r.cluster.Nodes, func(n *harness.Node) bool { return !slices.Contains(f.GetNodes(), n.ID) }) {
 			return fmt.Errorf("I20: only %v have %s (%.8s)", f.GetNodes(), f.GetPath(), f.GetSha256())
 		}
 	}

@@ -26,6 +26,8 @@ type Verdict struct {
 	Lost, Double int
 	// Deployments, Activations, Polls and Elections count what there was to check.
 	Deployments, Activations, Polls, Elections int
+	// FastFailovers counts the elections that began without a timeout.
+	FastFailovers int
 	// Pictures are files that show what could not be linearized.
 	Pictures []string
 }

@@ -9,15 +9,18 @@ import (
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 )
 
-// journals checks I1, I2 and I4: each node activated what was decided, in order, once, and ends with what is active.
+// journals checks I1, I2 and I4: each node activated what was decided, in order and once, and each voter ends with what
+// is active.
 func journals(v *Verdict, e *Evidence) {
 	state := e.State()
 	for _, environment := range e.Round.Environments {
 		committed := messages(activations(state, environment.Name))
-		for _, n := range e.Nodes {
+		for _, n := range e.everyNode() {
 			for _, err := range compareJournal(n.Journal, environment.Name, committed) {
 				v.fail(err.Promise, "%s, %s: %s", n.ID, environment.Name, err.Text)
 			}
+		}
+		for _, n := range e.Nodes {
 			var last node.Entry
 			for _, entry := range n.Journal {
 				if entry.Environment == environment.Name {
@@ -38,7 +41,7 @@ func digests(v *Verdict, e *Evidence) {
 	state := e.State()
 	for _, environment := range e.Round.Environments {
 		list := activations(state, environment.Name)
-		for _, n := range e.Nodes {
+		for _, n := range e.everyNode() {
 			var at uint64 // the least activation that the node can be at
 			for _, p := range served(e.Polls, n.ID, environment.Name) {
 				next := slices.IndexFunc(list, func(a *fsm.Activation) bool { return a.Digest == p.Digest && a.Index >= at })

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -54,6 +55,8 @@ type Evidence struct {
 	Polls  []history.Poll
 	Faults []history.Applied
 	Nodes  []*Node
+	// Replicas have only a journal and log messages.
+	Replicas []*Node
 	// Committed is the newest index at which a majority has the same entry.
 	Committed uint64
 }
@@ -90,6 +93,13 @@ func Load(dir string) (*Evidence, error) {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		e.Nodes = append(e.Nodes, n)
+	}
+	for _, name := range e.Round.Replicas {
+		n, err := loadReplica(filepath.Join(dir, name))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		e.Replicas = append(e.Replicas, n)
 	}
 	if len(e.Nodes) == 0 {
 		return nil, errors.New("the round had no nodes")
@@ -147,6 +157,18 @@ func loadNode(dir string) (*Node, error) {
 	}
 	return n, nil
 }
+
+// loadReplica reads what a read replica left. It may have been killed before it had a journal.
+func loadReplica(dir string) (*Node, error) {
+	journal, err := readJournal(filepath.Join(dir, "cluster", "journal.jsonl"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	return &Node{ID: filepath.Base(dir), LogFile: filepath.Join(dir, "honua.log"), Journal: journal}, nil
+}
+
+// everyNode returns the voters and the read replicas.
+func (e *Evidence) everyNode() []*Node { return slices.Concat(e.Nodes, e.Replicas) }
 
 func readJournal(path string) ([]node.Entry, error) {
 	content, err := os.ReadFile(path)

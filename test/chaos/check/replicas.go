@@ -33,8 +33,11 @@ func logs(v *Verdict, e *Evidence) {
 	}
 	won := regexp.MustCompile(`leadership won\b.*\bterm=(\d+)`)
 	leaders := map[uint64]string{}
-	for _, n := range e.Nodes {
+	for _, n := range e.everyNode() {
 		err := n.scan(func(line []byte) {
+			if bytes.Contains(line, []byte("the leader's process has exited")) {
+				v.FastFailovers++
+			}
 			if match := won.FindSubmatch(line); match != nil {
 				term, _ := strconv.ParseUint(string(match[1]), 10, 64)
 				if other := leaders[term]; other != "" && other != n.ID {

@@ -56,7 +56,7 @@ func All() []Defect {
 		},
 		{
 			Name: "read without verifying leadership", Breaks: []string{"I8"}, Faults: cuts,
-			Edits: []Edit{before("cluster/read.go", "	if err := n.await(ctx, func() raft.Future { return lead.raft.VerifyLeader() }); err != nil {",
+			Edits: []Edit{before("cluster/read.go", "	if err := n.confirmLeadership(ctx, lead); err != nil {",
 				"if true { return n.store.State().Index(), nil }")},
 		},
 		{

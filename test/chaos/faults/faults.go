@@ -41,6 +41,9 @@ type Config struct {
 	WebhookSecret string
 	Applied       *history.Writer
 	Begun         time.Time
+	// AdjustReplica changes the settings of a read replica, and PollReplica records what it serves until stop is called.
+	AdjustReplica func(settings harness.Section)
+	PollReplica   func(ctx context.Context, n *harness.Node) (stop func())
 }
 
 // Doer carries out faults.
@@ -53,8 +56,10 @@ type Doer struct {
 	held map[int]bool
 	// beheaded is the newest term whose leader was killed by a fault of the kind Leader.
 	beheaded uint64
-	git      bool
-	errs     []error
+	// replicaHosts says which of the hosts for read replicas are in use.
+	replicaHosts [ReplicaHosts]bool
+	git          bool
+	errs         []error
 }
 
 // New makes a Doer.
@@ -121,6 +126,8 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 		return d.misset(ctx, a)
 	case plan.Git:
 		return d.mislead(ctx, a)
+	case plan.Replica:
+		return d.churn(ctx, a)
 	case plan.Webhook:
 		return d.storm(ctx, a)
 	default:

@@ -127,6 +127,8 @@ type Round struct {
 	// Faults is how long faults were done. In the rest of the time everything
 	// healed and came to rest.
 	Faults time.Duration `json:"faults"`
+	// Replicas are the folders of the read replicas that came and went.
+	Replicas []string `json:"replicas,omitempty"`
 	// Commits are all commits of the repository.
 	Commits []string `json:"commits"`
 	// Rewrites is how often the branch was rewritten.

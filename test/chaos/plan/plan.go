@@ -43,11 +43,13 @@ const (
 	Window Kind = "window"
 	// Transfer kills a node, or cuts its power, while it receives a data file or just afterwards.
 	Transfer Kind = "transfer"
+	// Replica adds a read replica, and then kills it, stops it, or does both with a restart in between.
+	Replica Kind = "replica"
 )
 
 // Kinds are all kinds, in the order in which they are shown.
 func Kinds() []Kind {
-	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer}
+	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica}
 }
 
 // ParseKinds reads a comma-separated list; "all" is all of them.
@@ -219,6 +221,8 @@ func variants(kind Kind) []string {
 		return []string{"one", "one", "all"}
 	case Transfer:
 		return []string{"kill", "power"}
+	case Replica:
+		return []string{"kill", "stop", "restart"}
 	case Restart:
 		return []string{"one", "rolling"}
 	case Partition:

@@ -38,7 +38,7 @@ func (s *Sum) Add(e *check.Evidence, v *check.Verdict) {
 		{&s.Verdict.Acked, &v.Acked}, {&s.Verdict.Refused, &v.Refused}, {&s.Verdict.NotExecuted, &v.NotExecuted},
 		{&s.Verdict.Unknown, &v.Unknown}, {&s.Verdict.Reads, &v.Reads}, {&s.Verdict.Lost, &v.Lost}, {&s.Verdict.Double, &v.Double},
 		{&s.Verdict.Deployments, &v.Deployments}, {&s.Verdict.Activations, &v.Activations}, {&s.Verdict.Polls, &v.Polls},
-		{&s.Verdict.Elections, &v.Elections},
+		{&s.Verdict.Elections, &v.Elections}, {&s.Verdict.FastFailovers, &v.FastFailovers},
 	} {
 		*field.sum += *field.add
 	}
@@ -74,8 +74,8 @@ func (s *Sum) Line() string {
 		}
 	}
 	v := &s.Verdict
-	fmt.Fprintf(&b, " acked=%d refused=%d not_executed=%d unknown=%d reads=%d polls=%d deployments=%d activations=%d elections=%d lost=%d double=%d",
-		v.Acked, v.Refused, v.NotExecuted, v.Unknown, v.Reads, v.Polls, v.Deployments, v.Activations, v.Elections, v.Lost, v.Double)
+	fmt.Fprintf(&b, " acked=%d refused=%d not_executed=%d unknown=%d reads=%d polls=%d deployments=%d activations=%d elections=%d fast_failovers=%d lost=%d double=%d",
+		v.Acked, v.Refused, v.NotExecuted, v.Unknown, v.Reads, v.Polls, v.Deployments, v.Activations, v.Elections, v.FastFailovers, v.Lost, v.Double)
 	return b.String()
 }
 
