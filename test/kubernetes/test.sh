@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Installs Honua on a real Kubernetes with three nodes, exactly as docs/install-kubernetes.md says. Then it restarts the voters
-# under writes, upgrades them while one hangs, installs again with Secrets from elsewhere, and removes everything. Kubernetes is
-# built from the Go module proxy. Needs root, Docker, Go, git, and the Debian packages that the message below names.
+# Installs Honua on a real Kubernetes with three nodes, exactly as docs/install-kubernetes.md says. Then it scales the read replicas
+# during a data commit, restarts the voters under writes, upgrades them while one hangs, installs again with Secrets from elsewhere,
+# and removes everything. Kubernetes is built from the Go module proxy. Needs root, Docker, Go, git, and the Debian packages that the
+# message below names.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 exec </dev/null
@@ -108,6 +109,43 @@ stop connection
 eventually 'the example is served' served
 rolled_out deployment/honua-readers
 eventually 'the links of all pods begin with the address of the Ingress' linked
+
+say 'the read replicas are scaled up and down during a data commit, under requests'
+# scale COUNT: there is no metrics-server, so the test moves both limits of the autoscaler, and does not wait for it.
+scale() {
+  kubectl -n honua patch hpa honua-readers --type merge -p "{\"spec\": {\"minReplicas\": $1, \"maxReplicas\": $1}}" >/dev/null
+  kubectl -n honua scale deployment/honua-readers --replicas "$1" >/dev/null
+}
+replicas() { operator 'honua cluster status -o json' | jq -e --argjson count "$1" '[.servers[] | select(.voter | not)] | length == $count and all(.healthy)'; }
+ready_pods() { kubectl -n honua get pods -o json | jq -r '.items[] | select(.metadata.deletionTimestamp == null and .status.containerStatuses[0].ready).status.podIP'; }
+scale 2
+eventually 'two replicas are members' replicas 2
+start n1 reads "${account_of_operator[@]}" "$here/terminal.sh" "$work/operator" "$here/reads.sh $work/read-enough $work/read && touch $work/read-complete"
+eventually 'somebody reads' test -s "$work/read"
+# deploy_while_scaling NAME COUNT: commits a new name for a city, and changes the number of replicas while that is deployed.
+deploy_while_scaling() {
+  local config=$work/checkout/config cities=environments/common/data/cities.geojson commit address
+  jq --arg name "$1" '(.features[] | select(.id == 1).properties.name) = $name' "$config/$cities" >"$work/cities"
+  cp "$work/cities" "$config/$cities"
+  reader "git -C $config -c user.name=Reader -c user.email=reader@example.com commit -qam 'Rename a city' &&
+    git -C $config push -q ssh://git@git.example.com/your-org/honua-config.git main"
+  commit=$(git -C "$config" rev-parse HEAD)
+  scale "$2"
+  eventually "$1 is approved" operator "honua environment sync production; honua deployment approve -e production --commit $commit"
+  operator "honua environment wait production --commit $commit --timeout 2m" >/dev/null
+  for address in $(ready_pods); do
+    operator "curl -fsS http://$address:5000/ogc/collections/cities/items/1" | jq -e --arg name "$1" '.properties.name == $name' >/dev/null ||
+      fail "$address is ready, and serves the old data after environment wait"
+  done
+  eventually "exactly $2 replicas are members" replicas "$2"
+  eventually "requests get $1" grep -qx "$1" "$work/read"
+}
+deploy_while_scaling Edo 4
+deploy_while_scaling Tokio 2
+touch "$work/read-enough"
+eventually 'the last request is answered' ended reads
+[[ -e $work/read-complete ]] || { cat "$work/log/reads" >&2; fail 'requests failed'; }
+ok "none of $(wc -l <"$work/read") requests failed"
 
 say 'all voters are restarted under writes, while the DNS keeps its answers for 30 seconds'
 eventually 'all is well' well

@@ -12,6 +12,9 @@ spec:
           - path: /ogc
             pathType: Prefix
             backend: { service: { name: honua, port: { name: http } } }
+          - path: /v1/ogc # for clients of a Honua.Server
+            pathType: Prefix
+            backend: { service: { name: honua, port: { name: http } } }
           - path: /environments
             pathType: Prefix
             backend: { service: { name: honua, port: { name: http } } }

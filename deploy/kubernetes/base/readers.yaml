@@ -49,8 +49,11 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: Cluster__AdvertiseHost
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            # This node has no vote, and no deployment waits for it. It leaves the cluster on SIGTERM.
             - { name: Cluster__Voter, value: "false" }
+            # It fetches only the versions that it needs, and leaves the cluster on SIGTERM.
+            - { name: Cluster__Ephemeral, value: "true" }
+            # Only the voters take backups, also if the shared settings ask for them.
+            - { name: Backup__Directory, value: "" }
             # With Join set, a node that expects only itself never founds a cluster.
             - { name: Cluster__BootstrapExpect, value: "1" }
             - name: DB_CONNECTION_STRING
@@ -71,9 +74,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # A replica that lags behind the voters, or lacks one of their layers, is not ready.
           readinessProbe:
             httpGet: { path: /health/ready, port: http }
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 3
             failureThreshold: 2
           lifecycle:
@@ -105,9 +109,9 @@ spec:
           secret: { secretName: honua-git, defaultMode: 0400 }
         - name: tmp
           emptyDir: { medium: Memory, sizeLimit: 64Mi }
-        # A reader keeps no data. After a restart it joins as a new node, and gets the state from the others.
+        # A new pod joins as a new node, and gets the state from the others. One import may need 16 GiB.
         - name: data
-          emptyDir: { sizeLimit: 10Gi }
+          emptyDir: { sizeLimit: 20Gi }
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

@@ -197,6 +197,9 @@ func checkConfiguration(t *testing.T, o *objects, w workload) {
 		t.Errorf("%s: links begin with another address than the one that clients use at the Ingress", w.name)
 	}
 	reader := strings.HasPrefix(w.name, "Deployment")
+	if c.Cluster.Ephemeral != reader {
+		t.Errorf("%s: Cluster.Ephemeral is %t", w.name, c.Cluster.Ephemeral)
+	}
 	if c.Cluster.Voter == reader || (reader && c.Cluster.BootstrapExpect != 1) || (!reader && c.Cluster.BootstrapExpect != len(c.Cluster.Join)) {
 		t.Errorf("%s: voter %v, expects %d", w.name, c.Cluster.Voter, c.Cluster.BootstrapExpect)
 	}
