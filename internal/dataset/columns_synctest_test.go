@@ -164,7 +164,7 @@ func TestFullDiskOnlyDelaysAColumnIndex(t *testing.T) {
 		l := newLab(t)
 		c := l.start(Config{Scheduler: RunNow, ReserveBytes: 1000})
 		x := l.open(c, l.commit(tableFile(0)))
-		free := uint64(1000 + 8*tableRows - 1)
+		free := uint64(1000 + 12*tableRows - 1)
 		c.statfs = func(string) (diskspace.Space, error) { return diskspace.Space{Size: 1 << 30, Free: free}, nil }
 		l.sortBy(x, "a")
 		free++
@@ -185,8 +185,8 @@ func TestLimitsOfColumnIndexes(t *testing.T) {
 			want   ColumnStats
 		}{
 			{Config{}, ColumnStats{}},
-			{Config{Scheduler: RunNow, MaxMemory: 2*20*tableRows - 1}, ColumnStats{Failed: 1}},
-			{Config{Scheduler: RunNow, MaxMemory: 2 * 20 * tableRows}, ColumnStats{Open: 1, Built: 1}},
+			{Config{Scheduler: RunNow, MaxMemory: 2*24*tableRows - 1}, ColumnStats{Failed: 1}},
+			{Config{Scheduler: RunNow, MaxMemory: 2 * 24 * tableRows}, ColumnStats{Open: 1, Built: 1}},
 		} {
 			l := newLab(t)
 			c := l.start(test.config)
@@ -200,7 +200,7 @@ func TestLimitsOfColumnIndexes(t *testing.T) {
 		for i := range sparse {
 			l.sortBy(x, fmt.Sprint("c", i+1))
 		}
-		fit := 2 * x.Size() / (8 * tableRows)
+		fit := 2 * x.Size() / (12 * tableRows)
 		l.expectColumns(c, ColumnStats{Open: int(fit), Built: fit, Failed: sparse - fit})
 	})
 }

@@ -6,19 +6,19 @@ import (
 	"hash/crc32"
 	"io"
 	"slices"
-	"sort"
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// A column index is a file beside an index, with two arrays, metadata, and the same trailer:
+// A column index is a file beside an index, with three arrays, metadata, and the same trailer:
 //
-//	order   the features, sorted by their values; equal ones are in file order, and those without a value come last
-//	ranks   for each feature, the position in order at which its value begins
+//	order    the features, sorted by their values; equal ones are in file order, and those without a value come last
+//	ranks    for each feature, the number of distinct values below its own; the last rank is for those without a value
+//	starts   for each rank, the position in order at which its features begin; and then the end of order
 //
-// It holds no values. A binary search reads them from the index, and turns a condition into ranges of positions. These
-// give the number of matches by subtraction, the matches as slices of order, and a test of any feature by its rank.
+// It holds no values. A binary search reads them from the index, and turns a condition into ranges of ranks. These give the
+// number of matches by subtraction, the matches as slices of order, and a test of any feature by its rank.
 
 // columnVersion changes with the layout, and with the order of values.
 const columnVersion = 1
@@ -31,24 +31,24 @@ type columnMetadata struct {
 	Version  int
 	Column   Column
 	Checksum uint32 // of the index to which it belongs
-	Values   int    // the number of features with a value of the type
-	Misfits  bool   // some have a value of another type
+	Values   int    // the number of distinct values of the type
+	Misfits  bool   // some features have a value of another type
 
-	Order, Ranks span
+	Order, Ranks, Starts span
 }
 
 // columnIndex is an open column index.
 type columnIndex struct {
 	*mapping
 
-	meta         columnMetadata
-	order, ranks []uint32
+	meta                 columnMetadata
+	order, ranks, starts []uint32
 }
 
-// ColumnCost returns the approximate size of one column index, and the memory that WriteColumn needs, in bytes.
+// ColumnCost returns the largest size of one column index without its metadata, and the memory that WriteColumn needs, in bytes.
 func (x *Index) ColumnCost() (disk, memory int64) {
-	const orderAndRank, entryAndRank = 4 + 4, 16 + 4
-	return orderAndRank * int64(x.Len()), entryAndRank * int64(x.Len())
+	const arrays, entriesAndArrays = 3 * 4, 16 + 2*4
+	return arrays * int64(x.Len()), entriesAndArrays * int64(x.Len())
 }
 
 func (x *Index) checksum() uint32 {
@@ -66,20 +66,21 @@ func (x *Index) WriteColumn(ctx context.Context, c Column, to io.Writer) error {
 	for i := range entries {
 		entries[i].feature = uint32(i)
 	}
-	meta := columnMetadata{Version: columnVersion, Column: c, Checksum: x.checksum(), Values: x.Len()}
-	ranks, position := make([]uint32, x.Len()), 0
+	meta := columnMetadata{Version: columnVersion, Column: c, Checksum: x.checksum()}
+	ranks, starts := make([]uint32, x.Len()), make([]uint32, 1, x.Len()+2)
 	s := sorter{data: x, ended: endedFunc(ctx)}
 	s.sort(entries, &sortKey{Column: c}, func(equal []sortEntry) {
-		if equal[0].abbreviation == nullAbbreviation {
-			meta.Values = position
-			meta.Misfits = slices.ContainsFunc(equal, func(e sortEntry) bool {
-				return s.ended() || !rawjson.IsNull(rawjson.Member(x.Properties(int(e.feature)), c.Name))
-			})
-		}
 		for _, e := range equal {
-			ranks[e.feature] = uint32(position)
+			ranks[e.feature] = uint32(meta.Values)
 		}
-		position += len(equal)
+		if equal[0].abbreviation != nullAbbreviation {
+			starts = append(starts, starts[meta.Values]+uint32(len(equal)))
+			meta.Values++
+			return
+		}
+		meta.Misfits = slices.ContainsFunc(equal, func(e sortEntry) bool {
+			return s.ended() || !rawjson.IsNull(rawjson.Member(x.Properties(int(e.feature)), c.Name))
+		})
 	})
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -94,6 +95,7 @@ func (x *Index) WriteColumn(ctx context.Context, c Column, to io.Writer) error {
 		extendArray(out, &meta.Order, features[:len(block)])
 	}
 	meta.Ranks = writeArray(out, ranks)
+	meta.Starts = writeArray(out, append(starts, uint32(x.Len())))
 	return out.finish(&meta)
 }
 
@@ -108,7 +110,8 @@ func (x *Index) openColumn(c Column, path string) (*columnIndex, error) {
 	opened := &columnIndex{mapping: m, meta: meta}
 	opened.order = arrayAt[uint32](m.content, meta.Order, &damaged)
 	opened.ranks = arrayAt[uint32](m.content, meta.Ranks, &damaged)
-	if damaged || len(opened.order) != x.Len() || len(opened.ranks) != x.Len() {
+	opened.starts = arrayAt[uint32](m.content, meta.Starts, &damaged)
+	if damaged || len(opened.order) != x.Len() || len(opened.ranks) != x.Len() || len(opened.starts) != meta.Values+2 {
 		m.release()
 		return nil, ErrDamaged
 	}
@@ -116,22 +119,11 @@ func (x *Index) openColumn(c Column, path string) (*columnIndex, error) {
 }
 
 func (c *columnIndex) keys(x *Index) cql.SortedKeys {
-	return cql.SortedKeys{
-		Len: len(c.order), Values: c.meta.Values, Misfits: c.meta.Misfits,
-		At: func(position int) any { return x.key(c.meta.Column, int(c.order[position])) },
-	}
+	at := func(rank int) any { return x.key(c.meta.Column, int(c.order[c.starts[rank]])) }
+	return cql.SortedKeys{Values: c.meta.Values, Misfits: c.meta.Misfits, At: at}
 }
 
-// group returns the positions that have the same value as this one. Most groups are small, so it looks for the end with
-// steps that double.
-func (c *columnIndex) group(position int) cql.Range {
-	rank := c.ranks[c.order[position]]
-	beyond := func(p int) bool { return p >= len(c.order) || c.ranks[c.order[p]] != rank }
-	step := 1
-	for !beyond(position + step) {
-		position += step
-		step *= 2
-	}
-	end := position + 1 + sort.Search(step-1, func(i int) bool { return beyond(position + 1 + i) })
-	return cql.Range{From: int(rank), To: end}
+// features returns those with some ranks.
+func (c *columnIndex) features(ranks cql.Range) []uint32 {
+	return c.order[c.starts[ranks.From]:c.starts[ranks.To]]
 }

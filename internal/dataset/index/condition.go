@@ -19,7 +19,7 @@ type condition interface {
 	collect(into *featureSet) (exact bool)
 }
 
-// rangeCondition holds for the features at some positions of a column index.
+// rangeCondition holds for the features with some ranks in a column index.
 type rangeCondition struct {
 	index  *columnIndex
 	ranges []cql.Range
@@ -36,14 +36,14 @@ func (c *rangeCondition) holds(feature int) bool {
 // estimate is exact.
 func (c *rangeCondition) estimate(int) (count int) {
 	for _, r := range c.ranges {
-		count += r.To - r.From
+		count += len(c.index.features(r))
 	}
 	return count
 }
 
 func (c *rangeCondition) collect(into *featureSet) bool {
 	for _, r := range c.ranges {
-		for _, feature := range c.index.order[r.From:r.To] {
+		for _, feature := range c.index.features(r) {
 			into.add(feature)
 		}
 	}

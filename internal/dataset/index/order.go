@@ -17,29 +17,31 @@ type sortKey struct {
 	index      *columnIndex // nil: the values are read from the features
 }
 
-// mirror converts between positions in the key's column index and positions in the key's direction. Features without a
-// value come last in both.
-func (k *sortKey) mirror(position int) int {
-	if k.descending && position < k.index.meta.Values {
-		return k.index.meta.Values - 1 - position
+// mirror converts between the ranks of the key's column index and ranks in the key's direction. Features without a value
+// come last in both.
+func (k *sortKey) mirror(rank int) int {
+	if k.descending && rank < k.index.meta.Values {
+		return k.index.meta.Values - 1 - rank
 	}
-	return position
+	return rank
 }
 
-// mirrorRange is mirror for a range that has values only, or none.
-func (k *sortKey) mirrorRange(r cql.Range) cql.Range {
-	first, last := k.mirror(r.From), k.mirror(r.To-1)
-	return cql.Range{From: min(first, last), To: max(first, last) + 1}
-}
-
-// rank returns a position in the key's direction that all features with the same value have, and no others.
+// rank returns that of a feature in the key's direction.
 func (k *sortKey) rank(feature int) int { return k.mirror(int(k.index.ranks[feature])) }
 
-// group returns the features that have the same value as the one at a position in the key's direction, in file order, and
-// their positions.
-func (k *sortKey) group(position int) (features []uint32, positions cql.Range) {
-	r := k.index.group(k.mirror(position))
-	return k.index.order[r.From:r.To], k.mirrorRange(r)
+// group returns the features with a rank in the key's direction, in file order.
+func (k *sortKey) group(rank int) []uint32 {
+	rank = k.mirror(rank)
+	return k.index.features(cql.Range{From: rank, To: rank + 1})
+}
+
+// before returns the number of features that precede a rank in the key's direction.
+func (k *sortKey) before(rank int) int {
+	starts, values := k.index.starts, k.index.meta.Values
+	if k.descending && rank < values {
+		return int(starts[values] - starts[values-rank])
+	}
+	return int(starts[rank])
 }
 
 // ordering is the order of a query, and the part of it from which the page is taken. Features that are equal in all keys
@@ -56,8 +58,7 @@ type ordering struct {
 // boundary is the place in an ordering just before a feature, which need not exist.
 type boundary struct {
 	values []any // for the keys without an index
-	// ranks are for the keys with an index: 2r+1 for the value with rank r, and 2p for a value that no feature has and that
-	// would be at position p.
+	// ranks are for the keys with an index: 2r+1 for the value with rank r, and 2r for a missing value just before it.
 	ranks   []int
 	feature int
 }
@@ -70,14 +71,18 @@ func (o *ordering) boundaryAt(values []any, feature int) *boundary {
 		if key.index == nil {
 			continue
 		}
-		featureAt := func(position int) int { return int(key.index.order[key.mirror(position)]) }
-		compare := func(position int) int {
-			return cql.CompareSortValues(o.data.key(key.Column, featureAt(position)), values[i], key.descending)
+		keys := key.index.keys(o.data)
+		compare := func(rank int) int {
+			var value any
+			if rank < keys.Values {
+				value = keys.At(key.mirror(rank))
+			}
+			return cql.CompareSortValues(value, values[i], key.descending)
 		}
-		position := sort.Search(o.data.Len(), func(p int) bool { return compare(p) >= 0 })
-		b.ranks[i] = 2 * position
-		if position < o.data.Len() && compare(position) == 0 {
-			b.ranks[i] = 2*key.rank(featureAt(position)) + 1
+		rank := sort.Search(keys.Values, func(rank int) bool { return compare(rank) >= 0 })
+		b.ranks[i] = 2 * rank
+		if compare(rank) == 0 {
+			b.ranks[i]++
 		}
 	}
 	return b

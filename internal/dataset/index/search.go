@@ -196,7 +196,7 @@ func (s *search) tryWalk(keep func(int) bool, budget int) (matches iter.Seq[int]
 		return nil, false
 	}
 	w := s.newWalk(keep, budget)
-	expected := float64(s.want) * float64(w.window.To-w.window.From) / float64(s.matched)
+	expected := float64(s.want) * float64(w.len()) / float64(s.matched)
 	if 2*expected > float64(budget) {
 		return nil, false
 	}

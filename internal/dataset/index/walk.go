@@ -11,7 +11,7 @@ import (
 type walk struct {
 	*ordering
 
-	// window has the positions in the order outside which no feature is wanted. It separates no equal values.
+	// window has the ranks of the first key, or else the features, outside which nothing is wanted.
 	window cql.Range
 	keep   func(feature int) bool
 	want   int // features; no more are read
@@ -21,76 +21,75 @@ type walk struct {
 // canWalk reports whether the features can be read in order without sorting all of them.
 func (o *ordering) canWalk() bool { return len(o.keys) == 0 || o.keys[0].index != nil }
 
-// window returns the positions that lie beyond the cursor, and that the conditions on the first key allow.
+// window returns the part of the order that lies beyond the cursor, and that the conditions on the first key allow.
 func (o *ordering) window(terms allOf) cql.Range {
 	window := cql.Range{To: o.data.Len()}
-	for _, term := range terms {
-		c, isRange := term.(*rangeCondition)
-		if !isRange || len(c.ranges) == 0 || len(o.keys) == 0 || c.index != o.keys[0].index {
-			continue
-		}
-		if hull := (cql.Range{From: c.ranges[0].From, To: c.ranges[len(c.ranges)-1].To}); hull.To <= c.index.meta.Values {
-			window = o.keys[0].mirrorRange(hull)
-		}
+	if len(o.keys) > 0 {
+		window = o.keys[0].allowed(terms)
 	}
 	if o.cursor == nil {
 		return window
 	}
-	at := o.cursorPositions()
+	tied := cql.Range{From: o.cursor.feature, To: o.cursor.feature}
+	if len(o.keys) > 0 {
+		tied = cql.Range{From: o.cursor.ranks[0] / 2, To: (o.cursor.ranks[0] + 1) / 2}
+	}
 	if o.backwards {
-		window.To = min(window.To, at.To)
+		window.To = min(window.To, tied.To)
 	} else {
-		window.From = max(window.From, at.From)
+		window.From = max(window.From, tied.From)
 	}
 	return window
 }
 
-// cursorPositions returns the positions of the features that tie with the cursor in the first key. The range may be empty.
-func (o *ordering) cursorPositions() cql.Range {
-	if len(o.keys) == 0 {
-		return cql.Range{From: o.cursor.feature, To: o.cursor.feature}
+// allowed returns the ranks in the key's direction outside which the terms do not hold.
+func (k *sortKey) allowed(terms allOf) cql.Range {
+	for _, term := range terms {
+		c, isRange := term.(*rangeCondition)
+		if !isRange || c.index != k.index || len(c.ranges) == 0 {
+			continue
+		}
+		lowest, highest := c.ranges[0].From, c.ranges[len(c.ranges)-1].To-1
+		if highest < k.index.meta.Values {
+			first, last := k.mirror(lowest), k.mirror(highest)
+			return cql.Range{From: min(first, last), To: max(first, last) + 1}
+		}
 	}
-	position, exists := o.cursor.ranks[0]/2, o.cursor.ranks[0]%2 == 1
-	if !exists {
-		return cql.Range{From: position, To: position}
-	}
-	_, positions := o.keys[0].group(position)
-	return positions
+	return cql.Range{To: k.index.meta.Values + 1}
 }
 
-// skip shortens the window by up to count positions, and returns how many are left to skip. It is for queries without conditions.
+// len returns the number of features in the window.
+func (w *walk) len() int {
+	if len(w.keys) == 0 {
+		return w.window.To - w.window.From
+	}
+	return w.keys[0].before(w.window.To) - w.keys[0].before(w.window.From)
+}
+
+// skip shortens the window by up to count features, and returns how many are left to skip. It is for queries without conditions.
 func (w *walk) skip(count int) int {
-	to := w.window.From + count
-	if to >= w.window.To {
-		w.window.From = w.window.To
+	if len(w.keys) == 0 || count == 0 {
+		w.window.From += count
 		return 0
 	}
-	w.window.From = to
-	if len(w.keys) > 0 {
-		_, positions := w.keys[0].group(to)
-		w.window.From = positions.From
-	}
-	return to - w.window.From
+	key, from := &w.keys[0], w.window.From
+	target := key.before(from) + count
+	w.window.From += sort.Search(w.window.To-from, func(i int) bool { return key.before(from+i+1) > target })
+	return target - key.before(w.window.From)
 }
 
 // features yields the features that pass the test.
 func (w *walk) features(yield func(int) bool) {
 	if len(w.keys) == 0 {
-		w.test(w.window.To-w.window.From, func(i int) int { return w.window.From + i }, yield)
+		w.test(w.len(), func(i int) int { return w.window.From + i }, yield)
 		return
 	}
-	for rest := w.window; rest.From < rest.To; {
-		position := rest.From
+	for i := range w.window.To - w.window.From {
+		rank := w.window.From + i
 		if w.backwards {
-			position = rest.To - 1
+			rank = w.window.To - 1 - i
 		}
-		group, positions := w.keys[0].group(position)
-		if w.backwards {
-			rest.To = min(position, positions.From)
-		} else {
-			rest.From = positions.To
-		}
-		if !w.group(group, yield) {
+		if !w.group(w.keys[0].group(rank), yield) {
 			return
 		}
 	}

@@ -8,10 +8,9 @@ import (
 	"unicode/utf8"
 )
 
-// SortedKeys are the keys of one property of all features, in ascending order with the nil keys last.
+// SortedKeys are the distinct keys of one property in ascending order. The position after the last one stands for the nil key.
 type SortedKeys struct {
-	Len    int
-	Values int           // how many keys are not nil
+	Values int           // the number of keys that are not nil
 	At     func(int) any // returns the key at a position below Values
 	// Misfits says that some nil keys stand for values of another type, and not for null.
 	Misfits bool
@@ -41,8 +40,7 @@ func IndexedProperty(node Node) (name, propertyType string, ok bool) {
 }
 
 // Ranges returns the positions outside of which a condition is not true, in ascending order and without overlap. If exact
-// is set, the condition is true at all of them. Equal keys are never separated. The keys must be those that IndexedProperty
-// names.
+// is set, the condition is true at all of them. The keys must be those that IndexedProperty names.
 func (k SortedKeys) Ranges(node Node) (ranges []Range, exact bool) {
 	switch n := node.(type) {
 	case *Comparison:
@@ -59,7 +57,7 @@ func (k SortedKeys) Ranges(node Node) (ranges []Range, exact bool) {
 		}
 	case *Presence:
 		if !n.Not {
-			return Union([]Range{{k.Values, k.Len}}), !k.Misfits
+			return []Range{{k.Values, k.Values + 1}}, !k.Misfits
 		}
 		if !k.Misfits {
 			return Union([]Range{{0, k.Values}}), true
@@ -69,7 +67,7 @@ func (k SortedKeys) Ranges(node Node) (ranges []Range, exact bool) {
 			return k.during(n), false
 		}
 	}
-	return Union([]Range{{0, k.Len}}), false
+	return []Range{{0, k.Values + 1}}, false
 }
 
 // search returns the first position in a range at which found is true, or the end of the range.
@@ -89,8 +87,10 @@ func (k SortedKeys) comparable(key any) bool {
 // equal returns the part of a range that has a key. If no position has it, the result is empty, and lies where it would be.
 func (k SortedKeys) equal(in Range, key any) Range {
 	from := k.search(in, func(other any) bool { return CompareSortValues(other, key, false) >= 0 })
-	to := k.search(Range{from, in.To}, func(other any) bool { return CompareSortValues(other, key, false) > 0 })
-	return Range{from, to}
+	if from < in.To && CompareSortValues(k.At(from), key, false) == 0 {
+		return Range{from, from + 1}
+	}
+	return Range{from, from}
 }
 
 func (k SortedKeys) compared(operator Operator, key any) []Range {
@@ -123,7 +123,7 @@ func (k SortedKeys) during(d *During) []Range {
 			inside.To = k.equal(inside, moment(d.To.UnixMicro())).To
 		}
 	}
-	return Union([]Range{inside, {k.Values, k.Len}})
+	return Union([]Range{inside, {k.Values, k.Values + 1}})
 }
 
 // spelling is one way to write the beginning of a pattern, with the keys that begin like this.
