@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -54,9 +55,28 @@ func (c *rangeCondition) collect(into *featureSet) bool {
 type scanCondition struct {
 	node     cql.Node
 	features *selection
+
+	// text decides about the value of property without copying it. It is nil unless the node tests a string.
+	property string
+	text     func([]byte) bool
+}
+
+func newScan(node cql.Node, features *selection) *scanCondition {
+	c := &scanCondition{node: node, features: features}
+	c.property, c.text = cql.StringTest(node)
+	return c
+}
+
+func isScan(c condition) bool {
+	_, is := c.(*scanCondition)
+	return is
 }
 
 func (c *scanCondition) holds(feature int) bool {
+	if c.text != nil {
+		value := rawjson.Member(c.features.data.Properties(feature), c.property)
+		return rawjson.IsString(value) && c.text(rawjson.Text(value))
+	}
 	c.features.index = feature
 	return c.node.Holds(c.features)
 }
@@ -78,6 +98,16 @@ func (a allOf) holds(feature int) bool {
 		}
 	}
 	return true
+}
+
+// split returns the ranges, which come first, and the other terms.
+func (a allOf) split() (ranges, others allOf) {
+	for i, c := range a {
+		if _, isRange := c.(*rangeCondition); !isRange {
+			return a[:i], a[i:]
+		}
+	}
+	return a, nil
 }
 
 // mostSelective returns the position of the term with the fewest candidates, and their number.
@@ -150,7 +180,7 @@ func (b *binder) terms(node cql.Node) allOf {
 
 // bind is terms for a node that is no conjunction.
 func (b *binder) bind(node cql.Node) allOf {
-	scan := &scanCondition{node: node, features: b.features}
+	scan := newScan(node, b.features)
 	if _, isAny := node.(cql.Any); isAny {
 		return allOf{b.alternatives(node, scan)}
 	}

@@ -59,25 +59,15 @@ func (s *featureSet) len() (count int) {
 	return count
 }
 
-// retain removes the features that keep rejects. It reads them in file order, and stops if ended says so.
-func (s *featureSet) retain(keep func(feature int) bool, ended func() bool) {
-	for at := range numbersOf(s.used) {
-		if ended() {
-			return
-		}
-		for word := s.words[at]; word != 0; word &= word - 1 {
-			bit := bits.TrailingZeros64(word)
-			if !keep(at*64 + bit) {
-				s.words[at] &^= 1 << bit
-			}
-		}
-		if s.words[at] == 0 {
-			s.used[at/64] &^= 1 << (at % 64)
-		}
+func (s *featureSet) remove(feature int) {
+	at := uint(feature) / 64
+	s.words[at] &^= 1 << (uint(feature) % 64)
+	if s.words[at] == 0 {
+		s.used[at/64] &^= 1 << (at % 64)
 	}
 }
 
-// from yields the features from this one on, in ascending order.
+// from yields the features from this one on, in ascending order. Those that it has yielded may be removed meanwhile.
 func (s *featureSet) from(first int) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for block := first / (64 * 64); block < len(s.used); block++ {

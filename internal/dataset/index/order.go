@@ -120,21 +120,24 @@ func (o *ordering) beyond(feature int, b *boundary) bool {
 // first returns the first count features beyond the cursor, in the direction of reading. It holds about twice as many in
 // memory: when its buffer is full, it keeps the better half, and from then on takes only features that beat the last of these.
 func (o *ordering) first(features iter.Seq[int], count int) []sortEntry {
-	const minBuffer = 128
+	const minBuffer = 64
 	var best []sortEntry
 	var cutoff *boundary
-	for feature := range features {
+	for batch := range batches(features) {
 		if o.ended() {
 			return nil
 		}
-		beaten := cutoff != nil && o.beyond(feature, cutoff)
-		if beaten || (o.cursor != nil && !o.beyond(feature, o.cursor)) {
-			continue
-		}
-		best = append(best, sortEntry{feature: uint32(feature)})
-		if len(best) == max(2*count, minBuffer) {
-			best = o.truncate(best, count)
-			cutoff = o.boundaryOf(int(best[count-1].feature))
+		o.keys[0].prefetch(o.data, batch)
+		for _, feature := range batch {
+			beaten := cutoff != nil && o.beyond(feature, cutoff)
+			if beaten || (o.cursor != nil && !o.beyond(feature, o.cursor)) {
+				continue
+			}
+			best = append(best, sortEntry{feature: uint32(feature)})
+			if len(best) == max(2*count, minBuffer) {
+				best = o.truncate(best, count)
+				cutoff = o.boundaryOf(int(best[count-1].feature))
+			}
 		}
 	}
 	return o.truncate(best, count)

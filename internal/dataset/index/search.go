@@ -115,13 +115,8 @@ func (s *search) bindConditions(ctx context.Context, layer *catalog.Layer, q geo
 
 // addArea inserts a term after the ranges, which are cheaper to test, and before the scans.
 func (s *search) addArea(area *areaCondition) {
-	at := 0
-	for ; at < len(s.terms); at++ {
-		if _, isRange := s.terms[at].(*rangeCondition); !isRange {
-			break
-		}
-	}
-	s.terms = slices.Insert(s.terms, at, condition(area))
+	ranges, _ := s.terms.split()
+	s.terms = slices.Insert(s.terms, len(ranges), condition(area))
 }
 
 // rangeCount returns the number of matches if one column index gives it.
@@ -220,9 +215,44 @@ func (s *search) collect() {
 		rest = slices.Delete(slices.Clone(rest), s.driver, s.driver+1)
 	}
 	if len(rest) > 0 {
-		s.matches.retain(rest.holds, s.order.ended)
+		s.retain(rest)
 	}
 	s.matched = s.matches.len()
+}
+
+// retain removes the matches for which one of the terms does not hold. It reads only those that the column indexes let pass.
+func (s *search) retain(terms allOf) {
+	ranges, others := terms.split()
+	prefetch := s.data.prefetchEntries
+	if slices.ContainsFunc(others, isScan) {
+		prefetch = s.data.prefetchRecords
+	}
+	for batch := range batches(s.matches.from(0)) {
+		if s.order.ended() {
+			return
+		}
+		batch = s.retainBatch(batch, ranges)
+		if len(others) > 0 {
+			prefetch(batch)
+			s.retainBatch(batch, others)
+		}
+	}
+}
+
+// retainBatch is retain for some matches. It returns those that stay.
+func (s *search) retainBatch(batch []int, terms allOf) []int {
+	if len(terms) == 0 {
+		return batch
+	}
+	kept := batch[:0]
+	for _, feature := range batch {
+		if terms.holds(feature) {
+			kept = append(kept, feature)
+		} else {
+			s.matches.remove(feature)
+		}
+	}
+	return kept
 }
 
 func (s *search) close() {

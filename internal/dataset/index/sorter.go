@@ -54,6 +54,7 @@ func (s sorter) sortFrom(entries []sortEntry, key *sortKey, skip int, group func
 		}
 		return cmp.Compare(a.feature, b.feature)
 	})
+	count := len(entries)
 	for len(entries) > 0 && !s.ended() {
 		end, inexact := 1, entries[0].inexact
 		for ; end < len(entries) && entries[end].abbreviation == entries[0].abbreviation; end++ {
@@ -66,8 +67,10 @@ func (s sorter) sortFrom(entries []sortEntry, key *sortKey, skip int, group func
 			s.sortFrom(entries[:end], key, 1, group)
 		case key.Type == "number":
 			s.sortNumbers(entries[:end], key, group)
+		case end < count:
+			s.sortFrom(entries[:end], key, skip+cql.AbbreviatedBytes, group)
 		default:
-			s.sortStrings(entries[:end], key, skip, group)
+			s.sortStrings(entries, key, skip, group)
 		}
 		entries = entries[end:]
 	}
@@ -93,16 +96,15 @@ func (s sorter) abbreviate(e *sortEntry, key *sortKey, skip int) {
 	e.abbreviation, e.inexact = abbreviation, !exact
 }
 
-// sortStrings sorts strings with equal abbreviations by what follows their common prefix.
+// sortStrings sorts strings that an abbreviation did not tell apart at all. Their common prefix may be long, and is skipped.
 func (s sorter) sortStrings(entries []sortEntry, key *sortKey, skip int, group func([]sortEntry)) {
-	const abbreviated = 7 // bytes
 	first, _ := s.data.key(key.Column, int(entries[0].feature)).(string)
 	common, equal := len(first), true
 	for _, e := range entries[1:] {
 		text, _ := s.data.key(key.Column, int(e.feature)).(string)
 		equal = equal && text == first
 		common = commonPrefix(first[:common], text)
-		shortest := !equal && common == skip+abbreviated
+		shortest := !equal && common == skip+cql.AbbreviatedBytes
 		if shortest || s.ended() {
 			break
 		}

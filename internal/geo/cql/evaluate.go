@@ -1,6 +1,7 @@
 package cql
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"math"
@@ -49,10 +50,12 @@ func (a Any) Holds(f Feature) bool {
 // Holds implements Node.
 func (c *Comparison) Holds(f Feature) bool {
 	order, comparable := compare(keyOf(f.Value(c.Property), c.Type), keyOf(c.Value, c.Type))
-	if !comparable {
-		return false
-	}
-	switch c.Operator {
+	return comparable && c.Operator.accepts(order)
+}
+
+// accepts reports whether the operator is true for two values in this order, which is negative if the first is smaller.
+func (o Operator) accepts(order int) bool {
+	switch o {
 	case Equal:
 		return order == 0
 	case NotEqual:
@@ -105,6 +108,27 @@ func (d *During) Holds(f Feature) bool {
 	}
 	inside := (d.From.IsZero() || !to.Before(d.From)) && (d.To.IsZero() || !from.After(d.To))
 	return inside != d.Not
+}
+
+// StringTest returns a function that decides a condition on a property of type string from the bytes of its value, which is
+// faster than Holds. The condition is not true for a value that is no string. For other conditions, test is nil.
+func StringTest(node Node) (property string, test func(value []byte) bool) {
+	switch n := node.(type) {
+	case *Comparison:
+		if text, isText := n.Value.(string); isText && n.Type == "string" {
+			literal := []byte(text)
+			return n.Property, func(value []byte) bool { return n.Operator.accepts(bytes.Compare(value, literal)) }
+		}
+	case *Among:
+		if n.Type == "string" {
+			return n.Property, func(value []byte) bool { return n.keys[string(value)] != n.Not }
+		}
+	case *Match:
+		if n.Type == "string" {
+			return n.Property, func(value []byte) bool { return n.Pattern.matches(string(value)) != n.Not }
+		}
+	}
+	return "", nil
 }
 
 // moment is a time in microseconds since 1970, which is the precision of databases.

@@ -38,6 +38,9 @@ func KeyType(propertyType string) string {
 	return "string"
 }
 
+// AbbreviatedBytes is how many bytes of a string its abbreviation has.
+const AbbreviatedBytes = 7
+
 // Abbreviate returns a number that sorts like a key, as far as 64 bits allow: a smaller number means a smaller key. If two
 // keys have the same number and both are exact, they are equal. The key must not be nil. The number is neither 0 nor
 // math.MaxUint64, so callers can use those for null.
@@ -45,9 +48,9 @@ func Abbreviate(key any) (abbreviation uint64, exact bool) {
 	const sign = 1 << 63
 	switch k := key.(type) {
 	case string:
-		var first [8]byte // seven bytes of the string, and its length up to eight
-		copy(first[:7], k)
-		first[7] = byte(1 + min(len(k), len(first)))
+		var first [8]byte // the last byte is for the length, up to eight
+		copy(first[:AbbreviatedBytes], k)
+		first[AbbreviatedBytes] = byte(1 + min(len(k), len(first)))
 		return binary.BigEndian.Uint64(first[:]), len(k) < len(first)
 	case moment:
 		return uint64(k) ^ sign, true
