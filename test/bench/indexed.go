@@ -13,9 +13,9 @@ import (
 	"github.com/honua-io/honua-gitops/test/compat/released"
 )
 
-// indexed compares layers that are served from an index with the last release that kept GeoJSON in memory.
+// indexed compares layers that are served from an index with 0.4.0.
 func indexed(ctx context.Context, b *bench) error {
-	folder, err := released.Prepare(released.Third)
+	folder, err := released.Prepare(released.Fourth)
 	if err != nil {
 		return err
 	}

@@ -45,10 +45,11 @@ func measurements() []measurement {
 		{"restart", "stop of everything, and of one node, to ready", 10, restart},
 		{"features", "OGC API Features from a GeoJSON file with 8 connections", 5, features},
 		{"private", "a private layer beside the same one in public", 5, privateLayers},
-		{"indexed", "pages, boxes, filters and first tiles of 200,000 points, in turns with the release that kept them in memory", 3, indexed},
+		{"indexed", "pages, boxes, filters and first tiles of 200,000 points, in turns with 0.4.0", 3, indexed},
 		{"import", "100 MB of each format into an index, in turns with ogr2ogr; GDAL needed", 3, imports},
 		{"crowd", "200 visitors, a quarter of them slow, on every public route of a leader with large geometries", 1, crowd},
 		{"postgis", "the same from a PostGIS on this machine; Debian packages needed", 5, postgis},
+		{"attributes", "filters, sorts and downloads of 1,000,000 rows in a file, beside an indexed PostGIS table, 0.4.0 and ogr2ogr; Debian packages needed", 3, attributes},
 		{"tiles", "the first tiles of a web map of 200,000 points, from that PostGIS and from a GeoJSON file; Debian packages needed", 5, tiles},
 	}
 }
@@ -66,6 +67,8 @@ type bench struct {
 	parcelMegabytes int
 	// versions is the number of nightly commits.
 	versions int
+	// rows is the number of addresses for attribute queries.
+	rows int
 	// program is the honua binary.
 	program string
 	// scratch is a temporary folder for this measurement.
@@ -108,6 +111,7 @@ func measure(ctx context.Context, args []string) error {
 	importMegabytes := flags.Int("import-mb", 100, "import: the size of each file")
 	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10: the size of each file")
 	versions := flags.Int("versions", 1000, "nightly: how many versions of the file")
+	rows := flags.Int("rows", 1_000_000, "attributes: how many rows; at least 20,000")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
 	if err := flags.Parse(args); err != nil {
@@ -147,6 +151,7 @@ func measure(ctx context.Context, args []string) error {
 		b.importMegabytes = *importMegabytes
 		b.parcelMegabytes = *parcelMegabytes
 		b.versions = *versions
+		b.rows = *rows
 		if *rounds > 0 {
 			b.rounds = *rounds
 		}

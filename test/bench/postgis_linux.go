@@ -28,8 +28,8 @@ INSERT INTO public.cities (geom, name, population, country)
 CREATE INDEX ON public.cities USING gist (geom);
 CREATE ROLE %s LOGIN PASSWORD '%s'; GRANT SELECT ON public.cities TO %[2]s`
 
-// pointServer starts a database with the table. end stops it and deletes its files.
-func pointServer(ctx context.Context) (server *postgres.Server, end func() error, err error) {
+// startDatabase starts an empty database. end stops it and deletes its files.
+func startDatabase(ctx context.Context) (server *postgres.Server, end func() error, err error) {
 	// The folder is not in the scratch folder, because the user that runs the database must be able to open it.
 	dir, err := os.MkdirTemp("", "honua-bench-postgres")
 	if err != nil {
@@ -39,7 +39,15 @@ func pointServer(ctx context.Context) (server *postgres.Server, end func() error
 	if err != nil {
 		return nil, nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	end = func() error { return errors.Join(server.Stop(), os.RemoveAll(dir)) }
+	return server, func() error { return errors.Join(server.Stop(), os.RemoveAll(dir)) }, nil
+}
+
+// pointServer is startDatabase with the table.
+func pointServer(ctx context.Context) (server *postgres.Server, end func() error, err error) {
+	server, end, err = startDatabase(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
 	for _, statement := range []string{fmt.Sprintf(pointTable, pointCount, readerName, readerPassword), "VACUUM ANALYZE public.cities"} {
 		if err := server.Run(ctx, "postgres", statement); err != nil {
 			return nil, nil, errors.Join(err, end())

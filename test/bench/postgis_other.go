@@ -15,3 +15,6 @@ func postgis(context.Context, *bench) error {
 
 // tiles fails for the same reason.
 func tiles(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// attributes fails for the same reason.
+func attributes(ctx context.Context, b *bench) error { return postgis(ctx, b) }
