@@ -65,13 +65,14 @@ func (o *ordering) cursorValue(ids *IDs, feature int) string {
 	if len(o.keys) == 0 {
 		return id
 	}
-	parts := make(geo.SortKey, len(o.keys))
+	parts := make(geo.SortKey, len(o.keys)+1)
 	for i, key := range o.keys {
 		if o.data.key(key.Column, feature) != nil {
 			parts[i] = new(string(rawjson.Member(o.data.Properties(feature), key.Name)))
 		}
 	}
-	return append(parts, &id).String()
+	parts[len(o.keys)] = &id
+	return parts.String()
 }
 
 // setCursors sets the cursors of the pages before and after this one.
