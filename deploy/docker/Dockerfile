@@ -7,7 +7,7 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-ARG VERSION=dev
+ARG VERSION
 ARG COMMIT=unknown
 ARG DATE=unknown
 RUN deploy/docker/rootfs.sh /rootfs

@@ -10,7 +10,7 @@ chmod 0700 "$root"/var/honua "$root"/var/honua/*
 chmod 1777 "$root"/tmp
 info=github.com/honua-io/honua-gitops/internal/buildinfo
 CGO_ENABLED=0 go build -trimpath \
-  -ldflags "-s -w -X $info.version=${VERSION:-dev} -X $info.commit=${COMMIT:-unknown} -X $info.date=${DATE:-unknown}" \
+  -ldflags "-s -w -X $info.version=${VERSION:-} -X $info.commit=${COMMIT:-unknown} -X $info.date=${DATE:-unknown}" \
   -o "$root/usr/local/bin/honua" ./cmd/honua
 # HTTPS to a Git host needs the public authorities.
 if [[ -e /etc/ssl/certs/ca-certificates.crt ]]; then

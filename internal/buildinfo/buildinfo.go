@@ -2,8 +2,20 @@
 package buildinfo
 
 import (
+	"regexp"
 	"runtime"
 	"runtime/debug"
+	"strings"
+)
+
+// Next is the version of the next release. A build without a tag calls itself Next with the suffix "-dev".
+const Next = "0.5.0"
+
+const (
+	devVersion = Next + "-dev"
+	unknown    = "unknown"
+	// shortCommit is the number of digits of an abbreviated commit.
+	shortCommit = 7
 )
 
 // The linker sets these with -ldflags -X, which only works for package
@@ -12,7 +24,7 @@ var version, commit, date string
 
 // Info describes a build. A field whose value is not known is "unknown".
 type Info struct {
-	// Version is a tag such as "v1.2.0", or else the output of git describe.
+	// Version is that of a release, such as "0.5.0", or else such as "0.5.0-dev".
 	Version string `json:"version"`
 	// Commit is the full hash. It ends with "-dirty" if files had uncommitted
 	// changes.
@@ -31,19 +43,46 @@ func Get() Info {
 	if recorded, ok := debug.ReadBuildInfo(); ok {
 		info.complete(recorded)
 	}
-	for _, field := range []*string{&info.Version, &info.Commit, &info.Date} {
+	if version == "" {
+		info.nameVersion()
+	}
+	for _, field := range []*string{&info.Commit, &info.Date} {
 		if *field == "" {
-			*field = "unknown"
+			*field = unknown
 		}
 	}
 	info.Go, info.Platform = runtime.Version(), runtime.GOOS+"/"+runtime.GOARCH
 	return info
 }
 
-// String returns one line: "v1.2.0 (abc789b, 2026-11-21T10:00:00Z, go1.26.8,
+// String returns one line: "0.5.0 (abc789b, 2026-11-21T10:00:00Z, go1.26.8,
 // linux/amd64)".
 func (i Info) String() string {
 	return i.Version + " (" + i.Commit + ", " + i.Date + ", " + i.Go + ", " + i.Platform + ")"
+}
+
+// Build tells builds apart in one word: the version of a release, or else such as "0.5.0-dev+abc789b".
+func (i Info) Build() string {
+	if i.Version != devVersion || i.Commit == unknown {
+		return i.Version
+	}
+	return i.Version + "+" + i.Commit[:min(len(i.Commit), shortCommit)]
+}
+
+// pseudoVersion matches the version that Go makes up for a commit without a tag.
+var pseudoVersion = regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12})$`)
+
+// nameVersion replaces the module version that Go recorded with the version of the program.
+func (i *Info) nameVersion() {
+	release, tagged := strings.CutPrefix(i.Version, "v")
+	pseudo := pseudoVersion.FindStringSubmatch(release)
+	if pseudo != nil && i.Commit == "" { // go install records no other trace of the commit
+		i.Commit = pseudo[1]
+	}
+	i.Version = devVersion
+	if tagged && pseudo == nil && !strings.HasSuffix(release, "+dirty") {
+		i.Version = release
+	}
 }
 
 func (i *Info) complete(recorded *debug.BuildInfo) {

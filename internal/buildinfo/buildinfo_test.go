@@ -39,3 +39,20 @@ func TestGetLeavesNothingEmpty(t *testing.T) {
 		}
 	}
 }
+
+func TestVersionsOfBuilds(t *testing.T) {
+	for _, test := range []struct{ module, commit, want string }{
+		{"v0.5.0", "", "0.5.0"},
+		{"v0.5.0", "0123456789abcdef", "0.5.0"},
+		{"v0.4.0+dirty", "0123456789abcdef-dirty", Next + "-dev+0123456"},
+		{"v0.4.1-0.20261226080000-abcdef012345", "", Next + "-dev+abcdef0"},
+		{"v0.0.0-20261226080000-abcdef012345+dirty", "abcdef012345678-dirty", Next + "-dev+abcdef0"},
+		{"(devel)", unknown, Next + "-dev"},
+	} {
+		info := Info{Version: test.module, Commit: test.commit}
+		info.nameVersion()
+		if got := info.Build(); got != test.want {
+			t.Errorf("%+v: %s", test, got)
+		}
+	}
+}

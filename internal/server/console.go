@@ -33,7 +33,7 @@ func (srv *Server) openConsole() (web.Console, error) {
 		Authentication: srv.config.AuthEnabled(), LocalOnly: srv.config.ConsoleLocalOnly(), CommitPage: srv.commitPage,
 		BaseMap: console.BaseMap{URL: srv.config.UI.BaseMap.URL, Attribution: srv.config.UI.BaseMap.Attribution},
 		Hosts:   srv.consoleHosts(), PublicURL: srv.config.UI.PublicURL,
-		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Version,
+		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Build(),
 	}
 	if srv.issuer != nil && srv.config.Auth.OIDC.ClientID != "" {
 		c.SignIn, c.Sessions = srv.issuer.SignIn(srv.config.Auth.OIDC.ClientID, srv.config.Auth.OIDC.ClientSecret.Expand), srv.sessions

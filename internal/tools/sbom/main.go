@@ -6,6 +6,7 @@
 package main
 
 import (
+	"cmp"
 	"debug/buildinfo"
 	"encoding/json"
 	"errors"
@@ -22,8 +23,9 @@ import (
 func main() {
 	out := flag.String("o", "", "where the document goes; standard output without it")
 	check := flag.Bool("check", false, "fail for a licence that is not on the list")
+	version := flag.String("version", "", "the version of the program, if Go has not recorded it")
 	flag.Parse()
-	if err := run(flag.Arg(0), *out, *check); err != nil {
+	if err := run(flag.Arg(0), *version, *out, *check); err != nil {
 		fmt.Fprintln(os.Stderr, "sbom:", err)
 		os.Exit(1)
 	}
@@ -39,7 +41,7 @@ type module struct {
 	path, version, sum, licence string
 }
 
-func run(program, out string, check bool) error {
+func run(program, version, out string, check bool) error {
 	if program == "" {
 		return errors.New("name a program")
 	}
@@ -47,6 +49,7 @@ func run(program, out string, check bool) error {
 	if err != nil {
 		return err
 	}
+	info.Main.Version = cmp.Or(version, info.Main.Version)
 	cache, err := exec.Command("go", "env", "GOMODCACHE").Output()
 	if err != nil {
 		return err
