@@ -11,6 +11,7 @@ BUF     := go tool -modfile=$(TOOLS)/buf/go.mod buf
 # Made by test/compat/record.
 RELEASED_API := test/compat/surface/released.binpb
 LINTER  := go tool -modfile=$(TOOLS)/lint/go.mod golangci-lint
+ACTIONLINT := go tool -modfile=$(TOOLS)/actionlint/go.mod actionlint
 
 # What `make test-release` and friends may be told: SEEDS=100000 FROM=1 make sim, DEV_FLAGS='--nodes 5' make run.
 SEEDS      ?= 20000
@@ -32,15 +33,17 @@ ROUNDS     ?= 10
 CORRUPTIONS ?= 600
 LEADERS    ?= 120
 PARTITIONS ?= 20
+TARGETS    ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
 # Every checkout shares Go's cache, and programs without debugging information are linked faster.
 export GOFLAGS ?= -trimpath -ldflags=-w
 # The program has no cgo. Without it here, each package is compiled once for the program, the linter and the tests.
-lint proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants: export CGO_ENABLED = 0
+lint cross proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants: export CGO_ENABLED = 0
 
 INFO    := github.com/honua-io/honua-gitops/internal/buildinfo
-VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-COMMIT  := $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
+# Empty unless this is a clean checkout of a tag. The program then calls itself the next version with -dev.
+VERSION := $(shell git describe --tags --exact-match --match 'v[0-9]*' --dirty 2>/dev/null | sed '/-dirty$$/d; s/^v//')
+COMMIT  := $(shell git describe --always --abbrev=40 --exclude '*' --dirty 2>/dev/null || echo unknown)
 DATE    := $(shell git log -1 --format=%cI 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X $(INFO).version=$(VERSION) -X $(INFO).commit=$(COMMIT) -X $(INFO).date=$(DATE)
 
@@ -176,6 +179,23 @@ lint: ## the check for dense lines, golangci-lint (with its gofmt check), buf li
 	$(BUF) lint
 	$(BUF) breaking --against $(RELEASED_API)
 
+.PHONY: lint-workflows
+lint-workflows: ## actionlint on this project's GitHub workflows, and on those that it offers to users
+	$(ACTIONLINT) -shellcheck= -pyflakes= .github/workflows/*.yml deploy/ci/github*.yml
+
+.PHONY: lint-cross
+lint-cross: ## type-check the program for Windows and macOS, in seconds
+	cd $(TOOLS) && go test ./crosscheck && go run ./crosscheck $(CURDIR)/cmd/honua windows darwin
+
+.PHONY: cross
+cross: ## build and vet the program for each of TARGETS; the first run takes minutes for each
+	@for target in $(TARGETS); do \
+		echo "$$target"; \
+		export GOOS=$${target%/*} GOARCH=$${target#*/}; \
+		go build -o /dev/null ./cmd/honua; \
+		bash $(TOOLS)/cli.sh vet; \
+	done
+
 .PHONY: lint-js
 lint-js: ## ESLint and tsc --checkJs on the console's JavaScript; Debian packages needed
 	@bash $(TOOLS)/javascript/check.sh
@@ -195,7 +215,7 @@ tidy-check: ## fail when go.mod or go.sum of the program, or of the manifests' c
 	cd deploy/kubernetes/checks && go mod tidy -diff
 
 .PHONY: packages
-packages: ## write archives, .deb and .rpm for amd64 and arm64 to dist, with checksums and lists of components
+packages: ## write archives for Linux, macOS and Windows, .deb and .rpm to dist, for amd64 and arm64, with checksums and SBOMs
 	LDFLAGS='$(LDFLAGS)' deploy/packages/build.sh dist
 
 .PHONY: test-packages
@@ -210,7 +230,7 @@ test-compat: ## the tests that compare this build with the released one; they ne
 .PHONY: sbom
 sbom: build ## write what bin/honua is built from to dist/honua.spdx.json, and check the licences
 	@mkdir -p dist
-	cd $(TOOLS) && go run ./sbom -check -o $(CURDIR)/dist/honua.spdx.json $(CURDIR)/$(BIN)
+	cd $(TOOLS) && go run ./sbom -check -version "$$($(CURDIR)/$(BIN) version | cut -d' ' -f2)" -o $(CURDIR)/dist/honua.spdx.json $(CURDIR)/$(BIN)
 
 .PHONY: clean
 clean: ## remove what was built

@@ -148,7 +148,7 @@ func TestDebugBundleWithoutANode(t *testing.T) {
   "Cluster": { "NodeId": "n1", "DataDirectory": "%DIR%/data", "RaftAddress": "127.0.0.1:7701", "GossipAddress": "127.0.0.1:7702",
     "BootstrapExpect": 1, "GossipKey": "Y2FuYXJ5LWdvc3NpcC1rIQ==" },
   "Api": { "GrpcAddress": "127.0.0.1:7700", "HttpAddress": "127.0.0.1:5000" }
-}`, "%DIR%", node),
+}`, "%DIR%", filepath.ToSlash(node)),
 		filepath.Join(node, "state", "production.json"): `{"environment":"production"}`,
 	} {
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(content), 0o600)); err != nil {
@@ -169,7 +169,7 @@ func TestDebugBundleWithoutANode(t *testing.T) {
 			t.Errorf("%s has a secret: %s", name, content)
 		}
 	}
-	if !strings.Contains(problemWith(index, "local/journal.jsonl"), "no such file") || !strings.Contains(found["local/log.txt"], "noise") {
+	if !strings.Contains(problemWith(index, "local/journal.jsonl"), "open ") || !strings.Contains(found["local/log.txt"], "noise") {
 		t.Errorf("%+v", index.Problems)
 	}
 	var shown bundleView

@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# cli.sh vet|test [flags] runs go vet or go test on the packages of the CLI whose tests run on Linux, macOS and Windows.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+exec go "$@" \
+  ./cmd/honua ./cmd/honua/internal/layeredit ./cmd/honua/view ./internal/buildinfo ./internal/scaffold \
+  ./internal/network/connection ./internal/network/login ./internal/platform/filelock ./internal/platform/mmap
