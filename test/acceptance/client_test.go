@@ -67,6 +67,11 @@ func TestTheProgramOfTheManualApprovesOnceWhileTheLeaderIsKilled(t *testing.T) {
 	if err := command.Wait(); err != nil || !strings.HasPrefix(first, "approving") || !strings.Contains(string(rest), commit) {
 		t.Fatalf("%v\n%s%s", err, first, rest)
 	}
+	again := exec.CommandContext(ctx, program, production, commit)
+	again.Env = command.Env
+	if out, err := again.CombinedOutput(); err != nil || !strings.HasPrefix(string(out), "serving") {
+		t.Errorf("for a commit that is already served: %v\n%s", err, out)
+	}
 	d, err := recordOf(c, production, commit)
 	if err != nil || d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED || len(d.GetApprovals()) != 1 {
 		t.Errorf("when the program has ended: %v, %v", d, err)

@@ -95,7 +95,7 @@ func PointerAdvice(f File) string {
 		return ""
 	}
 	return "it is a pointer of Git LFS, which is not read; commit the file itself: run `git lfs pull`, `git lfs untrack` with its pattern in .gitattributes, " +
-		"and `git add --renormalize " + shellWord(f.Path) + "`"
+		"and `git add --renormalize " + shellWord(f.Path) + "`; GitHub refuses files above 100 MiB, so split a larger one"
 }
 
 func identifyArchive(f File) (sourceType, advice string) {
