@@ -32,8 +32,7 @@ type etcdNode struct {
 	conn    *grpc.ClientConn
 }
 
-// besideEtcd measures a cluster and etcd in turns, if etcd is installed: idle, with many and few writers, and when the
-// leader is killed.
+// besideEtcd measures a cluster and etcd in turns, if etcd is installed: idle, and with many and few writers.
 func besideEtcd(ctx context.Context, b *bench) error {
 	program, err := exec.LookPath(etcdProgram)
 	if err != nil {
@@ -50,7 +49,7 @@ func besideEtcd(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer peer.stop()
-	for _, compare := range []func(context.Context, *running, *etcdCluster) error{b.idleBeside, b.writesBeside, b.failoverBeside} {
+	for _, compare := range []func(context.Context, *running, *etcdCluster) error{b.idleBeside, b.writesBeside} {
 		if err := compare(ctx, cluster, peer); err != nil {
 			return err
 		}
@@ -111,31 +110,6 @@ func (b *bench) writesBeside(ctx context.Context, cluster *running, peer *etcdCl
 			}
 		}
 	}
-	return nil
-}
-
-// failoverBeside kills the leaders of both, in turns.
-func (b *bench) failoverBeside(ctx context.Context, cluster *running, peer *etcdCluster) error {
-	var own, others []float64
-	for round := range 2 * b.rounds {
-		took, err := killLeader(ctx, cluster, round)
-		if err != nil {
-			return err
-		}
-		own = append(own, milliseconds(took))
-		leader, err := peer.leader(ctx)
-		if err != nil {
-			return err
-		}
-		took, err = replaceLeader(ctx, leader, peer.write)
-		if err != nil {
-			return err
-		}
-		others = append(others, milliseconds(took))
-	}
-	b.add("etcd/failover/honua", "ms", goal{}, own...)
-	b.add("etcd/failover/etcd", "ms", goal{}, others...)
-	b.add("etcd/failover/ratio-of-medians", "times", atMost(1), median(own)/median(others))
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -31,7 +32,7 @@ func failover(ctx context.Context, b *bench) error {
 	defer end()
 	var honua, alone []float64
 	for round := range b.rounds {
-		took, err := killLeader(ctx, cluster, round)
+		took, err := loseLeader(ctx, cluster, round, syscall.SIGKILL)
 		if err != nil {
 			return err
 		}
@@ -42,9 +43,9 @@ func failover(ctx context.Context, b *bench) error {
 		}
 		alone = append(alone, milliseconds(took))
 	}
-	b.add("failover/honua", "ms", always(1000), honua...)
+	b.add("failover/honua", "ms", atMost(50), honua...)
 	b.add("failover/bare", "ms", goal{}, alone...)
-	b.add("failover/difference-of-medians", "ms", atMost(60), median(honua)-median(alone))
+	b.add("failover/ratio-of-medians", "times", atMost(0.1), median(honua)/median(alone))
 	return nil
 }
 
@@ -83,12 +84,21 @@ func (b *bench) smallOf(ctx context.Context, pollSeconds int, example func() ([]
 	return cluster, func() { cluster.stop(); repo.close() }, nil
 }
 
-// killLeader measures from the kill of the leader until a client gets its next write accepted. The client knows all
-// three nodes, and begins with another one in each round.
-func killLeader(ctx context.Context, cluster *running, round int) (time.Duration, error) {
+// loseLeader measures from a signal to the leader until a client gets its next write accepted. The client knows all nodes,
+// and begins with another one in each round. It never begins with a leader that is frozen, which would only measure the
+// client's timeout.
+func loseLeader(ctx context.Context, cluster *running, round int, signal syscall.Signal) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, writeWithin+readyWithin)
 	defer cancel()
-	all, err := cluster.client(round)
+	leader, err := cluster.leader(ctx)
+	if err != nil {
+		return 0, err
+	}
+	first := round
+	if signal == syscall.SIGSTOP {
+		first = slices.Index(cluster.nodes, leader) + 1
+	}
+	all, err := cluster.client(first)
 	if err != nil {
 		return 0, err
 	}
@@ -96,21 +106,32 @@ func killLeader(ctx context.Context, cluster *running, round int) (time.Duration
 	if err := write(ctx, all, "development", round); err != nil {
 		return 0, err
 	}
-	leader, err := cluster.leader(ctx)
+	took, err := timeWithout(ctx, leader, signal, func(ctx context.Context) error { return write(ctx, all, "development", round+1) })
 	if err != nil {
 		return 0, err
 	}
+	return took, errors.Join(leader.start(), leader.awaitReady(ctx), cluster.awaitHealthy(ctx))
+}
+
+// timeWithout measures from a signal to a leader until a write returns. The leader's process has ended afterwards.
+func timeWithout(ctx context.Context, leader killable, signal syscall.Signal, write func(context.Context) error) (time.Duration, error) {
 	clock.Sleep(ctx, settleLeast+rand.N(settleMost-settleLeast))
 	begun := time.Now()
-	if err := leader.signal(syscall.SIGKILL); err != nil {
+	if err := leader.signal(signal); err != nil {
 		return 0, err
 	}
-	if err := write(ctx, all, "development", round+1); err != nil {
-		return 0, fmt.Errorf("write after the kill: %w", err)
-	}
+	err := write(ctx)
 	took := time.Since(begun)
+	if signal != syscall.SIGKILL {
+		if err := leader.signal(syscall.SIGKILL); err != nil {
+			return 0, err
+		}
+	}
 	<-leader.Ended()
-	return took, errors.Join(leader.start(), leader.awaitReady(ctx), cluster.awaitHealthy(ctx))
+	if err != nil {
+		return 0, fmt.Errorf("write after the signal: %w", err)
+	}
+	return took, nil
 }
 
 // write makes a small replicated change.
@@ -133,30 +154,29 @@ func killBareLeader(ctx context.Context, bare *bareCluster) (time.Duration, erro
 	if err != nil {
 		return 0, err
 	}
-	return replaceLeader(ctx, leader, bare.write)
+	return replaceLeader(ctx, leader, syscall.SIGKILL, bare.write)
+}
+
+// killable is a running process.
+type killable interface {
+	signal(s syscall.Signal) error
+	Ended() <-chan struct{}
 }
 
 // replaceable is a process of another cluster.
 type replaceable interface {
-	signal(s syscall.Signal) error
-	Ended() <-chan struct{}
+	killable
 	start() error
 	// responds reports whether the process runs and responds.
 	responds(ctx context.Context) bool
 }
 
-// replaceLeader measures from the kill of a leader to the next accepted write, and then starts the process again.
-func replaceLeader(ctx context.Context, leader replaceable, write func(context.Context) error) (time.Duration, error) {
-	clock.Sleep(ctx, settleLeast+rand.N(settleMost-settleLeast))
-	begun := time.Now()
-	if err := leader.signal(syscall.SIGKILL); err != nil {
+// replaceLeader measures from a signal to a leader until the next accepted write, and then starts the process again.
+func replaceLeader(ctx context.Context, leader replaceable, signal syscall.Signal, write func(context.Context) error) (time.Duration, error) {
+	took, err := timeWithout(ctx, leader, signal, write)
+	if err != nil {
 		return 0, err
 	}
-	if err := write(ctx); err != nil {
-		return 0, err
-	}
-	took := time.Since(begun)
-	<-leader.Ended()
 	if err := leader.start(); err != nil {
 		return 0, err
 	}

@@ -26,6 +26,7 @@ type measurement struct {
 func measurements() []measurement {
 	return []measurement{
 		{"failover", "kill -9 of the leader to the next accepted write, against bare raft", 20, failover},
+		{"leaderloss", "killed and frozen leaders, in turns with etcd, if that is on the PATH", 50, leaderLoss},
 		{"graceful", "SIGTERM to the leader: the longest gap between two accepted writes", 10, graceful},
 		{"deploy", "environment sync to served on all nodes: 1 and 100 layers, 3 and 5 nodes", 20, deploy},
 		{"webhook", "a webhook at any node to served on all nodes: 1 layer on 3 and 5 nodes, 100 layers on 3", 20, webhook},
@@ -33,9 +34,11 @@ func measurements() []measurement {
 		{"environments", "one commit that touches 1, 10, 100 environments", 5, environments(1, 10, 100)},
 		{"environments1000", "one commit that touches 1,000 environments", 3, environments(1000)},
 		{"idle", "CPU of a poll over HTTP, RSS of a node", 3, idle},
+		{"churn", "idle CPU of a leader after 100 read replicas came and went, beside one that saw none", 3, replicaChurn},
+		{"replicas", "a file of 50 MB on three voters and two read replicas: when they switch, also with one throttled", 3, replicaSwitch},
 		{"console", "the first view of 500 environments, 1,000 deployments and 10,000 layers, and what an open console costs its node; Chromium needed", 3, console},
 		{"writes", "replicated admin writes and reads through the public API", 5, writes},
-		{"etcd", "failover, writes, memory and idle CPU in turns with etcd, if that is on the PATH", 5, besideEtcd},
+		{"etcd", "writes, memory and idle CPU in turns with etcd, if that is on the PATH", 5, besideEtcd},
 		{"data", "decisions while a data file of 12.5 MB is stored, and the log of 100 commits beside 50 MB of data", 5, data},
 		{"parcels", "ten changed parcels in a file of 95 MB: sync to served beside ogr2ogr, memory, log and elections; GDAL needed", 20, parcels},
 		{"parcels10", "ten such files: memory, restart, and the backup and restore of 2 GB; 20 GB of disk needed", 1, manyParcels},

@@ -49,6 +49,8 @@ type node struct {
 	process
 	id, dir                  string
 	http, grpc, raft, gossip string
+	// replica means an ephemeral read replica.
+	replica bool
 }
 
 func (n *node) settingsFile() string     { return filepath.Join(n.dir, "appsettings.json") }

@@ -21,6 +21,8 @@ func peakRSS(int) float64 { return 0 }
 
 func peakOfChildren() float64 { return 0 }
 
+func withDescendants(pid int) []int { return []int{pid} }
+
 func load() string { return "unknown" }
 
 func processor() string { return "unknown" }

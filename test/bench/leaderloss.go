@@ -1,0 +1,148 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"github.com/honua-io/honua-gitops/test/compat/released"
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+// killsPerFreeze is the number of killed leaders for each frozen one.
+const killsPerFreeze = 2
+
+// leaderLoss kills and freezes leaders, in turns with etcd. It also freezes those of 0.4.0, which has no fast path.
+func leaderLoss(ctx context.Context, b *bench) error {
+	etcd, err := exec.LookPath(etcdProgram)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "  there is no etcd on the PATH, so nothing is compared with it")
+		return nil
+	}
+	cluster, end, err := b.small(ctx, neverSeconds)
+	if err != nil {
+		return err
+	}
+	defer end()
+	peer, err := startEtcd(ctx, etcd, b.scratch)
+	if err != nil {
+		return err
+	}
+	defer peer.stop()
+	if err := b.killsBeside(ctx, cluster, peer); err != nil {
+		return err
+	}
+
+	release, err := released.Prepare(released.Fourth)
+	if err != nil {
+		return err
+	}
+	earlier := *b
+	earlier.program, earlier.scratch = filepath.Join(release, "honua"), filepath.Join(b.scratch, "release")
+	old, endOld, err := earlier.small(ctx, neverSeconds)
+	if err != nil {
+		return err
+	}
+	defer endOld()
+	return b.freezesBeside(ctx, cluster, old, peer)
+}
+
+func (b *bench) killsBeside(ctx context.Context, cluster *running, peer *etcdCluster) error {
+	var own, others []float64
+	fast := 0
+	for round := range b.rounds {
+		took, byFastPath, err := killAndAttribute(ctx, cluster, round)
+		if err != nil {
+			return err
+		}
+		if byFastPath {
+			fast++
+		}
+		other, err := peer.loseLeader(ctx, syscall.SIGKILL)
+		if err != nil {
+			return err
+		}
+		own, others = append(own, took), append(others, other)
+	}
+	b.add("leaderloss/kill/honua", "ms", goal{}, own...)
+	b.add("leaderloss/kill/etcd", "ms", goal{}, others...)
+	b.add("leaderloss/kill/percent-of-etcd", "%", atMost(5), 100*median(own)/median(others))
+	b.add("leaderloss/kill/by-the-fast-path", "%", atLeast(96), 100*float64(fast)/float64(b.rounds))
+	return nil
+}
+
+// killAndAttribute kills the leader, and reports whether a single election by the fast path replaced it.
+func killAndAttribute(ctx context.Context, cluster *running, round int) (ms float64, byFastPath bool, err error) {
+	leader, err := cluster.leader(ctx)
+	if err != nil {
+		return 0, false, err
+	}
+	survivors := slices.DeleteFunc(slices.Clone(cluster.nodes), func(n *node) bool { return n == leader })
+	fastBefore, termBefore, err := elections(ctx, survivors)
+	if err != nil {
+		return 0, false, err
+	}
+	took, err := loseLeader(ctx, cluster, round, syscall.SIGKILL)
+	if err != nil {
+		return 0, false, err
+	}
+	fast, term, err := elections(ctx, survivors)
+	return milliseconds(took), fast == fastBefore+1 && term == termBefore+1, err
+}
+
+// elections returns the number of elections that some nodes started by the fast path, and their highest term.
+func elections(ctx context.Context, nodes []*node) (fast, term float64, err error) {
+	for _, n := range nodes {
+		page, err := harness.Get(ctx, "http://"+n.http+"/metrics")
+		if err != nil {
+			return 0, 0, err
+		}
+		ownFast, fastErr := harness.ParseMetric(page.Body, "honua_raft_fast_failovers_total")
+		ownTerm, termErr := harness.ParseMetric(page.Body, "honua_raft_term")
+		if err := errors.Join(fastErr, termErr); err != nil {
+			return 0, 0, err
+		}
+		fast, term = fast+ownFast, max(term, ownTerm)
+	}
+	return fast, term, nil
+}
+
+func (b *bench) freezesBeside(ctx context.Context, cluster, old *running, peer *etcdCluster) error {
+	times := map[*running][]float64{}
+	var others []float64
+	for round := range max(1, b.rounds/killsPerFreeze) {
+		for _, c := range []*running{cluster, old} {
+			took, err := loseLeader(ctx, c, round, syscall.SIGSTOP)
+			if err != nil {
+				return err
+			}
+			times[c] = append(times[c], milliseconds(took))
+		}
+		other, err := peer.loseLeader(ctx, syscall.SIGSTOP)
+		if err != nil {
+			return err
+		}
+		others = append(others, other)
+	}
+	b.add("leaderloss/freeze/honua", "ms", goal{}, times[cluster]...)
+	b.add("leaderloss/freeze/0.4.0", "ms", goal{}, times[old]...)
+	b.add("leaderloss/freeze/etcd", "ms", goal{}, others...)
+	// Election timeouts are random, so that medians of equal builds differ by up to a tenth.
+	b.add("leaderloss/freeze/ratio-to-0.4.0", "times", atMost(1.1), median(times[cluster])/median(times[old]))
+	return nil
+}
+
+// loseLeader returns the milliseconds from a signal to etcd's leader until the next accepted write.
+func (c *etcdCluster) loseLeader(ctx context.Context, signal syscall.Signal) (float64, error) {
+	leader, err := c.leader(ctx)
+	if err != nil {
+		return 0, err
+	}
+	took, err := replaceLeader(ctx, leader, signal, c.write)
+	return milliseconds(took), err
+}

@@ -1,0 +1,223 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+const (
+	// churnedReplicas come and go in groups of replicasAtOnce.
+	churnedReplicas, replicasAtOnce = 100, 5
+	// gossipSettles is how long memberlist keeps sending to nodes that left.
+	gossipSettles = 35 * time.Second
+	// switchedBytes is the size of the file that voters and replicas switch to.
+	switchedBytes = 50e6
+)
+
+// startReplicas adds ephemeral read replicas whose names begin with a prefix, and waits until they are ready.
+func (c *running) startReplicas(ctx context.Context, prefix string, count int) (replicas []*node, err error) {
+	ctx, cancel := context.WithTimeout(ctx, readyWithin)
+	defer cancel()
+	for i := range count {
+		n, err := c.newNode(fmt.Sprint(prefix, i+1))
+		if err == nil {
+			n.replica = true
+			err = c.writeSettings(n)
+		}
+		if err == nil {
+			err = n.start()
+		}
+		if err != nil {
+			stopAll(replicas)
+			return nil, err
+		}
+		replicas = append(replicas, n)
+	}
+	for _, n := range replicas {
+		if err := n.awaitReady(ctx); err != nil {
+			stopAll(replicas)
+			return nil, err
+		}
+	}
+	return replicas, nil
+}
+
+// replicaChurn compares the idle CPU time of two leaders at the same time: one has seen many replicas come and go, the other
+// none.
+func replicaChurn(ctx context.Context, b *bench) error {
+	repo, err := newRepository(filepath.Join(b.scratch, "repository"), "development")
+	if err != nil {
+		return err
+	}
+	defer repo.close()
+	var clusters []*running
+	for _, name := range []string{"churned", "untouched"} {
+		c, err := startCluster(ctx, b.program, plan{
+			dir: filepath.Join(b.scratch, name), repository: repo.fileURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
+		})
+		if err != nil {
+			return err
+		}
+		defer c.stop() //nolint:revive // two clusters, which run until the measurement ends
+		clusters = append(clusters, c)
+	}
+	if err := clusters[0].churn(ctx); err != nil {
+		return err
+	}
+	clock.Sleep(ctx, gossipSettles)
+	var churned, untouched []float64
+	for range b.rounds {
+		spent, err := cpuDuring(ctx, idleFor, clusters[0].pids(), clusters[1].pids())
+		if err != nil {
+			return err
+		}
+		churned = append(churned, 100*slices.Max(spent[0]).Seconds()/idleFor.Seconds())
+		untouched = append(untouched, 100*slices.Max(spent[1]).Seconds()/idleFor.Seconds())
+	}
+	b.add("churn/idle-leader/after-100-replicas", "%", goal{}, churned...)
+	b.add("churn/idle-leader/without-replicas", "%", goal{}, untouched...)
+	b.add("churn/idle-leader/ratio-of-medians", "times", atMost(1.1), median(churned)/median(untouched))
+	return nil
+}
+
+func (c *running) churn(ctx context.Context) error {
+	for group := range churnedReplicas / replicasAtOnce {
+		replicas, err := c.startReplicas(ctx, fmt.Sprintf("replica%d-", group+1), replicasAtOnce)
+		if err != nil {
+			return err
+		}
+		stopAll(replicas)
+		for _, n := range replicas {
+			if err := os.RemoveAll(n.dir); err != nil {
+				return err
+			}
+		}
+	}
+	return c.awaitHealthy(ctx) // which allows only the voters
+}
+
+// replicaSwitch deploys a large file to three voters and two replicas, and then once more while one replica is throttled.
+func replicaSwitch(ctx context.Context, b *bench) error {
+	repo, err := newParcelRepository(ctx, b, "repository")
+	if err != nil {
+		return err
+	}
+	defer repo.stage.end()
+	repo.bytes = switchedBytes
+	cluster, err := startCluster(ctx, b.program, repo.plan("cluster", nodeCount))
+	if err != nil {
+		return err
+	}
+	defer cluster.stop()
+	replicas, err := cluster.startReplicas(ctx, "replica", 2)
+	if err != nil {
+		return err
+	}
+	defer stopAll(replicas)
+
+	var gaps []float64
+	for range b.rounds {
+		switched, err := cluster.timeSwitch(ctx, repo, replicas, nil)
+		if err != nil {
+			return err
+		}
+		for _, n := range replicas {
+			gaps = append(gaps, milliseconds(switched[n].Sub(switched[cluster.nodes[0]]).Abs()))
+		}
+	}
+	b.add("replicas/switch-apart-from-a-voter", "ms", always(1000), gaps...)
+
+	switched, err := cluster.timeSwitch(ctx, repo, replicas[:1], replicas[1])
+	if err != nil {
+		return err
+	}
+	voters := switched[cluster.nodes[0]]
+	b.add("replicas/throttled/the-other-switches-apart", "ms", always(1000), milliseconds(switched[replicas[0]].Sub(voters).Abs()))
+	b.add("replicas/throttled/not-ready-after", "ms", always(6000), milliseconds(switched[replicas[1]].Sub(voters)))
+	return nil
+}
+
+// timeSwitch deploys a new version of the file. It returns when the first voter and each replica began to serve it, and when
+// the throttled replica, which may be nil, stopped being ready.
+func (c *running) timeSwitch(ctx context.Context, repo *parcelRepository, replicas []*node, throttled *node) (map[*node]time.Time, error) {
+	ctx, cancel := context.WithTimeout(ctx, readyWithin)
+	defer cancel()
+	const layers = "/ogc/collections"
+	before, err := harness.Get(ctx, "http://"+c.nodes[0].http+layers)
+	if err != nil {
+		return nil, err
+	}
+	var (
+		mu    sync.Mutex
+		times = map[*node]time.Time{}
+	)
+	group, ctx := errgroup.WithContext(ctx)
+	watch := func(n *node, path string, done func(harness.Response) bool) {
+		group.Go(func() error {
+			err := n.awaitResponse(ctx, path, done)
+			mu.Lock()
+			defer mu.Unlock()
+			times[n] = time.Now()
+			return err
+		})
+	}
+	for _, n := range append([]*node{c.nodes[0]}, replicas...) {
+		watch(n, layers, func(r harness.Response) bool { return r.Code == http.StatusOK && r.Digest() != before.Digest() })
+	}
+	if throttled != nil {
+		defer throttle(ctx, throttled.PID)()
+		watch(throttled, "/health/ready", func(r harness.Response) bool { return r.Code == http.StatusServiceUnavailable })
+	}
+	group.Go(func() error {
+		_, _, err := repo.deploy(ctx, c, 0)
+		return err
+	})
+	return times, group.Wait()
+}
+
+// awaitResponse polls a path, gently enough not to slow down the imports that it waits for.
+func (n *node) awaitResponse(ctx context.Context, path string, done func(harness.Response) bool) error {
+	for {
+		r, err := harness.Get(ctx, "http://"+n.http+path)
+		if err == nil && done(r) {
+			return nil
+		}
+		if !clock.Sleep(ctx, 20*time.Millisecond) {
+			return fmt.Errorf("%s still answers %s with %d: %w", n.id, path, r.Code, errors.Join(err, ctx.Err()))
+		}
+	}
+}
+
+// throttle lets the children of a process, which import its files, run for only about a fiftieth of the time.
+func throttle(ctx context.Context, pid int) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for clock.Sleep(ctx, 10*time.Millisecond) {
+			children := withDescendants(pid)[1:]
+			for _, child := range children {
+				_ = syscall.Kill(child, syscall.SIGSTOP) // it may have exited
+			}
+			if len(children) > 0 {
+				clock.Sleep(ctx, 490*time.Millisecond)
+			}
+			for _, child := range children {
+				_ = syscall.Kill(child, syscall.SIGCONT)
+			}
+		}
+	})
+	return func() { cancel(); running.Wait() }
+}
