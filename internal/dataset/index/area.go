@@ -21,7 +21,7 @@ type areaCondition struct {
 }
 
 func (c *areaCondition) holds(feature int) bool {
-	return c.implied || c.data.entry(feature).geometry == 0 || c.data.meets(feature, c.where)
+	return c.implied || c.data.entry(feature).geometry == 0 || (!c.ended() && c.data.meets(feature, c.where))
 }
 
 func (c *areaCondition) estimate(limit int) int {

@@ -12,7 +12,7 @@ import (
 
 // readCursor returns the boundary that a query's cursor names. A cursor has the sort values of a feature, its id, and its
 // position, which is used if the feature no longer exists.
-func (o *ordering) readCursor(ids *IDs, q geo.Query) (*boundary, error) {
+func (o *ordering) readCursor(ids *IDs, q geo.Query, visible func(feature int) bool) (*boundary, error) {
 	if ids.key() == "" || q.From.Key != q.Order(ids.key()) {
 		return nil, geo.ErrCursor
 	}
@@ -34,7 +34,7 @@ func (o *ordering) readCursor(ids *IDs, q geo.Query) (*boundary, error) {
 		}
 		values[i] = cql.Key(scalar([]byte(*parts[i])), key.Type)
 	}
-	feature, exists, err := o.data.named(ids, *parts[len(o.keys)])
+	feature, exists, err := o.data.named(ids, *parts[len(o.keys)], visible)
 	if err != nil {
 		return nil, err
 	}
@@ -45,14 +45,15 @@ func (o *ordering) readCursor(ids *IDs, q geo.Query) (*boundary, error) {
 }
 
 // named returns the position of the feature in a cursor. If the feature no longer exists, it returns the position where the
-// feature was.
-func (x *Index) named(ids *IDs, text string) (at int, exists bool, err error) {
+// feature was. A hidden feature does not exist, or else a made-up cursor would reveal its id.
+func (x *Index) named(ids *IDs, text string, visible func(feature int) bool) (at int, exists bool, err error) {
 	position, id, found := strings.Cut(text, ":")
 	ordinal, err := strconv.Atoi(position)
 	if !found || err != nil || ordinal < 1 {
 		return 0, false, geo.ErrCursor
 	}
 	at, exists = ids.find(id)
+	exists = exists && visible(at)
 	if !exists {
 		at = min(ordinal-1, x.Len())
 	}

@@ -5,7 +5,7 @@
 // the heap, but the kernel decides how much of them stays in memory.
 //
 // Filters and sorts use column indexes, which are separate files that are built on demand. A query binds its filter to
-// those that exist (condition.go), and chooses the cheapest way to its page (search.go).
+// those that exist (binder.go), and chooses the cheapest way to its page (search.go).
 package index
 
 import (
@@ -94,6 +94,7 @@ func assemble(m *mapping, meta *metadata) (*Index, error) {
 	if meta.Extent != nil {
 		x.beyond, x.wraps = meta.Extent.IsBeyond(), meta.Extent.Wraps()
 	}
+	x.visible.byFilter = map[string]func() *summary{}
 	x.counts = lru.New[countKey, int](keptCounts, keptCounts)
 	return x, nil
 }

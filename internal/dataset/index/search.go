@@ -51,11 +51,16 @@ func (x *Index) newSearch(ctx context.Context, layer *catalog.Layer, q geo.Query
 		return nil, err
 	}
 	for _, by := range q.Sort {
-		c := Column{Name: by.Property, Type: cql.KeyType(x.typeOf(layer, by.Property))}
+		c := Column{Name: by.Property, Type: cql.KeyType(x.typeOf(ctx, layer, by.Property))}
 		s.order.keys = append(s.order.keys, sortKey{Column: c, descending: by.Descending, index: columns.get(c)})
 	}
 	if q.From != nil {
-		cursor, err := s.order.readCursor(ids, q)
+		shown, err := x.Visible(ctx, layer)
+		if err != nil {
+			return nil, err
+		}
+		// A caller that does not apply the layer's filter sees all rows.
+		cursor, err := s.order.readCursor(ids, q, func(feature int) bool { return shown(feature) || s.terms.holds(feature) })
 		if err != nil {
 			return nil, err
 		}
@@ -66,16 +71,6 @@ func (x *Index) newSearch(ctx context.Context, layer *catalog.Layer, q geo.Query
 	}
 	s.want = s.offset + min(q.Limit, x.Len()) + 1
 	return s, nil
-}
-
-// typeOf returns the type of a property. A listed type wins over the detected one.
-func (x *Index) typeOf(layer *catalog.Layer, name string) string {
-	for _, properties := range [][]catalog.Property{layer.Properties, x.Columns()} {
-		if at := slices.IndexFunc(properties, func(p catalog.Property) bool { return p.Name == name }); at >= 0 {
-			return properties[at].Type
-		}
-	}
-	return ""
 }
 
 // bindConditions sets the terms, and chooses the one to start from.
@@ -95,8 +90,7 @@ func (s *search) bindConditions(ctx context.Context, layer *catalog.Layer, q geo
 	if err != nil {
 		return err
 	}
-	b := binder{features: selected, columns: s.columns, layer: layer}
-	s.terms = b.terms(selected.filter.Root)
+	s.terms = x.bind(ctx, layer, selected, s.columns)
 	if layer.Filter != "" && s.columns.inUse() {
 		s.recheck = selected
 	}

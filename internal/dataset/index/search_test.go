@@ -366,6 +366,12 @@ func TestCursorOfAMissingFeature(t *testing.T) {
 	}
 }
 
+func TestCursorsWithoutTheFilterOfTheLayer(t *testing.T) {
+	s := newSample(rand.New(rand.NewPCG(4, 0)), 20)
+	s.layer.Filter = "serial < 0"
+	checkPages(t, s, geo.Query{Limit: 2}, indexOf(t, reader.Schema{}, s.features...))
+}
+
 // countdown is a context that ends after it was asked so often, and goes on counting.
 type countdown struct {
 	context.Context //nolint:containedctx // it is one

@@ -100,12 +100,17 @@ func (s *summary) hasExactly(names []string) bool {
 func (s *summary) all() []catalog.Property {
 	properties := make([]catalog.Property, len(s.Columns))
 	for i, c := range s.Columns {
-		properties[i] = catalog.Property{Name: c.Name, Type: c.Declared}
-		if c.Declared == "" || c.misfit(c.Declared) != kindNull {
-			properties[i].Type = c.Seen.natural()
-		}
+		properties[i] = catalog.Property{Name: c.Name, Type: c.propertyType()}
 	}
 	return properties
+}
+
+// propertyType returns the declared type, unless there is none or a value does not fit it.
+func (c *column) propertyType() string {
+	if c.Declared == "" || c.misfit(c.Declared) != kindNull {
+		return c.Seen.natural()
+	}
+	return c.Declared
 }
 
 func (c *column) add(feature int, value []byte) {

@@ -1,0 +1,87 @@
+package ogc
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+)
+
+// homesBench serves a file as the layers listed and unlisted, which hide every third row. listed also hides the column
+// owner. The hidden values depend on the secret; with an odd one, hidden rows have other ids and types too.
+func homesBench(t *testing.T, secret uint64, scheduler dataset.Scheduler) (*bench, *dataset.Cache) {
+	t.Helper()
+	b, cache := newBench(t, nil), dataset.NewCache(dataset.Config{Directory: t.TempDir(), Scheduler: scheduler})
+	t.Cleanup(cache.Close)
+	driver, err := geojson.New(geojson.Config{DataDirectory: b.directory, Logger: b.logger, Indexes: cache})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.drivers[catalog.TypeGeoJSON] = driver
+	public, hidden := rand.New(rand.NewPCG(1, 0)), rand.New(rand.NewPCG(secret, 1))
+	features := make([]string, 1500)
+	for i := range features {
+		r, id, status, quote := public, i, "open", ""
+		if i%3 == 0 {
+			r, status = hidden, "sealed"
+			if secret%2 == 1 {
+				id, quote = 10_000+i, `"`
+			}
+		}
+		features[i] = fmt.Sprintf(`{"type":"Feature","id":%d,"geometry":{"type":"Point","coordinates":[%d,%d]},"properties":{"street":"Οδός %d","rooms":%s,"status":%q,"owner":"%d"}}`,
+			id, r.IntN(20), r.IntN(20), r.IntN(40), quote+fmt.Sprint(r.IntN(9))+quote, status, hidden.IntN(100))
+	}
+	b.write("towns.geojson", `{"type":"FeatureCollection","features":[`+strings.Join(features, ",")+`]}`)
+	model := townModel()
+	listed := model.Services[0].Layers[0]
+	listed.ID, listed.Filter, listed.IDColumn = "listed", "status = 'open'", ""
+	unlisted := listed
+	unlisted.ID, unlisted.Properties = "unlisted", nil
+	listed.Properties = []catalog.Property{{Name: "street", Type: "string"}, {Name: "rooms", Type: "integer"}}
+	model.Services[0].Layers = []catalog.Layer{listed, unlisted}
+	b.activate("digest", model)
+	return b, cache
+}
+
+func homesQuery(r *rand.Rand) string {
+	oneOf := func(choices ...string) string { return choices[r.IntN(len(choices))] }
+	filter := func(format string, value int) string { return "&filter=" + url.QueryEscape(fmt.Sprintf(format, value)) }
+	query := "/ogc/collections/" + oneOf("listed", "unlisted") + "/items?properties=street,rooms" + oneOf("", "&limit=3", "&f=csv") +
+		oneOf("", filter("rooms > %d", r.IntN(9)), filter("street LIKE 'Οδός %d%%'", r.IntN(9)), filter("rooms IS NULL OR rooms <> %d", r.IntN(9))) +
+		oneOf("", "", "&bbox=2,2,12,12")
+	hiddenID := geo.Cursor{Key: "id", Value: fmt.Sprint("1:", 3*r.IntN(400))}
+	return query + oneOf("", "&sortby=-rooms", "&sortby=street,rooms&offset=7", "&page-cursor="+hiddenID.String())
+}
+
+func TestHiddenRowsAndColumnsAffectNoAnswer(t *testing.T) {
+	scanned, _ := homesBench(t, 0, nil)
+	indexed, cache := homesBench(t, 1, dataset.RunNow)
+	r := rand.New(rand.NewPCG(1, 2))
+	for range 100 {
+		query := homesQuery(r)
+		want, got := scanned.get(query), indexed.get(query)
+		body := strings.ReplaceAll(string(got.body), indexed.server.URL, scanned.server.URL)
+		if got.StatusCode != http.StatusOK || body != string(want.body) {
+			t.Fatalf("%s: %s\n%.1000s\nwant\n%.1000s", query, got.Status, body, want.body)
+		}
+		for cache.ColumnStats().Pending > 0 && t.Context().Err() == nil {
+			runtime.Gosched()
+		}
+	}
+	for _, query := range []string{"owner=7", "sortby=owner", "filter=owner%20IS%20NULL"} {
+		if got := indexed.get("/ogc/collections/listed/items?" + query); got.StatusCode != http.StatusBadRequest {
+			t.Errorf("%s: %s", query, got.Status)
+		}
+	}
+	if stats := cache.ColumnStats(); stats.Built != 3 || stats.Pending != 0 {
+		t.Errorf("want one build for each of street, rooms and status: %+v", stats)
+	}
+}
