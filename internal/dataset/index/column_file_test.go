@@ -2,10 +2,12 @@ package index
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"math/rand/v2"
 	"os"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -25,6 +27,34 @@ func TestColumnIndexOfOtherDataIsRefused(t *testing.T) {
 		if !errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+func TestAbandonedQueryAsksForNoColumnIndex(t *testing.T) {
+	s := newSample(rand.New(rand.NewPCG(1, 0)), minIndexedFeatures)
+	x := indexOf(t, reader.Schema{}, s.features...)
+	abandoned, abandon := context.WithCancel(t.Context())
+	abandon()
+	late, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	for ctx, want := range map[context.Context]bool{abandoned: false, late: true} {
+		asked := false
+		x.OnMissingColumn(func(Column) { asked = true })
+		if _, err := ask(ctx, x, s.layer, geo.Query{Limit: 1, Sort: []geo.Sort{{Property: "name"}}}); !errors.Is(err, ctx.Err()) || asked != want {
+			t.Errorf("%v: %v, asked: %t", ctx.Err(), err, asked)
+		}
+	}
+}
+
+// fullDisk takes no bytes.
+type fullDisk struct{}
+
+func (fullDisk) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
+
+func TestColumnIndexOnAFullDisk(t *testing.T) {
+	x := indexOf(t, reader.Schema{}, newSample(rand.New(rand.NewPCG(1, 0)), 10).features...)
+	if err := x.WriteColumn(t.Context(), Column{"name", "string"}, fullDisk{}); !errors.Is(err, syscall.ENOSPC) {
+		t.Error(err)
 	}
 }
 

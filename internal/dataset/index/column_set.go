@@ -1,6 +1,8 @@
 package index
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"sync"
@@ -102,7 +104,10 @@ func (x *Index) withColumns(query func(*columnLease) error) (err error) {
 		if _, ofRuntime := cause.(runtime.Error); ofRuntime {
 			lease.revoke() // the file may look intact although the disk fails
 		}
-		damaged := lease.end()
+		if !errors.Is(err, context.Canceled) { // a client that has gone causes no more work, but one that ran out of time does
+			lease.askForMissing()
+		}
+		damaged := lease.release()
 		if cause != nil && !damaged {
 			panic(cause)
 		}
@@ -151,20 +156,27 @@ func (l *columnLease) revoke() {
 	}
 }
 
-// end releases the column indexes, asks for the missing ones, and reports whether one was damaged.
-func (l *columnLease) end() (damaged bool) {
-	if len(l.held) == 0 {
-		return false
-	}
-	l.data.indexed.mu.Lock()
-	missing := l.data.indexed.missing
-	l.data.indexed.mu.Unlock()
+// askForMissing reports the column indexes that the query had to do without.
+func (l *columnLease) askForMissing() {
 	for name, c := range l.held {
+		if c != nil {
+			continue
+		}
+		l.data.indexed.mu.Lock()
+		missing := l.data.indexed.missing
+		l.data.indexed.mu.Unlock()
+		if missing != nil {
+			missing(name)
+		}
+	}
+}
+
+// release ends the lease, and reports whether one of its column indexes was damaged.
+func (l *columnLease) release() (damaged bool) {
+	for _, c := range l.held {
 		if c != nil {
 			damaged = damaged || (!c.Intact() && c.Revoked())
 			c.release()
-		} else if missing != nil {
-			missing(name)
 		}
 	}
 	return damaged
