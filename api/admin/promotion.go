@@ -30,6 +30,7 @@ func promotion(state *fsm.State, d *fsm.Deployment, from string, features featur
 	}
 	plan, _ := planning.Promotion(planning.Request{ // what cannot be served has its reason in the plan
 		Environment: d.Environment, Fallback: planning.FallbackPolicy(state, d.Environment), Compare: features,
+		Signs:  planning.SignRulesOf(state, d.Environment),
 		Before: planning.Version{Commit: d.Commit, Model: here.Parse(d.Environment).Model, Policy: here.Policy},
 		After:  planning.Version{Commit: d.Commit, Model: there.Parse(from).Model},
 	})

@@ -197,7 +197,7 @@ func features(ctx context.Context, local *checkout.Checkout) func(before, after 
 	return func(before, after *catalog.Model) []catalog.LayerData {
 		indexes := dataset.NewCache(dataset.Config{Directory: filepath.Join(local.DataDirectory(), "index")})
 		defer indexes.Close()
-		return (&compare.Comparer{Indexes: indexes}).Models(ctx, before, after, func(sha256 string) io.WriterTo {
+		return (&compare.Comparer{Indexes: indexes, CheckAll: true}).Models(ctx, before, after, func(sha256 string) io.WriterTo {
 			return compare.File(local.Locate(catalog.DataFile{SHA256: sha256}))
 		})
 	}
@@ -240,6 +240,9 @@ func (s *session) revision(ctx context.Context, local *checkout.Checkout, name, 
 		return planning.Version{}, err
 	}
 	found.Model, found.Policy, found.Exposures = model, rules, local.Exposures(ctx, name, version)
+	if reading.Policy != nil {
+		found.PolicyFile, _ = policy.Parse(policy.File, reading.Policy) // its problems were reported above
+	}
 	for _, problem := range problems { // only warnings are left here
 		found.Warnings = append(found.Warnings, problem.Error())
 	}

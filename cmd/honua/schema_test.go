@@ -95,3 +95,25 @@ func plain(t *testing.T, document any) any {
 	}
 	return value
 }
+
+func TestSchemaOfChecks(t *testing.T) {
+	schema := compiled(t, "metadata")
+	for members, valid := range map[string]bool{
+		`checks: [{every: a, message: m}, {unique: [a, b]}, {unique: a}, {count: {min: 1, max: 2}, severity: warning}]`: true,
+		`expectedChanges: [most-moved]`:         true,
+		`expectedChanges: [moved]`:              false,
+		`checks: [{}]`:                          false,
+		`checks: [{every: a, unique: [b]}]`:     false,
+		`checks: [{every: a, severity: fatal}]`: false,
+		`checks: [{every: a, mesage: m}]`:       false,
+		`checks: [{count: {}}]`:                 false,
+	} {
+		var document any
+		if err := yaml.Unmarshal([]byte("services: [{id: s, layers: [{id: l, "+members+"}]}]"), &document); err != nil {
+			t.Fatal(err)
+		}
+		if err := schema.Validate(plain(t, document)); (err == nil) != valid {
+			t.Errorf("%s: %v", members, err)
+		}
+	}
+}

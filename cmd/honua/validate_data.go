@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -10,12 +11,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 )
 
-// compareWithData checks every layer against its data, as a node does at staging. It reads files in a folder, and
+// compareWithData checks every layer against its data, as a node does at staging, and runs its checks. It reads files in a folder, and
 // databases that this machine can reach. Without a folder, it only checks the layers whose data are in the repository, and
 // returns how many others there are. committed has the data files of the repository, under their hashes.
 func compareWithData(ctx context.Context, model *catalog.Model, folder, committed string) (problems []catalog.Problem, others int, err error) {
@@ -56,7 +58,10 @@ func compareWithData(ctx context.Context, model *catalog.Model, folder, committe
 	if built != nil {
 		built.Release()
 	}
-	return found, others, nil
+	failed := (&compare.Comparer{Indexes: indexes}).Check(ctx, model, func(sha256 string) io.WriterTo {
+		return compare.File(filepath.Join(committed, sha256))
+	})
+	return append(found, failed...), others, nil
 }
 
 // keepCommitted removes the layers whose data are not in the repository, and returns how many they were.

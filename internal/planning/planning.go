@@ -18,6 +18,8 @@ type Version struct {
 	Model  *catalog.Model
 	// Policy is the normalised policy; nil if the repository has none for the environment.
 	Policy []byte
+	// PolicyFile is the policy file of the commit, with the entries of all environments. It is nil if it is not known.
+	PolicyFile *policy.Document
 	// Warnings are those about the configuration files.
 	Warnings []string
 	// Exposures are the result of catalog.Model.Exposures. A plan has only those that the earlier version lacks.
@@ -45,6 +47,8 @@ type Request struct {
 	Before, After Version
 	// Fallback is the normalised policy of a version that has none. If it is empty, that is the environment's default.
 	Fallback []byte
+	// Signs say how the cluster judges the signs of a broken export.
+	Signs SignRules
 	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
 	Compare func(before, after *catalog.Model) []catalog.LayerData
 }
@@ -108,6 +112,7 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 		return plan, nil
 	}
 	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes) // a commit cannot relax the policy for itself
+	r.applySignRules(changes)
 	plan.AddData(changes)
 	var errs []catalog.Problem
 	for _, change := range changes {

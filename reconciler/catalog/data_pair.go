@@ -113,6 +113,6 @@ func (p DataPair) same() bool {
 	}
 	a, b := p.Before, p.After
 	return a.IDColumn == b.IDColumn && a.Filter == b.Filter && a.SRID == b.SRID && a.GeometryType == b.GeometryType &&
-		a.GeometryColumn == b.GeometryColumn &&
+		a.GeometryColumn == b.GeometryColumn && len(missingChecks(b.Checks, a.Checks)) == 0 &&
 		slices.EqualFunc(a.Properties, b.Properties, func(x, y Property) bool { return x.Name == y.Name && x.Type == y.Type })
 }

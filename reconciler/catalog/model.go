@@ -57,7 +57,8 @@ type Layer struct {
 	Filter                 string    // in CQL2 text: only what it selects is public; empty: everything is
 	BBox                   []float64 // nil, or 4 (minx miny maxx maxy) or 6 numbers
 	Extra                  map[string]json.RawMessage
-	Service                string // id of the owning service
+	Checks                 []Check `json:",omitempty"`
+	Service                string  // id of the owning service
 	Pos                    Position
 	// Field is the path of the layer in its file, such as layers[3], if it is not services[i].layers[j].
 	Field string

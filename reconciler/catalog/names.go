@@ -46,6 +46,9 @@ func namesOf(dialect Dialect) names {
 		n.layer = append(n.layer, "license", "attribution", "access", "filter")
 		n.dataSource = append(n.dataSource, "x", "y", "wkt", "delimiter", "encoding", "fileColumn")
 	}
+	if dialect >= WithChecks {
+		n.layer = append(n.layer, "checks", expectedChangesKey)
+	}
 	return n
 }
 

@@ -3,6 +3,7 @@ package catalog
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -22,10 +23,12 @@ func TestDataChangeInWords(t *testing.T) {
 		{DataChange{Before: number(7), After: number(7), Reason: "why", ExtentBefore: []float64{7, 47, 8, 48}, ExtentAfter: []float64{7, 47, 8.25, 48}},
 			"7 features before (in the box 7, 47, 8, 48), 7 after (in the box 7, 47, 8.25, 48); why"},
 		{DataChange{Reason: "why"}, "not compared: why"},
-		{DataChange{Removed: 900, Before: number(1000), Compared: true, Risk: RiskHigh}, "900 removed (at least risk High: 900 of 1,000 features are removed)"},
+		{DataChange{Removed: 900, Before: number(1000), Compared: true, Risk: RiskHigh}, "900 removed, of 1,000"},
 		{DataChange{Before: number(1000), After: number(100), Reason: "why", Risk: RiskHigh},
-			"1,000 features before, 100 after; why (at least risk High: at least 900 of 1,000 features are removed)"},
-		{DataChange{Reason: "why", Risk: RiskHigh}, "not compared: why (at least risk High: nobody knows how many features are removed)"},
+			"1,000 features before, 100 after; why"},
+		{DataChange{Moved: 1, MedianMove: 12, LargestMove: 12, Compared: true}, "1 moved (12 m)"},
+		{DataChange{Moved: 2, MedianMove: 228, LargestMove: 231, Compared: true}, "2 moved (median 230 m)"},
+		{DataChange{Compared: true, Incomplete: true}, "the export says that it is incomplete"}, // as an earlier release stored it
 	} {
 		if got := test.change.String(); got != test.want {
 			t.Errorf("%q, not %q", got, test.want)
@@ -117,5 +120,38 @@ func TestLossRaisesTheRisk(t *testing.T) {
 	plan.AddData(many)
 	if n := len(plan.RiskReasons); n != maxRiskReasons+1 || plan.RiskReasons[n-1] != "and 2 more" {
 		t.Errorf("the reasons are %q", plan.RiskReasons)
+	}
+}
+
+func TestLossInWords(t *testing.T) {
+	for want, change := range map[string]DataChange{
+		"900 of 1,000 features are removed":          {Removed: 900, Before: new(1000), Compared: true},
+		"at least 900 of 1,000 features are removed": {Before: new(1000), After: new(100)},
+		"nobody knows how many features are removed": {},
+	} {
+		if got := change.loss(); got != want {
+			t.Errorf("%q, not %q", got, want)
+		}
+	}
+}
+
+// A line names the three most changed columns, and its wide form all of them.
+func TestColumnsInWords(t *testing.T) {
+	change := DataChange{
+		Changed: 100, Edited: 13, Before: new(100), Compared: true,
+		Columns: &ColumnChanges{Changed: map[string]int{"a": 1, "b": 13, "c": 2, "d": 9, "e": 1, "guid": 100, "stamp": 95}},
+	}
+	plan := Plan{Risk: RiskLow, Modified: []Change{{Item: Item{Kind: KindLayer, ID: "streets", Data: &change}}}}
+	var text, wide strings.Builder
+	if err := errors.Join(WriteText(&text, plan), WriteWideText(&wide, plan)); err != nil {
+		t.Fatal(err)
+	}
+	for got, want := range map[string]string{
+		text.String(): ": 13 changed, of 100; mostly b, d, c (2 more columns); guid, stamp change in nearly all 100\n",
+		wide.String(): ": 13 changed, of 100; changes in b (13), d (9), c (2), a (1), e (1); guid (100), stamp (95) change in nearly all 100\n",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in\n%s", want, got)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -61,6 +62,9 @@ func markdownVerdict(w *bytes.Buffer, p Plan) {
 	}
 	if omitted > 0 {
 		fmt.Fprintf(w, "- … and %s more\n", grouped(omitted))
+	}
+	if slices.ContainsFunc(p.Reasons, isSign) {
+		fmt.Fprintf(w, "\n%s\n", expectedChangesHint)
 	}
 }
 

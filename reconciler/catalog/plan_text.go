@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -19,15 +20,15 @@ func WriteText(w io.Writer, p Plan) error {
 	return writeText(w, p.LimitReasons(maxTextReasons), itemText, changeText)
 }
 
-// WriteWideText is WriteText with all reasons, and the place of each change as file:line:column.
+// WriteWideText is WriteText with all reasons, all changed columns, and the place of each change as file:line:column.
 func WriteWideText(w io.Writer, p Plan) error {
 	return writeText(w, p, func(i Item) string {
 		if i.ID == i.File {
 			return itemText(i)
 		}
-		return fmt.Sprintf("%s: %s (%s)", i.Kind, printable(i.ID), printable(i.Position().String())) + dataText(i)
+		return fmt.Sprintf("%s: %s (%s)", i.Kind, printable(i.ID), printable(i.Position().String())) + dataText(i, true)
 	}, func(c Change) string {
-		return fieldsText(c) + " " + printable(c.Position().String()) + dataText(c.Item)
+		return fieldsText(c) + " " + printable(c.Position().String()) + dataText(c.Item, true)
 	})
 }
 
@@ -64,6 +65,9 @@ func writeVerdict(w *bytes.Buffer, p Plan) {
 	if p.OmittedReasons > 0 {
 		fmt.Fprintf(w, "  - and %s more\n", grouped(p.OmittedReasons))
 	}
+	if slices.ContainsFunc(p.Reasons, isSign) {
+		fmt.Fprintf(w, "  %s\n", expectedChangesHint)
+	}
 }
 
 func section(w *bytes.Buffer, title string, count int, line func(int) string) {
@@ -80,23 +84,25 @@ func itemText(i Item) string {
 	if i.ID == i.File {
 		return fmt.Sprintf("%s: %s", i.Kind, printable(i.ID))
 	}
-	return fmt.Sprintf("%s: %s (%s)", i.Kind, printable(i.ID), printable(i.File)) + dataText(i)
+	return fmt.Sprintf("%s: %s (%s)", i.Kind, printable(i.ID), printable(i.File)) + dataText(i, false)
 }
 
 // Summary says in words how columns, features or values change. It is empty if the item says nothing about them.
-func (i Item) Summary() string {
+func (i Item) Summary() string { return i.summary(false) }
+
+func (i Item) summary(wide bool) string {
 	switch {
 	case i.Data == nil:
 		return i.Detail
 	case i.Detail == "":
-		return i.Data.String()
+		return i.Data.text(wide)
 	}
-	return i.Detail + "; " + i.Data.String()
+	return i.Detail + "; " + i.Data.text(wide)
 }
 
 // dataText returns the summary as the end of a line, or nothing.
-func dataText(i Item) string {
-	if summary := i.Summary(); summary != "" {
+func dataText(i Item, wide bool) string {
+	if summary := i.summary(wide); summary != "" {
 		return ": " + printable(summary)
 	}
 	return ""
@@ -115,7 +121,7 @@ func (c Change) fieldTexts() []string {
 	return texts
 }
 
-func changeText(c Change) string { return fieldsText(c) + dataText(c.Item) }
+func changeText(c Change) string { return fieldsText(c) + dataText(c.Item, false) }
 
 func fieldsText(c Change) string {
 	return fmt.Sprintf("%s: %s (%s)", c.Kind, printable(c.ID), printable(strings.Join(c.fieldTexts(), ", ")))

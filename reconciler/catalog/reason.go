@@ -93,10 +93,18 @@ func splitRiskReason(text string) (subject, message string) {
 	return "", text
 }
 
-// reasonNote returns what follows the message of a reason in parentheses: its risk, if that is not the plan's.
+// reasonNote returns what follows the message of a reason in parentheses: the code of a sign, which expectedChanges takes,
+// and the risk if it is not the plan's.
 func (p Plan) reasonNote(r Reason) string {
-	if r.Risk == p.Risk {
+	var notes []string
+	if isSign(r) {
+		notes = append(notes, r.Code)
+	}
+	if r.Risk != p.Risk {
+		notes = append(notes, r.Risk.String())
+	}
+	if len(notes) == 0 {
 		return ""
 	}
-	return " (" + r.Risk.String() + ")"
+	return " (" + strings.Join(notes, ", ") + ")"
 }

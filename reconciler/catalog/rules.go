@@ -105,6 +105,10 @@ func Rules() []Rule {
 		{KindLayer, changePropertyOrder, RiskLow, false, ""},
 		{KindLayer, changeUnlistedColumn, RiskHigh, false, ""},
 		{KindLayer, changeBrokenExport, RiskHigh, false, ""},
+		{KindLayer, changeCheckAdded, RiskLow, false, ""},
+		{KindLayer, changeCheckRemoved, RiskHigh, false, ""},
+		{KindLayer, changeExpectedAdded, RiskHigh, false, ""},
+		{KindLayer, changeExpectedRemoved, RiskLow, false, ""},
 		{KindLayer, "bbox", RiskLow, false, ""},
 		{KindLayer, changeFeatures, RiskLow, false, ""}, // the policy says from which loss on the risk is higher
 		{KindLayer, changeLabel, RiskLow, false, ""},

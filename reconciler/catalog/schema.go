@@ -41,7 +41,7 @@ func MetadataSchema() Schema {
 		"geometryType": suggested(GeometryTypes()), "srid": Schema{"type": "integer", "minimum": 0, "maximum": MaxSRID},
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
 		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
-		"access": suggested(accessValues()),
+		"access": suggested(accessValues()), "checks": listOf(checkSchema()), expectedChangesKey: listOf(Schema{"enum": SignCodes()}),
 	}, "id")
 	service := object(n.service, Schema{"layers": listOf(layer), "enabled": typed("boolean"), "ogc": typed("object"), "license": license, "access": suggested(accessValues())}, "id")
 	return object(append(n.metadata, "catalog", "datasources"), Schema{

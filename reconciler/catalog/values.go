@@ -98,7 +98,7 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 		if !found {
 			break
 		}
-		extras(l.Extra)
+		extras(l.unknown())
 		for name, value := range map[string]string{
 			"id": l.ID, "service": l.Service, "title": l.Title, "description": l.Description, "datasource": l.DataSource, "table": l.Table,
 			"geometryColumn": l.GeometryColumn, "geometryType": l.GeometryType, "srid": strconv.Itoa(l.SRID), "idColumn": l.IDColumn,

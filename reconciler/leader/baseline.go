@@ -20,6 +20,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	dialect := dialectOf(state)
 	if env.Active == nil {
 		b := &baseline{dialect: dialect, stored: w.storedData(state), refuses: state.RefusesData, compare: w.Compare, fallback: planning.FallbackPolicy(state, env.Name)}
+		b.signs = planning.SignRulesOf(state, env.Name)
 		b.model = b.model.Restricted(state.Restrictions(env.Name)) // a restore can leave restrictions without a version
 		return b, nil
 	}
@@ -36,7 +37,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b.model = b.model.Restricted(state.Restrictions(env.Name))
 	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
-	b.dialect = dialect
+	b.dialect, b.signs = dialect, planning.SignRulesOf(state, env.Name)
 	b.commit = env.SyncedCommit
 	if b.commit == "" {
 		b.commit = env.Active.Commit

@@ -65,11 +65,11 @@ func TestPlanCountsFeatures(t *testing.T) {
 		risk   catalog.Risk
 		line   string
 	}{
-		{"a few less", policyOf(t, func(*policy.Policy) {}), 5, catalog.RiskLow, "Layer: trees (features): 5 removed"},
+		{"a few less", policyOf(t, func(*policy.Policy) {}), 5, catalog.RiskLow, "Layer: trees (features): 5 removed, of 10"},
 		{"most of them gone", policyOf(t, func(*policy.Policy) {}), 4, catalog.RiskHigh,
-			"Layer: trees (features): 6 removed (at least risk High: 6 of 10 features are removed)"},
-		{"a strict policy", strict, 8, catalog.RiskCritical, "Layer: trees (features): 2 removed (at least risk Critical: 2 of 10 features are removed)"},
-		{"more", strict, 12, catalog.RiskLow, "Layer: trees (features): 2 added"},
+			"Layer: trees (features): 6 removed, of 10"},
+		{"a strict policy", strict, 8, catalog.RiskCritical, "Layer: trees (features): 2 removed, of 10"},
+		{"more", strict, 12, catalog.RiskLow, "Layer: trees (features): 2 added, of 10"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			r := newRig(t, test.policy)

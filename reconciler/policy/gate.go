@@ -30,6 +30,9 @@ type RemovedFeatures struct {
 	Risk  catalog.Risk
 }
 
+// IsDefault reports whether the rule is the one that applies if a policy states none.
+func (r RemovedFeatures) IsDefault() bool { return r == defaultRemovedFeatures() }
+
 // Of returns the least risk of a change that leaves out some of a layer's features, or 0 if there is none.
 func (r RemovedFeatures) Of(removed, before int) catalog.Risk {
 	if removed > 0 && float64(removed) > r.Share*float64(before) {
@@ -236,6 +239,19 @@ func (d *Document) Misfits(environment string, known map[string]Follower) []cata
 	return []catalog.Problem{{
 		Position: d.positions[environment], Field: "environments." + environment + ".after", Code: catalog.CodeDangling, Message: reason,
 	}}
+}
+
+// Feeds returns the layers in after.feeds of the gates at which an environment waits, or is waited for. d may be nil.
+func (d *Document) Feeds(environment string) (feeds []string) {
+	if d == nil {
+		return nil
+	}
+	for name, entry := range d.Environments {
+		if entry.After != nil && (name == environment || entry.After.Environment == environment) {
+			feeds = append(feeds, strings.Fields(entry.After.Feeds)...)
+		}
+	}
+	return feeds
 }
 
 // Place returns the place of an environment's entry, with what is to be said about it.

@@ -6,21 +6,35 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// columnCount says in how many pairs a column had a value, gets another one, and loses it.
-type columnCount struct{ had, changed, lost int }
+// columnCount says in how many pairs a column had a value, gets another one, loses it, gains one, and gets a garbled one.
+type columnCount struct{ had, changed, lost, gained, garbled int }
+
+func (c columnCount) emptied() bool { return 2*c.lost > c.had }
+
+// tally is what the pass over all pairs collects besides the numbers of the change.
+type tally struct {
+	columns []columnCount
+	located int       // pairs that have a geometry on both sides
+	moved   []int32   // the new features that have another geometry
+	moves   []float32 // how far those among the located ones move, in metres, ascending
+	ways    []float32 // those moves that are more than a small correction
+}
+
+// kept returns the number of pairs.
+func (r *Result) kept() int { return *r.Change.Before - r.Change.Removed }
 
 // count compares all pairs.
-func (r *Result) count() {
+func (r *Result) count() *tally {
 	m, c := r.matcher, &r.Change
 	c.Added, c.Removed = len(m.next.unpaired), len(m.old.unpaired)
-	counts := make([]columnCount, len(m.columns))
-	var ways []float32
+	t := &tally{columns: make([]columnCount, len(m.columns))}
 	var changed []int32
 	for i, j := range m.pairs(math.MaxInt) {
-		differing := m.countValues(i, j, counts)
+		differing := m.countValues(i, j, t.columns)
 		moved, rounded := m.diffGeometry(i, j)
 		if rounded {
 			c.Rounded++
@@ -28,31 +42,56 @@ func (r *Result) count() {
 		if !m.sameID(i, j) {
 			c.Renumbered++
 		}
-		if !moved {
-			if len(differing) > 0 {
-				changed = append(changed, i)
-			}
+		if moved {
+			r.countMove(t, i, j, differing)
 			continue
 		}
-		c.Moved++
-		a, b := m.old.geometry(i), m.next.geometry(j)
-		switch {
-		case b.empty():
-			c.LostGeometry++
-		case !a.empty() && !a.near(b):
-			ways = append(ways, float32(distance(a.bound().Center(), b.bound().Center())))
-			if m.unrelated(i, differing) {
-				c.Replaced++
-			}
+		if !rawjson.IsNull(m.old.geometryText(i)) {
+			t.located++
+		}
+		if len(differing) > 0 {
+			changed = append(changed, i)
 		}
 	}
 	c.Changed = len(changed)
-	r.countColumns(counts)
+	r.countColumns(t.columns)
 	if slices.Contains(r.rewritten, true) {
 		changed = slices.DeleteFunc(changed, func(i int32) bool { return !r.edits(m.diffValues(i, m.old.partner[i])) })
 	}
 	c.Edited = c.Added + c.Removed + c.Moved + len(changed)
-	r.countDisplaced(ways)
+	r.countDisplaced(t.ways)
+	slices.Sort(t.moves)
+	if n := len(t.moves); n > 0 {
+		c.MedianMove, c.LargestMove = roundMove(t.moves[(n-1)/2]), roundMove(t.moves[n-1])
+	}
+	return t
+}
+
+// roundMove rounds to centimetres.
+func roundMove(metres float32) float64 { return math.Round(float64(metres)*100) / 100 }
+
+// countMove counts a pair whose geometries differ.
+func (r *Result) countMove(t *tally, i, j int32, differing []int) {
+	m, c := r.matcher, &r.Change
+	c.Moved++
+	t.moved = append(t.moved, j)
+	a, b := m.old.geometry(i), m.next.geometry(j)
+	if b.empty() {
+		c.LostGeometry++
+	}
+	if a.empty() || b.empty() {
+		return
+	}
+	move := float32(distance(a.bound().Center(), b.bound().Center()))
+	t.located++
+	t.moves = append(t.moves, move)
+	if a.near(b) {
+		return
+	}
+	t.ways = append(t.ways, move)
+	if m.unrelated(i, differing) {
+		c.Replaced++
+	}
 }
 
 // countValues is diffValues, and adds the pair to the counts.
@@ -61,6 +100,12 @@ func (m *matcher) countValues(i, j int32, counts []columnCount) []int {
 	a, b := m.old.values(i), m.next.values(j)
 	for _, column := range differing {
 		counts[column].changed++
+		if blank(a.values[column]) && !blank(b.values[column]) {
+			counts[column].gained++
+		}
+		if garbles(a.values[column], b.values[column]) {
+			counts[column].garbled++
+		}
 	}
 	for _, column := range a.filled {
 		if blank(a.values[column]) {
@@ -97,10 +142,10 @@ func (r *Result) countColumns(counts []columnCount) {
 		if count.changed > 0 {
 			columns.Changed[name] = count.changed
 		}
-		if 2*count.lost > count.had {
+		if count.emptied() {
 			columns.Emptied = append(columns.Emptied, name)
 		}
-		r.rewritten[column] = catalog.Rewritten(count.changed, *r.Change.Before-r.Change.Removed)
+		r.rewritten[column] = catalog.Rewritten(count.changed, r.kept())
 	}
 }
 
@@ -125,10 +170,15 @@ func (r *Result) countDisplaced(ways []float32) {
 
 // Extent returns the box around the features of a side. ok is false if none has a geometry.
 func Extent(s Side) (extent orb.Bound, ok bool) {
+	return extentOf(s, func(*shape) bool { return false })
+}
+
+// extentOf is Extent without some geometries.
+func extentOf(s Side, skip func(*shape) bool) (extent orb.Bound, ok bool) {
 	var g shape
 	for _, row := range s.Rows {
 		g.read(s.Table.Geometry(int(row)))
-		if g.empty() {
+		if g.empty() || skip(&g) {
 			continue
 		}
 		if b := g.bound(); ok {

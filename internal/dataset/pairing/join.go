@@ -5,6 +5,8 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
 // rule says which of the unpaired features may become pairs.
@@ -106,7 +108,9 @@ func (x *join) cell(degrees float64) int64 {
 	return int64(math.Round(min(max(degrees, -limit), limit) / (cellSize * x.radius)))
 }
 
-func cellKey(key uint64, column, row int64) uint64 { return mix(mix(key, uint64(column)), uint64(row)) }
+func cellKey(key uint64, column, row int64) uint64 {
+	return rawjson.MixHashes(rawjson.MixHashes(key, uint64(column)), uint64(row))
+}
 
 func (x *join) slot(key uint64) *int32 {
 	for at := key; ; at++ {

@@ -152,7 +152,7 @@ func (m *matcher) hashCell(column int, value []byte) uint64 {
 	if m.columns[column].retyped {
 		value = unquoted(value)
 	}
-	return mix(uint64(column), hashValue(m.seed, value, 0))
+	return rawjson.MixHashes(uint64(column), rawjson.Hash(m.seed, value))
 }
 
 // hashValues hashes the values of a feature, except those in some columns, which are sorted. It is 0 if there are none.

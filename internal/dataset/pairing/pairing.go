@@ -32,6 +32,8 @@ type Side struct {
 	Columns []catalog.Property
 	// HasIDs is false if the ids are only positions in the file.
 	HasIDs bool
+	// IDColumn is the column from which the layer takes the ids, or "".
+	IDColumn string
 }
 
 // Result is a finished comparison. It reads the tables, and belongs to one goroutine.
@@ -40,6 +42,7 @@ type Result struct {
 
 	matcher   *matcher
 	rewritten []bool // by column
+	tally     *tally
 }
 
 // Compare pairs the features of two sides, and counts their differences. It fails only if the context ends.
@@ -58,6 +61,15 @@ func Compare(ctx context.Context, before, after Side) (*Result, error) {
 	r := &Result{matcher: m, Change: catalog.DataChange{
 		Before: new(len(before.Rows)), After: new(len(after.Rows)), Compared: true, Columns: &columns, MatchedBy: m.by,
 	}}
-	r.count()
+	r.tally = r.count()
 	return r, nil
+}
+
+// Assess adds what only a plan needs to the change: the signs of a broken export, and a stable id column if most ids change.
+func (r *Result) Assess() {
+	r.findSigns(r.tally)
+	m := r.matcher
+	if 2*r.Change.Renumbered > r.kept() && m.old.IDColumn == m.next.IDColumn {
+		r.Change.StableIDColumn, r.Change.StableIDGaps = r.stableIDColumn(r.tally)
+	}
 }

@@ -1,11 +1,7 @@
 package pairing
 
 import (
-	"bytes"
 	"encoding/json"
-	"hash/maphash"
-	"math"
-	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
@@ -43,50 +39,6 @@ func (r *record) read(properties []byte) {
 
 // blank reports whether a value says nothing. Exports of tables write an empty text for a lost value.
 func blank(value []byte) bool { return value == nil || string(value) == `""` }
-
-// mix combines two hashes; their order matters.
-func mix(a, b uint64) uint64 {
-	a = (a^a>>31)*0x9e3779b97f4a7c15 + b
-	a = (a ^ a>>30) * 0xbf58476d1ce4e5b9
-	a = (a ^ a>>27) * 0x94d049bb133111eb
-	return a ^ a>>31
-}
-
-// maxDepth is the level of nesting from which on values are compared as they are written. Each level reads them again.
-const maxDepth = 8
-
-// hashValue is the same for all spellings of a value: 1.0 and 1, with and without escapes, members in any order.
-func hashValue(seed maphash.Seed, value []byte, depth int) uint64 {
-	first := value[0]
-	switch {
-	case first == '"':
-		return mix('"', maphash.Bytes(seed, rawjson.Text(value)))
-	case (first == '[' || first == '{') && depth < maxDepth:
-		return hashNested(seed, value, depth)
-	case rawjson.IsNumber(value) && bytes.ContainsAny(value, ".eE"):
-		number, err := strconv.ParseFloat(string(value), 64)
-		if err != nil {
-			break
-		}
-		if number != math.Trunc(number) || math.Abs(number) >= 1<<53 {
-			return mix('.', maphash.Comparable(seed, number))
-		}
-		var digits [20]byte
-		return maphash.Bytes(seed, strconv.AppendInt(digits[:0], int64(number), 10))
-	}
-	return maphash.Bytes(seed, value)
-}
-
-func hashNested(seed maphash.Seed, value []byte, depth int) uint64 {
-	sum := uint64(value[0])
-	for element := range rawjson.Elements(value) {
-		sum = mix(sum, hashValue(seed, element, depth+1))
-	}
-	for name, member := range rawjson.Members(value) {
-		sum += mix(maphash.Bytes(seed, name), hashValue(seed, member, depth+1))
-	}
-	return sum
-}
 
 // unquoted returns 12 for "12" and true for "true", and any other value as it is: "012" has lost something as 12.
 func unquoted(value []byte) []byte {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -23,7 +24,7 @@ func (r renames) each(s Side, row int32, in *record, visit func(column int, hash
 	in.read(s.Table.Properties(int(row)))
 	for _, column := range in.filled {
 		if value := in.values[column]; !blank(value) {
-			visit(column, hashValue(r.seed, unquoted(value), 0))
+			visit(column, rawjson.Hash(r.seed, unquoted(value)))
 		}
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"context"
 	"hash/maphash"
 	"math"
-	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -37,7 +37,7 @@ func match(ctx context.Context, before, after Side, renamed []catalog.RenamedCol
 // pairByContent goes from the strongest evidence to the weakest.
 func (m *matcher) pairByContent(ctx context.Context) {
 	m.pairBy(ctx, rule{key: func(s *side, i int32) (uint64, bool) { // most features end here, and their geometries are never parsed
-		return mix(m.hashValues(s, i, nil), maphash.Bytes(m.seed, s.geometryText(i))), true
+		return rawjson.MixHashes(m.hashValues(s, i, nil), maphash.Bytes(m.seed, s.geometryText(i))), true
 	}})
 	if m.done() {
 		return
@@ -115,14 +115,17 @@ func (m *matcher) columnKey(column int) func(*side, int32) (uint64, bool) {
 const uniqueShare = 0.95
 
 func unique(s *side, keyOf func(*side, int32) (uint64, bool)) bool {
+	return float64(distinctKeys(s, keyOf)) >= uniqueShare*float64(len(s.Rows))
+}
+
+func distinctKeys(s *side, keyOf func(*side, int32) (uint64, bool)) int {
 	keys := make([]uint64, 0, len(s.Rows))
 	for i := range s.Rows {
 		if key, ok := keyOf(s, int32(i)); ok {
 			keys = append(keys, key)
 		}
 	}
-	slices.Sort(keys)
-	return float64(len(slices.Compact(keys))) >= uniqueShare*float64(len(s.Rows))
+	return countDistinct(keys)
 }
 
 // distinctShares returns for each column the number of different values in a sample, divided by the size of the sample.

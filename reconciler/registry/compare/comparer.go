@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -33,6 +34,13 @@ type Comparer struct {
 	MaxTime time.Duration
 	// MaxMemory limits the child process, in bytes. Default 384 MiB.
 	MaxMemory int64
+	// SkipChecks leaves out the checks of layers, as the plan of a rollback does.
+	SkipChecks bool
+	// CheckAll also runs the checks of the layers that do not change. That is for an earlier version that was never deployed,
+	// and so may have failed them.
+	CheckAll bool
+	// Logger is told of comparisons that fail. It may be nil.
+	Logger *slog.Logger
 
 	once sync.Once
 	// known has the latest results, by key. Several environments often use the same files, and a plan is made again when
@@ -48,31 +56,40 @@ const (
 	maxKnownBytes   = 4 << 20
 	// smallBytes is the size of two indexes below which comparing them costs less than starting a process.
 	smallBytes = 1 << 20
+	// maxAttempts limits how often a comparison is tried, and maxSlowAttempts if it times out: others wait meanwhile.
+	maxAttempts     = 3
+	maxSlowAttempts = 2
 )
 
-var errMany = errors.New("too many to compare")
+var (
+	errMany    = errors.New("too many to compare")
+	errTimeout = errors.New("the comparison took longer")
+)
+
+// isTooLarge reports whether a layer exceeds a size limit of the comparison, so that another attempt would fail too.
+func isTooLarge(err error) bool { return errors.Is(err, errMany) || errors.Is(err, errMemory) }
 
 // Models checks and compares the layers of two models that read files of the repository. open returns the content of a file
 // by its SHA-256, such as a File, or nil if there is none. Either model may be nil. A layer that cannot be compared is in the
 // result with the reason.
 func (c *Comparer) Models(ctx context.Context, before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 	c.once.Do(func() { c.known = lru.New[string, catalog.DataChange](maxKnown, maxKnownBytes) })
-	from := &files{indexes: c.Indexes, open: open}
+	from := c.files(open)
 	defer from.close()
-	if from.indexes == nil {
-		from.indexes = dataset.NewCache(dataset.Config{})
-		defer from.indexes.Close()
-	}
 	var found []catalog.LayerData
-	for _, p := range catalog.DataPairs(before, after) {
+	pairs := catalog.DataPairs(before, after)
+	for _, p := range pairs {
 		found = append(found, c.layer(ctx, from, p, after))
+	}
+	if c.CheckAll {
+		found = append(found, checkUnchanged(ctx, from, after, pairs)...)
 	}
 	return append(found, c.checkTables(ctx, before, after)...)
 }
 
 // layer checks and compares one layer. model is the new one.
 func (c *Comparer) layer(ctx context.Context, from *files, p catalog.DataPair, model *catalog.Model) catalog.LayerData {
-	data := catalog.LayerData{Layer: p.Layer(), Replaced: p.Old.SHA256 != "" && p.New.SHA256 != ""}
+	data := catalog.LayerData{Layer: p.Layer(), Replaced: p.Old.SHA256 != "" && p.New.SHA256 != "", Expected: expectedSigns(p)}
 	if data.Replaced {
 		data.SameData = p.Old.SHA256 == p.New.SHA256 && p.Before.Filter == p.After.Filter && p.Before.IDColumn == p.After.IDColumn
 		data.Listed = len(p.Before.Properties) > 0 && len(p.After.Properties) > 0
@@ -82,8 +99,14 @@ func (c *Comparer) layer(ctx context.Context, from *files, p catalog.DataPair, m
 	for _, finding := range findings(next, err) {
 		data.Problems = append(data.Problems, finding.Problem(model, p.After))
 	}
+	if !c.SkipChecks {
+		addFailures(&data, runChecks(ctx, p, next, err))
+	}
 	if err != nil {
 		data.Change.Reason = "the new data cannot be read: " + firstLine(err.Error())
+		if data.Replaced {
+			data.Failure = data.Change.Reason
+		}
 		return data
 	}
 	if p.Before == nil {
@@ -96,8 +119,12 @@ func (c *Comparer) layer(ctx context.Context, from *files, p catalog.DataPair, m
 	switch {
 	case err != nil:
 		data.Change = catalog.DataChange{After: new(next.count()), Reason: "the earlier data cannot be read: " + firstLine(err.Error())}
+		if data.Replaced {
+			data.Failure = data.Change.Reason
+		}
 	case data.Replaced:
-		data.Change = c.both(ctx, from.indexes, old, next)
+		data.Change, err = c.both(ctx, from.indexes, old, next)
+		addSigns(ctx, &data, p, old, next, err)
 	case p.Before == nil || p.After == nil:
 		data.Change = catalog.DataChange{
 			Added: next.count(), Removed: old.count(), Edited: next.count() + old.count(), Before: new(old.count()), After: new(next.count()),
@@ -113,9 +140,9 @@ func (c *Comparer) layer(ctx context.Context, from *files, p catalog.DataPair, m
 }
 
 // both compares a layer that reads files both before and after. If its features cannot be paired, their numbers, their
-// extents and the columns are still known.
-func (c *Comparer) both(ctx context.Context, indexes *dataset.Cache, old, next *view) catalog.DataChange {
-	change, err := c.paired(ctx, indexes, old, next)
+// extents and the columns are still known, and the error says why.
+func (c *Comparer) both(ctx context.Context, indexes *dataset.Cache, old, next *view) (catalog.DataChange, error) {
+	change, err := c.retried(ctx, indexes, old, next)
 	if err != nil {
 		change = catalog.DataChange{
 			Before: new(old.count()), After: new(next.count()), ExtentBefore: old.extent(), ExtentAfter: next.extent(),
@@ -127,11 +154,31 @@ func (c *Comparer) both(ctx context.Context, indexes *dataset.Cache, old, next *
 		columns.Unpublished = catalog.DiffColumns(slices.Concat(old.index.Columns(), next.layer.Properties), next.index.Columns()).Added
 		change.Columns = &columns
 	}
-	return change
+	return change, err
+}
+
+// retried is paired, repeated after trouble that may be the machine's, such as the OOM killer.
+func (c *Comparer) retried(ctx context.Context, indexes *dataset.Cache, old, next *view) (catalog.DataChange, error) {
+	for attempt := 1; ; attempt++ {
+		change, err := c.paired(ctx, indexes, old, next)
+		if err == nil || isTooLarge(err) || ctx.Err() != nil {
+			return change, err
+		}
+		last := attempt >= maxAttempts || (errors.Is(err, errTimeout) && attempt >= maxSlowAttempts)
+		if c.Logger != nil {
+			c.Logger.WarnContext(ctx, "the comparison of a layer failed", "layer", next.layer.ID, "attempt", attempt, "retrying", !last, "error", err)
+		}
+		if last {
+			return change, err
+		}
+	}
 }
 
 // paired pairs the features, unless the result is known.
 func (c *Comparer) paired(ctx context.Context, indexes *dataset.Cache, old, next *view) (change catalog.DataChange, err error) {
+	if old.key() == next.key() { // only something else changes, such as a check
+		return catalog.DataChange{Before: new(old.count()), After: new(next.count()), Compared: true, Columns: &catalog.ColumnChanges{}}, nil
+	}
 	if max(old.count(), next.count()) > cmp.Or(c.MaxFeatures, defaultFeatures) {
 		return change, errMany
 	}
@@ -148,7 +195,7 @@ func (c *Comparer) paired(ctx context.Context, indexes *dataset.Cache, old, next
 		return change, nil
 	}
 	limit := cmp.Or(c.MaxTime, defaultTime)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the comparison took longer than %v", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w than %v", errTimeout, limit))
 	defer cancel()
 	if large && c.Executable != "" && old.index.Path() != "" && next.index.Path() != "" {
 		change, err = c.inChild(ctx, old, next)

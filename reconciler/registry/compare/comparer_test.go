@@ -82,15 +82,17 @@ func TestModels(t *testing.T) {
 		old, next           catalog.Layer
 		before, after, want string
 	}{
-		{"features in another order", all, all, before, after, "1 added, 1 removed, 1 moved, 1 changed (kind 2)"},
-		{"hidden rows do not count", onlyLimes, onlyLimes, before, after, "1 added, 3 removed"},
-		{"rows that were hidden", catalog.Layer{Filter: "ref <> 'a'"}, all, before, after, "1 added, 1 moved, 1 changed (kind 2)"},
-		{"hidden columns do not change", listing("ref"), listing("ref"), before, after, "1 added, 1 removed, 1 moved"},
-		{"only columns that are public on both sides count", listing("ref"), listing("ref", "kind"), before, after, "1 added, 1 removed, 1 moved; publishes the column kind"},
-		{"another id", all, catalog.Layer{IDColumn: "ref"}, before, after, "1 added, 1 removed, 1 moved, 1 changed (kind 2); 3 features get another address"},
+		{"features in another order", all, all, before, after, "1 added, 1 removed, 1 moved (76 km), 1 changed, of 4; changes in kind"},
+		{"hidden rows do not count", onlyLimes, onlyLimes, before, after, "1 added, 3 removed, of 4"},
+		{"rows that were hidden", catalog.Layer{Filter: "ref <> 'a'"}, all, before, after, "1 added, 1 moved (76 km), 1 changed, of 3; 1 hidden row becomes visible; changes in kind"},
+		{"hidden columns do not change", listing("ref"), listing("ref"), before, after, "1 added, 1 removed, 1 moved (76 km), of 4"},
+		{"only columns that are public on both sides count", listing("ref"), listing("ref", "kind"), before, after,
+			"1 added, 1 removed, 1 moved (76 km), of 4; publishes the column kind"},
+		{"another id", all, catalog.Layer{IDColumn: "ref"}, before, after,
+			"1 added, 1 removed, 1 moved (76 km), 1 changed, of 4; changes in kind; 3 feature ids change, so links to these features break"},
 		{"the same file", all, all, before, before, ""},
 		{"the same features, written anew", all, all, before, "\ufeff" + strings.ReplaceAll(before, ",", ",\r\n"), "no feature changes"},
-		{"a new filter hides features of the same file", all, onlyLimes, after, after, "2 removed"},
+		{"a new filter hides features of the same file", all, onlyLimes, after, after, "2 removed, of 4"},
 		{"a file that replaces other data", all, all, "", after, "4 features after; those before are not in the repository"},
 		{"other data replace a file", all, all, after, "", "4 features before; those after are not in the repository"},
 		{"other data on both sides", all, all, "", "", ""},
@@ -118,7 +120,7 @@ func TestNewAndRemovedLayers(t *testing.T) {
 	model := files.model(catalog.Layer{}, collection(`{"type":"Feature"}`, `{"type":"Feature"}`))
 	var c Comparer
 	added, removed := c.Models(t.Context(), nil, model, files.open), c.Models(t.Context(), model, nil, files.open)
-	if len(added) != 1 || added[0].Change.String() != "2 added" || len(removed) != 1 || removed[0].Change.String() != "2 removed" {
+	if len(added) != 1 || added[0].Change.String() != "2 added" || len(removed) != 1 || removed[0].Change.String() != "2 removed, of 2" {
 		t.Errorf("%v, %v", added, removed)
 	}
 }
@@ -141,10 +143,10 @@ func TestLimits(t *testing.T) {
 	after := files.model(catalog.Layer{}, three)
 	const known = "2 features before, 3 after; "
 	for want, c := range map[string]*Comparer{
-		"1 added":                     {MaxFeatures: 3},
-		known + "too many to compare": {MaxFeatures: 2},
-		known + "the comparison took longer than 1ns":                                  {MaxTime: time.Nanosecond},
-		known + "the comparison took longer than 2ns":                                  {Executable: os.Args[0], MaxTime: 2 * time.Nanosecond},
+		"1 added, of 2":                               {MaxFeatures: 3},
+		known + "too many to compare":                 {MaxFeatures: 2},
+		known + "the comparison took longer than 1ns": {MaxTime: time.Nanosecond},
+		known + "the comparison took longer than 2ns": {Executable: os.Args[0], MaxTime: 2 * time.Nanosecond},
 		known + "the comparison failed: fork/exec /nowhere: no such file or directory": {Executable: "/nowhere"},
 	} {
 		c.Indexes = indexes

@@ -46,6 +46,7 @@ func listing(names ...string) (layer catalog.Layer) {
 func TestPlansOfExports(t *testing.T) {
 	const low, medium, high = catalog.RiskLow, catalog.RiskMedium, catalog.RiskHigh
 	const position, polygon = `\[([\d.]+),([\d.]+)\]`, `"Polygon","coordinates":`
+	const newIDs = " feature ids change, so links to these features break"
 	six, many := wells(1, 6, 1), wells(1, 20, 1)
 	noIDs, phones := edit(six, `"id":\d,`, ""), edit(six, `"depth"`, `"owner_phone":"555-0100","depth"`)
 	rowNumbers := func(text string) string {
@@ -56,44 +57,46 @@ func TestPlansOfExports(t *testing.T) {
 		before, after    string
 		old, next        catalog.Layer
 		risk             catalog.Risk
-		want             string
+		want, reason     string
 		breaking         bool
 		warning, problem string
 	}{
-		"row numbers":             {before: six, after: wells(2, 6, 1), risk: low, want: "1 removed; 5 features get another address"},
-		"row numbers in a column": {before: rowNumbers(six), after: rowNumbers(wells(2, 6, 1)), risk: low, want: "1 removed, 5 changed (row 5); 5 features get another address"},
-		"all new ids":             {before: six, after: wells(1, 6, 101), risk: low, want: "6 features get another address"},
-		"no ids":                  {before: noIDs, after: edit(noIDs, `:13`, ":99"), risk: low, want: "1 changed (depth 1)"},
-		"one id twice":            {before: six, after: edit(wells(1, 7, 1), `"id":7`, `"id":6`), risk: low, want: "1 added", warning: "the same id"},
-		"only the id stays":       {before: six, after: edit(six, "W3", "X", "01063", "0", ":13", ":1", `11\.53`, "11.535"), risk: low, want: "1 moved (depth 1, ref 1, zip 1)"},
+		"row numbers":             {before: six, after: wells(2, 6, 1), risk: low, want: "1 removed, of 6; 5" + newIDs + " (ref is stable: set idColumn: ref)"},
+		"row numbers in a column": {before: rowNumbers(six), after: rowNumbers(wells(2, 6, 1)), risk: low, want: "1 removed, 5 changed, of 6; changes in row; 5" + newIDs},
+		"all new ids":             {before: six, after: wells(1, 6, 101), risk: low, want: "6" + newIDs + " (ref is stable: set idColumn: ref)"},
+		"a key with a gap": {before: edit(many, `"zip":"\d+","depth":\d+`, `"zip":"a"`, "W20", "W19"), after: edit(wells(1, 20, 101), `"zip":"\d+","depth":\d+`, `"zip":"a"`, "W20", "W19"),
+			risk: low, want: "20" + newIDs + " (ref is stable: fix its 1 missing or repeated value, and set idColumn: ref)"},
+		"no ids":            {before: noIDs, after: edit(noIDs, `:13`, ":99"), risk: low, want: "1 changed, of 6; changes in depth"},
+		"one id twice":      {before: six, after: edit(wells(1, 7, 1), `"id":7`, `"id":6`), risk: low, want: "1 added, of 6", warning: "the same id"},
+		"only the id stays": {before: six, after: edit(six, "W3", "X", "01063", "0", ":13", ":1", `11\.53`, "11.535"), risk: low, want: "1 moved (370 m), of 6; changes in depth, ref, zip"},
 		"no geometries": {before: six, after: edit(six, `\{"type":"Point[^}]*\}`, "null"), risk: high,
-			want: "6 lose their geometry (at least risk High: 6 of 6 features are removed or lose their geometry)", warning: "no feature has a geometry"},
-		"swapped axes":  {before: noIDs, after: edit(noIDs, position, "[$2,$1]"), risk: high, want: "6 moved by about 5,300 km; more than half of the features move far"},
-		"half move far": {before: six, after: edit(six, `11\.5([123])`, "12.5$1"), risk: low, want: "3 moved"},
-		"a new survey":  {before: six, after: edit(six, `0000012`, "01"), risk: low, want: "6 moved"},
+			want: "6 lose their geometry, of 6", reason: "6 of 6 features are removed or lose their geometry", warning: "no feature has a geometry"},
+		"swapped axes":  {before: noIDs, after: edit(noIDs, position, "[$2,$1]"), risk: high, want: "6 moved (median 5,300 km), of 6", reason: "6 of 6 features move far"},
+		"half move far": {before: six, after: edit(six, `11\.5([123])`, "12.5$1"), risk: low, want: "3 moved (median 74 km), of 6"},
+		"a new survey":  {before: six, after: edit(six, `0000012`, "01"), risk: low, want: "6 moved (median 7 m), of 6"},
 		"others nearby": {before: six, after: edit(six, `0000012`, "01", "W", "X", `"010`, `"990`), risk: high,
-			want: "6 moved (ref 6, zip 6); more than half of the features are replaced by others"},
-		"others without ids": {before: noIDs, after: edit(wells(11, 16, 1), `"id":\d,`, ""), risk: high, want: "6 added, 6 removed (at least risk High: 6 of 6 features are removed)"},
-		"an emptied column":  {before: six, after: edit(six, `"0106[12]"`, "null", `"0106[34]"`, `""`), risk: high, want: "4 changed (zip 4); more than half of the values are lost in the column zip"},
-		"half of a column":   {before: six, after: edit(six, `"0106[123]"`, "null"), risk: low, want: "3 changed (zip 3)"},
-		"a rewritten column": {before: many, after: edit(many, `"zip":"0`, `"zip":"x`, `"depth":13`, `"depth":99`), risk: low, want: "1 changed (depth 1); zip changes in all 20"},
+			want: "6 moved (median 7 m), of 6; changes in ref, zip", reason: "6 of 6 features are replaced by others"},
+		"others without ids": {before: noIDs, after: edit(wells(11, 16, 1), `"id":\d,`, ""), risk: high, want: "6 added, 6 removed, of 6", reason: "6 of 6 features are removed"},
+		"an emptied column":  {before: six, after: edit(six, `"0106[12]"`, "null", `"0106[34]"`, `""`), risk: high, want: "4 changed, of 6; changes in zip", reason: "values are lost in the column zip"},
+		"half of a column":   {before: six, after: edit(six, `"0106[123]"`, "null"), risk: low, want: "3 changed, of 6; changes in zip"},
+		"a rewritten column": {before: many, after: edit(many, `"zip":"0`, `"zip":"x`, `"depth":13`, `"depth":99`), risk: low, want: "1 changed, of 20; changes in depth; zip changes in all 20"},
 		"nine of ten":        {before: many, after: edit(many, `"zip":"0`, `"zip":"x`, `x106([12])`, "0106$1"), risk: low, want: "zip changes in 18 of 20"},
-		"rounded and edited": {before: six, after: edit(six, `0+(12|34)\b`, "", `:13`, ":99"), risk: low, want: "1 changed (depth 1), 6 rounded"},
-		"the same shapes": {before: squares, risk: low, want: "3 rounded", after: areas(polygon+`[[[10,48],[10,49],[11,49],[11,48],[10,48]]]`,
+		"rounded and edited": {before: six, after: edit(six, `0+(12|34)\b`, "", `:13`, ":99"), risk: low, want: "1 changed, 6 rounded, of 6; changes in depth"},
+		"the same shapes": {before: squares, risk: low, want: "3 rounded, of 3", after: areas(polygon+`[[[10,48],[10,49],[11,49],[11,48],[10,48]]]`,
 			`"MultiPolygon","coordinates":[[[[12,48],[13,48],[13,49],[12,49],[12,48]]]]`, polygon+`[[[15,48],[15,49],[14,49],[14,48],[15,48]]]`)},
 		"flawed rings":     {before: squares, after: edit(squares, `,\[12,48\]\]`, "]", `\[14,48\]\]`, "[14,48]],[[14.5,48.5],[14.5,48.5]]"), risk: low, want: "no feature changes", warning: "repaired"},
 		"a property twice": {before: six, after: edit(six, `"ref":"W3"`, `"ref":"W3","ref":"W3"`), risk: low, want: "no feature changes", warning: "twice"},
 		"an incomplete export": {before: six, after: edit(wells(1, 4, 1), `"features"`, `"properties":{"exceededTransferLimit":true},"features"`), risk: high,
-			want: "2 removed; the export says that it is incomplete", warning: "incomplete"},
+			want: "2 removed, of 6", reason: "the export says that it is incomplete", warning: "incomplete"},
 
 		"a new column":     {before: six, after: phones, risk: high, want: "publishes the column owner_phone"},
 		"a lost column":    {before: phones, after: six, risk: high, want: "removes the column owner_phone", breaking: true},
 		"a renamed column": {before: six, after: edit(six, "depth", "DEPTH_M"), risk: high, want: "depth is renamed to DEPTH_M", breaking: true},
-		"lost zeros":       {before: six, after: edit(six, `"0(\d+)"`, "$1"), risk: high, want: "6 changed (zip 6); zip changes from string to integer", breaking: true},
+		"lost zeros":       {before: six, after: edit(six, `"0(\d+)"`, "$1"), risk: high, want: "6 changed, of 6; changes in zip; zip changes from string to integer", breaking: true},
 		"numbers as texts": {before: six, after: edit(six, `"depth":(\d+)`, `"depth":"$1"`), risk: high, want: "depth changes from integer to string", breaking: true},
 		"a hidden column":  {before: six, after: phones, old: listing("ref"), next: listing("ref"), risk: low, want: "new and not published: owner_phone"},
 		"hidden values":    {before: phones, after: edit(phones, "555", "666"), old: listing("ref"), next: listing("ref"), risk: low, want: "no feature changes"},
-		"a hidden key":     {before: noIDs, after: edit(noIDs, "01063", "x", `11\.53`, "11.535"), old: listing("zip"), next: listing("zip"), risk: low, want: "1 added, 1 removed"},
+		"a hidden key":     {before: noIDs, after: edit(noIDs, "01063", "x", `11\.53`, "11.535"), old: listing("zip"), next: listing("zip"), risk: low, want: "1 added, 1 removed, of 6"},
 		"a listed column":  {before: phones, after: phones, old: listing("ref"), next: listing("ref", "owner_phone"), risk: medium, want: "publishes the column owner_phone"},
 		"a deleted list":   {before: phones, after: phones, old: listing("ref", "zip"), risk: high, want: "publishes every column of the file; publishes the columns owner_phone, depth"},
 		"a new list":       {before: six, after: six, next: listing("ref", "zip"), risk: high, want: "publishes only the columns ref, zip; removes the column depth", breaking: true},
@@ -121,6 +124,9 @@ func TestPlansOfExports(t *testing.T) {
 			if line := plan.Modified[0]; line.Summary() != test.want || plan.Risk != test.risk || line.Breaking != test.breaking {
 				t.Errorf("%v, breaking %t: %s", plan.Risk, line.Breaking, line.Summary())
 			}
+			if !strings.Contains(fmt.Sprint(plan.Reasons), test.reason) {
+				t.Errorf("the reasons are %v", plan.Reasons)
+			}
 			if (len(plan.Warnings) > 0) != (test.warning != "") || !strings.Contains(fmt.Sprint(plan.Warnings), test.warning) {
 				t.Errorf("the warnings are %q", plan.Warnings)
 			}
@@ -143,7 +149,8 @@ func TestBrokenExportThatIsTooLargeToCompare(t *testing.T) {
 		edit(six, `\[([\d.]+),([\d.]+)\]`, "[$2,$1]"): catalog.RiskHigh,
 	} {
 		files, plan := store{}, catalog.Plan{Risk: catalog.RiskLow}
-		plan.AddData((&Comparer{MaxFeatures: 5}).Models(t.Context(), files.model(catalog.Layer{}, six), files.model(catalog.Layer{}, after), files.open))
+		layer := expecting(catalog.Layer{}, "not-compared")
+		plan.AddData((&Comparer{MaxFeatures: 5}).Models(t.Context(), files.model(layer, six), files.model(layer, after), files.open))
 		if line := plan.Modified[0]; plan.Risk != want || line.Data.Compared {
 			t.Errorf("%v, not %v: %s", plan.Risk, want, line.Summary())
 		}

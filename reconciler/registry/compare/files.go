@@ -33,6 +33,16 @@ type files struct {
 	indexes   *dataset.Cache
 	open      func(sha256 string) io.WriterTo
 	temporary []string
+	// ownIndexes means that the indexes are closed with the files.
+	ownIndexes bool
+}
+
+// files returns the data files of one call. The caller closes them.
+func (c *Comparer) files(open func(sha256 string) io.WriterTo) *files {
+	if c.Indexes == nil {
+		return &files{indexes: dataset.NewCache(dataset.Config{}), open: open, ownIndexes: true}
+	}
+	return &files{indexes: c.Indexes, open: open}
 }
 
 // view returns what a layer shows, or nil if it does not exist or reads no file of the repository. The caller closes it.
@@ -72,6 +82,9 @@ func (f *files) locate(file catalog.DataFile) (string, error) {
 }
 
 func (f *files) close() {
+	if f.ownIndexes {
+		f.indexes.Close()
+	}
 	for _, path := range f.temporary {
 		_ = os.Remove(path) // what is left there is the system's to clean
 	}

@@ -36,7 +36,8 @@ func newView(ctx context.Context, x *index.Index, layer *catalog.Layer) (*view, 
 			return err
 		}
 		ids := x.IDs(layer.IDColumn)
-		v.side = pairing.Side{Table: indexTable{x, ids}, Rows: make([]int32, 0, x.Len()), Columns: x.Published(ctx, layer), HasIDs: ids.Given()}
+		v.side = pairing.Side{Table: indexTable{x, ids}, Rows: make([]int32, 0, x.Len()), Columns: x.Published(ctx, layer)}
+		v.side.HasIDs, v.side.IDColumn = ids.Given(), layer.IDColumn
 		for row := range x.Len() {
 			if visible(row) {
 				v.side.Rows = append(v.side.Rows, int32(row))
@@ -110,9 +111,12 @@ func guardBoth(old, next *view, read func() error) error {
 func compareViews(ctx context.Context, old, next *view) (change catalog.DataChange, err error) {
 	err = guardBoth(old, next, func() error {
 		result, err := pairing.Compare(ctx, old.side, next.side)
-		if err == nil {
-			change = result.Change
+		if err != nil {
+			return err
 		}
+		result.Assess()
+		err = addHiddenRows(ctx, result, old, next)
+		change = result.Change
 		return err
 	})
 	return change, err

@@ -2600,9 +2600,18 @@ type DataChange struct {
 	// Those of moved that get mostly other values.
 	Replaced uint64 `protobuf:"varint,21,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	// The new file says of itself that features are missing.
-	Incomplete    bool `protobuf:"varint,22,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Incomplete bool `protobuf:"varint,22,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	// How far the moved features move, in metres.
+	MedianMove  float64 `protobuf:"fixed64,23,opt,name=median_move,json=medianMove,proto3" json:"median_move,omitempty"`
+	LargestMove float64 `protobuf:"fixed64,24,opt,name=largest_move,json=largestMove,proto3" json:"largest_move,omitempty"`
+	// Those of added that the layer's filter hid before.
+	Revealed uint64 `protobuf:"varint,25,opt,name=revealed,proto3" json:"revealed,omitempty"`
+	// A column that would have kept the ids, if most of them change, and the features whose value in it is missing or repeated.
+	StableIdColumn string        `protobuf:"bytes,26,opt,name=stable_id_column,json=stableIdColumn,proto3" json:"stable_id_column,omitempty"`
+	StableIdGaps   uint64        `protobuf:"varint,27,opt,name=stable_id_gaps,json=stableIdGaps,proto3" json:"stable_id_gaps,omitempty"`
+	Signs          []*ExportSign `protobuf:"bytes,28,rep,name=signs,proto3" json:"signs,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *DataChange) Reset() {
@@ -2789,6 +2798,111 @@ func (x *DataChange) GetIncomplete() bool {
 	return false
 }
 
+func (x *DataChange) GetMedianMove() float64 {
+	if x != nil {
+		return x.MedianMove
+	}
+	return 0
+}
+
+func (x *DataChange) GetLargestMove() float64 {
+	if x != nil {
+		return x.LargestMove
+	}
+	return 0
+}
+
+func (x *DataChange) GetRevealed() uint64 {
+	if x != nil {
+		return x.Revealed
+	}
+	return 0
+}
+
+func (x *DataChange) GetStableIdColumn() string {
+	if x != nil {
+		return x.StableIdColumn
+	}
+	return ""
+}
+
+func (x *DataChange) GetStableIdGaps() uint64 {
+	if x != nil {
+		return x.StableIdGaps
+	}
+	return 0
+}
+
+func (x *DataChange) GetSigns() []*ExportSign {
+	if x != nil {
+		return x.Signs
+	}
+	return nil
+}
+
+// ExportSign is evidence that an export is broken.
+type ExportSign struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One of the codes that a layer can list in expectedChanges, such as outliers.
+	Code    string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	// raised if it makes the risk High, expected if the layer expects it, or warning until format 5 is enabled.
+	Status        string `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportSign) Reset() {
+	*x = ExportSign{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportSign) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportSign) ProtoMessage() {}
+
+func (x *ExportSign) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportSign.ProtoReflect.Descriptor instead.
+func (*ExportSign) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *ExportSign) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *ExportSign) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *ExportSign) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
 // Plan is the difference between what is deployed and what is asked for.
 type Plan struct {
 	state                    protoimpl.MessageState `protogen:"open.v1"`
@@ -2816,7 +2930,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2828,7 +2942,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2841,7 +2955,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Plan) GetEnvironment() string {
@@ -2957,7 +3071,7 @@ type PlanReason struct {
 
 func (x *PlanReason) Reset() {
 	*x = PlanReason{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2969,7 +3083,7 @@ func (x *PlanReason) String() string {
 func (*PlanReason) ProtoMessage() {}
 
 func (x *PlanReason) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2982,7 +3096,7 @@ func (x *PlanReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReason.ProtoReflect.Descriptor instead.
 func (*PlanReason) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PlanReason) GetCode() string {
@@ -3038,7 +3152,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3050,7 +3164,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3063,7 +3177,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AuditRecord) GetSequence() uint64 {
@@ -3173,7 +3287,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3185,7 +3299,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3198,7 +3312,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *BackupStatus) GetDirectory() string {
@@ -3243,7 +3357,7 @@ type DataProgress struct {
 
 func (x *DataProgress) Reset() {
 	*x = DataProgress{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3255,7 +3369,7 @@ func (x *DataProgress) String() string {
 func (*DataProgress) ProtoMessage() {}
 
 func (x *DataProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3268,7 +3382,7 @@ func (x *DataProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataProgress.ProtoReflect.Descriptor instead.
 func (*DataProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DataProgress) GetNodeId() string {
@@ -3311,7 +3425,7 @@ type DataTransfer struct {
 
 func (x *DataTransfer) Reset() {
 	*x = DataTransfer{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3323,7 +3437,7 @@ func (x *DataTransfer) String() string {
 func (*DataTransfer) ProtoMessage() {}
 
 func (x *DataTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3336,7 +3450,7 @@ func (x *DataTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataTransfer.ProtoReflect.Descriptor instead.
 func (*DataTransfer) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DataTransfer) GetEnvironment() string {
@@ -3371,7 +3485,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3383,7 +3497,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3425,7 +3539,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3437,7 +3551,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3710,7 +3824,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x1a:\n" +
 	"\fChangedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xc5\x05\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xa8\a\n" +
 	"\n" +
 	"DataChange\x12\x14\n" +
 	"\x05added\x18\x01 \x01(\x04R\x05added\x12\x18\n" +
@@ -3740,9 +3854,21 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\breplaced\x18\x15 \x01(\x04R\breplaced\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\x16 \x01(\bR\n" +
-	"incompleteB\t\n" +
+	"incomplete\x12\x1f\n" +
+	"\vmedian_move\x18\x17 \x01(\x01R\n" +
+	"medianMove\x12!\n" +
+	"\flargest_move\x18\x18 \x01(\x01R\vlargestMove\x12\x1a\n" +
+	"\brevealed\x18\x19 \x01(\x04R\brevealed\x12(\n" +
+	"\x10stable_id_column\x18\x1a \x01(\tR\x0estableIdColumn\x12$\n" +
+	"\x0estable_id_gaps\x18\x1b \x01(\x04R\fstableIdGaps\x121\n" +
+	"\x05signs\x18\x1c \x03(\v2\x1b.honua.gitops.v1.ExportSignR\x05signsB\t\n" +
 	"\a_beforeB\b\n" +
-	"\x06_after\"\xd2\x04\n" +
+	"\x06_after\"R\n" +
+	"\n" +
+	"ExportSign\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
+	"\x06status\x18\x03 \x01(\tR\x06status\"\xd2\x04\n" +
 	"\x04Plan\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vfrom_commit\x18\x02 \x01(\tR\n" +
@@ -3854,7 +3980,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -3881,80 +4007,82 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*FieldChange)(nil),           // 22: honua.gitops.v1.FieldChange
 	(*ColumnChanges)(nil),         // 23: honua.gitops.v1.ColumnChanges
 	(*DataChange)(nil),            // 24: honua.gitops.v1.DataChange
-	(*Plan)(nil),                  // 25: honua.gitops.v1.Plan
-	(*PlanReason)(nil),            // 26: honua.gitops.v1.PlanReason
-	(*AuditRecord)(nil),           // 27: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 28: honua.gitops.v1.BackupStatus
-	(*DataProgress)(nil),          // 29: honua.gitops.v1.DataProgress
-	(*DataTransfer)(nil),          // 30: honua.gitops.v1.DataTransfer
-	(*ColumnChanges_Renamed)(nil), // 31: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 32: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 33: honua.gitops.v1.ColumnChanges.ChangedEntry
-	(*timestamppb.Timestamp)(nil), // 34: google.protobuf.Timestamp
+	(*ExportSign)(nil),            // 25: honua.gitops.v1.ExportSign
+	(*Plan)(nil),                  // 26: honua.gitops.v1.Plan
+	(*PlanReason)(nil),            // 27: honua.gitops.v1.PlanReason
+	(*AuditRecord)(nil),           // 28: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 29: honua.gitops.v1.BackupStatus
+	(*DataProgress)(nil),          // 30: honua.gitops.v1.DataProgress
+	(*DataTransfer)(nil),          // 31: honua.gitops.v1.DataTransfer
+	(*ColumnChanges_Renamed)(nil), // 32: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 33: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 34: honua.gitops.v1.ColumnChanges.ChangedEntry
+	(*timestamppb.Timestamp)(nil), // 35: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	34, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	35, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	34, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
-	29, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
+	35, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	30, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	34, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	34, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	34, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	35, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	35, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	35, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	6,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	7,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	34, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	35, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	8,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	34, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	35, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
 	12, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	11, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	10, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	34, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	34, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	34, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	34, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	35, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	35, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	35, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	35, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
 	9,  // 26: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
 	2,  // 27: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
 	3,  // 28: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	34, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	35, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
 	15, // 30: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
 	14, // 31: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
 	19, // 32: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
 	17, // 33: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
 	18, // 34: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
 	9,  // 35: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	30, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	31, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
 	1,  // 37: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	7,  // 38: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	34, // 39: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	34, // 40: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	34, // 41: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	35, // 39: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	35, // 40: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	35, // 41: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
 	24, // 42: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
 	22, // 43: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	31, // 44: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	32, // 45: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	33, // 46: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	32, // 44: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	33, // 45: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	34, // 46: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
 	4,  // 47: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
 	23, // 48: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	4,  // 49: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	21, // 50: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	21, // 51: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	21, // 52: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	26, // 53: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	4,  // 54: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	34, // 55: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	29, // 56: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	57, // [57:57] is the sub-list for method output_type
-	57, // [57:57] is the sub-list for method input_type
-	57, // [57:57] is the sub-list for extension type_name
-	57, // [57:57] is the sub-list for extension extendee
-	0,  // [0:57] is the sub-list for field type_name
+	25, // 49: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	4,  // 50: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	21, // 51: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	21, // 52: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	21, // 53: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	27, // 54: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	4,  // 55: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	35, // 56: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	30, // 57: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	58, // [58:58] is the sub-list for method output_type
+	58, // [58:58] is the sub-list for method input_type
+	58, // [58:58] is the sub-list for extension type_name
+	58, // [58:58] is the sub-list for extension extendee
+	0,  // [0:58] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -3969,7 +4097,7 @@ func file_honua_gitops_v1_types_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,154 @@
+// Package checks evaluates the checks of a layer on all rows of its index, hidden ones included.
+//
+// Results are stored in the cluster and sent in notifications. So they have counts and row numbers, and never a value.
+package checks
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+const (
+	// maxListed is how many failing rows a failure names.
+	maxListed = 5
+	// cancelInterval is the number of rows after which a scan looks at its context.
+	cancelInterval = 4096
+)
+
+// Failure is a check that does not hold, or that cannot be evaluated.
+type Failure struct {
+	// Summary says what fails in how many rows.
+	Summary string
+	// Problem adds the position of the check, and the first failing rows.
+	Problem catalog.Problem
+}
+
+// Run evaluates the checks of a layer. path names the data in messages, unless the index has several files.
+func Run(ctx context.Context, x *index.Index, layer *catalog.Layer, path string) (failures []Failure) {
+	for i, check := range layer.Checks {
+		if check.Count != nil {
+			if !check.Count.Contains(x.Len()) {
+				summary := fmt.Sprintf("the check %s fails with %s", check.Name(), quantity.Count(x.Len(), "row", "rows"))
+				failures = append(failures, newFailure(layer, i, summary, fmt.Sprintf(" in %s; expected %s", path, check.Count)))
+			}
+			continue
+		}
+		var failed failedRows
+		err := x.Guard(func() (err error) {
+			failed, err = evaluate(ctx, x, layer, check)
+			return err
+		})
+		switch {
+		case err != nil:
+			failures = append(failures, NotEvaluated(layer, i, err))
+		case failed.count > 0:
+			summary := fmt.Sprintf("the check %s fails in %s of %s", check.Name(), quantity.Number(failed.count), quantity.Count(x.Len(), "row", "rows"))
+			failures = append(failures, newFailure(layer, i, summary, ": "+failed.describe(x, path)))
+		}
+	}
+	return failures
+}
+
+// NotEvaluated returns the failure of a check that has a mistake, or whose data cannot be read. It is an error whatever the
+// check's severity.
+func NotEvaluated(layer *catalog.Layer, check int, err error) Failure {
+	f := newFailure(layer, check, fmt.Sprintf("the check %s cannot be evaluated", layer.Checks[check].Name()), ": "+err.Error())
+	f.Problem.Severity = catalog.Error
+	return f
+}
+
+func newFailure(layer *catalog.Layer, check int, summary, details string) Failure {
+	return Failure{Summary: summary, Problem: catalog.Problem{
+		Position: layer.Checks[check].Pos, Field: fmt.Sprintf("checks[%d]", check), Code: catalog.CodeCheckFailed,
+		Severity: layer.Checks[check].Severity, Message: "layer " + layer.ID + ": " + summary + details,
+	}}
+}
+
+func evaluate(ctx context.Context, x *index.Index, layer *catalog.Layer, check catalog.Check) (failedRows, error) {
+	known := columnNames(x, layer)
+	unknown := func(name string) bool { return !slices.Contains(known, name) }
+	// An empty GeoJSON file has no columns, and no row that could fail.
+	if x.Len() == 0 && slices.ContainsFunc(slices.Concat(check.Unique, cql.PropertyNames(check.Every)), unknown) {
+		return failedRows{}, nil
+	}
+	if len(check.Unique) == 0 {
+		return every(ctx, x, layer, check.Every)
+	}
+	if i := slices.IndexFunc(check.Unique, unknown); i >= 0 {
+		return failedRows{}, fmt.Errorf("there is no column %q%s", check.Unique[i], catalog.Suggest(check.Unique[i], known))
+	}
+	return unique(ctx, x, check.Unique)
+}
+
+func columnNames(x *index.Index, layer *catalog.Layer) (names []string) {
+	for _, column := range slices.Concat(x.Columns(), layer.Properties) {
+		names = append(names, column.Name)
+	}
+	return names
+}
+
+// every finds the rows for which a condition is false or null.
+func every(ctx context.Context, x *index.Index, layer *catalog.Layer, condition string) (failedRows, error) {
+	holds, err := x.Predicate(ctx, layer, condition)
+	if err != nil {
+		return failedRows{}, err
+	}
+	return scan(ctx, x, func(row int) bool { return !holds(row) })
+}
+
+// failedRows counts the rows that fail a check, and has the first few.
+type failedRows struct {
+	count int
+	first []int
+}
+
+func scan(ctx context.Context, x *index.Index, fails func(row int) bool) (failed failedRows, err error) {
+	for row := range x.Len() {
+		if row%cancelInterval == 0 && ctx.Err() != nil {
+			break
+		}
+		if !fails(row) {
+			continue
+		}
+		failed.count++
+		if len(failed.first) < maxListed {
+			failed.first = append(failed.first, row)
+		}
+	}
+	return failed, context.Cause(ctx)
+}
+
+// describe returns a text such as "lines 12, 17, 40 of data/stops.csv".
+func (f failedRows) describe(x *index.Index, path string) string {
+	var parts, numbers []string
+	for n, row := range f.first {
+		origin := x.Origin(row)
+		numbers = append(numbers, strconv.Itoa(cmp.Or(origin.Line, origin.Record)))
+		if n+1 < len(f.first) && x.Origin(f.first[n+1]).File == origin.File {
+			continue
+		}
+		unit := "record"
+		if origin.Line > 0 {
+			unit = "line"
+		}
+		if len(numbers) > 1 {
+			unit += "s"
+		}
+		parts = append(parts, fmt.Sprintf("%s %s of %s", unit, strings.Join(numbers, ", "), cmp.Or(origin.File, path)))
+		numbers = nil
+	}
+	text := strings.Join(parts, "; ")
+	if more := f.count - len(f.first); more > 0 {
+		text += ", and " + quantity.Number(more) + " more"
+	}
+	return text
+}

@@ -1,0 +1,60 @@
+package planning
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/policy"
+)
+
+// SignRules are what a cluster adds to the judgement of the signs of a broken export. The zero value suits a plan that is
+// made offline.
+type SignRules struct {
+	// Feeds are the layers in after.feeds of the gates at which the environment waits, or is waited for.
+	Feeds []string
+	// WarnOnly means that format 5 is not enabled yet.
+	WarnOnly bool
+}
+
+// SignRulesOf returns the rules of an environment.
+func SignRulesOf(state *fsm.State, environment string) SignRules {
+	rules := SignRules{WarnOnly: !state.FormatEnabled(fsm.FifthFormat)}
+	for env, gate := range state.Gates() {
+		if env.Name == environment || gate.Environment == environment {
+			rules.Feeds = append(rules.Feeds, strings.Fields(gate.Feeds)...)
+		}
+	}
+	return rules
+}
+
+func (s SignRules) isFeed(layer string) bool {
+	return slices.ContainsFunc(s.Feeds, func(feed string) bool { return strings.EqualFold(feed, layer) })
+}
+
+// applySignRules tells each change which of its signs count. The earlier version's policy decides.
+func (r Request) applySignRules(changes []catalog.LayerData) {
+	rules := r.Signs
+	rules.Feeds = slices.Concat(rules.Feeds, r.Before.PolicyFile.Feeds(r.Environment))
+	ownLossRule := r.hasOwnLossRule()
+	for i := range changes {
+		c := &changes[i]
+		c.Feed, c.WarnOnly = rules.isFeed(c.Layer.ID), rules.WarnOnly
+		if ownLossRule {
+			c.Change.Signs = slices.DeleteFunc(slices.Clone(c.Change.Signs), func(s catalog.Sign) bool { return s.Code == catalog.SignCountDropped })
+		}
+	}
+}
+
+// hasOwnLossRule reports whether the policy states removedFeaturesRisk, which then replaces the sign count-dropped.
+//
+// A normalised policy omits a value that equals the default, so that one is looked up in the policy file of the new commit.
+// Stating it is no change that anybody could approve, and the default rule still applies.
+func (r Request) hasOwnLossRule() bool {
+	if !policy.LossIn(r.policyOf(r.Before)).IsDefault() {
+		return true
+	}
+	entry := r.After.PolicyFile.For(r.Environment)
+	return entry != nil && entry.RemovedFeaturesRisk != nil && entry.RemovedFeaturesRisk.IsDefault()
+}

@@ -1,0 +1,115 @@
+package catalog
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// CodeCheckFailed is the code of a problem about a check that fails, or that cannot be evaluated.
+const CodeCheckFailed = "check_failed"
+
+// Check is what a publisher asserts about all rows of a layer's files, hidden ones included. Exactly one of Every, Unique
+// and Count is set.
+type Check struct {
+	// Every is a condition in CQL2 text that must be true for each row.
+	Every string
+	// Unique are the columns whose values, taken together, no two rows may share.
+	Unique []string
+	Count  *CountRange
+	// Message describes the check to whoever sees it fail. It may be empty.
+	Message  string
+	Severity Severity
+	Pos      Position
+}
+
+// CountRange limits the number of rows. Both ends are included, and nil is open.
+type CountRange struct{ Min, Max *int }
+
+// String returns the rule as it is written, such as "unique: stop_id".
+func (c Check) String() string {
+	switch {
+	case c.Count != nil:
+		return "count: " + c.Count.String()
+	case len(c.Unique) > 0:
+		return "unique: " + strings.Join(c.Unique, ", ")
+	}
+	return "every: " + strings.Join(strings.Fields(c.Every), " ")
+}
+
+// String returns the range in words, such as "at least 1,500".
+func (r CountRange) String() string {
+	switch {
+	case r.Min != nil && r.Max != nil:
+		return grouped(*r.Min) + " to " + grouped(*r.Max)
+	case r.Min != nil:
+		return "at least " + grouped(*r.Min)
+	case r.Max != nil:
+		return "at most " + grouped(*r.Max)
+	}
+	return "any number"
+}
+
+// Contains reports whether a number of rows is in the range.
+func (r CountRange) Contains(count int) bool {
+	return (r.Min == nil || count >= *r.Min) && (r.Max == nil || count <= *r.Max)
+}
+
+// Name returns the check's message, or else its rule, shortened and in quotes.
+func (c Check) Name() string {
+	const maxName = 200
+	name := c.Message
+	if name == "" {
+		name = c.String()
+	}
+	if len(name) > maxName {
+		name = strings.ToValidUTF8(name[:maxName], "") + "…"
+	}
+	return strconv.Quote(name)
+}
+
+// key is equal for checks that differ only in their position.
+func (c Check) key() string {
+	return fmt.Sprintf("%q %q %v %q %v", c.Every, c.Unique, c.Count, c.Message, c.Severity)
+}
+
+// missingChecks returns those of the checks that the other list lacks.
+func missingChecks(checks, other []Check) []Check {
+	keys := make(map[string]bool, len(other))
+	for _, c := range other {
+		keys[c.key()] = true
+	}
+	return slices.DeleteFunc(slices.Clone(checks), func(c Check) bool { return keys[c.key()] })
+}
+
+// The changes of what guards a layer's data.
+const (
+	changeCheckAdded      = "check added"
+	changeCheckRemoved    = "check removed" // or changed
+	changeExpectedAdded   = "expected change added"
+	changeExpectedRemoved = "expected change removed"
+)
+
+// guards adds the changes of a layer's checks and expectedChanges. Their order does not count.
+func (l *fieldList) guards(old, next *Layer) {
+	for _, c := range missingChecks(old.Checks, next.Checks) {
+		*l = append(*l, fieldChange{field: "checks", rule: changeCheckRemoved, detail: "the check " + c.Name() + " is removed or changed"})
+	}
+	if len(missingChecks(next.Checks, old.Checks)) > 0 {
+		*l = append(*l, fieldChange{field: "checks", rule: changeCheckAdded})
+	}
+	before, after := old.ExpectedChanges(), next.ExpectedChanges()
+	if slices.Equal(before, after) {
+		return
+	}
+	change := fieldChange{
+		field: expectedChangesKey, rule: changeExpectedRemoved,
+		before: "[" + strings.Join(before, ", ") + "]", after: "[" + strings.Join(after, ", ") + "]",
+	}
+	if added := slices.DeleteFunc(after, func(code string) bool { return slices.Contains(before, code) }); len(added) > 0 {
+		change.rule = changeExpectedAdded
+		change.detail = "expectedChanges gains " + strings.Join(added, ", ") + ", which will no longer raise the risk"
+	}
+	*l = append(*l, change)
+}

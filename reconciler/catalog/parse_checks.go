@@ -1,0 +1,142 @@
+package catalog
+
+import (
+	"math"
+	"slices"
+	"strings"
+)
+
+// maxChecks limits the checks of one layer, each of which reads all rows.
+const maxChecks = 100
+
+func checkKeys() []string  { return []string{"every", "unique", "count", "message", "severity"} }
+func countKeys() []string  { return []string{"min", "max"} }
+func severities() []string { return []string{Error.String(), Warning.String()} }
+
+// checks reads the checks of a layer, once its data source is known. Their columns and CQL2 are validated with the data.
+func (p *parser) checks(v value, l *Layer) {
+	p.problems.needFrom(WithChecks, v.position(), v.path(), "checks")
+	p.problems.must = true // an earlier dialect would deploy what they refuse
+	if i, found := p.sources[fold(l.DataSource)]; found && p.model.DataSources[i].Path == "" {
+		v.fail(CodeUnsupported, "checks run only on files of the repository, and data source %s has no path; in a database, use constraints",
+			shorten(l.DataSource))
+		return
+	}
+	if v.count() > maxChecks {
+		v.fail(CodeOutOfRange, "a layer is limited to %d checks; join conditions with AND", maxChecks)
+		return
+	}
+	for element := range v.elements() {
+		l.Checks = append(l.Checks, p.check(element))
+	}
+}
+
+func (p *parser) check(v value) Check {
+	c := Check{Pos: v.position()}
+	var rules []string
+	misspelled := false
+	for name, member := range v.fields(checkKeys()) {
+		switch name {
+		case "every":
+			c.Every, rules = condition(member), append(rules, name)
+		case "unique":
+			c.Unique, rules = uniqueColumns(member), append(rules, name)
+		case "count":
+			c.Count, rules = countRange(member), append(rules, name)
+		case "message":
+			c.Message = member.text()
+		case "severity":
+			if p.word(member, "severity", severities()) == Warning.String() {
+				c.Severity = Warning
+			}
+		default:
+			member.refuseUnknown(checkKeys())
+			misspelled = true
+		}
+	}
+	switch {
+	case len(rules) > 1:
+		v.fail(CodeInvalid, "has %s; write one check for each", strings.Join(rules, " and "))
+	case len(rules) == 0 && v.kind() == kindObject && !misspelled:
+		v.fail(CodeMissing, "needs one of every, unique and count")
+	}
+	return c
+}
+
+// refuseUnknown reports an unknown key as an error: ignoring it would weaken a check.
+func (v value) refuseUnknown(known []string) {
+	v.failAt(v.doc.nodes[v.key].start, CodeInvalid, "unknown key (known: %s)%s", strings.Join(known, ", "), Suggest(v.name(), known))
+}
+
+func condition(v value) string {
+	text := strings.TrimSpace(v.text())
+	if text == "" && v.kind() == kindString {
+		v.fail(CodeInvalid, `must be a condition in CQL2 text, such as "name IS NOT NULL"`)
+	}
+	return text
+}
+
+// uniqueColumns reads a list of column names, or a single name.
+func uniqueColumns(v value) (columns []string) {
+	if v.kind() == kindString {
+		return []string{v.text()}
+	}
+	for element := range v.elements() {
+		name := element.text()
+		if element.kind() == kindString && slices.Contains(columns, name) {
+			element.fail(CodeDuplicateID, "the column %s is listed twice", shorten(name))
+		}
+		columns = append(columns, name)
+		if len(columns) > maxChecks {
+			v.fail(CodeOutOfRange, "is limited to %d columns", maxChecks)
+			break
+		}
+	}
+	if len(columns) == 0 && v.kind() == kindArray {
+		v.fail(CodeInvalid, "must list at least one column")
+	}
+	return columns
+}
+
+func countRange(v value) *CountRange {
+	var r CountRange
+	given := false
+	for name, member := range v.fields(countKeys()) {
+		given = true
+		if name == "" {
+			member.refuseUnknown(countKeys())
+			continue
+		}
+		limit, ok := member.integer(0, math.MaxInt32)
+		switch {
+		case !ok:
+		case name == "min":
+			r.Min = &limit
+		default:
+			r.Max = &limit
+		}
+	}
+	switch {
+	case !given && v.kind() == kindObject:
+		v.fail(CodeMissing, "needs min, max or both")
+	case r.Min != nil && r.Max != nil && *r.Min > *r.Max:
+		v.fail(CodeOutOfRange, "min %d is greater than max %d", *r.Min, *r.Max)
+	}
+	return &r
+}
+
+// checkSchema describes one check.
+func checkSchema() Schema {
+	limit := Schema{"type": "integer", "minimum": 0}
+	count := object(countKeys(), Schema{"min": limit, "max": limit})
+	count["additionalProperties"], count["minProperties"] = false, 1
+	s := object(checkKeys(), Schema{
+		"every":    Schema{"type": "string", "minLength": 1},
+		"unique":   Schema{"type": []string{"array", "string"}, "items": typed("string"), "minItems": 1, "uniqueItems": true},
+		"count":    count,
+		"severity": Schema{"enum": severities()},
+	})
+	s["additionalProperties"] = false
+	s["oneOf"] = []any{Schema{"required": []string{"every"}}, Schema{"required": []string{"unique"}}, Schema{"required": []string{"count"}}}
+	return s
+}

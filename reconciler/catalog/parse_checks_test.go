@@ -1,0 +1,96 @@
+package catalog
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// stopsWith parses a layer with more members, which begin on line 7. The data source "csv" is a file of the repository.
+func stopsWith(dialect Dialect, source, members string) Parsed {
+	const metadata = `dataSources: [{id: csv, type: CSV, path: data/a}, {id: pg, type: PostgreSQL, connectionString: Host=db}]
+services:
+- id: s
+  title: S
+  layers:
+  - {id: stops, title: Stops, datasource: %s, table: t, geometryColumn: g, geometryType: Point, srid: 4326,
+%s}`
+	return ParseIn(dialect, "production", []File{
+		{Path: "environments/common/data/a"},
+		{Path: "environments/production/metadata.yaml", Content: fmt.Appendf(nil, metadata, source, "    "+members)},
+	})
+}
+
+func TestParseChecks(t *testing.T) {
+	const checks = `checks: [{every: " name IS NOT NULL", message: Named}, {unique: [a, b]}, {unique: a}, {count: {min: 1500, max: 3000}, severity: warning}]`
+	parsed := stopsWith(WithChecks, "csv", checks)
+	if len(parsed.Problems) > 0 || parsed.Dialect != WithChecks || !parsed.Must {
+		t.Fatalf("%+v", parsed)
+	}
+	var got []string
+	for _, c := range parsed.Model.Services[0].Layers[0].Checks {
+		got = append(got, fmt.Sprintf("%v|%s|%v|%d", c, c.Message, c.Severity, c.Pos.Line))
+	}
+	want := []string{"every: name IS NOT NULL|Named|error|7", "unique: a, b||error|7", "unique: a||error|7", "count: 1,500 to 3,000||warning|7"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestMistakesInChecks(t *testing.T) {
+	for members, want := range map[string]string{
+		`checks: {every: a}`:                                      "checks: must be",
+		`checks: [name IS NULL]`:                                  "checks[0]: must be",
+		`checks: [{}]`:                                            "needs one of every, unique and count",
+		`checks: [{every: null}]`:                                 "needs one of every, unique and count",
+		`checks: [{evry: a}]`:                                     `did you mean "every"`,
+		`checks: [{every: a, unique: [b]}]`:                       "has every and unique",
+		`checks: [{every: " "}]`:                                  "must be a condition",
+		`checks: [{every: true}]`:                                 "put it in quotes",
+		`checks: [{every: a, severity: fatal}]`:                   "unknown severity",
+		`checks: [{unique: []}]`:                                  "at least one column",
+		`checks: [{unique: [a, a]}]`:                              "listed twice",
+		`checks: [{count: 5}]`:                                    "count: must be",
+		`checks: [{count: {}}]`:                                   "needs min, max or both",
+		`checks: [{count: {minimum: 1}}]`:                         "unknown key",
+		`checks: [{count: {min: -1}}]`:                            "from 0 to",
+		`checks: [{count: {min: 2, max: 1}}]`:                     "min 2 is greater than max 1",
+		`checks: [` + strings.Repeat("{every: a},", 101) + `]`:    "limited to 100 checks",
+		`checks: [{unique: [` + strings.Repeat("1,", 101) + `]}]`: "limited to 100 columns",
+		`expectedChanges: [most-move]`:                            `did you mean "most-moved"`,
+		`expectedChanges: [comparison-failed]`:                    "unknown sign",
+		`expectedChanges: most-moved`:                             "expectedChanges: must be",
+	} {
+		parsed := stopsWith(WithChecks, "csv", members)
+		if got := fmt.Sprint(parsed.Problems); parsed.Model != nil || !strings.Contains(got, want) || !strings.Contains(got, "metadata.yaml:7:") {
+			t.Errorf("%.60s: %.300s", members, got)
+		}
+		if stopsWith(WithAccess, "csv", members).Model == nil {
+			t.Errorf("%.60s: a version that was deployed with this cannot be read any more", members)
+		}
+	}
+	if parsed := stopsWith(WithChecks, "pg", "checks: [{every: a}]"); parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), "use constraints") {
+		t.Errorf("a database: %v", parsed.Problems)
+	}
+}
+
+// expectedChanges needs no dialect, so a list that was deployed before the upgrade does not count as added after it.
+func TestExpectedChangesInEveryDialect(t *testing.T) {
+	const listed = "expectedChanges: [Most-Moved, duplicates]"
+	before, after := stopsWith(WithAccess, "csv", listed), stopsWith(WithChecks, "csv", listed)
+	for _, parsed := range []Parsed{before, after} {
+		codes := parsed.Model.Services[0].Layers[0].ExpectedChanges()
+		if len(parsed.Problems) > 0 || parsed.Dialect != WithAccess || !slices.Equal(codes, []string{"duplicates", "most-moved"}) {
+			t.Errorf("%q in dialect %d; %v", codes, parsed.Dialect, parsed.Problems)
+		}
+	}
+	for members, want := range map[string]Risk{
+		listed: RiskLow, "expectedChanges: [duplicates, most-moved]": RiskLow, "expectedChanges: [duplicates]": RiskLow, "": RiskLow,
+		"expectedChanges: [outliers]": RiskHigh,
+	} {
+		if plan := Diff(before.Model, stopsWith(WithChecks, "csv", members).Model); plan.Risk != want {
+			t.Errorf("%s: %v because of %v", members, plan.Risk, plan.Reasons)
+		}
+	}
+}

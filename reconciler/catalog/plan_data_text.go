@@ -1,0 +1,222 @@
+package catalog
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+)
+
+// mainColumns is how many changed columns the line of a layer names, unless it is wide.
+const mainColumns = 3
+
+// String returns the change in words, such as "12 added, 3 removed, of 1,855".
+func (c DataChange) String() string { return c.text(false) }
+
+// text is String. If it is wide, it names every changed column with its count.
+func (c DataChange) text(wide bool) string {
+	return cmp.Or(strings.Join(c.clauses(wide), "; "), "no feature changes")
+}
+
+// loss says how many features are removed, as far as that is known.
+func (c DataChange) loss() string {
+	switch {
+	case c.Before == nil || (!c.Compared && c.After == nil):
+		return "nobody knows how many features are removed"
+	case c.LostGeometry > 0:
+		return fmt.Sprintf("%s of %s features are removed or lose their geometry", grouped(c.Removed+c.LostGeometry), grouped(*c.Before))
+	case c.Compared:
+		return fmt.Sprintf("%s of %s features are removed", grouped(c.Removed), grouped(*c.Before))
+	}
+	return fmt.Sprintf("at least %s of %s features are removed", grouped(*c.Before-*c.After), grouped(*c.Before))
+}
+
+// clauses returns everything that changes for readers, in words.
+func (c DataChange) clauses(wide bool) []string {
+	if !c.Compared {
+		return slices.Concat([]string{c.sizes()}, c.Columns.clauses(), c.signClauses())
+	}
+	edited, rewritten := c.changedColumns()
+	list := []string{c.counts(), c.revealedClause(), c.editedClause(edited, wide), c.rewrittenClause(rewritten, wide), c.idClause()}
+	list = slices.DeleteFunc(list, func(clause string) bool { return clause == "" })
+	return slices.Concat(list, c.Columns.clauses(), c.signClauses())
+}
+
+func (c DataChange) counts() string {
+	changed := c.Changed
+	if c.Columns != nil { // plans of earlier releases have neither columns nor Edited
+		changed = c.Edited - c.Added - c.Removed - c.Moved
+	}
+	parts := appendCount(nil, c.Added, "added", "added")
+	parts = appendCount(parts, c.Removed, "removed", "removed")
+	parts = appendCount(parts, c.LostGeometry, "loses its geometry", "lose their geometry")
+	parts = appendCount(parts, c.Moved-c.LostGeometry, "moved"+c.distances(), "moved"+c.distances())
+	parts = appendCount(parts, changed, "changed", "changed")
+	parts = appendCount(parts, c.Rounded, "rounded", "rounded")
+	if len(parts) > 0 && c.Before != nil && *c.Before > 0 {
+		parts = append(parts, "of "+grouped(*c.Before))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func appendCount(list []string, count int, singular, plural string) []string {
+	if count <= 0 {
+		return list
+	}
+	return append(list, quantity.Count(count, singular, plural))
+}
+
+// distances says in parentheses how far the moved features move, if that is known.
+func (c DataChange) distances() string {
+	median, largest := quantity.Distance(c.MedianMove), quantity.Distance(c.LargestMove)
+	switch {
+	case c.LargestMove == 0:
+		return ""
+	case c.Moved-c.LostGeometry == 1:
+		return " (" + median + ")"
+	case median == largest:
+		return " (median " + median + ")"
+	}
+	return " (median " + median + ", up to " + largest + ")"
+}
+
+func (c DataChange) revealedClause() string {
+	if c.Revealed == 0 {
+		return ""
+	}
+	return quantity.Count(c.Revealed, "hidden row becomes visible", "hidden rows become visible")
+}
+
+// changedColumns returns the columns whose values change, the most frequent first.
+func (c DataChange) changedColumns() (edited, rewritten []string) {
+	if c.Columns == nil {
+		return nil, nil
+	}
+	counts := c.Columns.Changed
+	for _, name := range slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) }) {
+		if Rewritten(counts[name], c.kept()) {
+			rewritten = append(rewritten, name)
+		} else {
+			edited = append(edited, name)
+		}
+	}
+	return edited, rewritten
+}
+
+func (c DataChange) editedClause(columns []string, wide bool) string {
+	switch {
+	case len(columns) == 0:
+		return ""
+	case wide:
+		return "changes in " + c.withCounts(columns)
+	case len(columns) <= mainColumns:
+		return "changes in " + strings.Join(columns, ", ")
+	}
+	return "mostly " + mainOf(columns)
+}
+
+func (c DataChange) rewrittenClause(columns []string, wide bool) string {
+	switch {
+	case len(columns) == 0:
+		return ""
+	case len(columns) == 1 && c.Columns.Changed[columns[0]] == c.kept():
+		return columns[0] + " changes in all " + grouped(c.kept())
+	case len(columns) == 1:
+		return fmt.Sprintf("%s changes in %s of %s", columns[0], grouped(c.Columns.Changed[columns[0]]), grouped(c.kept()))
+	case wide:
+		return c.withCounts(columns) + " change in nearly all " + grouped(c.kept())
+	}
+	return mainOf(columns) + " change in nearly all " + grouped(c.kept())
+}
+
+// mainOf names the first columns, and counts the others.
+func mainOf(columns []string) string {
+	if len(columns) <= mainColumns {
+		return strings.Join(columns, ", ")
+	}
+	return fmt.Sprintf("%s (%s)", strings.Join(columns[:mainColumns], ", "), quantity.Count(len(columns)-mainColumns, "more column", "more columns"))
+}
+
+func (c DataChange) withCounts(columns []string) string {
+	texts := make([]string, len(columns))
+	for i, name := range columns {
+		texts[i] = fmt.Sprintf("%s (%s)", name, grouped(c.Columns.Changed[name]))
+	}
+	return strings.Join(texts, ", ")
+}
+
+func (c DataChange) idClause() string {
+	if c.Renumbered == 0 {
+		return ""
+	}
+	text := quantity.Count(c.Renumbered, "feature id changes, so links to this feature break", "feature ids change, so links to these features break")
+	switch {
+	case c.StableIDColumn == "":
+		return text
+	case c.StableIDGaps == 0:
+		return fmt.Sprintf("%s (%s is stable: set idColumn: %[2]s)", text, c.StableIDColumn)
+	}
+	return fmt.Sprintf("%s (%s is stable: fix its %s, and set idColumn: %[2]s)", text, c.StableIDColumn,
+		quantity.Count(c.StableIDGaps, "missing or repeated value", "missing or repeated values"))
+}
+
+// signClauses names the signs that the layer expects. The others are among the plan's reasons or warnings, except in plans
+// of earlier releases.
+func (c DataChange) signClauses() (list []string) {
+	if len(c.Signs) == 0 {
+		for _, sign := range c.establishedSigns() {
+			list = append(list, sign.Message)
+		}
+		return list
+	}
+	for _, sign := range c.Signs {
+		if sign.Status == SignExpected {
+			list = append(list, sign.Code)
+		}
+	}
+	if len(list) == 0 {
+		return nil
+	}
+	return []string{"expectedChanges: " + strings.Join(list, ", ")}
+}
+
+func (c DataChange) sizes() string {
+	var parts []string
+	for _, side := range []struct {
+		count  *int
+		extent []float64
+		when   string
+	}{{c.Before, c.ExtentBefore, "before"}, {c.After, c.ExtentAfter, "after"}} {
+		if side.count == nil {
+			continue
+		}
+		text := grouped(*side.count)
+		if len(parts) == 0 {
+			text += " features"
+		}
+		text += " " + side.when
+		if !slices.Equal(c.ExtentBefore, c.ExtentAfter) && len(side.extent) > 0 {
+			text += " (in the box " + boxText(side.extent) + ")"
+		}
+		parts = append(parts, text)
+	}
+	if len(parts) == 0 {
+		return "not compared: " + c.Reason
+	}
+	return strings.Join(parts, ", ") + "; " + c.Reason
+}
+
+func boxText(box []float64) string {
+	texts := make([]string, len(box))
+	for i, number := range box {
+		texts[i] = strings.TrimRight(strings.TrimRight(strconv.FormatFloat(number, 'f', 5, 64), "0"), ".")
+	}
+	return strings.Join(texts, ", ")
+}
+
+// grouped writes a count with commas, such as 3,000,120.
+func grouped(count int) string { return quantity.Number(count) }

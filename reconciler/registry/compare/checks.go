@@ -1,0 +1,68 @@
+package compare
+
+import (
+	"context"
+	"io"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/checks"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Check runs the checks of all layers of a model, and returns their failures. open is as for Models.
+func (c *Comparer) Check(ctx context.Context, model *catalog.Model, open func(sha256 string) io.WriterTo) (problems []catalog.Problem) {
+	from := c.files(open)
+	defer from.close()
+	for _, data := range checkLayers(ctx, from, catalog.DataPairs(nil, model)) {
+		problems = append(problems, data.Problems...)
+	}
+	return problems
+}
+
+// checkUnchanged runs the checks of the layers that are not among the changed ones.
+func checkUnchanged(ctx context.Context, from *files, model *catalog.Model, changed []catalog.DataPair) []catalog.LayerData {
+	done := map[*catalog.Layer]bool{}
+	for _, p := range changed {
+		done[p.After] = true
+	}
+	return checkLayers(ctx, from, slices.DeleteFunc(catalog.DataPairs(nil, model), func(p catalog.DataPair) bool { return done[p.After] }))
+}
+
+// checkLayers returns the problems of checks, in entries that add no line and no risk to a plan.
+func checkLayers(ctx context.Context, from *files, pairs []catalog.DataPair) (found []catalog.LayerData) {
+	for _, p := range pairs {
+		if len(p.After.Checks) == 0 {
+			continue
+		}
+		data := catalog.LayerData{Layer: p.After, SameData: true, Change: catalog.DataChange{Compared: true}}
+		v, err := from.view(ctx, p.NewSource, p.After)
+		for _, failure := range runChecks(ctx, p, v, err) {
+			data.Problems = append(data.Problems, failure.Problem)
+		}
+		v.close()
+		found = append(found, data)
+	}
+	return found
+}
+
+// runChecks runs the checks of the new layer, given its view or the error of opening that.
+func runChecks(ctx context.Context, p catalog.DataPair, v *view, err error) []checks.Failure {
+	switch {
+	case p.After == nil || len(p.After.Checks) == 0:
+		return nil
+	case v != nil:
+		return checks.Run(ctx, v.index, p.After, p.New.Path)
+	case err == nil || len(findings(nil, err)) > 0: // the layer is refused anyway
+		return nil
+	}
+	return []checks.Failure{checks.NotEvaluated(p.After, 0, err)}
+}
+
+func addFailures(data *catalog.LayerData, failures []checks.Failure) {
+	for _, failure := range failures {
+		data.Problems = append(data.Problems, failure.Problem)
+		if failure.Problem.Severity == catalog.Warning {
+			data.FailedChecks = append(data.FailedChecks, failure.Summary)
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package compare
+
+import (
+	"context"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// minHiddenRows is the least number of hidden rows whose appearing, all at once, is a sign.
+const minHiddenRows = 5
+
+// hiddenCount returns the number of rows that the layer's filter hides.
+func (v *view) hiddenCount() int { return v.index.Len() - v.count() }
+
+// hidden returns the rows that the layer's filter hides, with all columns of the file.
+func (v *view) hidden() pairing.Side {
+	side := v.side
+	side.Rows, side.Columns = make([]int32, 0, v.hiddenCount()), v.index.Columns()
+	visible := v.side.Rows
+	for row := range int32(v.index.Len()) {
+		if len(visible) > 0 && visible[0] == row {
+			visible = visible[1:]
+		} else {
+			side.Rows = append(side.Rows, row)
+		}
+	}
+	return side
+}
+
+// addHiddenRows adds to a comparison how many hidden rows become visible, and the sign hidden-rows-appear.
+func addHiddenRows(ctx context.Context, result *pairing.Result, old, next *view) error {
+	change, allAppear := &result.Change, false
+	if old.hiddenCount() > 0 && change.Added > 0 {
+		revealed, stillHidden, err := result.Reveal(ctx, old.hidden(), next.hidden())
+		if err != nil {
+			return err
+		}
+		change.Revealed = revealed
+		allAppear = stillHidden == 0 && revealed >= min(minHiddenRows, old.hiddenCount())
+	}
+	change.Signs = append(hiddenRowsSign(ctx, old, next, allAppear), change.Signs...)
+	return nil
+}
+
+// hiddenRowsSign returns the sign hidden-rows-appear, or nothing. allAppear means that every hidden row that is still in the
+// file becomes visible.
+func hiddenRowsSign(ctx context.Context, old, next *view, allAppear bool) []catalog.Sign {
+	if next.layer.Filter == "" { // removing a filter is a change of the configuration, with a risk of its own
+		return nil
+	}
+	var found []string
+	if allAppear && old.hiddenCount() >= minHiddenRows {
+		found = append(found, fmt.Sprintf("the filter hid %s rows, and now hides none of them", quantity.Number(old.hiddenCount())))
+	}
+	for _, column := range next.excludingColumns(ctx) {
+		if rows := unseenValues(old, next, column); rows > 0 {
+			found = append(found, fmt.Sprintf("%s a new value in %s, which the filter does not exclude",
+				quantity.Count(rows, "visible row has", "visible rows have"), column))
+			break
+		}
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	return []catalog.Sign{{Code: catalog.SignHiddenRowsAppear, Message: strings.Join(found, "; ")}}
+}
+
+// excludingColumns returns the text columns that the layer's filter tests with <>, NOT IN or NOT LIKE. Such a test lets every
+// value pass that its author did not foresee, such as another spelling.
+func (v *view) excludingColumns(ctx context.Context) (columns []string) {
+	filter, err := cql.ParseText(v.layer.Filter, cql.Schema{Properties: v.index.Describe(ctx, v.layer).Filterable, EPSG: geo.WGS84})
+	if err != nil {
+		return nil // not reached: the view has evaluated the filter
+	}
+	add := func(negated bool, column, columnType string) {
+		if negated && columnType == "string" && !slices.Contains(columns, column) {
+			columns = append(columns, column)
+		}
+	}
+	for pending := []cql.Node{filter.Root}; len(pending) > 0; pending = pending[1:] {
+		switch node := pending[0].(type) {
+		case cql.All:
+			pending = append(pending, node...)
+		case cql.Any:
+			pending = append(pending, node...)
+		case *cql.Comparison:
+			add(node.Operator == cql.NotEqual, node.Property, node.Type)
+		case *cql.Among:
+			add(node.Not, node.Property, node.Type)
+		case *cql.Match:
+			add(node.Not, node.Property, node.Type)
+		}
+	}
+	return columns
+}
+
+// unseenValues counts the visible rows whose value in a column no visible row had before.
+func unseenValues(old, next *view, column string) (rows int) {
+	seed := maphash.MakeSeed()
+	hash := func(v *view, row int32) (uint64, bool) {
+		value := rawjson.Member(v.index.Properties(int(row)), column)
+		if rawjson.IsNull(value) {
+			return 0, false
+		}
+		return maphash.Bytes(seed, rawjson.Plain(value)), true
+	}
+	seen := make([]uint64, 0, old.count())
+	for _, row := range old.side.Rows {
+		if value, ok := hash(old, row); ok {
+			seen = append(seen, value)
+		}
+	}
+	slices.Sort(seen)
+	seen = slices.Compact(seen)
+	for _, row := range next.side.Rows {
+		value, ok := hash(next, row)
+		if _, found := slices.BinarySearch(seen, value); ok && !found {
+			rows++
+		}
+	}
+	return rows
+}
