@@ -31,16 +31,21 @@ type treeExport struct {
 	onePoint, later bool
 	// noisy means that a later export is rounded, and has other values in one whole column.
 	noisy bool
+	// shifted means that all trees of a later export are 230 m further north.
+	shifted bool
 }
 
-// comparison measures the child process that pairs the features of two imported files.
+// comparison measures the child process that pairs the features of two imported files, and the checks of a layer.
 func comparison(ctx context.Context, b *bench) error {
-	for _, e := range []treeExport{{name: "spread"}, {name: "spread-rounded-rewritten", noisy: true}, {name: "one-point", onePoint: true}, {name: "one-point-rounded-rewritten", onePoint: true, noisy: true}} {
+	for _, e := range []treeExport{
+		{name: "spread"}, {name: "spread-rounded-rewritten", noisy: true}, {name: "spread-shifted", shifted: true},
+		{name: "one-point", onePoint: true}, {name: "one-point-rounded-rewritten", onePoint: true, noisy: true},
+	} {
 		if err := compareExports(ctx, b, e); err != nil {
 			return fmt.Errorf("%s: %w", e.name, err)
 		}
 	}
-	return nil
+	return layerChecks(ctx, b)
 }
 
 func compareExports(ctx context.Context, b *bench, e treeExport) error {
@@ -70,7 +75,10 @@ func compareExports(ctx context.Context, b *bench, e treeExport) error {
 		begun := time.Now()
 		change := c.Models(ctx, models[0], models[1], func(string) io.WriterTo { return nil })[0].Change
 		seconds = append(seconds, time.Since(begun).Seconds())
-		if change.Edited != grownTrees {
+		if e.shifted && (len(change.Signs) != 1 || change.Signs[0].Code != catalog.SignMostMoved) {
+			return fmt.Errorf("all trees are shifted, and the signs are %v: %v", change.Signs, change)
+		}
+		if !e.shifted && (change.Edited != grownTrees || len(change.Signs) > 0) {
 			return fmt.Errorf("%d trees grew, and the plan says: %v", grownTrees, change)
 		}
 	}
@@ -97,6 +105,9 @@ func (e treeExport) write(path string) (catalog.DataFile, error) {
 		x, y, height := 7.000000123, 47.000000456, n%30
 		if !e.onePoint {
 			x, y = x+float64(n%1000)*0.00037, y+float64(n/1000)*0.00023
+		}
+		if e.later && e.shifted {
+			y += 0.00207
 		}
 		if e.later && n < grownTrees {
 			height++

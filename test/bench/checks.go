@@ -1,0 +1,64 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+// layerChecks measures five checks on a million features, in turns with the import of their file.
+func layerChecks(ctx context.Context, b *bench) error {
+	file, err := treeExport{}.write(filepath.Join(b.scratch, "trees.geojson"))
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Path)
+	source := catalog.DataSource{ID: "trees", Type: catalog.TypeGeoJSON, Data: file, Dialect: catalog.NewestDialect}
+	layer := catalog.Layer{ID: "trees", DataSource: "trees", GeometryType: "Point", Checks: []catalog.Check{
+		{Every: "tag IS NOT NULL AND species LIKE 'Tilia%'"},
+		{Every: "height BETWEEN 0 AND 40"},
+		{Every: "S_INTERSECTS(geometry, BBOX(6, 46, 8, 48))"},
+		{Unique: []string{"tag"}},
+		{Count: &catalog.CountRange{Min: new(comparedTrees)}},
+	}}
+	model := &catalog.Model{Services: []catalog.Service{{Layers: []catalog.Layer{layer}}}, DataSources: []catalog.DataSource{source}}
+	var imports, checks, ratios []float64
+	for range b.rounds {
+		imported, checked, err := importAndCheck(ctx, b, model)
+		if err != nil {
+			return err
+		}
+		imports, checks, ratios = append(imports, imported), append(checks, checked), append(ratios, checked/imported)
+	}
+	b.add("checks/import", "s", goal{}, imports...)
+	b.add("checks/five", "s", goal{}, checks...)
+	b.add("checks/five-to-import", "times", atMost(0.5), ratios...)
+	return nil
+}
+
+// importAndCheck returns the seconds of both steps for the only layer of a model.
+func importAndCheck(ctx context.Context, b *bench, model *catalog.Model) (imported, checked float64, err error) {
+	folder, err := os.MkdirTemp(b.scratch, "indexes-")
+	if err != nil {
+		return 0, 0, err
+	}
+	defer os.RemoveAll(folder)
+	indexes := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(file catalog.DataFile) string { return file.Path }})
+	defer indexes.Close()
+	begun := time.Now()
+	if err := indexes.Import(ctx, dataset.SpecOf(model.DataSources[0], &model.Services[0].Layers[0]), nil); err != nil {
+		return 0, 0, err
+	}
+	imported, begun = time.Since(begun).Seconds(), time.Now()
+	if problems := (&compare.Comparer{Indexes: indexes}).Check(ctx, model, func(string) io.WriterTo { return nil }); len(problems) > 0 {
+		return 0, 0, fmt.Errorf("the checks fail: %v", problems)
+	}
+	return imported, time.Since(begun).Seconds(), nil
+}
