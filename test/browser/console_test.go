@@ -194,7 +194,8 @@ func TestKeyboardIsEnough(t *testing.T) {
 			p.shows("Rejected.")
 			enter("Retry")
 			p.shows("This deployment waits for approval")
-			enter("Cancel")
+			enter("Cancel deployment")
+			p.shows("production keeps serving its current version")
 			because("not today")
 			p.shows("Cancelled.")
 		}

@@ -118,7 +118,7 @@ func TestWhatBeginsByItselfIsShown(t *testing.T) {
 		p.shows(stop)
 	}
 	p.shows("Begins by itself before this one")
-	p.await("a button that stops the earlier one", "document.querySelector('button[aria-label=\"Cancel "+faulty+"\"]')")
+	p.await("a button that stops the earlier one", "document.querySelector('button[aria-label=\"Cancel deployment "+faulty+"\"]')")
 	c.CLI("deployment", "cancel", faulty, "--reason", "it is faulty").Expect(t, 0)
 	p.await("a page without the earlier one", "!document.body.innerText.includes('Begins by itself')")
 }

@@ -1,13 +1,15 @@
 // @ts-check
 // The map of the features that change. They have to be found in a whole city, and to be understood in one street.
 
-import { HonuaMap, around, boxOf, boxesOf, lines, prepare } from './map.js';
+import { h } from './dom.js';
+import { HonuaMap, around, boxOf, boxesOf, lines, prepare, written } from './map.js';
 
 /**
  * @typedef {'added' | 'removed' | 'moved' | 'changed'} Kind
  * @typedef {{ id?: string | number, geometry?: object | null, properties?: Record<string, unknown> }} Feature
  * @typedef {{ distance: number, reshaped?: boolean, areas?: number[], lengths?: number[] }} Movement
  * @typedef {Feature & { change: Kind, before?: Feature, columns?: string[], movement?: Movement }} Difference
+ * @typedef {{ name: string, columns: string[], movement: string }} Caption
  * @typedef {{ kind: string, rings: number[][][] }} Shape
  * @typedef {Partial<Difference> & { shapes: Shape[], was?: Shape[], cut?: boolean, square?: number[][] }} Drawn
  */
@@ -40,13 +42,23 @@ export class ChangeMap extends HonuaMap {
   }
 
   /**
-   * describe has the name and the marked values of the feature's row in the table.
-   * @param {{ feature: Difference, layer: { caption: (feature: Difference) => { name: string, columns: string[] } } }} chosen
+   * describe leads with what changes in a feature: its move, and its old and new values. The other values are folded.
+   * @param {{ feature: Difference, layer: { caption: (feature: Difference) => Caption } }} chosen
    */
   describe({ feature, layer }) {
-    const { name, columns } = layer.caption(feature);
-    const changed = Object.fromEntries(columns.map((column) => [column, feature.before?.properties?.[column]]));
-    super.describe({ feature: { ...feature, id: name, before: { properties: { ...feature.properties, ...changed } } }, layer: {} });
+    const { name, columns, movement } = layer.caption(feature);
+    const values = feature.properties ?? {};
+    if (!feature.before) {
+      super.describe({ feature: { ...feature, id: name }, layer: {} });
+      return;
+    }
+    const only = (/** @type {Record<string, unknown>} */ all) => Object.fromEntries(columns.map((column) => [column, all[column]]));
+    const changed = { ...feature, id: name, properties: only(values), before: { properties: only(feature.before.properties ?? {}) } };
+    super.describe({ feature: changed, layer: {} }, movement && `${movement[0].toUpperCase()}${movement.slice(1)}${columns.length ? '.' : ', with the same values.'}`);
+    const others = Object.keys(values).filter((column) => !columns.includes(column));
+    if (!others.length) return;
+    const list = h('dl', others.map((column) => [h('dt', column), h('dd', written(values[column]))]));
+    this.card.append(h('details', h('summary', 'Other values'), list));
   }
 
   /**
@@ -65,10 +77,12 @@ export class ChangeMap extends HonuaMap {
     const shapes = feature.shapes.length ? feature.shapes : feature.was || []; // one that loses its geometry is where it was
     const chosen = feature === this.chosen;
     const few = !this.many?.has(feature.change);
+    const crowded = !few && !chosen && this.zoom < 16;
+    if (crowded && feature.was?.length) this.drawTrail(g, feature.was, shapes, copy);
     if (chosen) this.trace(g, shapes, copy, this.colour('--map-chosen'), 0.25, 12);
     else if (few && feature.change === 'added') this.trace(g, shapes, copy, colour, 0.3, 7); // the parts of a split line lie below it
     super.drawFeature(g, { ...feature, shapes, was: null }, copy, colour, chosen ? 'transparent' : fill);
-    if (!shapes.length || !few && !chosen && this.zoom < 16) return;
+    if (!shapes.length || crowded) return;
     if (feature.was) this.drawBefore(g, feature, copy);
     const [left, top, right, bottom] = boxOf(shapes.flatMap((shape) => shape.rings.flat()));
     if (shapes[0].kind !== 'point' && Math.max(right - left, bottom - top) * this.scale < TINY) {
@@ -106,6 +120,33 @@ export class ChangeMap extends HonuaMap {
     /** @param {number[]} position */
     const point = ([x, y]) => this.screen([x + copy, y]);
     this.drawMove(g, feature.movement?.reshaped ? { ...feature, shapes: [] } : feature, point, this.colour('--text'));
+  }
+
+  /**
+   * drawTrail is drawBefore for one of many features. It is faint, so that together they show the pattern of the move.
+   * @param {CanvasRenderingContext2D} g
+   * @param {Shape[]} was
+   * @param {Shape[]} shapes
+   * @param {number} copy
+   */
+  drawTrail(g, was, shapes, copy) {
+    const colour = this.colour('--text');
+    const link = { kind: 'line', rings: [[was[0].rings[0][0], shapes[0].rings[0][0]]] };
+    this.trace(g, [link], copy, colour, 0.12, 0.75);
+    Object.assign(g, { strokeStyle: colour, lineWidth: 1, globalAlpha: 0.55 });
+    g.setLineDash([2, 2]);
+    g.beginPath();
+    for (const { kind, rings } of was) {
+      for (const ring of rings) {
+        const [[x, y], ...rest] = ring.map(([worldX, worldY]) => this.screen([worldX + copy, worldY]));
+        g.moveTo(kind === 'point' ? x + 2.5 : x, y);
+        if (kind === 'point') g.arc(x, y, 2.5, 0, 7);
+        for (const [nextX, nextY] of rest) g.lineTo(nextX, nextY);
+      }
+    }
+    g.stroke();
+    g.setLineDash([]);
+    g.globalAlpha = 1;
   }
 
   /**

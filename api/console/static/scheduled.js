@@ -21,8 +21,10 @@ export const begins = (d) => [d.mayBeginAt ? ['It begins by itself ', when(d.may
 
 // cancel returns the button that stops a deployment.
 export const cancel = (d, { kind, name } = {}) => action({
-  environment: d.environment, service: 'DeploymentService', label: 'Cancel', name, role: 'deployer', kind, reason: 'required', method: 'CancelDeployment', request: ({ reason }) => ({ id: d.id, reason }), done: 'Cancelled.',
+  environment: d.environment, service: 'DeploymentService', label: 'Cancel deployment', name, role: 'deployer', kind, reason: 'required', method: 'CancelDeployment', request: ({ reason }) => ({ id: d.id, reason }), done: 'Cancelled.',
+  title: `Cancel this deployment to ${d.environment}`, submit: 'Cancel deployment',
+  confirm: `The deployment stops and is recorded as failed, and ${d.environment} keeps serving its current version. These files are not deployed again unless somebody retries it. Later commits with other files are deployed as usual.`,
 });
 
 // entry shows a deployment that begins by itself on the page of something else.
-export const entry = (d) => h('div.next', { 'data-key': d.id }, h('p', deploymentLink(d), ` ${waits(d)}.`), h('p.soft', begins(d)), cancel(d, { kind: 'small', name: `Cancel ${d.id}` }));
+export const entry = (d) => h('div.next', { 'data-key': d.id }, h('p', deploymentLink(d), ` ${waits(d)}.`), h('p.soft', begins(d)), cancel(d, { kind: 'small', name: `Cancel deployment ${d.id}` }));

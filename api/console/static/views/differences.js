@@ -160,7 +160,7 @@ export class Differences {
     return [
       present.map((kind) => h('label', { 'data-key': kind },
         h('input', { type: 'checkbox', checked: !this.hidden.has(kind), onchange: () => this.toggle(kind) }), sign(kind, `${number(total(kind))} ${kind}`))),
-      h('small.soft', total('moved') > 0 && 'Dashed: before. ', 'Grey: surroundings. ', rewritten),
+      h('small.soft', total('moved') > 0 && 'Dashed: old place. ', 'Grey: surroundings. ', rewritten),
     ];
   }
 
@@ -181,12 +181,13 @@ export class Differences {
   }
 
   /**
-   * caption returns the name of a feature, and those of its changed columns that the person is looking for.
+   * caption returns the name of a feature, its move in words, and those of its changed columns that the person is looking for.
    * @param {Difference} f
    */
   caption(f) {
     return {
       name: written(f.properties?.[this.page?.nameColumn || ''] || (f.id ?? 'without an id')),
+      movement: f.change === 'moved' ? movement(f) : '',
       columns: (f.columns || []).filter((name) => (this.column ? name === this.column : !this.page?.rewritten?.includes(name))),
     };
   }

@@ -3,6 +3,7 @@
 import { h } from '../dom.js';
 import { badge, cause, commit, section, stamp } from '../parts.js';
 import { count } from '../text.js';
+import { featureChanges } from './features.js';
 
 const kindOf = (name) => name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase();
 
@@ -53,7 +54,7 @@ export function line(c) {
     h('p', badge(c.what, { Added: 'good', Modified: 'wait', Removed: 'warn' }[c.what]), ` ${kindOf(c.kind)} `, h('strong', c.id), c.breaking && [' ', badge('Breaks clients', 'bad')]),
     (c.reasons || []).length > 0 && h('p', c.reasons.join('; ')),
     c.detail && h('p', c.detail),
-    c.data && h('p', `Features: ${c.data.summary}`),
+    c.data && featureChanges(c.data),
     c.values.map((v) => h('p.value', v.field !== 'value' && [h('span.soft', v.field), ' '], h('del', shown(v.before)), ' → ', h('ins', shown(v.after)))),
     rest.length > 0 && !(c.kind === 'File' && rest[0] === 'content') && h('p.soft', rest.join(', ')),
     layers.length > 0 && h('p', `Used by ${layers.slice(0, 8).join(', ')}${layers.length > 8 ? ` and ${count(layers.length - 8, 'more layer')}` : ''}.`));
