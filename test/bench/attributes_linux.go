@@ -225,8 +225,9 @@ func (b *bench) attributePages(ctx context.Context, n *node) error {
 		for _, limit := range []int{10, 100} {
 			var times, besidePlain, besideTable, besideTenth []float64
 			for round := range b.rounds {
+				_, warmErr := b.medianTimes(ctx, n, q, limit, uint64(round)) // the kernel may have evicted pages of the file or the table
 				took, err := b.medianTimes(ctx, n, q, limit, uint64(round))
-				if err != nil {
+				if err := errors.Join(warmErr, err); err != nil {
 					return err
 				}
 				times, besidePlain = append(times, took["file"]), append(besidePlain, took["file"]/took["plain"])
