@@ -2,7 +2,6 @@ package geo
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -13,6 +12,8 @@ type Finding struct {
 	Message string // what was found and what was expected
 	Code    string // one of the Code constants
 	Warning bool   // it is shown, but does not prevent anything
+	// Redacted must be set if Message quotes values, ids or positions of features. It says the same without them.
+	Redacted string
 }
 
 // Codes of the problems that live checks find.
@@ -32,12 +33,11 @@ const (
 	CodeFilter            = "source_filter"      // the layer's own filter does not fit its properties
 )
 
-// Redact returns the finding without the position and id of the feature that it quotes, if the layer hides any feature.
-// Findings go into stored plans, logs and notifications.
-func Redact(f Finding, layer *catalog.Layer) Finding {
-	if (layer.Private || layer.Filter != "") && f.Code == CodeSRID && strings.Contains(f.Message, "position [") {
-		f.Message = "found positions that do not fit the reference system, such as metres for degrees or degrees for metres; " +
-			"none is quoted, because the layer is private or has a filter"
+// Redact returns the finding without the values, ids and positions of features that it quotes. Everything that a cluster
+// stores or sends goes through it; only local commands, whose user can read the data, show them.
+func Redact(f Finding) Finding {
+	if f.Redacted != "" {
+		f.Message, f.Redacted = f.Redacted, ""
 	}
 	return f
 }
@@ -52,7 +52,7 @@ func (f Finding) Problem(model *catalog.Model, definition *catalog.Layer) catalo
 			}
 		}
 	}
-	return ProblemAt(Redact(f, definition), definition, service, layer)
+	return ProblemAt(Redact(f), definition, service, layer)
 }
 
 // ProblemAt reports a finding at the position of a layer's definition. service and layer are its indexes in the model.

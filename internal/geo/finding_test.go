@@ -1,24 +1,23 @@
 package geo
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-func TestPositionsOfHiddenFeaturesAreNotQuoted(t *testing.T) {
-	position := Finding{Code: CodeSRID, Message: "found position [1, 2]"}
-	for _, test := range []struct {
-		layer   catalog.Layer
-		finding Finding
-		kept    bool
-	}{
-		{catalog.Layer{}, position, true}, {catalog.Layer{Private: true}, position, false}, {catalog.Layer{Filter: "a = 1"}, position, false},
-		{catalog.Layer{Private: true}, Finding{Code: CodeSRID, Message: "another system"}, true},
-		{catalog.Layer{Private: true}, Finding{Code: CodeFeature, Message: position.Message}, true},
-	} {
-		if got := Redact(test.finding, &test.layer); (got == test.finding) != test.kept {
-			t.Errorf("%+v: %q", test, got.Message)
-		}
+func TestRedactionFollowsTheFieldAndNotTheWording(t *testing.T) {
+	quoting := Finding{Code: CodeFeature, Message: "feature 4711 is wrong", Redacted: "a feature is wrong"}
+	if got := Redact(quoting); got != (Finding{Code: CodeFeature, Message: "a feature is wrong"}) {
+		t.Errorf("%+v", got)
+	}
+	harmless := Finding{Code: CodeSRID, Message: `column "position [m]" has another CRS`}
+	if got := Redact(harmless); got != harmless {
+		t.Errorf("%+v", got)
+	}
+	public := &catalog.Layer{}
+	if problem := quoting.Problem(&catalog.Model{}, public); strings.Contains(problem.Message, "4711") {
+		t.Errorf("the problem for a plan is %q", problem.Message)
 	}
 }

@@ -59,7 +59,8 @@ func (a *Altered) Findings(layer *catalog.Layer) []geo.Finding {
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		found := properties[name]
 		findings = append(findings, geo.Finding{Field: "properties", Code: geo.CodeFeature, Warning: true, Message: fmt.Sprintf(
-			"property %q has values that are not shown as they are stored, first in feature %s: %s", name, found.feature, found.reason)})
+			"property %q has values that are not shown as they are stored, first in feature %s: %s", name, found.feature, found.reason),
+			Redacted: fmt.Sprintf("property %q has values that are not shown as they are stored; %s", name, whereToLook)})
 	}
 	return findings
 }

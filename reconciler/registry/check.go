@@ -118,10 +118,3 @@ func layerNames(checks []layerCheck) string {
 func (l *Layer) problem(f geo.Finding) catalog.Problem {
 	return geo.ProblemAt(f, l.definition, l.index.service, l.index.layer)
 }
-
-func redactFindings(findings []geo.Finding, layer *catalog.Layer) (shown []geo.Finding) {
-	for _, f := range findings {
-		shown = append(shown, geo.Redact(f, layer))
-	}
-	return shown
-}

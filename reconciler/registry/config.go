@@ -23,6 +23,8 @@ type Config struct {
 	// Stored reports whether the folder in which drivers look for files has a file of the repository under this hash.
 	// Connection strings must not name it, because it may be private or belong to another environment. It may be nil.
 	Stored func(sha256 string) bool
+	// QuoteFeatures lets findings quote the values, ids and positions of features. It is for local commands only.
+	QuoteFeatures bool
 	// Logger logs events of the data sources. Required.
 	Logger *slog.Logger
 

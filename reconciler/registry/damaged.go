@@ -18,6 +18,9 @@ const (
 	loggedDamage = 20
 )
 
+// whereToLook ends a finding from which the ids of features are redacted.
+const whereToLook = "the node's log has the ids and the reasons"
+
 // Damaged remembers which features of a source are served without a geometry because theirs cannot be shown. One bad
 // feature thus does not hide the others, and operators still learn of it. The zero value is ready for use.
 type Damaged struct {
@@ -105,7 +108,8 @@ func (d *Damaged) Findings(layer *catalog.Layer) []geo.Finding {
 	d.mu.Unlock()
 	return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeFeature, Warning: true, Message: fmt.Sprintf(
 		"%s served without a geometry, because theirs cannot be shown: %s (%s: %s)",
-		countOf(len(ids)), listOf(ids), ids[0], reason)}}
+		countOf(len(ids)), listOf(ids), ids[0], reason),
+		Redacted: countOf(len(ids)) + " served without a geometry, because theirs cannot be shown; " + whereToLook}}
 }
 
 func countOf(n int) string {

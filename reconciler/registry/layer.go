@@ -163,6 +163,10 @@ func (l *Layer) check(ctx context.Context, round *inspection) ([]geo.Finding, er
 	}
 	findings, err := round.of(ctx, open.entry.source, l.definition)
 	for i := range findings {
+		if !l.binding.registry.config.QuoteFeatures {
+			findings[i] = geo.Redact(findings[i])
+		}
+		findings[i].Redacted = "" // it could have a secret
 		findings[i].Message = open.hidden.redact(findings[i].Message)
 	}
 	if err != nil {

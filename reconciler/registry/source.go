@@ -89,8 +89,7 @@ type inspection struct {
 func (i *inspection) of(ctx context.Context, source Source, layer *catalog.Layer) ([]geo.Finding, error) {
 	inspector, ok := source.(Inspector)
 	if !ok {
-		findings, err := source.Check(ctx, layer)
-		return redactFindings(findings, layer), err
+		return source.Check(ctx, layer)
 	}
 	if i.check == nil {
 		check, err := inspector.Inspect(ctx)
@@ -99,5 +98,5 @@ func (i *inspection) of(ctx context.Context, source Source, layer *catalog.Layer
 		}
 		i.check = check
 	}
-	return redactFindings(i.check(layer), layer), nil
+	return i.check(layer), nil
 }

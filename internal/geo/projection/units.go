@@ -13,15 +13,17 @@ func CheckUnits(srid int, system *System, read, degrees int, example string) []g
 	finding := geo.Finding{Field: "srid", Code: geo.CodeSRID}
 	geographic := system != nil && system.project == nil
 	inDegrees := geographic && system.meridian == 0 && math.Abs(system.unit-math.Pi/180) < 1e-12
+	var rest string
 	switch {
 	case (inDegrees || geo.IsInDegrees(srid)) && degrees < read:
 		finding.Warning = 2*(read-degrees) <= read // the others are served
-		finding.Message = fmt.Sprintf("found %s; expected longitude and latitude (%d of %d features that were read are elsewhere)", example, read-degrees, read)
+		rest = fmt.Sprintf("; expected longitude and latitude (%d of %d features that were read are elsewhere)", read-degrees, read)
 	case system != nil && !geographic && degrees == read && read > 0:
 		finding.Warning = true
-		finding.Message = fmt.Sprintf("found %s, and only such positions; EPSG:%d has metres or feet, but these look like degrees", example, srid)
+		rest = fmt.Sprintf(", and only such positions; EPSG:%d has metres or feet, but these look like degrees", srid)
 	default:
 		return nil
 	}
+	finding.Message, finding.Redacted = "found "+example+rest, "found a position"+rest
 	return []geo.Finding{finding}
 }

@@ -308,14 +308,16 @@ func (t *table) checkGroups(c *column, layer *catalog.Layer, groups []sample) []
 				one.Message = fmt.Sprintf("column %q names no reference system; the layer's is taken, %d", c.name, layer.SRID)
 			case right > 0: // the others are converted, or shown without a geometry
 				one.Warning = true
-				one.Message += fmt.Sprintf(", as in %d of %d rows that were read; the first other one is %s", right, seen, g.ID)
+				one.Redacted = one.Message + fmt.Sprintf(", as in %d of %d rows that were read", right, seen)
+				one.Message = one.Redacted + "; the first other one is " + g.ID
 			}
 			findings, told["srid"] = append(findings, one), true
 		}
 	}
 	system, _ := projection.ByCode(layer.SRID) // the database may know others
 	for _, f := range projection.CheckUnits(layer.SRID, system, placed, degrees, example) {
-		f.Message = fmt.Sprintf("column %q: %s. ST_SetSRID declares a system, and ST_Transform converts to it", c.name, f.Message)
+		const format = "column %q: %s. ST_SetSRID declares a system, and ST_Transform converts to it"
+		f.Message, f.Redacted = fmt.Sprintf(format, c.name, f.Message), fmt.Sprintf(format, c.name, f.Redacted)
 		findings = append(findings, f)
 	}
 	return findings
@@ -348,8 +350,11 @@ func (s *source) tryQuery(ctx context.Context, layer *catalog.Layer) ([]geo.Find
 		s.tables.hasRead(layer, begun)
 	}
 	if errors.As(err, &answer) && !isConnectionClass(answer.Code) && answer.Code != codeQueryCanceled && answer.Code != codeLocked {
-		return []geo.Finding{{Code: geo.CodeTable, Message: fmt.Sprintf(
-			"reading %q fails: %s (SQLSTATE %s); expected a table that can be queried", layer.Table, answer.Message, answer.Code)}}, nil
+		const format = "reading %q fails: %s (SQLSTATE %s); expected a table that can be queried"
+		return []geo.Finding{{
+			Code: geo.CodeTable, Message: fmt.Sprintf(format, layer.Table, answer.Message, answer.Code),
+			Redacted: fmt.Sprintf(format, layer.Table, messageWithoutValues(answer), answer.Code),
+		}}, nil
 	}
 	return nil, err
 }

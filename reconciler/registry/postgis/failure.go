@@ -60,10 +60,21 @@ func (r refused) Error() string {
 			geo.ErrUnavailable)
 	}
 	return fmt.Sprintf("%s: the database refused the statement: %s (SQLSTATE %s)",
-		geo.ErrUnavailable, r.answer.Message, r.answer.Code)
+		geo.ErrUnavailable, messageWithoutValues(r.answer), r.answer.Code)
 }
 
 func (r refused) Unwrap() []error { return []error{geo.ErrUnavailable, r.answer} }
+
+// messageWithoutValues returns the message of an error, unless it may quote a row. Data exceptions and constraints do, and
+// PostGIS and procedures can.
+func messageWithoutValues(answer *pgconn.PgError) string {
+	for _, class := range []string{"22", "23", "38", "39", "P0", "XX"} {
+		if strings.HasPrefix(answer.Code, class) {
+			return "a value cannot be processed; the database's log has the message"
+		}
+	}
+	return answer.Message
+}
 
 // isConnectionClass reports whether a code is about the connection. The messages of such errors may quote its
 // user or database.
