@@ -1,7 +1,6 @@
 package projection
 
 import (
-	"fmt"
 	"math"
 	"strings"
 )
@@ -64,5 +63,59 @@ func (d definition) method(l ellipsoid) (method, error) {
 	case "krovak":
 		return newKrovak(l, d), nil
 	}
-	return nil, fmt.Errorf("%w: the projection %s is not known here", ErrUnknown, d.name)
+	return nil, unsupported("the projection %.80s is not known here", d.name)
+}
+
+// translateEsri gives Esri's names of the oblique Mercator projection, and of its rotation, their meaning.
+func (d *definition) translateEsri(root *node, angle float64) {
+	switch strings.ToLower(d.name) {
+	case "rectified_skew_orthomorphic_natural_origin":
+		d.name = "hotine_oblique_mercator"
+	case "rectified_skew_orthomorphic_center":
+		d.name = "hotine_oblique_mercator_azimuth_center"
+	}
+	for _, part := range root.parts {
+		if part.keyword == "PARAMETER" && strings.EqualFold(part.text(0), "XY_Plane_Rotation") {
+			d.angle = part.number(1) * angle
+		}
+	}
+}
+
+// checkProjection sets the axes that the method implies if the definition states none, as a .prj never does. It refuses
+// axes and parameters that would be ignored.
+func (s *System) checkProjection(root *node, d definition) error {
+	method, directions := strings.ToLower(d.name), axisDirections(root)
+	switch {
+	case directions == "" && method == "transverse_mercator_south_orientated":
+		s.axes = westSouth
+	case directions == "" && method == "krovak":
+		s.axes = bySign
+	case s.axes == eastNorth && strings.Contains(directions, "WEST"):
+		return unsupported("axes to the %s are not known here", strings.ToLower(directions))
+	case method == "lambert_conformal_conic_2sp_belgium":
+		return unsupported("the projection %s is ambiguous, because PROJ and EPSG differ by 750 m (data that PROJ did not compute are the same in EPSG:31370)", d.name)
+	case method == "mercator_1sp" && d.lat0 != 0:
+		return unsupported("the projection %s with a latitude of origin is not known here", d.name)
+	}
+	for _, part := range root.parts {
+		if part.keyword == "PARAMETER" && part.number(1) != 0 && !hasParameter(method, strings.ToLower(part.text(0))) {
+			return unsupported("the parameter %.80q of the projection %s is not known here", part.text(0), d.name)
+		}
+	}
+	return nil
+}
+
+// hasParameter reports whether a parameter of a method is read. Both names are in lower case.
+func hasParameter(method, name string) bool {
+	switch name {
+	case "latitude_of_origin", "latitude_of_center", "central_meridian", "longitude_of_center", "longitude_of_origin",
+		"standard_parallel_1", "pseudo_standard_parallel_1", "standard_parallel_2", "scale_factor", "azimuth",
+		"rectified_grid_angle", "false_easting", "false_northing":
+		return true
+	case "x_scale", "y_scale":
+		return method == "krovak"
+	case "xy_plane_rotation":
+		return method == "krovak" || strings.HasPrefix(method, "hotine")
+	}
+	return false
 }

@@ -3,7 +3,7 @@
 // A System converts its coordinates to longitude and latitude in WGS 84, and back. That takes up to two steps: a map
 // projection (method), and a change of datum (shift). It supports the projections of national systems. Without a change
 // of datum, results agree with PROJ within a millimetre. A change of datum uses seven parameters instead of grids of
-// shifts. Its accuracy is that in the EPSG registry: 10 m or better, and mostly 1 to 3 m. For a system that cannot be
+// shifts. Its accuracy is that in the EPSG registry, mostly 1 to 3 m; see System.Accuracy. For a system that cannot be
 // converted in this way, the error names the system.
 package projection
 
@@ -27,18 +27,8 @@ const (
 // not possible.
 type Function func(x, y float64) (float64, float64)
 
-// Between returns the function that converts from one EPSG code to another, or false if one of them is not known.
-func Between(from, to int) (Function, bool) {
-	if upright, known := between(from, to); known {
-		return upright, true
-	}
-	source, sourceErr := ByCode(from)
-	target, targetErr := ByCode(to)
-	if sourceErr != nil || targetErr != nil {
-		return nil, false
-	}
-	return source.To(target), true
-}
+// Between is Rules.Between for data that are not in the repository.
+func Between(from, to int) (Function, bool) { return Rules{}.Between(from, to) }
 
 // between is Between for pairs of systems whose axes have the same directions everywhere.
 func between(from, to int) (Function, bool) {

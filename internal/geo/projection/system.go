@@ -4,18 +4,33 @@ import (
 	"errors"
 	"fmt"
 	"math"
-
-	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // ErrUnknown says that the coordinates of a reference system cannot be converted. The text names the system and the
 // reason.
 var ErrUnknown = errors.New("unknown reference system")
 
+// UnsupportedError is ErrUnknown with its cause.
+type UnsupportedError struct {
+	// Cause is a clause like "the projection Robinson is not known here".
+	Cause string
+}
+
+func (e *UnsupportedError) Error() string { return ErrUnknown.Error() + ": " + e.Cause }
+
+// Unwrap returns ErrUnknown.
+func (e *UnsupportedError) Unwrap() error { return ErrUnknown }
+
+func unsupported(format string, args ...any) error {
+	return &UnsupportedError{Cause: fmt.Sprintf(format, args...)}
+}
+
 // System is a reference system whose coordinates can be converted to other systems.
 type System struct {
 	name      string
 	ellipsoid ellipsoid
+	datum     *datum // nil if it is not in the registry
+	rules     Rules
 	shifts    []shift // to WGS 84; empty if the datum is practically the same
 	meridian  float64 // longitude of its prime meridian in radians
 	unit      float64 // of longitudes and latitudes in radians, or of eastings and northings in metres
@@ -31,6 +46,9 @@ const (
 	eastNorth axes = iota
 	southWest
 	westSouth
+	// bySign is for Krovak without stated axes, which is in use in both directions. Its positions are all negative if
+	// they count to the east and north, and all positive if they count to the south and west.
+	bySign
 )
 
 // method is a map projection. Longitudes, latitudes and angles are in radians, and lengths in metres. The result is NaN
@@ -71,22 +89,30 @@ func (s *System) worldWidth() float64 {
 	return 0
 }
 
-// toWGS84 returns longitude and latitude in radians.
-func (s *System) toWGS84(x, y float64) (lon, lat float64) {
+// unproject returns longitude and latitude on the system's own datum, in radians from Greenwich.
+func (s *System) unproject(x, y float64) (lon, lat float64) {
 	x, y = x*s.unit, y*s.unit
-	switch s.axes {
-	case southWest:
+	switch {
+	case s.axes == southWest, s.axes == bySign && x > 0:
 		x, y = -y, -x
-	case westSouth:
+	case s.axes == westSouth:
 		x, y = -x, -y
 	}
 	lon, lat = x, y
 	if s.project != nil {
 		lon, lat = s.project.inverse(x, y)
 	}
-	lon += s.meridian
+	return lon + s.meridian, lat
+}
+
+// toWGS84 returns longitude and latitude in radians.
+func (s *System) toWGS84(x, y float64) (lon, lat float64) {
+	lon, lat = s.unproject(x, y)
 	if len(s.shifts) == 0 || math.IsNaN(lon+lat) {
 		return lon, lat
+	}
+	if s.rules.strict {
+		return s.shiftToWGS84(lon, lat)
 	}
 	found := s.shiftAt(lon, lat)
 	if found == nil {
@@ -123,7 +149,7 @@ func wgs84() ellipsoid { return newEllipsoid(radius, 298.257223563) }
 // enlarged if necessary, because data often extend beyond a border.
 func (s *System) shiftAt(lon, lat float64) *shift {
 	lon, lat = degrees(lon), degrees(lat)
-	for _, margin := range []float64{0, 1.5} {
+	for _, margin := range []float64{s.rules.tolerance(), borderMargin} {
 		for i := range s.shifts {
 			if s.shifts[i].covers(lon, lat, margin) {
 				return &s.shifts[i]
@@ -133,7 +159,7 @@ func (s *System) shiftAt(lon, lat float64) *shift {
 	return nil
 }
 
-func (t *shift) covers(lon, lat, margin float64) bool {
+func (t *area) covers(lon, lat, margin float64) bool {
 	if lat < t.south-margin || lat > t.north+margin {
 		return false
 	}
@@ -169,22 +195,8 @@ func (t *shift) isNull() bool {
 // everywhere returns a shift that is valid for the whole earth.
 func everywhere(parameters [7]float64) shift {
 	p := parameters
-	return shift{-90, 90, -180, 180, p[0], p[1], p[2], p[3], p[4], p[5], p[6]}
+	return shift{area{-90, 90, -180, 180}, p[0], p[1], p[2], p[3], p[4], p[5], p[6], 0}
 }
 
-// ByCode returns the system with an EPSG code. The error wraps ErrUnknown.
-func ByCode(code int) (*System, error) {
-	s := &System{name: fmt.Sprintf("EPSG:%d", code), ellipsoid: wgs84(), unit: math.Pi / 180}
-	switch code {
-	case geo.WGS84:
-		return s, nil
-	case geo.WebMercator:
-		s.unit, s.project = 1, webMercator{}
-		return s, nil
-	}
-	definition, found := Definition(code)
-	if !found {
-		return nil, fmt.Errorf("%w: EPSG:%d", ErrUnknown, code)
-	}
-	return Parse(definition)
-}
+// IsGeographic reports whether the coordinates are longitudes and latitudes.
+func (s *System) IsGeographic() bool { return s.project == nil }

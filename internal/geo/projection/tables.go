@@ -18,17 +18,28 @@ import (
 //go:embed data/datums.txt
 var datumTable string
 
+// transformationTable replaces datumTable from catalog.WithChecks on. It has every transformation of the registry that
+// needs no grid, in PROJ's order of preference.
+//
+//go:embed data/transformations.txt
+var transformationTable string
+
 // systemTable has all geographic and projected systems of the EPSG Geodetic Parameter Dataset in PROJ 9.1 that can be
 // written as well-known text of OGC 01-009: on each line a code, a tab, and the definition, sorted by code.
 //
 //go:embed data/systems.txt.gz
 var systemTable []byte
 
+// area is a box in degrees. west is greater than east if it crosses the antimeridian.
+type area struct{ south, north, west, east float64 }
+
 // shift converts geocentric coordinates of a datum to WGS 84. It has lengths in metres, angles in seconds of arc
 // (position vector), and a scale in parts per million.
 type shift struct {
-	south, north, west, east  float64 // degrees; west is greater than east if the area crosses the antimeridian
+	area
+
 	tx, ty, tz, rx, ry, rz, s float64
+	accuracy                  float64 // as EPSG states it, in metres; 0 if the table does not say
 }
 
 // datum is a datum whose coordinates can be converted to WGS 84.
@@ -36,6 +47,8 @@ type datum struct {
 	code       int     // EPSG code
 	geographic int     // EPSG code of its geographic system; 0 if there is none
 	a          float64 // semi-major axis of its ellipsoid, metres
+	name       string
+	areas      []area // of use
 	shifts     []shift
 }
 
@@ -47,37 +60,47 @@ type datums struct {
 	// greenwich has, for a datum that counts longitudes from a capital, the code of the one that has the same parameters
 	// and counts them from Greenwich.
 	greenwich map[int]int
+	// horizontal has the code of the horizontal part of each compound or 3D CRS.
+	horizontal map[int]int
 }
 
-// knownDatums reads the table at the first use.
-var knownDatums = sync.OnceValue(func() datums {
-	known := datums{codes: map[string]int{}, greenwich: map[int]int{}}
-	for line := range strings.Lines(datumTable) {
-		fields := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
-		if fields[0] == "S" {
-			n := numbers(fields[1:])
-			last := &known.list[len(known.list)-1]
-			last.shifts = append(last.shifts, shift{n[0], n[1], n[2], n[3], n[4], n[5], n[6], n[7], n[8], n[9], n[10]})
-			continue
-		}
-		var names []string
-		var code int
-		switch fields[0] {
-		case "D":
-			n := numbers(fields[1:4])
-			code, names = int(n[0]), fields[4:]
-			known.list = append(known.list, datum{code: code, geographic: int(n[1]), a: n[2]})
-		case "T":
-			n := numbers(fields[1:3])
-			code, names = int(n[0]), fields[3:]
-			known.greenwich[code] = int(n[1])
-		}
+// The tables are read at their first use.
+var (
+	knownDatums          = sync.OnceValue(func() datums { return readDatums(datumTable) })
+	knownTransformations = sync.OnceValue(func() datums { return readDatums(transformationTable) })
+)
+
+func readDatums(table string) datums {
+	known := datums{codes: map[string]int{}, greenwich: map[int]int{}, horizontal: map[int]int{}}
+	register := func(code int, names []string) {
 		for _, name := range names {
 			known.codes[simpleName(name)] = code
 		}
 	}
+	for line := range strings.Lines(table) {
+		fields := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
+		switch fields[0] {
+		case "D":
+			n := numbers(fields[1:4])
+			known.list = append(known.list, datum{code: int(n[0]), geographic: int(n[1]), a: n[2], name: fields[4]})
+			register(int(n[0]), fields[4:])
+		case "A":
+			n, last := numbers(fields[1:]), &known.list[len(known.list)-1]
+			last.areas = append(last.areas, area{n[0], n[1], n[2], n[3]})
+		case "S":
+			n, last := append(numbers(fields[1:]), 0), &known.list[len(known.list)-1] // the accuracy is optional
+			last.shifts = append(last.shifts, shift{area{n[0], n[1], n[2], n[3]}, n[4], n[5], n[6], n[7], n[8], n[9], n[10], n[11]})
+		case "T":
+			n := numbers(fields[1:3])
+			known.greenwich[int(n[0])] = int(n[1])
+			register(int(n[0]), fields[3:])
+		case "H":
+			n := numbers(fields[1:])
+			known.horizontal[int(n[0])] = int(n[1])
+		}
+	}
 	return known
-})
+}
 
 // numbers reads numbers of an embedded table, which tests check.
 func numbers(fields []string) []float64 {

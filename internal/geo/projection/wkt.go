@@ -1,7 +1,6 @@
 package projection
 
 import (
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -25,14 +24,14 @@ const (
 func parseNode(text string, depth int) (*node, string, error) {
 	open := strings.IndexAny(text, "[(")
 	if open < 0 || depth > maxWKTDepth {
-		return nil, "", fmt.Errorf("%w: its definition is not well-known text", ErrUnknown)
+		return nil, "", unsupported("its definition is not well-known text")
 	}
 	n := &node{keyword: strings.ToUpper(strings.TrimSpace(text[:open]))}
 	text = text[open+1:]
 	for {
 		text = strings.TrimLeft(text, " \t\r\n,")
 		if text == "" {
-			return nil, "", fmt.Errorf("%w: its definition is cut off", ErrUnknown)
+			return nil, "", unsupported("its definition is cut off")
 		}
 		switch {
 		case text[0] == ']' || text[0] == ')':
@@ -44,7 +43,7 @@ func parseNode(text string, depth int) (*node, string, error) {
 		}
 		end := strings.IndexAny(text, ",[](")
 		if end < 0 {
-			return nil, "", fmt.Errorf("%w: its definition is cut off", ErrUnknown)
+			return nil, "", unsupported("its definition is cut off")
 		}
 		if text[end] == '[' || text[end] == '(' {
 			part, rest, err := parseNode(text, depth+1)
@@ -98,11 +97,18 @@ func (n *node) epsg() int {
 	return code
 }
 
+// Parse is Rules.Parse for data that are not in the repository.
+func Parse(definition string) (*System, error) { return Rules{}.Parse(definition) }
+
 // Parse reads the definition of a reference system in the well-known text of OGC 01-009, which GeoPackages, SpatiaLite
 // and PostGIS contain. The error wraps ErrUnknown and names the part that is not supported.
-func Parse(definition string) (*System, error) {
+func (r Rules) Parse(definition string) (*System, error) { return r.ParseOn(definition, nil) }
+
+// ParseOn is Parse for a definition whose datum may be unknown. It then takes the datum of another system, if that has the
+// same ellipsoid. other may be nil.
+func (r Rules) ParseOn(definition string, other *System) (*System, error) {
 	if len(definition) > maxWKT || !utf8.ValidString(definition) {
-		return nil, fmt.Errorf("%w: its definition is not well-known text", ErrUnknown)
+		return nil, unsupported("its definition is not well-known text")
 	}
 	root, _, err := parseNode(definition, 0)
 	if err != nil {
@@ -111,15 +117,15 @@ func Parse(definition string) (*System, error) {
 	if root.keyword == "COMPD_CS" { // a system with heights, which are not changed
 		root = root.part("PROJCS", "GEOGCS")
 	}
-	s := &System{name: root.text(0)}
+	s := &System{name: root.text(0), rules: r}
 	base := root
 	if root.keyword == "PROJCS" {
 		base = root.part("GEOGCS")
 	}
 	if base.keyword != "GEOGCS" {
-		return nil, fmt.Errorf("%w: %q is neither a geographic nor a projected system", ErrUnknown, root.text(0))
+		return nil, unsupported("%q is neither a geographic nor a projected system", root.text(0))
 	}
-	if err := s.readDatum(base); err != nil {
+	if err := s.readDatum(base, other); err != nil {
 		return nil, err
 	}
 	angle := base.part("UNIT").number(1)
@@ -137,9 +143,17 @@ func Parse(definition string) (*System, error) {
 		s.project = webMercator{}
 		return s, s.validate()
 	}
+	if r.strict {
+		d.translateEsri(root, angle)
+	}
 	s.project, err = d.method(s.ellipsoid)
 	if err != nil {
-		return nil, fmt.Errorf("%w (%s)", err, s.name)
+		return nil, err
+	}
+	if r.strict {
+		if err := s.checkProjection(root, d); err != nil {
+			return nil, err
+		}
 	}
 	return s, s.validate()
 }
@@ -157,12 +171,12 @@ func (s *System) validate() error {
 	if s.unit > 0 && s.ellipsoid.a > 0 && !math.IsNaN(s.ellipsoid.e2+s.meridian) {
 		return nil
 	}
-	return fmt.Errorf("%w: the definition of %q lacks a number", ErrUnknown, s.name)
+	return unsupported("the definition of %q lacks a number", s.name)
 }
 
 // readDatum finds the shifts to WGS 84. It prefers those of the EPSG registry, whose accuracy is known, to those of the
 // definition.
-func (s *System) readDatum(base *node) error {
+func (s *System) readDatum(base *node, other *System) error {
 	d := base.part("DATUM")
 	s.meridian = radians(base.part("PRIMEM").number(1))
 	if len(base.part("PRIMEM").values) == 0 {
@@ -170,22 +184,28 @@ func (s *System) readDatum(base *node) error {
 	}
 	spheroid := d.part("SPHEROID", "ELLIPSOID")
 	s.ellipsoid = newEllipsoid(spheroid.number(1), spheroid.number(2))
-	if known := findDatum(d, base.epsg(), s.ellipsoid.a); known != nil {
-		s.shifts = known.shifts
-		if len(known.shifts) == 1 && known.shifts[0].isNull() {
+	if known := s.rules.datums().find(d, base.epsg(), s.ellipsoid.a); known != nil {
+		s.datum, s.shifts = known, known.shifts
+		first := &known.shifts[0]
+		worldwide := !s.rules.strict || first.north-first.south == 180
+		if len(known.shifts) == 1 && first.isNull() && worldwide {
 			s.shifts = nil
 		}
 		return nil
 	}
 	to := d.part("TOWGS84")
 	if len(to.values) != 3 && len(to.values) != 7 {
-		return fmt.Errorf("%w: no conversion of the datum %q to WGS 84 within 10 m is known here", ErrUnknown, d.text(0))
+		if other != nil && math.Abs(other.ellipsoid.a-s.ellipsoid.a) <= 1 {
+			s.datum, s.shifts = other.datum, other.shifts
+			return nil
+		}
+		return unsupported("no transformation of the datum %.80q to WGS 84 is known here", d.text(0))
 	}
 	var parameters [7]float64
 	for i := range to.values {
 		parameters[i] = to.number(i)
 		if math.IsNaN(parameters[i]) {
-			return fmt.Errorf("%w: TOWGS84 of the datum %q has something that is not a number", ErrUnknown, d.text(0))
+			return unsupported("TOWGS84 of the datum %q has something that is not a number", d.text(0))
 		}
 	}
 	if parameters != [7]float64{} {
@@ -194,36 +214,40 @@ func (s *System) readDatum(base *node) error {
 	return nil
 }
 
-// findDatum returns a datum by its code, by that of its geographic system, or by its name, or nil if it is not known. Esri
+// find returns a datum by its code, by that of its geographic system, or by its name, or nil if it is not known. Esri
 // writes no codes, and a name counts only together with the right ellipsoid, whose semi-major axis is given.
-func findDatum(d *node, geographic int, axis float64) *datum {
-	known := knownDatums()
-	code := d.epsg()
+func (d datums) find(element *node, geographic int, axis float64) *datum {
+	code := element.epsg()
 	if code == 0 {
-		code = known.ofSystem(geographic)
+		code = d.ofSystem(geographic)
 	}
 	named := code == 0
 	if named {
-		code = known.codes[simpleName(d.text(0))]
+		code = d.codes[simpleName(element.text(0))]
 	}
-	if twin, found := known.greenwich[code]; found {
+	if twin, found := d.greenwich[code]; found {
 		code = twin
 	}
-	found := known.byCode(code)
+	found := d.byCode(code)
 	if named && found != nil && math.Abs(found.a-axis) > 1 {
 		return nil
 	}
 	return found
 }
 
-func readAxes(root *node) axes {
+// axisDirections returns a text like "EAST NORTH", which is empty if the definition states no axes.
+func axisDirections(root *node) string {
 	var directions []string
 	for _, part := range root.parts {
 		if part.keyword == "AXIS" {
 			directions = append(directions, strings.ToUpper(part.text(1)))
 		}
 	}
-	switch strings.Join(directions, " ") {
+	return strings.Join(directions, " ")
+}
+
+func readAxes(root *node) axes {
+	switch axisDirections(root) {
 	case "SOUTH WEST":
 		return southWest
 	case "WEST SOUTH":
@@ -243,7 +267,7 @@ func readDefinition(root *node, angle, length float64) (definition, error) {
 		}
 		value := part.number(1)
 		if math.IsNaN(value) || math.IsInf(value, 0) {
-			return d, fmt.Errorf("%w: parameter %q of %q is no number", ErrUnknown, part.text(0), root.text(0))
+			return d, unsupported("parameter %q of %q is no number", part.text(0), root.text(0))
 		}
 		given[strings.ToLower(part.text(0))] = value
 	}

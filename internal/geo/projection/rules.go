@@ -1,0 +1,77 @@
+package projection
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Rules select the table of datums and the way in which definitions are read. Nodes of two builds must serve the same
+// coordinates for one version, so the rules of a released dialect never change. The zero value has those of 0.4.0.
+type Rules struct{ strict bool }
+
+// RulesOf returns the rules for the files of a dialect.
+func RulesOf(dialect catalog.Dialect) Rules { return Rules{strict: dialect >= catalog.WithChecks} }
+
+func (r Rules) datums() datums {
+	if r.strict {
+		return knownTransformations()
+	}
+	return knownDatums()
+}
+
+// tolerance is the distance in degrees within which a position counts as inside the area of a shift. Shifts are only
+// accurate to 50 m, so a position on the edge may come out beyond it.
+func (r Rules) tolerance() float64 {
+	if r.strict {
+		return 5e-4
+	}
+	return 0
+}
+
+// Horizontal returns the EPSG code of the horizontal part of a compound or 3D CRS, and any other code as it is.
+func (r Rules) Horizontal(code int) int {
+	if !r.strict || code == 0 || code == geo.WGS84 { // the usual cases need no table
+		return code
+	}
+	if horizontal, found := r.datums().horizontal[code]; found {
+		return horizontal
+	}
+	return code
+}
+
+// ByCode is Rules.ByCode for data that are not in the repository.
+func ByCode(code int) (*System, error) { return Rules{}.ByCode(code) }
+
+// ByCode returns the system with an EPSG code. The error wraps ErrUnknown.
+func (r Rules) ByCode(code int) (*System, error) {
+	code = r.Horizontal(code)
+	s := &System{name: fmt.Sprintf("EPSG:%d", code), rules: r, ellipsoid: wgs84(), unit: math.Pi / 180}
+	switch code {
+	case geo.WGS84:
+		return s, nil
+	case geo.WebMercator:
+		s.unit, s.project = 1, webMercator{}
+		return s, nil
+	}
+	definition, found := Definition(code)
+	if !found {
+		return nil, unsupported("EPSG:%d is not known here", code)
+	}
+	return r.Parse(definition)
+}
+
+// Between returns the function that converts from one EPSG code to another, or false if one of them is not known.
+func (r Rules) Between(from, to int) (Function, bool) {
+	if upright, known := between(r.Horizontal(from), r.Horizontal(to)); known {
+		return upright, true
+	}
+	source, sourceErr := r.ByCode(from)
+	target, targetErr := r.ByCode(to)
+	if sourceErr != nil || targetErr != nil {
+		return nil, false
+	}
+	return source.To(target), true
+}
