@@ -96,8 +96,8 @@ func (c *Checkout) read(ctx context.Context, revision, environment string, selec
 	return &Version{Environment: environment, Reading: reading, Files: files, Data: data}, nil
 }
 
-// Match reads the files on disk that a new data source with this path would have, as in catalog.DataSource.Files. It
-// fails if there are none.
+// Match reads the files on disk that a new data source with this path would have, as in catalog.DataSource.Files. The
+// other files that were read follow, because it depends on the type which of them are companions. It fails if there is no match.
 func (c *Checkout) Match(ctx context.Context, environment, name string) ([]catalog.DataFile, error) {
 	source := map[string]string{"id": "new", "type": catalog.TypeGeoJSON, "path": name}
 	if strings.EqualFold(path.Ext(name), ".shp") {
@@ -120,7 +120,12 @@ func (c *Checkout) Match(ctx context.Context, environment, name string) ([]catal
 			return nil, errors.New(problem.Message)
 		}
 	}
-	return parsed.Model.DataSources[0].Files, nil
+	matches := parsed.Model.DataSources[0].Files
+	found := make(map[string]bool, len(matches))
+	for _, file := range matches {
+		found[file.Path] = true
+	}
+	return slices.Concat(matches, slices.DeleteFunc(v.Data, func(f catalog.DataFile) bool { return found[f.Path] })), nil
 }
 
 // trialSelector selects the data files of its patterns. Of those that the configuration names, it keeps only the ones

@@ -24,7 +24,7 @@ type Spec struct {
 
 	// Type is that of the data source.
 	Type string
-	// Files are read in their order. Each .shp is followed by its companions.
+	// Files are read in their order. Each is followed by its companions.
 	Files []catalog.DataFile
 	// FileColumn and IDColumn are as in index.Options.
 	FileColumn, IDColumn string
@@ -39,7 +39,7 @@ func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
 	}
 	if source.Type == catalog.TypeGeoJSON {
 		spec.Dialect = max(source.Dialect, catalog.WithData)
-		if spec.Dialect >= catalog.WithAccess && layer.SRID != geo.WGS84 {
+		if spec.Strict() || (spec.Dialect >= catalog.WithAccess && layer.SRID != geo.WGS84) {
 			spec.SRID = layer.SRID
 		}
 		return spec
@@ -78,19 +78,32 @@ func (s Spec) Size() (size int64) {
 
 // groups returns the files that are read, each with its companions, as positions in Files.
 func (s Spec) groups() (groups [][]int) {
-	stem := "" // of the last .shp
+	main := "" // the last file that is no companion
 	for i, file := range s.Files {
-		name, ending := strings.ToLower(file.Path), endingOf(file.Path)
-		if stem != "" && name == stem+ending && ending != ".shp" && ending != ".zip" {
+		if len(groups) > 0 && s.isCompanion(file.Path, main) {
 			groups[len(groups)-1] = append(groups[len(groups)-1], i)
 			continue
 		}
-		groups, stem = append(groups, []int{i}), ""
-		if s.Type == catalog.TypeShapefile && ending == ".shp" {
-			stem = strings.TrimSuffix(name, ending)
-		}
+		groups, main = append(groups, []int{i}), file.Path
 	}
 	return groups
+}
+
+// isCompanion reports whether a file belongs to another, and has no features of its own.
+func (s Spec) isCompanion(name, main string) bool {
+	ending := endingOf(name)
+	if !strings.EqualFold(strings.TrimSuffix(name, path.Ext(name)), strings.TrimSuffix(main, path.Ext(main))) {
+		return false
+	}
+	switch s.Type {
+	case catalog.TypeShapefile:
+		return endingOf(main) == ".shp" && ending != ".shp" && ending != ".zip"
+	case catalog.TypeCSV:
+		return s.Strict() && ending == ".csvt"
+	case catalog.TypeGeoPackage:
+		return s.Strict() && ending == ".gpkg-wal"
+	}
+	return false
 }
 
 func endingOf(name string) string { return strings.ToLower(path.Ext(name)) }

@@ -63,10 +63,7 @@ func (p *parser) readPath(v value, s *DataSource) {
 		v.needAccessDialect("a pattern, or a data file outside the folders for data")
 	}
 	for _, file := range matches {
-		s.Files = append(s.Files, file)
-		if s.Type == TypeShapefile {
-			s.Files = append(s.Files, p.existing(companions(file.Path))...)
-		}
+		s.Files = append(append(s.Files, file), p.companionsOf(file, s.Type)...)
 	}
 	switch {
 	case len(matches) == 0:
@@ -182,7 +179,9 @@ func (p *parser) match(patterns []string, sourceType string) (files []DataFile) 
 			if !pattern.Match(name) || p.isForeign(name) {
 				continue
 			}
-			if ending := fold(path.Ext(name)); sourceType != TypeShapefile || ending == ".shp" || ending == ".zip" {
+			ending := fold(path.Ext(name))
+			sidecar := p.problems.dialect >= WithChecks && (ending == ".csvt" || ending == ".gpkg-wal" || ending == ".gpkg-shm")
+			if !sidecar && (sourceType != TypeShapefile || ending == ".shp" || ending == ".zip") {
 				files = append(files, file)
 			}
 		}
@@ -191,16 +190,37 @@ func (p *parser) match(patterns []string, sourceType string) (files []DataFile) 
 	return files
 }
 
-// companions returns the names that the other files of a Shapefile can have, or none if the name is not that of a .shp.
+// companions returns the names that the files can have which belong to a file: the other parts of a Shapefile, the column
+// types of a CSV file, and the write-ahead log of a GeoPackage.
 func companions(name string) (names []string) {
-	if fold(path.Ext(name)) != ".shp" {
-		return nil
+	var endings []string
+	switch fold(path.Ext(name)) {
+	case ".shp":
+		endings = []string{"Cpg", "Dbf", "Prj", "Shx"}
+	case ".csv", ".tsv", ".psv", ".txt":
+		endings = []string{"Csvt"}
+	case ".gpkg":
+		return []string{name + "-wal"}
 	}
 	stem := name[:len(name)-len(path.Ext(name))] + "."
-	for _, ending := range []string{"Cpg", "Dbf", "Prj", "Shx"} {
+	for _, ending := range endings {
 		names = append(names, stem+strings.ToLower(ending), stem+strings.ToUpper(ending), stem+ending)
 	}
 	return names
+}
+
+// companionsOf returns the companions that a file has, and that its type reads in this dialect.
+func (p *parser) companionsOf(file DataFile, sourceType string) []DataFile {
+	ending := fold(path.Ext(file.Path))
+	ofTable := sourceType == TypeCSV && ending != ".shp" && ending != ".gpkg"
+	ofDatabase := sourceType == TypeGeoPackage && ending == ".gpkg"
+	switch {
+	case sourceType == TypeShapefile && ending == ".shp":
+		return p.existing(companions(file.Path))
+	case p.problems.dialect >= WithChecks && (ofTable || ofDatabase):
+		return slices.DeleteFunc(p.existing(companions(file.Path)), func(f DataFile) bool { return f.Size == 0 })
+	}
+	return nil
 }
 
 // summary returns one digest and one size for all files of a data source. Equal copies in the folders of two

@@ -86,8 +86,8 @@ func (x *Index) areaOf(b *geo.BBox) (*area, error) {
 	if parts, upright := projection.Boxes(*b, geo.WGS84); upright {
 		return &area{parts: boxesOf(x.around(parts))}, nil
 	}
-	there, known := projection.Between(geo.WGS84, b.EPSG())
-	back, _ := projection.Between(b.EPSG(), geo.WGS84)
+	there, known := x.meta.rules().Between(geo.WGS84, b.EPSG())
+	back, _ := x.meta.rules().Between(b.EPSG(), geo.WGS84)
 	if !known {
 		return nil, fmt.Errorf("%w: EPSG:%d", geo.ErrCRS, b.EPSG())
 	}

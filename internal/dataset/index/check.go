@@ -35,6 +35,9 @@ func (x *Index) check(layer *catalog.Layer) []geo.Finding {
 
 func (x *Index) checkReferenceSystem(srid int) []geo.Finding {
 	codes := x.meta.Systems
+	if x.meta.Dialect >= catalog.WithChecks { // the importer has compared the srid
+		return x.Misplaced()
+	}
 	if srid == 0 || srid == geo.WGS84 || len(codes) == 0 || slices.Contains(codes, srid) || slices.Contains(codes, 0) {
 		return x.Misplaced()
 	}
@@ -77,7 +80,15 @@ func (x *Index) checkIDs(column string) []geo.Finding {
 }
 
 // Misplaced returns what is wrong with the reference systems of the files.
-func (x *Index) Misplaced() []geo.Finding { return slices.Clone(x.meta.Positions) }
+func (x *Index) Misplaced() []geo.Finding {
+	findings := slices.Clone(x.meta.Positions)
+	for i := range findings {
+		if x.meta.Dialect < catalog.WithAccess && findings[i].Redacted == "" { // an index of an earlier build, which quoted coordinates
+			findings[i].Redacted = "found positions that do not fit the CRS, or a CRS that cannot be converted; `honua validate` has the details"
+		}
+	}
+	return findings
+}
 
 // Warnings returns what was wrong in the files, whichever layer reads them.
 func (x *Index) Warnings() []geo.Finding {

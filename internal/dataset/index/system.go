@@ -27,6 +27,9 @@ type system struct {
 	options  wkb.Options
 	original box
 	failed   bool
+	failedAt [2]float64
+
+	audit *audit // nil before catalog.WithChecks
 
 	// Of the features that were read for a conversion, so many looked like degrees; see projection.CheckUnits.
 	read, degrees int
@@ -68,18 +71,25 @@ func newSystem(named reader.System, srid int) *system {
 		s.code, s.unknown = 0, true
 		return s
 	}
-	s.options.Transform = s.trace
+	s.convertWith(s.transform)
+	return s
+}
+
+// convertWith sets the conversion to WGS 84.
+func (s *system) convertWith(transform projection.Function) {
+	s.transform, s.options.Transform = transform, s.trace
 	s.wrap = s.code == 0 || geo.WorldWidth(s.code) == 0
 	if s.wrap {
 		s.options.Turn = geo.WorldWidth(geo.WGS84)
 	}
-	return s
 }
 
 func (s *system) trace(x, y float64) (east, north float64) {
 	east, north = s.transform(x, y)
 	s.original = s.original.union(box{x, y, x, y})
-	s.failed = s.failed || math.IsNaN(east-north)
+	if math.IsNaN(east - north) {
+		s.failed, s.failedAt = true, [2]float64{x, y}
+	}
 	return east, north
 }
 
@@ -96,7 +106,7 @@ func (s *system) findings(dropped bool) []geo.Finding {
 	case dropped && s.misplaced > s.placed:
 		advice := "the file names the wrong system"
 		if s.assumed {
-			advice = "set srid to the EPSG code of the file's system"
+			advice = "set srid (--srid) to the EPSG code of the file's system"
 		}
 		expected := "longitude and latitude"
 		if s.transform != nil {
@@ -117,3 +127,7 @@ func (s *system) findings(dropped bool) []geo.Finding {
 	}
 	return nil
 }
+
+// rules returns the rules by which the positions were converted. Requests in the layer's own CRS use them too, and so get
+// the coordinates of the file.
+func (m *metadata) rules() projection.Rules { return projection.RulesOf(m.Dialect) }

@@ -22,7 +22,7 @@ type view struct {
 
 // view returns the view of a layer. A layer that declares no properties shows all of them.
 func (x *Index) view(layer *catalog.Layer, crs geo.CRS) (view, error) {
-	coordinates, err := geojson.RewriteTo(crs)
+	coordinates, err := geojson.RewriteTo(crs, x.meta.rules())
 	if err != nil {
 		return view{}, err
 	}

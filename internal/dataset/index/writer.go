@@ -88,7 +88,11 @@ func (w *Writer) Begin(schema reader.Schema) error {
 	maps.DeleteFunc(w.meta.Detected, func(option, value string) bool { return schema.Detected[option] != value })
 	w.system = w.systems[schema.System]
 	if w.system == nil {
-		w.system = newSystem(schema.System, w.options.SRID)
+		if w.options.Dialect >= catalog.WithChecks {
+			w.system = resolveSystem(w.meta.rules(), schema.System, w.options.SRID, reader.Source{Path: w.path, Arguments: schema.GDALArguments})
+		} else {
+			w.system = newSystem(schema.System, w.options.SRID)
+		}
 		w.system.file = w.inFile("")
 		w.systems[schema.System], w.used = w.system, append(w.used, w.system)
 	}
@@ -229,7 +233,14 @@ func (w *Writer) Close() error {
 		if !slices.Contains(m.Systems, s.code) {
 			m.Systems = append(m.Systems, s.code)
 		}
-		m.Positions = append(m.Positions, s.findings(w.repairs)...)
+		if s.audit != nil {
+			m.Positions = append(m.Positions, s.auditFindings(m.rules())...)
+		} else {
+			m.Positions = append(m.Positions, s.findings(w.repairs)...)
+		}
+	}
+	for i := range m.Positions {
+		m.Positions[i].Redacted = m.Positions[i].Message // they quote no coordinates; see Index.Misplaced
 	}
 	if e := w.extent; !e.empty() {
 		m.Extent = &geo.BBox{MinX: e.minX, MinY: e.minY, MaxX: e.maxX, MaxY: e.maxY, SRID: geo.WGS84}

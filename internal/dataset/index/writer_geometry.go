@@ -12,7 +12,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 var (
@@ -45,10 +44,13 @@ func (w *Writer) geometry(f *reader.Feature) (text []byte, bounds box, err error
 	bounds = nowhere()
 	if bound := shape.Bound(); !bound.IsEmpty() {
 		bounds = boxOf(bound)
+		if w.system.transform == nil {
+			w.system.noteSample(bounds)
+		}
 		if bounds.mayBeDegrees() {
-			w.system.placed++
+			w.system.notePlaced(bounds)
 		} else {
-			w.misplace(bounds)
+			w.misplace()
 			if w.repairs {
 				return nil, nowhere(), fmt.Errorf("%w are not all longitudes and latitudes", errMisplaced)
 			}
@@ -86,11 +88,10 @@ func (w *Writer) fromGeoJSON(text []byte) ([]byte, orb.Geometry, error) {
 	if err != nil || w.system.transform == nil {
 		return text, shape, err
 	}
-	original := boxOf(shape.Bound())
-	w.countUnits(original)
-	w.converted = geojson.ToWGS84(shape, w.system.transform, w.system.wrap).Append(w.converted[:0], text)
+	w.countUnits(boxOf(shape.Bound()))
+	w.converted = geojson.ToWGS84(shape, w.system.trace, w.system.wrap).Append(w.converted[:0], text)
 	if rawjson.IsNull(w.converted) {
-		return nil, nil, w.unconvertible(original)
+		return nil, nil, w.unconvertible()
 	}
 	return w.parse(w.converted)
 }
@@ -102,7 +103,7 @@ func (w *Writer) fromWKB(binary []byte) (text []byte, shape orb.Geometry, err er
 	w.countUnits(s.original)
 	switch {
 	case s.failed:
-		return nil, nil, w.unconvertible(s.original)
+		return nil, nil, w.unconvertible()
 	case err != nil:
 		return nil, nil, errMalformed
 	case rawjson.IsNull(w.converted):
@@ -111,23 +112,22 @@ func (w *Writer) fromWKB(binary []byte) (text []byte, shape orb.Geometry, err er
 	return w.parse(w.converted)
 }
 
-func (w *Writer) unconvertible(original box) error {
+func (w *Writer) unconvertible() error {
 	if w.repairs {
-		w.misplace(original)
+		w.misplace()
+	}
+	if w.system.audit != nil {
+		return w.system.noteUnconvertible(w.here())
 	}
 	return fmt.Errorf("%w cannot be converted from %s", errMisplaced, w.system.name)
 }
 
 // misplace counts a feature that is not on the earth.
-func (w *Writer) misplace(b box) {
+func (w *Writer) misplace() {
 	w.system.misplaced++
-	if w.system.misplaced > 1 {
-		return
+	if w.system.misplaced == 1 {
+		w.system.firstMisplaced = w.example()
 	}
-	if (box{b.minX, b.minY, b.minX, b.minY}).mayBeDegrees() {
-		b.minX, b.minY = b.maxX, b.maxY
-	}
-	w.system.firstMisplaced = w.example(b)
 }
 
 // countUnits records whether a geometry looks like degrees before it is converted.
@@ -136,8 +136,9 @@ func (w *Writer) countUnits(b box) {
 		return
 	}
 	s, can := w.system, b.mayBeDegrees()
+	s.noteSample(b)
 	if s.example == "" || (!can && s.degrees == s.read) { // better one that cannot be degrees
-		s.example = w.example(b)
+		s.example = w.example()
 	}
 	s.read++
 	if can {
@@ -145,13 +146,8 @@ func (w *Writer) countUnits(b box) {
 	}
 }
 
-// example names a corner of the present feature. Its numbers are left out where the layer can be private.
-func (w *Writer) example(b box) string {
-	if w.options.Dialect >= catalog.WithAccess {
-		return "a position in " + w.here()
-	}
-	return fmt.Sprintf("position [%g, %g] in %s", b.minX, b.minY, w.here())
-}
+// example names the present feature in a finding about positions. It never quotes the numbers.
+func (w *Writer) example() string { return "a position in " + w.here() }
 
 func (b box) mayBeDegrees() bool {
 	return geo.BBox{MinX: b.minX, MinY: b.minY, MaxX: b.maxX, MaxY: b.maxY}.MayBeDegrees()

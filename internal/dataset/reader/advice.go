@@ -19,7 +19,7 @@ func Identify(f File) (sourceType, advice string) {
 	magic := func(prefix string) bool { return bytes.HasPrefix(start, []byte(prefix)) }
 	begins := func(prefix string) bool { return bytes.HasPrefix(text, []byte(prefix)) }
 	has := func(part string) bool { return bytes.Contains(text, []byte(part)) }
-	ending, name := strings.ToLower(path.Ext(f.Path)), shellWord(f.Path)
+	ending, name := strings.ToLower(path.Ext(f.Path)), ShellPath(f.Path)
 	switch {
 	case magic(pointerStart):
 		return "", PointerAdvice(f)
@@ -95,7 +95,7 @@ func PointerAdvice(f File) string {
 		return ""
 	}
 	return "it is a pointer of Git LFS, which is not read; commit the file itself: run `git lfs pull`, `git lfs untrack` with its pattern in .gitattributes, " +
-		"and `git add --renormalize " + shellWord(f.Path) + "`; GitHub refuses files above 100 MiB, so split a larger one"
+		"and `git add --renormalize " + ShellPath(f.Path) + "`; GitHub refuses files above 100 MiB, so split a larger one"
 }
 
 func identifyArchive(f File) (sourceType, advice string) {
@@ -103,7 +103,7 @@ func identifyArchive(f File) (sourceType, advice string) {
 	if archive == nil {
 		return catalog.TypeShapefile, ""
 	}
-	advice = "it is a ZIP archive without a Shapefile; unpack it with `unzip " + shellWord(f.Path) + "`, and name the file that is in it"
+	advice = "it is a ZIP archive without a Shapefile; unpack it with `unzip " + ShellPath(f.Path) + "`, and name the file that is in it"
 	if len(archive.File) == 0 {
 		advice = "it is an empty ZIP archive; export the data again"
 	}
@@ -122,11 +122,11 @@ func identifyArchive(f File) (sourceType, advice string) {
 }
 
 func convert(f File, what string) string {
-	return "it is " + what + "; convert it with `ogr2ogr " + withEnding(f.Path, ".gpkg") + " " + shellWord(f.Path) + "`"
+	return "it is " + what + "; convert it with `ogr2ogr " + withEnding(f.Path, ".gpkg") + " " + ShellPath(f.Path) + "`"
 }
 
 func spreadsheet(f File) string {
-	return "it is a spreadsheet; save it as CSV, or convert it with `ogr2ogr " + withEnding(f.Path, ".csv") + " " + shellWord(f.Path) + "`"
+	return "it is a spreadsheet; save it as CSV, or convert it with `ogr2ogr " + withEnding(f.Path, ".csv") + " " + ShellPath(f.Path) + "`"
 }
 
 func withEnding(name, ending string) string {
@@ -134,16 +134,5 @@ func withEnding(name, ending string) string {
 	if stem+ending == name { // a file under a wrong name must not be overwritten
 		stem += "-converted"
 	}
-	return shellWord(stem + ending)
-}
-
-// shellWord quotes a path for a command that people paste into a shell.
-func shellWord(name string) string {
-	if strings.HasPrefix(name, "-") {
-		name = "./" + name
-	}
-	if strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./") == "" {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
+	return ShellPath(stem + ending)
 }

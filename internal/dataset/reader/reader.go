@@ -38,7 +38,7 @@ type Input struct {
 	File
 	Options
 
-	// Companions are the files beside a .shp that have its name, by their ending in lower case, such as ".dbf".
+	// Companions are the files beside this one that belong to it, by their ending in lower case, such as ".dbf" or ".csvt".
 	Companions map[string]File
 }
 
@@ -51,9 +51,13 @@ type Options struct {
 	Table, GeometryColumn          string // of the layer
 	// SRID is the layer's srid. The importer uses it if the Schema names no system.
 	SRID int
-	// Types are the types that the layer lists, by column. They win over detected ones.
+	// Types are the types that the layer lists, by column. They win over detected ones, if the values fit.
 	Types map[string]string
 }
+
+// Strict reports whether the rules of catalog.WithChecks apply. They refuse, or read differently, some files that earlier
+// dialects misread.
+func (o Options) Strict() bool { return o.Dialect >= catalog.WithChecks }
 
 // Sink takes what a reader finds.
 type Sink interface {
@@ -76,6 +80,8 @@ type Schema struct {
 	System System
 	// Detected has the options that the reader found out, by their names in the configuration, such as "delimiter".
 	Detected map[string]string
+	// GDALArguments are Source.Arguments for the file.
+	GDALArguments []string
 }
 
 // System is a reference system. The importer tries the code first, and then the definition.

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -98,7 +99,7 @@ func parseCoordinates(kind, coordinates []byte) (orb.Geometry, error) {
 	case `"MultiPolygon"`:
 		geometry = orb.MultiPolygon(list(&p, p.polygon))
 	default:
-		return nil, fmt.Errorf("unknown type %s", rawjson.Shorten(kind))
+		return nil, fmt.Errorf("unknown type %s", DescribeType(kind))
 	}
 	if p.err != nil {
 		return nil, p.err
@@ -230,4 +231,16 @@ func list[T any](p *parser, item func() T) []T {
 		items = append(items, item())
 	}
 	return items
+}
+
+// typeWord matches what people and programs write for the type of a GeoJSON object.
+var typeWord = regexp.MustCompile(`(?i)^"(multi|geometry|feature|circular|compound|curve)?[ _]?(point|line|string|linestring|polygon|collection|curve|surface|circle|topology|feature)s?"$`)
+
+// DescribeType returns the value of a member "type" for a message. In other JSON that member has data, such as the kind
+// of a shop, so only the names of types are quoted.
+func DescribeType(value []byte) string {
+	if len(value) == 0 || typeWord.Match(value) {
+		return rawjson.Shorten(value)
+	}
+	return "(not a name of GeoJSON)"
 }

@@ -20,8 +20,8 @@ type Rewrite func(out, x, y []byte) []byte
 
 // RewriteTo returns the function that converts coordinates of the file to a reference system, or nil if they are
 // already in it.
-func RewriteTo(crs geo.CRS) (Rewrite, error) {
-	transform, known := projection.Between(geo.WGS84, crs.EPSG())
+func RewriteTo(crs geo.CRS, rules projection.Rules) (Rewrite, error) {
+	transform, known := rules.Between(geo.WGS84, crs.EPSG())
 	switch {
 	case !known:
 		return nil, fmt.Errorf("%w: EPSG:%d", geo.ErrCRS, crs.EPSG())

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 )
 
 func TestRewrite(t *testing.T) {
@@ -18,7 +19,7 @@ func TestRewrite(t *testing.T) {
 			`{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[2,1]},{"type":"MultiPoint","coordinates":[]}]}`},
 		{geo.CRS{SRID: 3857}, `{"type":"Point","coordinates":[180,0]}`, `{"type":"Point","coordinates":[20037508.342789244,0]}`},
 	} {
-		rewrite, err := RewriteTo(test.crs)
+		rewrite, err := RewriteTo(test.crs, projection.Rules{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -27,7 +28,7 @@ func TestRewrite(t *testing.T) {
 		}
 	}
 	for _, crs := range []geo.CRS{{}, {SRID: 4326}} {
-		if rewrite, err := RewriteTo(crs); rewrite != nil || err != nil {
+		if rewrite, err := RewriteTo(crs, projection.Rules{}); rewrite != nil || err != nil {
 			t.Errorf("%+v is rewritten (%v)", crs, err)
 		}
 	}

@@ -2,6 +2,8 @@
 package charset
 
 import (
+	"cmp"
+	"strconv"
 	"strings"
 
 	"golang.org/x/text/encoding"
@@ -50,4 +52,20 @@ func Lookup(name string) (Charset, bool) {
 		}
 	}
 	return Charset{}, false
+}
+
+// NameOfPage returns the name that Lookup knows for the number of a Windows code page that has another usual name. It
+// returns any other text as it is.
+func NameOfPage(page string) string {
+	number, _ := strconv.Atoi(strings.TrimPrefix(strings.ToLower(page), "cp")) // 0 is no code page
+	if number > 28590 && number <= 28606 {
+		return "iso-8859-" + strconv.Itoa(number-28590)
+	}
+	return cmp.Or(map[int]string{20866: "koi8-r", 21866: "koi8-u", 20932: "euc-jp", 51932: "euc-jp", 20936: "gbk", 51949: "euc-kr", 54936: "gb18030"}[number], page)
+}
+
+// Overrides reports whether a text was found to be UTF-8 although an option names another encoding.
+func Overrides(found, option string) bool {
+	named, known := Lookup(option)
+	return known && found == UTF8 && named.Name != UTF8
 }

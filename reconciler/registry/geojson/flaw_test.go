@@ -121,12 +121,12 @@ func TestUnitsOfOtherSystems(t *testing.T) {
 		warning         bool
 	}{
 		{4258, "[9,48] [10,49]", "", false},
-		{4269, "[691607,5334760]", "found position [691607, 5.33476e+06] in features[0]; expected longitude and latitude (1 of 1 features", false},
-		{4258, "[9,48] [10,49] [691607,5334760]", "found position [691607, 5.33476e+06] in features[2]; expected longitude and latitude (1 of 3 features", true},
+		{4269, "[691607,5334760]", "found a position in features[0]; expected longitude and latitude (1 of 1 features", false},
+		{4258, "[9,48] [10,49] [691607,5334760]", "found a position in features[2]; expected longitude and latitude (1 of 3 features", true},
 		{25832, "[691607,5334760] [9,48]", "", false},
-		{25832, "[9,48] [10,49]", "found position [9, 48] in features[0], and only such positions; EPSG:25832 has metres or feet", true},
+		{25832, "[9,48] [10,49]", "found a position in features[0], and only such positions; EPSG:25832 has metres or feet", true},
 		{4807, "[3,52]", "", false}, // in grads
-		{3857, "[9,48]", "found position [9, 48] in features[0], and only such positions; EPSG:3857 has metres or feet", true},
+		{3857, "[9,48]", "found a position in features[0], and only such positions; EPSG:3857 has metres or feet", true},
 	} {
 		var features []string
 		for _, point := range strings.Fields(test.points) {

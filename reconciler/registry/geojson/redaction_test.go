@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 )
 
-func TestProblemsQuoteNoHiddenPosition(t *testing.T) {
+func TestProblemsQuoteNoPosition(t *testing.T) {
 	const file = `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"properties":{"n":1},"geometry":{"type":"Point","coordinates":[691607,5334760]}}]}`
 	dir, logger := t.TempDir(), slog.New(slog.DiscardHandler)
 	if err := os.WriteFile(filepath.Join(dir, "nests.geojson"), []byte(file), 0o600); err != nil {
@@ -34,7 +34,7 @@ func TestProblemsQuoteNoHiddenPosition(t *testing.T) {
 			DataSources: []catalog.DataSource{{ID: "nests", Type: catalog.TypeGeoJSON, ConnectionString: "nests.geojson"}},
 			Services:    []catalog.Service{{Layers: []catalog.Layer{layer}}},
 		}})
-		if said := fmt.Sprint(problems); !strings.Contains(said, "position") || strings.Contains(said, "691607") != (layer.ID == "public") {
+		if said := fmt.Sprint(problems); !strings.Contains(said, "position") || strings.Contains(said, "691607") {
 			t.Errorf("%s: %s", layer.ID, said)
 		}
 	}

@@ -126,7 +126,8 @@ func TestStreamRefusesWhatIsNotServed(t *testing.T) {
 		`{"type":"FeatureCollection","features":[]} x`, `{"type":"FeatureCollection","features":[{"type":"Feature" "id":1}]}`,
 	} {
 		_, want := decode(t, []byte(content))
-		if got := streamOf(content).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil }); got == nil || got.Error() != withoutPath(want).Error() {
+		reason, _, _ := strings.Cut(withoutPath(want).Error(), "`") // a command names the file
+		if got := streamOf(content).Each(t.Context(), &catalog.Layer{}, func(Feature) error { return nil }); got == nil || !strings.HasPrefix(got.Error(), reason) {
 			t.Errorf("%.60s: %v, not %v", content, got, want)
 		}
 	}

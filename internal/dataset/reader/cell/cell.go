@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 )
 
@@ -53,12 +54,19 @@ func Append(out []byte, kind string, text []byte, mark byte) ([]byte, bool) {
 }
 
 // Convert is Append for a value that a file stores with another type than the layer lists. Nothing tells the decimal mark there,
-// so a number with a comma does not fit.
-func Convert(out []byte, kind string, text []byte) ([]byte, bool) {
-	if (kind == "integer" || kind == "number") && bytes.IndexByte(text, ',') >= 0 {
+// so a number with a comma does not fit. With verbatim, a number fits only if it is served as it is written: a text such
+// as 01067 or 12.10 is a code.
+func Convert(out []byte, kind string, text []byte, verbatim bool) ([]byte, bool) {
+	if kind != "integer" && kind != "number" {
+		return Append(out, kind, text, '.')
+	}
+	converted, fits := Append(out, kind, text, '.')
+	trimmed := bytes.TrimSpace(text)
+	changed := verbatim && !IsMissing(trimmed) && !bytes.Equal(converted[len(out):], trimmed)
+	if changed || bytes.IndexByte(text, ',') >= 0 {
 		return append(out, "null"...), false
 	}
-	return Append(out, kind, text, '.')
+	return converted, fits
 }
 
 // Misfit returns the error for a value that does not have the type that the layer lists. place is like "line 7".
@@ -67,7 +75,7 @@ func Misfit(place, column, kind string) error {
 	if strings.HasPrefix(kind, "date") {
 		hint = " (write dates like 2030-12-31)"
 	}
-	return fmt.Errorf("%s: the value of column %q does not fit the listed type %s; correct it%s, or change the type with `honua layer add --update`", place, column, kind, hint)
+	return fmt.Errorf("%s: the value of column %q does not fit the listed type %s; correct it%s, or change the type with %s", place, column, kind, hint, reader.UpdateCommand)
 }
 
 // IsMissing reports whether a trimmed text is what programs write for no value. In a column of texts it can be a value: NA

@@ -15,6 +15,9 @@ type column struct {
 	kind  string // listed by the layer, or else set by decide
 	mark  byte   // the decimal mark
 
+	declared  string // the type in the .csvt, or empty
+	fractions fractions
+
 	filled                           bool
 	notBoolean, notDate, notDateTime bool
 	point, comma                     reading
@@ -26,6 +29,9 @@ type reading struct {
 	forms       cell.Form // of all values
 	groupedLine int       // the first line with separated thousands
 	failedLine  int       // the first line without a number
+	codeLine    int       // the first line with a value that has cell.Code
+	// groupsDecimals says that a value like 1,234.5 proves what separates the thousands.
+	groupsDecimals bool
 }
 
 func (r *reading) add(form cell.Form, line int) {
@@ -35,6 +41,10 @@ func (r *reading) add(form cell.Form, line int) {
 	if r.groupedLine == 0 && form&cell.Grouped != 0 {
 		r.groupedLine = line
 	}
+	if r.codeLine == 0 && form&cell.Code != 0 {
+		r.codeLine = line
+	}
+	r.groupsDecimals = r.groupsDecimals || form&(cell.Grouped|cell.Decimal) == cell.Grouped|cell.Decimal
 	r.forms |= form
 }
 
@@ -56,6 +66,9 @@ func (c *column) observe(text []byte, line int) {
 		}
 		c.point.add(withPoint, line)
 		c.comma.add(withComma, line)
+		if (withPoint|withComma)&cell.Decimal != 0 {
+			c.fractions.add(text)
+		}
 		if c.ambiguousLine == 0 && withPoint != 0 && withComma != 0 && withPoint != withComma {
 			c.ambiguousLine = line
 		}
@@ -73,7 +86,7 @@ func (c *column) observe(text []byte, line int) {
 
 // decide sets the type and the decimal mark. fileMark is that of the file, or 0 if it does not show. What may be no number stays
 // text, which loses nothing: "101,102" can be two bus routes.
-func (c *column) decide(fileMark, delimiter byte, warn func(string)) error {
+func (c *column) decide(fileMark, delimiter byte, strict bool, warn func(string)) error {
 	chosen := c.point
 	c.mark = '.'
 	fileSaysComma := c.point.fits() && c.comma.fits() && fileMark == ','
@@ -88,6 +101,8 @@ func (c *column) decide(fileMark, delimiter byte, warn func(string)) error {
 	agrees := agreesOnComma || agreesOnPoint
 	ambiguous := c.ambiguousLine > 0 && chosen.fits() && chosen.groupedLine > 0 && !agrees
 	switch {
+	case c.kind == "number" && ambiguous && strict:
+		return c.misfit(c.ambiguousLine)
 	case c.kind == "number" && ambiguous:
 		return fmt.Errorf("line %d: the separator in column %q can stand before thousands or decimals; write all its numbers with a decimal point, or list it as integer or string",
 			c.ambiguousLine, c.name)
@@ -104,8 +119,7 @@ func (c *column) decide(fileMark, delimiter byte, warn func(string)) error {
 		c.kind = "string"
 	case ambiguous, chosen.groupedLine > 0 && chosen.forms&cell.Decimal == 0, c.mark == ',' && fileMark != ',' && delimiter == ',':
 		c.kind = "string"
-		warn(fmt.Sprintf("line %d: column %q is read as text, because the separators between its digits can mean several things; "+
-			"if it has numbers, give it the type integer or number in properties", max(chosen.groupedLine, c.point.failedLine), c.name))
+		warn(textWarning(max(chosen.groupedLine, c.point.failedLine), c.name, strict))
 	case chosen.forms&cell.Decimal != 0:
 		c.kind = "number"
 	default:

@@ -68,3 +68,10 @@ func angle(text []byte, hemispheres string) (float64, bool) {
 	}
 	return 0, false
 }
+
+var spacedAngle = regexp.MustCompile(`^\s*([-NSEW]? ?\d{1,3})[ :](\d{1,2})[ :](\d{1,2}(?:[.,]\d+)?) ?([NSEW]?)\s*$`)
+
+// withSigns writes an angle like 48 12 30 N with the signs for degrees, minutes and seconds. Other texts stay as they are.
+func withSigns(text []byte) []byte {
+	return spacedAngle.ReplaceAll(text, []byte(`${1}°${2}'${3}"${4}`))
+}

@@ -10,7 +10,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
@@ -34,16 +33,19 @@ type table struct {
 	charset charset.Charset
 	offset  int64 // of the text, after a byte order mark
 	at      location
-	columns []column
-	mark    byte // the decimal mark; 0 if no value shows it
-	srid    int  // that the geometries name, or 0
+	// headerEnd is the last line before the data.
+	headerEnd int
+	eastFirst bool // in a column with both coordinates
+	columns   []column
+	mark      byte // the decimal mark; 0 if no value shows it
+	srid      int  // that the geometries name, or 0
 }
 
 // Read is the reader.Func for CSV. Columns with coordinates are properties too; one with geometries is not.
 func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	t := &table{in: in, out: out, detected: map[string]string{}}
-	if in.SRID != 0 && in.SRID != geo.WGS84 && in.SRID != geo.WGS84Heights {
-		definition, _ := projection.Definition(in.SRID)
+	if srid := projection.RulesOf(in.Dialect).Horizontal(in.SRID); srid != 0 && srid != geo.WGS84 && srid != geo.WGS84Heights {
+		definition, _ := projection.Definition(srid)
 		t.projected = !strings.HasPrefix(definition, "GEOGCS")
 	}
 	if err := t.findEncoding(); err != nil {
@@ -59,25 +61,60 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	if in.X == "" && in.WKT == "" && find(names, in.GeometryColumn) >= 0 {
 		t.in.WKT = in.GeometryColumn
 	}
-	if err := t.findLocation(names); err != nil {
+	if err := t.findColumns(names); err != nil {
 		return err
-	}
-	for i, name := range names {
-		t.columns = append(t.columns, column{index: i, name: name, kind: in.Types[name]})
 	}
 	if err := t.survey(ctx); err != nil {
 		return err
 	}
-	properties, err := t.begin()
+	properties, err := t.begin(ctx)
 	if err != nil {
 		return err
 	}
 	return t.emit(ctx, properties)
 }
 
+// findColumns sets the columns with the types that are stated, those of the geometry, and where the data begin.
+func (t *table) findColumns(names []string) error {
+	declared, err := t.readCSVT()
+	if err != nil {
+		return err
+	}
+	if err := t.findLocation(names, declared); err != nil {
+		return err
+	}
+	for i, name := range names {
+		t.columns = append(t.columns, column{index: i, name: name, kind: t.in.Types[name]})
+	}
+	for i, word := range declared {
+		if i == t.at.x || i == t.at.y { // they are numbers, even if they are written as strings
+			continue
+		}
+		if err := t.columns[i].declare(word); err != nil {
+			return err
+		}
+	}
+	if t.at.wkt >= 0 {
+		t.eastFirst, _ = t.orderOfPair(names[t.at.wkt])
+	}
+	t.headerEnd = t.line
+	if t.in.Strict() {
+		t.skipSubheaders()
+	}
+	return nil
+}
+
+// gdalArguments returns what GDAL needs to read the same geometries.
+func (t *table) gdalArguments() []string {
+	if t.at.wkt >= 0 {
+		return []string{"CSV:" + t.in.Path, "-oo", "GEOM_POSSIBLE_NAMES=" + t.names[t.at.wkt], "-oo", "KEEP_GEOM_COLUMNS=NO"}
+	}
+	return []string{"CSV:" + t.in.Path, "-oo", "X_POSSIBLE_NAMES=" + t.names[t.at.x], "-oo", "Y_POSSIBLE_NAMES=" + t.names[t.at.y]}
+}
+
 // begin hands over the schema, and returns the columns that are properties.
-func (t *table) begin() ([]*column, error) {
-	schema := reader.Schema{System: reader.System{EPSG: t.srid}, Detected: t.detected}
+func (t *table) begin(ctx context.Context) ([]*column, error) {
+	schema := reader.Schema{System: reader.System{EPSG: t.srid}, Detected: t.detected, GDALArguments: t.gdalArguments()}
 	var properties []*column
 	for i := range t.columns {
 		c := &t.columns[i]
@@ -87,11 +124,18 @@ func (t *table) begin() ([]*column, error) {
 		}
 		if (i == t.at.x || i == t.at.y) && (c.kind == "" || c.kind == "number") {
 			c.kind = "number"
-		} else if err := c.decide(t.mark, t.delimiter, t.out.Warn); err != nil {
+		} else if err := c.decide(t.mark, t.delimiter, t.in.Strict(), t.out.Warn); err != nil {
 			return nil, err
 		}
 		c.key = cell.Key(len(properties), c.name)
 		properties = append(properties, c)
+	}
+	if t.in.Strict() {
+		if err := t.protectCodes(ctx, properties); err != nil {
+			return nil, err
+		}
+	}
+	for _, c := range properties {
 		schema.Columns = append(schema.Columns, catalog.Property{Name: c.name, Type: c.kind})
 	}
 	return properties, t.out.Begin(schema)
@@ -107,7 +151,7 @@ func (t *table) eachRow(ctx context.Context, visit func(cells [][]byte, line int
 		switch {
 		case bytes.HasPrefix(s.cells[0], []byte("<<<<<<< ")):
 			return odd, fmt.Errorf("line %d has a mark of an unfinished merge; finish it, and commit the file again", s.line)
-		case s.line <= t.line, t.isRepeated(s.cells):
+		case s.line <= t.headerEnd, t.isRepeated(s.cells):
 			continue
 		case len(s.cells) > len(t.names) && width(s.cells) > len(t.names):
 			return odd, fmt.Errorf("line %d has %d cells, but line %d names %d columns; name each column, put values with %q into quotes, or set delimiter (--delimiter)",
@@ -135,7 +179,7 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 	var x, y coordinate
 	_, err := t.eachRow(ctx, func(cells [][]byte, line int) error {
 		f = reader.Feature{Line: line, WKB: f.WKB[:0], Properties: append(f.Properties[:0], '{')}
-		if t.at.wkt >= 0 {
+		if t.at.wkt >= 0 && !t.isPair(cells) {
 			if geometry, err := stored.GeometryIn(cmp.Or(t.srid, t.in.SRID, geo.WGS84), string(cells[t.at.wkt])); err == nil {
 				f.WKB = geometry.WKB
 			}
@@ -157,7 +201,7 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 			var fits bool
 			f.Properties, fits = cell.Append(append(f.Properties, c.key...), c.kind, text, mark)
 			if !fits {
-				return cell.Misfit("line "+strconv.Itoa(line), c.name, c.kind)
+				return c.misfit(line)
 			}
 		}
 		f.Properties = append(f.Properties, '}')
@@ -168,11 +212,23 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 
 // readPoint reads the coordinates of a row, and reports whether it has both.
 func (t *table) readPoint(x, y *coordinate, cells [][]byte) bool {
+	if t.at.wkt < 0 {
+		return t.readCoordinates(x, y, cells[t.at.x], cells[t.at.y])
+	}
+	first, second, _ := splitPair(cells[t.at.wkt])
+	return t.readPair(x, y, first, second, t.eastFirst)
+}
+
+func (t *table) readCoordinates(x, y *coordinate, east, north []byte) bool {
 	var mark byte
 	if t.projected {
 		mark = cmp.Or(t.mark, '.')
 	}
-	x.read(cells[t.at.x], mark, "EW")
-	y.read(cells[t.at.y], mark, "NS")
+	x.read(east, mark, "EW")
+	y.read(north, mark, "NS")
+	if t.in.Strict() && (len(x.json) == 0 || len(y.json) == 0) {
+		x.read(withSigns(east), mark, "EW")
+		y.read(withSigns(north), mark, "NS")
+	}
 	return len(x.json) > 0 && len(y.json) > 0
 }

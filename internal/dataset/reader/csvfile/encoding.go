@@ -30,6 +30,9 @@ func (t *table) findEncoding() error {
 		declared, t.offset = charset.UTF16LE, 2
 	case bytes.HasPrefix(start, []byte("\xfe\xff")):
 		declared, t.offset = charset.UTF16BE, 2
+	case t.in.Strict() && isUTF16(declared) && !bytes.Contains(start, []byte{0}): // delimiters and digits would have zeros
+		declared = ""
+		t.out.Warn("the text is not UTF-16, as encoding says; its encoding is detected")
 	case declared == "" && bytes.Count(start, []byte{0}) > n/4:
 		declared = []string{charset.UTF16BE, charset.UTF16LE}[bytes.IndexByte(start, 0)%2]
 	}
@@ -38,7 +41,7 @@ func (t *table) findEncoding() error {
 	if err != nil {
 		return err
 	}
-	chosen, warning, ok := detector.Choose(declared)
+	chosen, warning, ok := detector.Choose(declared, t.in.Strict())
 	if !ok {
 		return fmt.Errorf("line %d is not UTF-8; %s", line, charset.Hint)
 	}
@@ -46,10 +49,16 @@ func (t *table) findEncoding() error {
 		t.out.Warn(warning)
 	}
 	t.charset = chosen
-	if declared == "" && chosen.Name != charset.UTF8 {
+	guessed := declared == "" && chosen.Name != charset.UTF8
+	if guessed || (t.in.Strict() && charset.Overrides(chosen.Name, t.in.Encoding)) {
 		t.detected["encoding"] = chosen.Name
 	}
 	return nil
+}
+
+func isUTF16(name string) bool {
+	named, _ := charset.Lookup(name)
+	return named.Name == charset.UTF16LE || named.Name == charset.UTF16BE
 }
 
 // firstInvalidLine shows a whole text to the detector, and returns its first line that is not UTF-8, or 0.

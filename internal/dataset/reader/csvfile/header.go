@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 )
@@ -23,12 +25,16 @@ type header struct {
 	padded    bool // blanks follow the delimiters, and are no part of the values
 	locates   bool // it names columns with coordinates or geometries
 	hasValues bool // it has numbers or geometries, so it may be no header at all
+	comment   bool // it begins like a comment or a tag; set from catalog.WithChecks on
 }
 
 // better reports whether a row is more likely the header than another.
 func (h header) better(other header) bool {
 	if h.locates != other.locates {
 		return h.locates
+	}
+	if h.comment != other.comment && h.locates {
+		return other.comment
 	}
 	return len(h.names) > len(other.names)
 }
@@ -63,12 +69,16 @@ func (t *table) headerWith(delimiter byte) (best header, err error) {
 		h := header{delimiter: delimiter, line: s.line, above: above, padded: len(cells) > 1}
 		for i, text := range cells {
 			text = text[:min(len(text), 1024)] // too long for a name anyway
-			_, form := cell.AppendNumber(nil, bytes.ReplaceAll(bytes.TrimSpace(text), []byte{','}, []byte{'.'}), '.')
-			h.hasValues = h.hasValues || form != 0 || isGeometry(text)
+			h.hasValues = h.hasValues || isNumber(text) || isGeometry(text)
 			h.padded = h.padded && (i == 0 || bytes.HasPrefix(text, []byte{' '}))
 			h.names = append(h.names, cell.Name(string(text)))
 		}
-		if best.locates && (h.hasValues || len(h.names) == len(best.names)) {
+		if t.in.Strict() {
+			h.hasValues = h.hasValues || h.hasCoordinates()
+			h.comment = strings.HasPrefix(h.names[0], "#") || strings.HasPrefix(h.names[0], "//")
+		}
+		sameForm := len(h.names) == len(best.names) && !best.comment
+		if best.locates && (h.hasValues || sameForm) {
 			break
 		}
 		h.locates = t.namesGeometry(h.names)
@@ -89,6 +99,12 @@ func (t *table) namesGeometry(names []string) bool {
 	return len(pairs(names)) > 0 || slices.ContainsFunc(names, isGeometryName)
 }
 
+var twoCoordinates = regexp.MustCompile(`\d[.,]\d+[°NSEW ]*[,;|\s]+[-NSEW]?\d+[.,]\d|\d°\s*\d`)
+
+// hasCoordinates reports whether a row has coordinates that are no cells of their own: they are in one column, or the
+// delimiter is wrong.
+func (h *header) hasCoordinates() bool { return twoCoordinates.MatchString(strings.Join(h.names, ",")) }
+
 // isRepeated reports whether a row is the header again, as in files that were joined.
 func (h *header) isRepeated(cells [][]byte) bool {
 	last := len(h.names) - 1
@@ -99,10 +115,12 @@ func (h *header) isRepeated(cells [][]byte) bool {
 // describe names the columns for a message, unless they may be values of a feature.
 func (h *header) describe() string {
 	switch {
-	case h.hasValues:
+	case h.hasValues, h.hasCoordinates():
 		return "the first row must have the names of the columns"
 	case len(h.names) == 1:
 		return fmt.Sprintf("with the delimiter %q it has only one column: set delimiter (--delimiter)", string(h.delimiter))
+	case h.above > 0 && !h.locates && len(pairs(h.names)) == 0:
+		return fmt.Sprintf("check that this line has the names of the columns, and that the delimiter (--delimiter) is %q", string(h.delimiter))
 	}
 	return "its columns are " + cell.List(h.names)
 }

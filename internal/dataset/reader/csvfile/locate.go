@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 )
 
@@ -16,14 +17,15 @@ type location struct {
 	x, y, wkt int
 	degrees   bool // the names say that the coordinates are longitude and latitude
 	qualified bool // the names say more, as those of dme_longitude or start_x do
+	pair      bool // wkt was found to have two coordinates in each cell
 }
 
-// findLocation sets the columns of the geometry.
-func (t *table) findLocation(names []string) error {
+// findLocation sets the columns of the geometry. declared are the types of a .csvt.
+func (t *table) findLocation(names, declared []string) error {
 	t.at = location{x: find(names, t.in.X), y: find(names, t.in.Y), wkt: find(names, t.in.WKT)}
 	for _, option := range [][2]string{{"x", t.in.X}, {"y", t.in.Y}, {"wkt", t.in.WKT}} {
 		if option[1] != "" && find(names, option[1]) < 0 {
-			return fmt.Errorf("line %d: there is no column %q, which %s names; %s", t.line, option[1], option[0], t.describe())
+			return fmt.Errorf("line %d: there is no column %q, which %s names; %s", t.line, option[1], option[0], t.describe()+t.updateAdvice())
 		}
 	}
 	if t.at.wkt >= 0 || (t.at.x >= 0 && t.at.y >= 0) {
@@ -31,6 +33,12 @@ func (t *table) findLocation(names []string) error {
 	}
 	const options = "set x and y (--x, --y), or wkt (--wkt)"
 	found := append(t.geometryColumns(), pairs(t.names)...)
+	if at, marked := declaredLocation(declared); marked {
+		found = []location{at}
+	}
+	if len(found) == 0 && t.in.Strict() {
+		found = t.pairColumns()
+	}
 	if len(found) == 0 || (t.hasValues && !t.locates) {
 		return fmt.Errorf("line %d: no columns with coordinates or geometries are recognized: %s; %s", t.line, options, t.describe())
 	}
@@ -43,12 +51,23 @@ func (t *table) findLocation(names []string) error {
 		t.out.Warn(fmt.Sprintf("the geometry is read from %s, not from %s; to choose, %s", first, second, options))
 	}
 	t.at = found[0]
+	if t.at.pair {
+		t.explainPair(names[t.at.wkt])
+	}
 	if t.at.wkt >= 0 {
 		t.detected["wkt"] = names[t.at.wkt]
 	} else {
 		t.detected["x"], t.detected["y"] = names[t.at.x], names[t.at.y]
 	}
 	return nil
+}
+
+// updateAdvice is the end of an error about options that a new export may have outdated.
+func (t *table) updateAdvice() string {
+	if len(t.in.Types) == 0 { // `layer add` lists the columns of every layer that it writes
+		return ""
+	}
+	return "; if the file has changed, run " + reader.UpdateCommand
 }
 
 // rank orders the locations: a geometry says more than a point, and coordinates have to fit the layer's system.

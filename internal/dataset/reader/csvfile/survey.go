@@ -58,6 +58,9 @@ func (t *table) survey(ctx context.Context) error {
 	case s.located.count == 0 && s.unreadable.count > 0:
 		return fmt.Errorf("line %d: no row has a position that can be read in %s; set x and y (--x, --y) to columns with numbers, or wkt (--wkt)",
 			s.unreadable.line, t.at.describe(t.names))
+	case 2*s.swapped.count > s.located.count && t.at.wkt >= 0:
+		return fmt.Errorf("line %d: the latitudes in %s are beyond 90 degrees; rename the column to lon_lat or lat_lon, in the order of its values, or set srid (--srid)",
+			s.swapped.line, t.at.describe(t.names))
 	case 2*s.swapped.count > s.located.count:
 		return fmt.Errorf("line %d: the latitudes in %q are beyond 90 degrees; if the columns are swapped, set x and y (--x, --y), or else srid (--srid)",
 			s.swapped.line, t.names[t.at.y])
@@ -90,7 +93,7 @@ func (t *table) surveyPosition(s *survey, cells [][]byte, line int) {
 	switch {
 	case t.lacksPosition(cells):
 		s.missing.add(line)
-	case t.at.wkt < 0:
+	case t.at.wkt < 0, t.isPair(cells):
 		if !t.readPoint(&s.x, &s.y, cells) {
 			s.unreadable.add(line)
 			return

@@ -25,6 +25,10 @@ import (
 // Read is the reader.Func for GeoPackages. The primary key is the id of each feature, and a property too, as it is for a
 // GeoPackage on the nodes.
 func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
+	if in.Companions[".gpkg-wal"].Size > 0 {
+		return fmt.Errorf("its last edits may still be in %s-wal; close the program that edits it, or run `sqlite3 %s 'PRAGMA wal_checkpoint(TRUNCATE)'`, and commit it again",
+			in.Path, reader.ShellPath(in.Path))
+	}
 	path, err := filepath.Abs(in.DiskPath)
 	if err != nil {
 		return err
@@ -36,11 +40,11 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 		return err
 	}
 	defer func() { _ = db.Close() }() // only read from
-	t, err := describe(ctx, db, in.Options, out.Warn)
+	t, err := describe(ctx, db, in, out.Warn)
 	if err != nil {
 		return err
 	}
-	schema := reader.Schema{System: t.system}
+	schema := reader.Schema{System: t.system, GDALArguments: t.source.Arguments}
 	if in.Table == "" {
 		schema.Detected = map[string]string{"table": t.name}
 	}
@@ -130,7 +134,7 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 			text = string(bytes.Trim(out[begin:], `"`))
 		}
 		var fits bool
-		out, fits = cell.Convert(out[:begin], c.kind, []byte(strings.ToValidUTF8(text, "\ufffd")))
+		out, fits = cell.Convert(out[:begin], c.kind, []byte(strings.ToValidUTF8(text, "\ufffd")), t.strict && isText)
 		if !fits {
 			return cell.Misfit("row "+strconv.FormatInt(number, 10), c.name, c.kind)
 		}

@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"path"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
 // foreign tells from its beginning what a file is that was saved under the name of a GeoJSON file, and what to do with
@@ -30,6 +32,22 @@ func foreign(content []byte) string {
 	return ""
 }
 
+// arrayAdvice names the command that converts an array of features, or of records as APIs return them. GDAL reads neither.
+func arrayAdvice(name string, array []byte) string {
+	ending, program := ".csv", `-r '(map(keys_unsorted) | add | unique) as $k | $k, (.[] | [.[$k[]] | if type == "object" or type == "array" then tojson else . end]) | @csv'`
+	for first := range rawjson.Elements(array) {
+		if first[0] == '{' && string(rawjson.Member(first, "type")) == `"Feature"` {
+			ending, program = "-converted.geojson", `'{type: "FeatureCollection", features: .}'`
+		}
+		break
+	}
+	target := strings.TrimSuffix(name, path.Ext(name)) + ending
+	if target == name {
+		target += ending
+	}
+	return fmt.Sprintf("convert it with `jq %s %s > %s`", program, reader.ShellPath(name), reader.ShellPath(target))
+}
+
 // explain reads a file that is not JSON again, to find the cause and its line.
 func explain(file reader.File, syntax *syntaxError, buffer []byte) error {
 	n, _ := io.ReadFull(textOf(file), buffer[:min(len(buffer), 1024)]) // a shorter file is fine
@@ -43,7 +61,8 @@ func explain(file reader.File, syntax *syntaxError, buffer []byte) error {
 	line, column := position(file, syntax.offset, buffer)
 	if syntax.encoding {
 		return fmt.Errorf("%w: line %d is not valid UTF-8 but in another encoding, such as a Windows code page; convert the file, "+
-			"for example with: iconv -f WINDOWS-1252 -t UTF-8", ErrFormat, line)
+			"for example with `iconv -f WINDOWS-1252 -t UTF-8 %s > %s`", ErrFormat, line,
+			reader.ShellPath(file.Path), reader.ShellPath(strings.TrimSuffix(file.Path, path.Ext(file.Path))+"-converted.geojson"))
 	}
 	return fmt.Errorf("%w: line %d, column %d: %w", ErrFormat, line, column, syntax)
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -36,7 +37,7 @@ func Split(feature []byte) (reader.Feature, error) {
 		*target = value
 	}
 	if string(kind) != `"Feature"` {
-		return p, fmt.Errorf("its type is %s, not \"Feature\"", rawjson.Shorten(kind))
+		return p, fmt.Errorf("its type is %s, not \"Feature\"", geojson.DescribeType(kind))
 	}
 	return p, nil
 }

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -32,6 +33,7 @@ const crsMark = `crs"`
 // tells whether a crs can still come.
 func Read(_ context.Context, in reader.Input, out reader.Sink) error {
 	const maxWindow = 256 << 10
+	in.Path = cmp.Or(in.Path, "data.geojson") // for the commands in messages
 	d := &document{file: in.File, dialect: in.Dialect, sink: out, buffer: make([]byte, min(in.Size+64, maxWindow))}
 	marks, _, err := search(textOf(in.File), crsMark, d.buffer)
 	if err != nil {
@@ -83,10 +85,13 @@ type document struct {
 // read goes through the file once.
 func (d *document) read() error {
 	d.scanner, d.skipped = scanner{in: textOf(d.file), window: d.buffer[:0]}, false
-	if d.token() != '{' {
+	if first := d.token(); first != '{' {
 		d.value(0)
 		if d.token() != end {
 			d.unexpected("after top-level value")
+		}
+		if d.err == nil && first == '[' {
+			return fmt.Errorf("%w: it is not a JSON object but an array; %s", ErrFormat, arrayAdvice(d.file.Path, d.out))
 		}
 		return cmp.Or(d.err, fmt.Errorf("%w: it is not a JSON object", ErrFormat))
 	}
@@ -181,7 +186,7 @@ func (d *document) finish(h header) error {
 	case `"Point"`, `"LineString"`, `"Polygon"`, `"MultiPoint"`, `"MultiLineString"`, `"MultiPolygon"`, `"GeometryCollection"`:
 		d.emit(fmt.Appendf(nil, `{"type":"Feature","geometry":%s}`, d.root))
 	default:
-		return fmt.Errorf("%w: its type is %s", ErrFormat, rawjson.Shorten(h.kind))
+		return fmt.Errorf("%w: its type is %s", ErrFormat, geojson.DescribeType(h.kind))
 	}
 	d.skipped = false
 	return d.err
@@ -208,7 +213,7 @@ func (d *document) begin() error {
 		return nil
 	}
 	d.begun = true
-	return d.sink.Begin(reader.Schema{System: readSystem(d.crs)})
+	return d.sink.Begin(reader.Schema{System: readSystem(d.crs, d.dialect)})
 }
 
 func (d *document) emit(element []byte) {

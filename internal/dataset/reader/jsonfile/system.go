@@ -8,11 +8,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // readSystem reads a member crs, which GeoJSON 2008 describes. RFC 7946 has removed it, but GDAL and QGIS still write
 // it for data that are not in WGS 84.
-func readSystem(value []byte) reader.System {
+func readSystem(value []byte, dialect catalog.Dialect) reader.System {
 	if rawjson.IsNull(value) {
 		return reader.System{}
 	}
@@ -37,8 +38,14 @@ func readSystem(value []byte) reader.System {
 	if isCRS84(name) {
 		return reader.System{EPSG: geo.WGS84, Name: name}
 	}
+	if parts := compoundName.FindStringSubmatch(name); parts != nil && dialect >= catalog.WithChecks {
+		return reader.System{EPSG: epsgCode(parts[1]), Name: name}
+	}
 	return reader.System{EPSG: epsgCode(name), Name: name}
 }
+
+// compoundName matches "EPSG:25832+5783" and "urn:ogc:def:crs,crs:EPSG::25832,crs:EPSG::5783", and captures the horizontal part.
+var compoundName = regexp.MustCompile(`(?i)(EPSG:[0-9.:]+)(?:\+|,crs:)`)
 
 // isCRS84 reports whether a name means longitude and latitude in WGS 84.
 func isCRS84(name string) bool {

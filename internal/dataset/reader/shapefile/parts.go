@@ -42,6 +42,14 @@ func (p part) open() (*bufio.Reader, error) {
 	return bufio.NewReaderSize(content, bufferSize), err
 }
 
+// source says how GDAL opens the Shapefile. name is the path of the .shp, or of its archive.
+func (p parts) source(name string) reader.Source {
+	if member := p[".shp"].packed; member != nil {
+		return reader.Source{Path: name, Arguments: []string{"/vsizip/" + name + "/" + member.Name}}
+	}
+	return reader.Source{Path: name}
+}
+
 // text returns a small part, or "" if there is none.
 func (p parts) text(ending string) (string, error) {
 	part, found := p[ending]

@@ -18,8 +18,9 @@ import (
 
 const setSRID = "set srid (--srid) to the EPSG code of its reference system"
 
-// findSystem returns the reference system of a file whose shapes are within bound. srid is that of the layer, or 0.
-func findSystem(p parts, bound orb.Bound, srid int, warn func(string)) (reader.System, error) {
+// findSystem returns the reference system of a file whose shapes are within bound.
+func findSystem(p parts, bound orb.Bound, options reader.Options, warn func(string)) (reader.System, error) {
+	srid := options.SRID
 	definition, err := p.text(".prj")
 	if err != nil {
 		return reader.System{}, err
@@ -36,6 +37,9 @@ func findSystem(p parts, bound orb.Bound, srid int, warn func(string)) (reader.S
 		return reader.System{}, nil
 	}
 	named := identify(definition)
+	if options.Strict() { // the importer compares it with srid, as for all formats
+		return named, nil
+	}
 	system, err := projection.ByCode(named.EPSG)
 	if err != nil {
 		system, err = projection.Parse(definition)

@@ -18,11 +18,13 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	if err != nil {
 		return err
 	}
-	shapes, err := openShapes(parts)
+	source := parts.source(in.Path)
+	schema.GDALArguments = source.Arguments
+	shapes, err := openShapes(parts, source)
 	if err != nil {
 		return err
 	}
-	schema.System, err = findSystem(parts, shapes.bound, in.SRID, out.Warn)
+	schema.System, err = findSystem(parts, shapes.bound, in.Options, out.Warn)
 	if err != nil {
 		return err
 	}
@@ -30,7 +32,7 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	if _, found := parts[".dbf"]; !found {
 		out.Warn("there is no .dbf beside the .shp, so the features have no properties")
 	} else {
-		rows, err = describeTable(ctx, parts, in.Options, &schema, out.Warn)
+		rows, err = describeTable(ctx, parts, in, &schema, out.Warn)
 		if err != nil {
 			return err
 		}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func clockwise(a, b float64) []float64 { return []float64{a, a, a, b, b, b, b, a, a, a} }
@@ -64,6 +65,12 @@ func TestFilesLooseAndPacked(t *testing.T) {
 	values := func(letter byte, a, b string) func(files) { return func(f files) { f[".dbf"] = dbf(letter, a, b) } }
 	metres := func(f files) { delete(f, ".prj"); copy(f[".shp"][36:], little(5e5, 5e6, 6e5, 6e6)) }
 	bessel := func(f files) { f[".prj"] = []byte(strings.ReplaceAll(wgs84, "WGS_1984", "Bessel_1841")) }
+	strict := o{Dialect: catalog.WithChecks}
+	strictWith := func(encoding string) o { return o{Dialect: catalog.WithChecks, Encoding: encoding} }
+	declares := func(page, text string) func(files) {
+		return func(f files) { f[".dbf"], f[".cpg"] = dbf('C', text, "b"), []byte(page) }
+	}
+	integer := map[string]string{"v": "integer"}
 	korean := values('C', "\xbc\xad\xbf\xef", "b")
 	for name, c := range map[string]struct {
 		change     func(files)
@@ -101,7 +108,24 @@ func TestFilesLooseAndPacked(t *testing.T) {
 		"bad date":         {values('D', "20301302", ""), o{}, "null 1,2 null 3,4", "is no date"},
 		"booleans":         {values('L', "T", "?"), o{}, "true 1,2 null 3,4", ""},
 		"listed":           {values('N', "7", ""), o{Types: map[string]string{"v": "string"}}, `"7" 1,2 null 3,4`, ""},
-		"misfit":           {values('C', "7", "1,234"), o{Types: map[string]string{"v": "number"}}, "", "error: row 2: the value of"},
+
+		"code as integer":        {values('C', "7", "01067"), o{Dialect: catalog.WithChecks, Types: integer}, "", "error: row 2: the value of"},
+		"code in 0.4.0":          {values('C', "7", "01067"), o{Dialect: catalog.WithAccess, Types: integer}, "7 1,2 1067 3,4", ""},
+		"text as integer":        {values('C', "7", ""), o{Dialect: catalog.WithChecks, Types: integer}, "7 1,2 null 3,4", ""},
+		"unknown page":           {declares("857", "\x98zmir"), strict, "", `error: the .cpg declares the code page "857"`},
+		"unknown page, option":   {declares("857", "\x98zmir"), strictWith("windows-1252"), "", `error: "857"`},
+		"unknown page, ASCII":    {declares("857", "a"), strict, both, ""},
+		"unknown language":       {func(f files) { declares("", "\x98zmir")(f); f[".dbf"][29] = 107 }, strict, "", `error: the .dbf declares the code page "857"`},
+		"number of a page":       {declares("28592", "Plze\xf2"), strict, `"Plzeň" 1,2 "b" 3,4`, ""},
+		"language in the .cpg":   {declares("LDID/200", "Plze\xf2"), strict, `"Plzeň" 1,2 "b" 3,4`, ""},
+		"page against a guess":   {declares("1250", "Plze\xf2"), strictWith("windows-1252"), "", "error: the .cpg declares windows-1250, but encoding is windows-1252"},
+		"language against guess": {func(f files) { korean(f); f[".dbf"][29] = 3 }, strictWith("euc-kr"), `"서울" 1,2 "b" 3,4`, "declares windows-1252"},
+		"wrong .cpg":             {func(f files) { korean(f); f[".cpg"] = []byte("UTF-8") }, strictWith("euc-kr"), `"서울" 1,2 "b" 3,4`, ""},
+		"now UTF-8":              {declares("UTF-8", "北京"), strictWith("gbk"), `"北京" 1,2 "b" 3,4`, ""},
+		"now UTF-8, cut off":     {declares("", "서울시"), strictWith("euc-kr"), `"서울" 1,2 "b" 3,4`, "read as UTF-8"},
+		"UTF-8 in 0.4.0":         {declares("UTF-8", "北京"), o{Dialect: catalog.WithAccess, Encoding: "gbk"}, `"鍖椾含" 1,2 "b" 3,4`, ""},
+
+		"misfit": {values('C', "7", "1,234"), o{Types: map[string]string{"v": "number"}}, "", "error: row 2: the value of"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			loose := twoPoints()

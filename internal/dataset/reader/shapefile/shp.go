@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"github.com/paulmach/orb"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 )
 
 const (
@@ -23,6 +25,7 @@ const (
 // leave the old one where it was.
 type shapes struct {
 	part    part
+	source  reader.Source
 	bound   orb.Bound
 	content *bufio.Reader
 	index   *bufio.Reader // nil without a .shx
@@ -33,15 +36,15 @@ type shapes struct {
 	record  []byte
 }
 
-func openShapes(p parts) (*shapes, error) {
+func openShapes(p parts, source reader.Source) (*shapes, error) {
 	content, header, err := openWithHeader(p, ".shp")
 	if err != nil {
 		return nil, err
 	}
 	if binary.LittleEndian.Uint32(header[32:]) == multiPatch {
-		return nil, errors.New("it has solids (MultiPatch); convert it with `ogr2ogr -nlt MULTIPOLYGONZ out.gpkg in.shp`")
+		return nil, errors.New("it has solids (MultiPatch); convert it with " + source.Command("-nlt", "MULTIPOLYGONZ"))
 	}
-	s := &shapes{part: p[".shp"], content: content, offset: headerSize, bound: orb.Bound{Min: pointAt(header[36:], 0), Max: pointAt(header[36:], 1)}}
+	s := &shapes{part: p[".shp"], source: source, content: content, offset: headerSize, bound: orb.Bound{Min: pointAt(header[36:], 0), Max: pointAt(header[36:], 1)}}
 	s.unread = s.part.size - headerSize
 	if _, found := p[".shx"]; found {
 		s.index, _, err = openWithHeader(p, ".shx")
@@ -95,7 +98,7 @@ func (s *shapes) next() ([]byte, error) {
 	s.offset, s.unread = s.offset+8+size, s.unread-8-size
 	switch {
 	case s.index != nil && indexed != size && indexed != size+8, s.unread < 0 && s.offset <= s.part.size: // some programs count the header too
-		return nil, fmt.Errorf("shape %d is not where the .shx says; commit all files of one export", s.number)
+		return nil, fmt.Errorf("shape %d is not where the .shx says; commit all files of one export, or if they are, convert them with %s", s.number, s.source.Command())
 	case size > maxInMemory:
 		return nil, fmt.Errorf("shape %d is larger than %d MiB", s.number, maxInMemory>>20)
 	}
