@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,7 +28,7 @@ type layerAddFlags struct {
 }
 
 func newLayerCommand(s *session) *cobra.Command {
-	return newGroup("layer", "Publish files and tables", newLayerAddCommand(s))
+	return newGroup("layer", "Publish files and tables", newLayerAddCommand(s), newLayerListCommand(s))
 }
 
 func newLayerAddCommand(s *session) *cobra.Command {
@@ -42,19 +41,21 @@ file, or for a table of PostGIS. All files of a pattern in quotes are one layer.
 they are, nothing is committed, and no cluster is needed. What no flag says is detected.
 
 The layer lists its columns, so that a new one is not published by itself. When the data have changed,
---update removes columns that are gone, corrects types, and adds those that you name with --column.`,
+--update removes columns that are gone, corrects types, and adds those that you name with --column. It
+detects the delimiter, coordinates, encoding and srid again if the old ones no longer work. Any other flag
+changes that setting, an empty value removes it, and a FILE replaces the layer's data.`,
 		Example: `  honua layer add data/stations.csv wards.zip 'trails/**/*.geojson'
   honua layer add --datasource gis --table public.roads
   honua layer add --update stations --column platforms`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := o.check(cmd, args); err != nil {
+			if err := o.check(args); err != nil {
 				return &usageError{cmd, err}
 			}
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			layers, err := s.editLayers(cmd.Context(), o, args)
+			layers, err := s.editLayers(cmd.Context(), o, o.settings(cmd.Flags(), args), args)
 			if err != nil {
 				return err
 			}
@@ -64,7 +65,7 @@ The layer lists its columns, so that a new one is not published by itself. When 
 	flags := command.Flags()
 	flags.StringVar(&o.dir, "dir", ".", "the folder of the configuration")
 	flags.StringVarP(&o.environment, "environment", "e", "", "only for this environment, in its folder")
-	flags.StringVar(&o.update, "update", "", "bring the columns of the layer with this `ID` up to date")
+	flags.StringVar(&o.update, "update", "", "bring the layer with this `ID` up to date")
 	flags.StringArrayVar(&o.Columns, "column", nil, "publish only this column, or with --update also this one; can be repeated")
 	flags.StringVar(&o.ID, "id", "", "the id of the layer, instead of the name of its file or table")
 	flags.StringVar(&o.Title, "title", "", "the title of the layer")
@@ -88,16 +89,13 @@ The layer lists its columns, so that a new one is not published by itself. When 
 }
 
 // check refuses flags that would have no effect.
-func (o layerAddFlags) check(cmd *cobra.Command, args []string) (err error) {
+func (o layerAddFlags) check(args []string) error {
 	switch {
-	case len(args) > 0 && (o.update != "" || o.DataSource != ""):
-		return errors.New("--update and --datasource take no files")
+	case len(args) > 0 && o.DataSource != "":
+		return errors.New("--datasource takes no files")
+	case o.update != "" && len(args) > 1:
+		return errors.New("--update takes one file or pattern; put a pattern into quotes")
 	case o.update != "":
-		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			if f.Changed && !slices.Contains([]string{"update", "column", "dir", "environment"}, f.Name) {
-				err = fmt.Errorf("--update changes only the columns; instead of --%s, edit the file of the layer", f.Name)
-			}
-		})
 	case o.DataSource != "" && (o.Table == "" || o.Type != "" || o.FileOptions != catalog.FileOptions{}):
 		return errors.New("--datasource needs --table, and takes no options of files")
 	case o.DataSource == "" && len(args) == 0:
@@ -105,24 +103,59 @@ func (o layerAddFlags) check(cmd *cobra.Command, args []string) (err error) {
 	case o.ID != "" && len(args) > 1:
 		return errors.New("--id names one layer; to make one layer of several files, put their pattern into quotes")
 	}
-	return err
+	return nil
 }
 
-func (s *session) editLayers(ctx context.Context, o layerAddFlags, args []string) ([]layeredit.Result, error) {
-	tree, err := s.openCheckout(o.dir)
+// settings returns what the flags and the argument of an update say. Flags that are not given change nothing.
+func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.Settings {
+	keys := map[string]string{
+		"id": "id", "title": "title", "service": "service", "license": "license", "attribution": "attribution", "datasource": "datasource",
+		"table": "table", "geometry-column": "geometryColumn", "id-column": "idColumn",
+		"type": "type", "x": "x", "y": "y", "wkt": "wkt", "delimiter": "delimiter", "encoding": "encoding", "file-column": "fileColumn",
+	}
+	given := layeredit.Settings{}
+	for flag, key := range keys {
+		if flags.Changed(flag) {
+			given[key] = flags.Lookup(flag).Value.String()
+		}
+	}
+	if flags.Changed("srid") {
+		given["srid"] = layeredit.SRIDSetting(o.SRID)
+	}
+	if flags.Changed("private") {
+		given["access"] = layeredit.Access(o.Private)
+	}
+	if len(args) > 0 {
+		given["path"] = args[0]
+	}
+	return given
+}
+
+// withEditor calls a function with the configuration in a folder.
+func (s *session) withEditor(ctx context.Context, dir, environment string, use func(*layeredit.Editor) error) error {
+	tree, err := s.openCheckout(dir)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer tree.Close()
-	editor, err := layeredit.Open(ctx, tree, o.dir, o.environment)
+	editor, err := layeredit.Open(ctx, tree, dir, environment)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer editor.Close()
-	if o.update != "" {
-		return editor.Update(ctx, o.update, o.Columns)
-	}
-	return editor.Add(ctx, args, o.Options)
+	return use(editor)
+}
+
+func (s *session) editLayers(ctx context.Context, o layerAddFlags, given layeredit.Settings, args []string) (layers []layeredit.Result, err error) {
+	err = s.withEditor(ctx, o.dir, o.environment, func(editor *layeredit.Editor) error {
+		if o.update != "" {
+			layers, err = editor.Update(ctx, o.update, given, o.Columns)
+		} else {
+			layers, err = editor.Add(ctx, args, o.Options)
+		}
+		return err
+	})
+	return layers, err
 }
 
 func printLayers(w io.Writer, layers []layeredit.Result, updated bool) error {
@@ -153,8 +186,11 @@ func printLayers(w io.Writer, layers []layeredit.Result, updated bool) error {
 		}
 		row("Id column", layer.IDColumn)
 		row("Publishes", layer.Columns...)
-		if len(layer.Unlisted) > 0 {
-			row("Not published", strings.Join(layer.Unlisted, ", ")+" (honua layer add --update "+layer.ID+" --column NAME)")
+		if len(layer.Listable) > 0 {
+			row("Not published", strings.Join(layer.Listable, ", ")+" (honua layer add --update "+layer.ID+" --column NAME)")
+		}
+		if len(layer.Samples) > 0 {
+			row("Sample words", strings.Join(layer.Samples, ", ")+" (if they look wrong: honua layer add --update "+layer.ID+" --encoding NAME)")
 		}
 		row("Environments", layer.Environments...)
 		row("Private in", layer.Private...)

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -72,7 +71,7 @@ func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Resu
 			return nil, err
 		}
 	}
-	return results, e.apply(ctx, files, results)
+	return results, e.apply(ctx, files, results, nil)
 }
 
 // about puts a name before an error that does not name a file already.
@@ -104,8 +103,13 @@ func (e *Editor) prepareFile(ctx context.Context, d *draft, argument string) (so
 	for n := 2; len(e.environmentsWith(d.DataSource)) > 0; n++ {
 		d.DataSource = d.ID + "." + strconv.Itoa(n)
 	}
-	// The parser checks the options, and spells them as the nodes will.
-	environment := e.environments[0]
+	source, err = parseSource(e.environments[0], d, files)
+	d.Type, d.FileOptions = source.Type, source.Options
+	return source, err
+}
+
+// parseSource returns the data source of a draft. The parser checks the options, and spells them as the nodes will.
+func parseSource(environment string, d *draft, files []catalog.DataFile) (source catalog.DataSource, err error) {
 	parsed := catalog.ParseWith(catalog.NewestDialect, environment, []catalog.File{
 		{Path: catalog.MetadataPath(environment), Content: []byte(`{"include": ["new.yaml"], "services": []}`)},
 		{Path: "environments/common/new.yaml", Content: d.yaml()},
@@ -121,7 +125,6 @@ func (e *Editor) prepareFile(ctx context.Context, d *draft, argument string) (so
 	if d.Table != "" && (source.Type == catalog.TypeGeoJSON || source.Type == catalog.TypeCSV) {
 		return source, fmt.Errorf("--table: %s has no tables", source.Type)
 	}
-	d.Type, d.FileOptions = source.Type, source.Options
 	return source, nil
 }
 
@@ -173,11 +176,7 @@ func (e *Editor) complete(ctx context.Context, d *draft, source catalog.DataSour
 		}
 		layer.Properties = append(layer.Properties, column)
 	}
-	listed := names(layer.Properties)
-	if i := slices.IndexFunc(found.keys, func(key string) bool { return slices.Contains(listed, key) }); i >= 0 { // ids are public
-		layer.IDColumn = found.keys[i]
-		found.Findings = slices.DeleteFunc(found.Findings, func(f geo.Finding) bool { return f.Field == "idColumn" })
-	}
+	found.chooseID()
 	d.Table, d.GeometryColumn, d.IDColumn, d.SRID = layer.Table, layer.GeometryColumn, layer.IDColumn, layer.SRID
 	d.geometryType, d.properties, d.detected = layer.GeometryType, layer.Properties, found.options
 	if !strings.Contains(source.Path, "*") {

@@ -15,15 +15,28 @@ import (
 type document interface {
 	include(pattern string) ([]byte, error)
 	editColumns(layer string, edit columnEdit) ([]byte, error)
+	// set gives a key of the entry with an id in a list a value of Settings.
+	set(list, id, key, value string) ([]byte, error)
+	move(layer, service string) ([]byte, error)
 }
 
-var errNotEditable = errors.New("the list is shared through an anchor, or written in a form that cannot be edited here; edit it by hand")
+// The lists whose entries a document can change.
+const (
+	layerList  = "layers"
+	sourceList = "datasources"
+)
+
+var errNotEditable = errors.New("the entry is shared through an anchor, or written in a form that cannot be edited here; edit it by hand")
 
 // edit adds the new text of a file to files, unless it stays as it is.
 func (e *Editor) edit(files map[string][]byte, name string, change func(document) ([]byte, error)) error {
-	old, err := os.ReadFile(filepath.Join(e.dir, name))
-	if err != nil {
-		return err
+	old, edited := files[name]
+	if !edited {
+		var err error
+		old, err = os.ReadFile(filepath.Join(e.dir, name))
+		if err != nil {
+			return err
+		}
 	}
 	text, err := editText(name, old, change)
 	if err != nil {

@@ -30,15 +30,11 @@ func (d *jsonDocument) include(pattern string) ([]byte, error) {
 }
 
 func (d *jsonDocument) editColumns(id string, edit columnEdit) ([]byte, error) {
-	layers := jsonElements(&d.root, "layers")
-	for _, service := range jsonElements(&d.root, "services") {
-		layers = slices.Concat(layers, jsonElements(&service, "layers"))
+	layers, at, err := d.find(layerList, id)
+	if err != nil {
+		return nil, err
 	}
-	at := slices.IndexFunc(layers, func(v hujson.Value) bool { return jsonText(jsonMember(&v, "id")) == id })
-	if at < 0 {
-		return nil, errNotEditable
-	}
-	list := jsonList(&layers[at], "properties", "fields")
+	list := jsonList(&layers.Elements[at], "properties", "fields")
 	for _, p := range edit.added {
 		appendElement(list, hujson.Literal(`{ "name": `+string(hujson.String(p.Name))+`, "type": "`+p.Type+`" }`))
 	}

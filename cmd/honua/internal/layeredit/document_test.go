@@ -18,6 +18,10 @@ func TestEditsKeepWhatPeopleWrote(t *testing.T) {
 			removed: map[string]bool{"gone": true}, retyped: map[string]string{"int": "number"}, added: []catalog.Property{{Name: "no", Type: "date"}},
 		})
 	}
+	set := func(list, key, value string) func(document) ([]byte, error) {
+		return func(d document) ([]byte, error) { return d.set(list, "b", key, value) }
+	}
+	move := func(d document) ([]byte, error) { return d.move("b", "new") }
 	// In the texts, «old→new» is a change.
 	change := regexp.MustCompile(`«([^→]*)→([^»]*)»`)
 	for _, c := range []struct {
@@ -45,6 +49,16 @@ func TestEditsKeepWhatPeopleWrote(t *testing.T) {
           type: string→{ name: "no", type: date }»
         title: B
 `},
+		{"a.yaml", set(layerList, "srid", "2056"), "layers:\n-   id: b\n\n    SRID: «4326→2056» # ours\n"},
+		{"a.yaml", set(layerList, "title", "a: b"), "layers:\n-   id: b\n«→    title: \"a: b\"\n»    properties:\n    - {name: c}\n"},
+		{"a.yaml", set(sourceList, "encoding", ""), "dataSources:\n-   id: b\n«    encoding: gbk\n→»    x: c # ours\n"},
+		{"a.yaml", set(sourceList, "x", "c"), "datasources: [{id: b, x: «a→c», wkt: d}]\n"},
+		{"a.yaml", move, "services:\n-   id: «old→new»\n    layers:\n    - id: b\n"},
+		{"a.yaml", move, "services:\n  - id: old\n    layers:\n      - id: a\n«      - id: b\n→»  - id: new\n    layers:\n      - id: c\n«→      - id: b\n»"},
+		{"a.json", set(layerList, "srid", "2056"), `{"layers": [{"id": "b", «→"srid": 2056, »"title": "B"}]}`},
+		{"a.json", set(sourceList, "x", ""), "{\"datasources\": [{\n  \"id\": \"b\", // ours\n«  \"x\": \"c\",\n→»  \"y\": \"d\"\n}]}"},
+		{"a.json", set(sourceList, "x", ""), `{"datasources": [{"id": "b"«, "x": "c"→»}]}`},
+		{"a.json", move, `{"services": [{"id": "old", "layers": [«{"id": "b"}→»]}«→, { "id": "new", "title": "New", "layers": [{"id": "b"}] }»]}`},
 		{"a.yaml", columns, "layers: [{id: b, properties: [«{name: gone}→{name: \"no\", type: date}»]}] # ours\n"},
 	} {
 		got, err := editText(c.name, []byte(change.ReplaceAllString(c.text, "$1")), c.edit)

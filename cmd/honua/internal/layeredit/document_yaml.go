@@ -35,16 +35,11 @@ func (d *yamlDocument) include(pattern string) ([]byte, error) {
 }
 
 func (d *yamlDocument) editColumns(id string, edit columnEdit) ([]byte, error) {
-	root := d.tree.Content[0]
-	layers := yamlMember(root, "layers").Content
-	for _, service := range yamlMember(root, "services").Content {
-		layers = slices.Concat(layers, yamlMember(service, "layers").Content)
+	layer, _, err := d.find(layerList, id)
+	if err != nil {
+		return nil, err
 	}
-	at := slices.IndexFunc(layers, func(n *yaml.Node) bool { return yamlMember(n, "id").Value == id })
-	if at < 0 || layers[at].Anchor != "" {
-		return nil, errNotEditable
-	}
-	layer, key := layers[at], "properties"
+	key := "properties"
 	if yamlMember(layer, "fields").Kind != 0 {
 		key = "fields"
 	}

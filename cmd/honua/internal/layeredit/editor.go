@@ -1,4 +1,4 @@
-// Package layeredit implements `honua layer add`: it inspects files and tables, and writes their layer definitions into
+// Package layeredit implements `honua layer`: it inspects files and tables, and writes their layer definitions into
 // a working tree. It reads configuration and data with the code of the nodes, so what it writes can be deployed.
 package layeredit
 
@@ -44,6 +44,10 @@ type Result struct {
 	// Columns are published, and Unlisted are not.
 	Columns  []string `json:"columns"`
 	Unlisted []string `json:"unlisted"`
+	// Listable are those of Unlisted that an update can add.
+	Listable []string `json:"-"`
+	// Samples are words as they will be served, if the data have an encoding that was guessed or stated.
+	Samples []string `json:"samples,omitempty"`
 	// Changes are those of an update, as sentences.
 	Changes  []string `json:"changes,omitempty"`
 	Warnings []string `json:"warnings"`
@@ -149,7 +153,8 @@ func firstError(problems []catalog.Problem) catalog.Problem {
 }
 
 // apply writes files, and reads the configuration again to say where the layers are served. If that fails, it restores them.
-func (e *Editor) apply(ctx context.Context, files map[string][]byte, results []Result) (err error) {
+// verify may refuse the new configuration; it may be nil.
+func (e *Editor) apply(ctx context.Context, files map[string][]byte, results []Result, verify func(map[string]*catalog.Model) error) (err error) {
 	root, err := os.OpenRoot(e.dir)
 	if err != nil {
 		return err
@@ -178,6 +183,11 @@ func (e *Editor) apply(ctx context.Context, files map[string][]byte, results []R
 	after, err := e.readModels(ctx)
 	if err != nil {
 		return fmt.Errorf("nothing is changed, because the configuration would be wrong in %w", err)
+	}
+	if verify != nil {
+		if err := verify(after); err != nil {
+			return err
+		}
 	}
 	return e.findServed(after, results)
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
@@ -21,7 +22,10 @@ type inspection struct {
 	registry.Discovery
 
 	options map[string]string // of the data source, as far as they were detected
-	keys    []string          // the columns that would be better ids than the features have, the best first
+	keys    []key             // the columns that would be better ids than the features have, the best first
+	samples []string          // words as they will be served, if the encoding is in doubt
+	// geometryType is the one that fits the data, whatever the layer says.
+	geometryType string
 }
 
 // inspect reads the data of a layer, and completes its definition.
@@ -38,7 +42,10 @@ func (e *Editor) inspect(ctx context.Context, source catalog.DataSource, layer c
 		return inspection{}, err
 	}
 	defer x.Close()
-	found := inspection{options: x.Detected()}
+	found := inspection{options: x.Detected(), geometryType: x.GeometryType()}
+	if cmp.Or(found.options["encoding"], source.Options.Encoding) != "" {
+		found.samples = sampleWords(x)
+	}
 	layer.Table, layer.SRID = cmp.Or(layer.Table, found.options["table"]), cmp.Or(layer.SRID, x.SRID())
 	layer.GeometryType = cmp.Or(layer.GeometryType, x.GeometryType())
 	found.Discovery = registry.Discovery{Layer: layer, Columns: slices.Clone(x.Columns()), Count: x.Len(), Extent: x.Extent(), Findings: x.Check(&layer)}
@@ -48,7 +55,7 @@ func (e *Editor) inspect(ctx context.Context, source catalog.DataSource, layer c
 		}
 	}
 	if layer.IDColumn == "" && len(layer.Properties) == 0 {
-		found.keys = keyColumns(x)
+		found.keys = findKeys(x, layer.ID, layer.Table, nameOf(source.Path))
 	}
 	return found, nil
 }
@@ -60,7 +67,7 @@ func inspectTable(ctx context.Context, source catalog.DataSource, layer catalog.
 	if err != nil {
 		return registry.Discovery{}, err
 	}
-	sources, err := registry.New(registry.Config{Drivers: map[string]registry.Driver{source.Type: driver}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet})
+	sources, err := registry.New(registry.Config{Drivers: map[string]registry.Driver{source.Type: driver}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet, QuoteFeatures: true})
 	if err != nil {
 		return registry.Discovery{}, err
 	}
@@ -74,9 +81,12 @@ func inspectTable(ctx context.Context, source catalog.DataSource, layer catalog.
 }
 
 // refusal returns the first finding for which a node would refuse the layer, or nil.
-func (i *inspection) refusal() error {
+func (i *inspection) refusal() error { return i.refusalOf("") }
+
+// refusalOf is refusal for the findings with a code, or with "" for all.
+func (i *inspection) refusalOf(code string) error {
 	for _, f := range i.Findings {
-		if f.Warning {
+		if f.Warning || (code != "" && f.Code != code) {
 			continue
 		}
 		if flag := map[string]string{"srid": "--srid", "table": "--table", "idColumn": "--id-column", "geometryColumn": "--geometry-column"}[f.Field]; flag != "" {
@@ -85,6 +95,19 @@ func (i *inspection) refusal() error {
 		return fmt.Errorf("%s: %s", cmp.Or(f.Field, "its data"), f.Message)
 	}
 	return nil
+}
+
+// chooseID sets the id column of a layer whose columns are listed, if one of them is a key.
+func (i *inspection) chooseID() {
+	chosen, found := chooseKey(i.keys, names(i.Layer.Properties))
+	if !found {
+		return
+	}
+	i.Layer.IDColumn = chosen.name
+	i.Findings = slices.DeleteFunc(i.Findings, func(f geo.Finding) bool { return f.Field == "idColumn" })
+	if weakness := chosen.weakness(i.Layer.ID); weakness != "" {
+		i.Findings = append(i.Findings, geo.Finding{Field: "idColumn", Warning: true, Message: weakness})
+	}
 }
 
 // column returns the column that a flag names.
@@ -106,6 +129,18 @@ func (i *inspection) listable() []catalog.Property {
 	})
 }
 
+// whyUnlistable says why a column cannot be added to a list, or returns "".
+func whyUnlistable(name string, listed []string) string {
+	twin := slices.IndexFunc(listed, func(other string) bool { return strings.EqualFold(name, other) })
+	switch {
+	case twin >= 0:
+		return fmt.Sprintf("%q cannot be published beside %q, because listed names are case-insensitive; rename one of them in the file", name, listed[twin])
+	case !catalog.ValidColumn(name):
+		return fmt.Sprintf("%.100q cannot be published, because that is no valid name of a column; rename it in the file", name)
+	}
+	return ""
+}
+
 func names(columns []catalog.Property) []string {
 	list := make([]string, len(columns))
 	for i, column := range columns {
@@ -120,6 +155,14 @@ func (i *inspection) result(file string) Result {
 		Columns: names(i.Layer.Properties), Warnings: []string{},
 	}
 	r.Unlisted = slices.DeleteFunc(names(i.Columns), func(name string) bool { return slices.Contains(r.Columns, name) })
+	r.Samples = i.samples
+	for _, name := range r.Unlisted {
+		if reason := whyUnlistable(name, r.Columns); reason != "" {
+			r.Warnings = append(r.Warnings, reason)
+		} else {
+			r.Listable = append(r.Listable, name)
+		}
+	}
 	if box := i.Extent; box != nil {
 		r.Extent = []float64{box.MinX, box.MinY, box.MaxX, box.MaxY}
 	}

@@ -2,6 +2,8 @@ package layeredit
 
 import (
 	"bytes"
+	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -9,54 +11,160 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// maxIDBytes keeps descriptions out of the addresses of features.
+// maxIDBytes keeps descriptions out of the URLs of features.
 const maxIDBytes = 200
 
+// These match the names of columns, as words in lower case.
 var (
-	keyName = regexp.MustCompile(`(?i:(^|[^a-z])(id|uu?id|guid|uri|key|code|cd|ref|no|nr|ident|identifier)($|[^a-z]))|[a-z](Id|ID|Code)$`)
+	idName   = regexp.MustCompile(`\b(id|uu?id|guid|uri|ident|identifier|(geo|global|osm|site|stop|station|feature|parcel|asset)id)\b`)
+	codeName = regexp.MustCompile(`\b(key|code|codigo|cd|ref|no|nr|num|number|nummer|numero|fips|iso)\b`)
 	// GIS programs number these columns anew with each export.
-	counterName = regexp.MustCompile(`(?i)^(fid|ogc_fid|objectid|oid|rowid)(_\d*)?$`)
+	counterName = regexp.MustCompile(`^(fid|ogc fid|object ?id|oid|row ?id|global ?id)( \d*)?$`)
+	// Amounts are edited, and contact details are personal, whatever else their names say.
+	unfitName = regexp.MustCompile(`phone|telef|mail|\b(tel|fax|mobile?|cell|contact|ssn|passport|iban|zip|post|postal|house|street|` +
+		`area|length|count|total|sum|amount|price|population)\b|^(no|nr|num|number) .`)
+	wordBoundary = regexp.MustCompile(`(\p{Ll})(\p{Lu})`)
+	separators   = regexp.MustCompile(`[^\pL\pN]+`)
 )
 
-// keyColumns returns the columns that are unique, complete and no row numbers, those first that are least likely to be edited.
-// It returns none if the features have such ids of their own.
-func keyColumns(x *index.Index) []string {
-	if isKey(x, "") {
-		return nil
-	}
-	keys := slices.DeleteFunc(slices.Clone(x.Columns()), func(p catalog.Property) bool {
-		keyType := p.Type == "string" || p.Type == "integer" || p.Type == "uuid"
-		return !keyType || counterName.MatchString(p.Name) || !isKey(x, p.Name)
-	})
-	rank := func(p catalog.Property) int {
-		return slices.Index([]bool{
-			strings.EqualFold(p.Name, "id"),
-			keyName.MatchString(p.Name) && !strings.EqualFold(p.Name, "GlobalID"), // which some exports rewrite
-			p.Type != "integer",                                                   // other numbers are mostly amounts
-			true,
-		}, true)
-	}
-	slices.SortStableFunc(keys, func(a, b catalog.Property) int { return rank(a) - rank(b) })
-	return names(keys)
+// These match values.
+var (
+	uuidValue     = regexp.MustCompile(`^\{?[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\}?$`)
+	personalValue = regexp.MustCompile(`\S@\S+\.\pL|^(\+\d|\(\d+\))[\d ()./-]{6,}$|^(\d{3}[-. ])?\d{3}[-. ]\d{4}$`)
+	freeText      = regexp.MustCompile(`\pL{2} +\pL{2}`)
+)
+
+// keyRank says how surely a column's name marks it as the key; lower is better.
+type keyRank int
+
+const (
+	ownKey      keyRank = iota // id, or stop_id in the layer stops
+	someID                     // which may be that of something else
+	someCode                   // such as ref or district_code
+	exportCount                // such as OBJECTID
+	noKey
+)
+
+// key is a column that could have the ids.
+type key struct {
+	name     string
+	rank     keyRank
+	countsUp bool
 }
 
-// isKey reports whether a column, or with "" the features' own id, tells them apart whatever their order is.
-func isKey(x *index.Index, column string) bool {
+// weakness returns a warning if the ids may change with the next export, or "".
+func (k key) weakness(layer string) string {
+	var reason string
+	switch {
+	case k.rank == exportCount:
+		reason = "many programs assign its values anew with each export"
+	case k.countsUp:
+		reason = "it counts up like row numbers, which an export may assign anew"
+	case k.rank == someCode:
+		reason = "it may be unique only by chance"
+	default:
+		return ""
+	}
+	return fmt.Sprintf("%q is a weak choice for the ids: %s. Links to features break if ids change; to choose another column, run `honua layer add --update %s --id-column NAME`",
+		k.name, reason, layer)
+}
+
+// findKeys returns the columns that are named like keys, unique and complete, the best first. It returns none if the features
+// have such ids of their own. subjects are what the features are called, such as the names of the layer and its file.
+func findKeys(x *index.Index, subjects ...string) (keys []key) {
+	own := surveyValues(x, "")
+	if own.unique && !own.countsUp {
+		return nil
+	}
+	for _, column := range x.Columns() {
+		name := wordsOf(column.Name)
+		if !slices.Contains([]string{"string", "integer", "uuid"}, column.Type) || unfitName.MatchString(name) {
+			continue
+		}
+		values := surveyValues(x, column.Name)
+		rank := rankKey(name, values, subjects)
+		noBetter := own.unique && (values.countsUp || rank == exportCount) // such as the primary key of a GeoPackage
+		if values.unique && !values.unfit && rank != noKey && !noBetter {
+			keys = append(keys, key{name: column.Name, rank: rank, countsUp: values.countsUp})
+		}
+	}
+	order := func(k key) int {
+		if k.countsUp {
+			return 2*int(k.rank) + 1
+		}
+		return 2 * int(k.rank)
+	}
+	slices.SortStableFunc(keys, func(a, b key) int { return cmp.Compare(order(a), order(b)) })
+	return keys
+}
+
+func rankKey(name string, values valueSurvey, subjects []string) keyRank {
+	namedLikeKey := idName.MatchString(name) || codeName.MatchString(name)
+	subject := strings.TrimSpace(codeName.ReplaceAllString(idName.ReplaceAllString(name, ""), ""))
+	isSubject := slices.ContainsFunc(subjects, func(plural string) bool { return isSingularOf(subject, wordsOf(plural)) })
+	switch {
+	case counterName.MatchString(name):
+		return exportCount
+	case name == "id", isSubject && (namedLikeKey || values.haveDigits): // WARD in the layer wards
+		return ownKey
+	case idName.MatchString(name), values.areUUIDs:
+		return someID
+	case namedLikeKey:
+		return someCode
+	}
+	return noKey
+}
+
+// isSingularOf reports whether one of the words of a name is the English plural of a word.
+func isSingularOf(word, name string) bool {
+	plurals := []string{word + "s", word + "es", strings.TrimSuffix(word, "y") + "ies"}
+	return word != "" && slices.ContainsFunc(strings.Fields(name), func(one string) bool { return slices.Contains(plurals, one) })
+}
+
+// wordsOf splits a name such as stopId or STOP_ID, and returns "stop id".
+func wordsOf(name string) string {
+	return strings.ToLower(strings.TrimSpace(separators.ReplaceAllString(wordBoundary.ReplaceAllString(name, "$1 $2"), " ")))
+}
+
+// valueSurvey is what the values of a column say about it as a key.
+type valueSurvey struct {
+	unique   bool // and complete
+	countsUp bool // from 0 or 1, in the order of the file
+	unfit    bool // it has e-mail addresses, phone numbers or free text
+
+	haveDigits, areUUIDs bool // all of them
+}
+
+// surveyValues looks at a column, or with "" at the features' own ids.
+func surveyValues(x *index.Index, column string) valueSurvey {
 	const sample = 1000 // most columns repeat a value early, and need not be read to their end
 	seen := map[string]bool{}
 	fromZero, fromOne := true, true
+	s := valueSurvey{haveDigits: true, areUUIDs: true}
 	for i := range x.Len() {
 		id := rawjson.Plain(x.GivenID(column, i))
 		if len(bytes.Trim(id, " .")) == 0 || len(id) > maxIDBytes || seen[string(id)] {
-			return false
+			return valueSurvey{}
 		}
 		if i < sample {
 			seen[string(id)] = true
+			s.unfit = s.unfit || personalValue.Match(id) || freeText.Match(id)
+			s.haveDigits = s.haveDigits && bytes.ContainsAny(id, "0123456789")
+			s.areUUIDs = s.areUUIDs && uuidValue.Match(id)
 		}
 		fromZero, fromOne = fromZero && string(id) == strconv.Itoa(i), fromOne && string(id) == strconv.Itoa(i+1)
 	}
-	return !fromZero && !fromOne && x.IDs(column).Unique()
+	s.unique, s.countsUp = x.IDs(column).Unique(), fromZero || fromOne
+	return s
+}
+
+// chooseKey returns the best key that is published anyway, because ids are public.
+func chooseKey(keys []key, listed []string) (key, bool) {
+	i := slices.IndexFunc(keys, func(k key) bool { return slices.Contains(listed, k.name) })
+	if i < 0 {
+		return key{}, false
+	}
+	return keys[i], true
 }

@@ -21,9 +21,10 @@ type columnEdit struct {
 	sentences []string
 }
 
-// Update makes the list of a layer's columns fit its data, in each file that defines it. It removes columns that are gone,
-// changes types that no longer fit, and adds only the given columns. A layer without a list gets one with what it publishes.
-func (e *Editor) Update(ctx context.Context, id string, columns []string) ([]Result, error) {
+// Update makes a layer fit its data and the given settings, in each file that defines it. Settings that an earlier export
+// led to are detected again if they no longer work. It removes columns that are gone, changes types that no longer fit,
+// and adds only the given columns. A layer without a list gets one with what it publishes.
+func (e *Editor) Update(ctx context.Context, id string, given Settings, columns []string) ([]Result, error) {
 	files := map[string][]byte{}
 	var results []Result
 	for _, environment := range e.environments {
@@ -31,44 +32,132 @@ func (e *Editor) Update(ctx context.Context, id string, columns []string) ([]Res
 		if !served {
 			continue
 		}
-		source, _ := e.models[environment].DataSource(layer.DataSource)
-		found, edit, err := e.compare(ctx, source, layer, columns)
+		u, err := e.planUpdate(ctx, environment, layer, given, columns)
 		if err != nil {
 			return nil, fmt.Errorf("%s, in %s: %w", layer.Pos, environment, err)
 		}
+		if err := e.writeSource(files, u); err != nil {
+			return nil, err
+		}
 		if i := slices.IndexFunc(results, func(r Result) bool { return r.File == layer.Pos.File }); i >= 0 {
-			if !slices.Equal(results[i].Changes, edit.sentences) {
-				return nil, fmt.Errorf("environments share %s, but the data of %s have other columns; name the environment that counts with -e", layer.Pos.File, environment)
+			if !slices.Equal(results[i].Changes, u.result.Changes) {
+				return nil, fmt.Errorf("environments share %s, but the data of %s need other changes; name the environment that counts with -e", layer.Pos.File, environment)
 			}
 			continue
 		}
-		result := found.result(layer.Pos.File)
-		result.Changes = edit.sentences
-		if len(edit.sentences) > 0 {
-			if err := e.edit(files, result.File, func(d document) ([]byte, error) { return d.editColumns(layer.ID, edit) }); err != nil {
-				return nil, err
-			}
-			if e.only != "" && strings.HasPrefix(result.File, "environments/common/") {
-				result.Warnings = append(result.Warnings, "the other environments that include this file get the same changes")
-			}
+		if err := e.writeLayer(files, u); err != nil {
+			return nil, err
 		}
-		results = append(results, result)
+		if len(u.result.Changes) > 0 && e.only != "" && strings.HasPrefix(u.result.File, "environments/common/") {
+			u.result.Warnings = append(u.result.Warnings, "the other environments that include this file get the same changes")
+		}
+		results = append(results, u.result)
 	}
 	if len(results) == 0 {
-		return nil, fmt.Errorf("there is no layer %q in %s", id, strings.Join(e.environments, ", "))
+		return nil, fmt.Errorf("there is no layer %q in %s; `honua layer list` shows the layers", id, strings.Join(e.environments, ", "))
 	}
-	return results, e.apply(ctx, files, results)
+	return results, e.apply(ctx, files, results, func(after map[string]*catalog.Model) error { return e.verifyAccess(after, id, given) })
 }
 
-// compare returns the edit that a layer needs, and the layer after it.
-func (e *Editor) compare(ctx context.Context, source catalog.DataSource, layer catalog.Layer, wanted []string) (inspection, columnEdit, error) {
-	edit := columnEdit{removed: map[string]bool{}, retyped: map[string]string{}}
-	listed := layer.Properties
-	layer.Properties = nil
-	found, err := e.inspect(ctx, source, layer)
-	if err := cmp.Or(err, found.refusal()); err != nil {
-		return found, edit, err
+// verifyAccess refuses an update that makes a layer public unasked, or fails to although it was asked. A service or an
+// environment can make it private too.
+func (e *Editor) verifyAccess(after map[string]*catalog.Model, id string, given Settings) error {
+	for _, environment := range e.environments {
+		old, _ := e.models[environment].Layer(id)
+		layer, served := after[environment].Layer(cmp.Or(given["id"], id))
+		switch {
+		case !served:
+		case old.Private && !layer.Private && given["access"] != Access(false):
+			return fmt.Errorf("nothing is changed, because %s would become public in %s; add --private, or --private=false", layer.ID, environment)
+		case layer.Private && given["access"] == Access(false):
+			return fmt.Errorf("nothing is changed, because the service or the environment keeps %s private in %s", layer.ID, environment)
+		}
 	}
+	return nil
+}
+
+// update is what has to be written for a layer in one environment.
+type update struct {
+	*subject
+
+	changes []change
+	columns columnEdit
+	result  Result
+}
+
+func (e *Editor) planUpdate(ctx context.Context, environment string, layer catalog.Layer, given Settings, columns []string) (*update, error) {
+	s, wanted, err := e.subjectOf(ctx, environment, layer, given)
+	if err != nil {
+		return nil, err
+	}
+	source, found, settings, err := e.settle(ctx, s, wanted)
+	if err != nil {
+		return nil, err
+	}
+	u, keys := &update{subject: s}, found.keys
+	found, u.columns, err = e.compare(ctx, source, found, layer.Properties, columns)
+	if err != nil {
+		return nil, err
+	}
+	found.Layer.ID = settings["id"]
+	if settings["idColumn"] != wanted["idColumn"] { // the column is gone
+		found.keys = keys
+		found.chooseID()
+		settings["idColumn"] = found.Layer.IDColumn
+	}
+	if given.has("access") { // the layer states it, whatever its service and its environment say
+		s.before["access"] = ""
+	}
+	u.changes, u.result = changesOf(s.before, settings), found.result(layer.Pos.File)
+	for _, c := range u.changes {
+		u.result.Changes = append(u.result.Changes, c.String())
+		if c.key == "id" || c.key == "idColumn" {
+			u.result.Warnings = append(u.result.Warnings, "with another "+c.key+", links to the features break")
+		}
+	}
+	u.result.Changes = append(u.result.Changes, u.columns.sentences...)
+	return u, nil
+}
+
+// writeSource makes the changes of the data source. Making them twice changes nothing.
+func (e *Editor) writeSource(files map[string][]byte, u *update) error {
+	for _, c := range u.changes {
+		if !slices.Contains(sourceKeys(), c.key) {
+			continue
+		}
+		if err := e.edit(files, u.source.Pos.File, func(d document) ([]byte, error) { return d.set(sourceList, u.source.ID, c.key, c.to) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e *Editor) writeLayer(files map[string][]byte, u *update) error {
+	var edits []func(document) ([]byte, error)
+	if len(u.columns.sentences) > 0 {
+		edits = append(edits, func(d document) ([]byte, error) { return d.editColumns(u.layer.ID, u.columns) })
+	}
+	for _, c := range u.changes {
+		switch {
+		case c.key == "service":
+			edits = append(edits, func(d document) ([]byte, error) { return d.move(u.layer.ID, c.to) })
+		case slices.Contains(layerKeys(), c.key):
+			edits = append(edits, func(d document) ([]byte, error) { return d.set(layerList, u.layer.ID, c.key, c.to) })
+		}
+	}
+	for _, edit := range edits {
+		if err := e.edit(files, u.layer.Pos.File, edit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// compare returns the edit that a list of columns needs, and the layer after it. found is the layer without the list.
+func (e *Editor) compare(ctx context.Context, source catalog.DataSource, found inspection, listed []catalog.Property, wanted []string) (inspection, columnEdit, error) {
+	edit := columnEdit{removed: map[string]bool{}, retyped: map[string]string{}}
+	layer := found.Layer
+	layer.Properties = nil
 	for _, p := range listed {
 		now, err := e.typeNow(ctx, source, layer, &found, p)
 		switch {
@@ -91,14 +180,18 @@ func (e *Editor) compare(ctx context.Context, source catalog.DataSource, layer c
 		if err != nil {
 			return found, edit, err
 		}
-		if !slices.ContainsFunc(layer.Properties, func(p catalog.Property) bool { return p.Name == name }) {
-			layer.Properties, edit.added, edit.sentences = append(layer.Properties, column), append(edit.added, column), append(edit.sentences, name+" is added")
+		if slices.Contains(names(layer.Properties), name) {
+			continue
 		}
+		if reason := whyUnlistable(name, names(layer.Properties)); reason != "" {
+			return found, edit, errors.New(reason)
+		}
+		layer.Properties, edit.added, edit.sentences = append(layer.Properties, column), append(edit.added, column), append(edit.sentences, name+" is added")
 	}
 	if len(listed) > 0 && len(layer.Properties) == 0 {
 		return found, edit, fmt.Errorf("none of the listed columns is left, and an empty list would publish all; name one of %q with --column", names(found.Columns))
 	}
-	found, err = e.inspect(ctx, source, layer)
+	found, err := e.inspect(ctx, source, layer)
 	return found, edit, cmp.Or(err, found.refusal())
 }
 
