@@ -106,6 +106,8 @@ test-system: $(TEST_BIN) ## tests that need root and Debian packages; a missing 
 ifneq ($(LEADERS),0)
 	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions|Power)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
 	go test -count=1 -vet=off -tags system -run '^TestRandomFilters$$' ./test/system/postgis -filters 10000
+	go test -count=1 -vet=off -tags system -run '^TestEveryProjectedCRS$$' ./test/system -timeout 30m -crs-step 1
+	go test -count=1 -vet=off -run '^TestSecondExport$$' ./cmd/honua/internal/layeredit -exports 2000
 endif
 
 .PHONY: chaos

@@ -1,0 +1,130 @@
+//go:build system
+
+package system
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/pages"
+)
+
+// adviceCase is a file that is refused, and how a user reads the message.
+type adviceCase struct {
+	id string
+	// setup is a shell script that writes the file. It may use town.geojson, and may add the layer from an earlier export.
+	setup string
+	add   string // the arguments of honua layer add; empty if setup added the layer
+	// follow is the beginning of the suggested command that the user runs, or the flag that the message names, with its value.
+	follow string
+	then   string // the file that is published after the command; empty for the same
+}
+
+func adviceCases() []adviceCase {
+	const (
+		table = `printf 'name,lat,lon\nBeijing,39.9,116.4\n' > a.csv; `
+		xian  = "ogr2ogr -a_srs EPSG:4610 "
+		next  = "honua layer add --update"
+	)
+	return []adviceCase{
+		{"datum-shp", xian + "a.shp town.geojson", "a.shp", "ogr2ogr", "a-converted.gpkg"},
+		{"datum-zip", xian + "b.shp town.geojson; mkdir sub; mv b.* sub; python3 -m zipfile -c a.zip sub", "a.zip", "ogr2ogr", "a-converted.gpkg"},
+		{"datum-csv", table, "a.csv --srid 4610", "ogr2ogr", "a-converted.gpkg"},
+		{"datum-gap", "ogr2ogr -a_srs EPSG:4214 \"it's.gpkg\" town.geojson", `"it's.gpkg"`, "ogr2ogr", `"it's-converted.gpkg"`},
+		{"method", "ogr2ogr -t_srs ESRI:54030 a.shp town.geojson", "a.shp", "ogr2ogr", "a-converted.gpkg"},
+		{"wrong-crs", "ogr2ogr -a_srs EPSG:25832 a.gpkg town.geojson", "a.gpkg --srid 4326", "ogr2ogr", "a-converted.gpkg"},
+		{"undefined", `ogr2ogr -a_srs 'LOCAL_CS["Undefined Cartesian SRS with unknown unit"]' a.gpkg town.geojson`, "a.gpkg", "--srid 4326", ""},
+		{"no-prj", "ogr2ogr -t_srs EPSG:32650 a.shp town.geojson; rm a.prj", "a.shp", "--srid 32650", ""},
+		{"code-page", "sed s/Beijing/Şile/ town.geojson > b.geojson; ogr2ogr -lco ENCODING=CP857 a.shp b.geojson", "a.shp", "ogr2ogr", "a-converted.gpkg"},
+		{"encoding", `printf 'name,lat,lon\n\261\261\276\251,39.9,116.4\n' > a.csv`, "a.csv", "--encoding gbk", ""},
+		{"columns", `printf 'name,a,b\nBeijing,39.9,116.4\n' > a.csv`, "a.csv", "--x b --y a", ""},
+		{"tables", "ogr2ogr a.gpkg town.geojson; ogr2ogr -update -nln other a.gpkg town.geojson", "a.gpkg", "--table other", ""},
+		{"view", `ogr2ogr -nln t a.gpkg town.geojson; sqlite3 a.gpkg "CREATE VIEW v AS SELECT * FROM t;
+			INSERT INTO gpkg_contents (table_name, data_type, srs_id) VALUES ('v', 'features', 4326);
+			INSERT INTO gpkg_geometry_columns VALUES ('v', 'geom', 'POINT', 4326, 0, 0);
+			DELETE FROM gpkg_geometry_columns WHERE table_name = 't'"`, "a.gpkg", "ogr2ogr", "a-converted.gpkg"},
+		{"wal", `ogr2ogr -nln t -lco SPATIAL_INDEX=NO a.gpkg town.geojson; sqlite3 a.gpkg 'INSERT INTO t (name) VALUES (1)' 'PRAGMA journal_mode = WAL' \
+			'.dbconfig no_ckpt_on_close on' 'DELETE FROM t WHERE geom IS NULL'`, "a.gpkg", "sqlite3", ""},
+		{"solids", `echo '{"type":"Polygon","coordinates":[[[116.4,39.9,1],[116.4001,39.9,1],[116.4,39.9001,2],[116.4,39.9,1]]]}' > b.geojson
+			ogr2ogr -lco SHPT=MULTIPATCH -a_srs EPSG:4326 a.shp b.geojson`, "a.shp", "ogr2ogr", "a-converted.gpkg"},
+		{"records", `echo '[{"name": "Beijing", "lat": 39.9, "lon": 116.4, "tags": ["a"]}]' > a.json`, "a.json", "jq", "a.csv"},
+		{"features", "jq .features town.geojson > a.json", "a.json", "jq", "a-converted.geojson"},
+		{"latin-1", `sed 's/Beijing/P\xe9kin/' town.geojson > a.geojson`, "a.geojson", "iconv", "a-converted.geojson"},
+		{"gzip", "gzip < town.geojson > a.geojson.gz", "a.geojson.gz", "gunzip", "a.geojson"},
+		{"kml", "ogr2ogr a.kml town.geojson", "a.kml", "ogr2ogr", "a.gpkg"},
+		{"flatgeobuf", "ogr2ogr a.fgb town.geojson", "a.fgb", "ogr2ogr", "a.gpkg"},
+		{"sqlite", "ogr2ogr a.sqlite town.geojson", "a.sqlite", "ogr2ogr", "a.gpkg"},
+		{"spreadsheet", table + "ogr2ogr a.xlsx a.csv; rm a.csv", "a.xlsx", "ogr2ogr", "a.csv"},
+		{"zip", table + "python3 -m zipfile -c a.zip a.csv; rm a.csv", "a.zip", "unzip", "a.csv"},
+		{"new-type", `printf 'zip,lat,lon\n10115,39.9,116.4\n' > a.csv; $ADD a.csv; sed -i s/10115/01067/ a.csv`, "", next, ""},
+		{"new-delimiter", table + `$ADD a.csv; sed -i 's/,/;/g; s/\./,/g' a.csv`, "", next, ""},
+		{"new-crs", "ogr2ogr a.shp town.geojson; $ADD a.shp; ogr2ogr -overwrite -t_srs EPSG:32650 a.shp town.geojson", "", next, ""},
+		{"new-page", `sed s/Beijing/Plzeň/ town.geojson > b.geojson; ogr2ogr -lco ENCODING=CP1250 a.shp b.geojson; mv a.cpg b.cpg; $ADD a.shp; mv b.cpg a.cpg`, "", next, ""},
+	}
+}
+
+// Each case runs the command that the error suggests, exactly as it is printed. In the end, a node serves every layer in
+// the right place.
+func TestAdviceLeadsToAServedLayer(t *testing.T) {
+	t.Parallel()
+	c := harness.Start(t, harness.Options{Nodes: 1, Idle: true})
+	c.Repo.Git("rm", "-rq", ".")
+	typeIn(t, c.Repo.Dir)("honua init .", "")
+	for _, one := range adviceCases() {
+		followAdvice(t, one, c.Repo.Dir)
+	}
+	commit := c.Repo.Commit("Publish")
+	c.Nodes[0].Start()
+	c.AwaitServed("development", commit)
+	run := typeIn(t, c.Repo.Dir, "OGC=http://"+c.Nodes[0].HTTP+"/ogc/collections")
+	for _, one := range adviceCases() {
+		for _, query := range []string{"", "?bbox=116.39,39.89,116.41,39.91"} {
+			run(`curl -fsS "$OGC/`+one.id+`/items`+query+`"`, `"numberMatched":1,`)
+		}
+	}
+}
+
+// followAdvice writes the file into a folder of its own, because the suggested commands begin at the root of the
+// configuration, and then moves the layer into the repository.
+func followAdvice(t *testing.T, one adviceCase, repository string) {
+	t.Helper()
+	const town = `{"type":"FeatureCollection","features":[{"type":"Feature","properties":{"name":"Beijing"},"geometry":{"type":"Point","coordinates":[116.4,39.9]}}]}`
+	dir, add := t.TempDir(), "honua layer add --id "+one.id
+	must(t, os.MkdirAll(filepath.Join(dir, "environments/development"), 0o700))
+	must(t, os.WriteFile(filepath.Join(dir, "environments/development/metadata.json"), []byte(`{"services": []}`), 0o600))
+	must(t, os.WriteFile(filepath.Join(dir, "town.geojson"), []byte(town), 0o600))
+	shell := pages.Shell{Dir: dir, Env: []string{"ADD=" + add, "PATH=" + harness.Programs(t) + ":" + os.Getenv("PATH")}}
+	run := typeIn(t, dir, shell.Env...)
+	run(one.setup, "")
+	first := add + " " + one.add
+	if one.add == "" {
+		first = "honua validate . -e development"
+	}
+	refusal, err := shell.Run(t, first+" 2>&1")
+	suggested := regexp.MustCompile("`(" + one.follow + " [^`]*)`").FindStringSubmatch(refusal)
+	flag, _, _ := strings.Cut(one.follow, " ")
+	switch {
+	case err == nil:
+		t.Fatalf("%s is not refused: %s", one.id, refusal)
+	case strings.HasPrefix(flag, "--") && strings.Contains(refusal, flag):
+		run(first+" "+one.follow, "Added")
+	case suggested == nil:
+		t.Fatalf("%s: no advice with %s in: %s", one.id, one.follow, refusal)
+	case one.add == "":
+		run(strings.Replace(suggested[1], "LAYER", one.id, 1), "Updated")
+	default:
+		run(suggested[1], "")
+		run(add+" "+cmp.Or(one.then, one.add), "Added")
+	}
+	run(fmt.Sprintf(`id=%s repository=%q
+mkdir -p "$repository/$id" "$repository/environments/common/layers"
+sed -E "s|(path: \"?)/|\1/$id/|" environments/common/layers/$id.yaml > "$repository/environments/common/layers/$id.yaml"
+cp environments/development/metadata.json "$repository/environments/development/"
+rm -r environments && cp -r . "$repository/$id"`, one.id, repository), "")
+}
