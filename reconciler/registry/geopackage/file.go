@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
+	"github.com/honua-io/honua-gitops/internal/syntax/fileuri"
 )
 
 // file is an open GeoPackage, with the descriptions of its tables and the number of its users.
@@ -89,8 +90,7 @@ func connect(ctx context.Context, real string, immutable bool, config Config) (*
 	if immutable {
 		options.Set("immutable", "1")
 	}
-	name := url.URL{Scheme: "file", Path: filepath.ToSlash(real), RawQuery: options.Encode()}
-	db, err := sql.Open("sqlite", name.String())
+	db, err := sql.Open("sqlite", fileuri.Format(real, options))
 	if err != nil {
 		return nil, err
 	}

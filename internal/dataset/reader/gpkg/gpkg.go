@@ -19,6 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
+	"github.com/honua-io/honua-gitops/internal/syntax/fileuri"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -35,7 +36,7 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	}
 	// With immutable, SQLite makes no files beside this one, even if QGIS left it in WAL mode.
 	options := url.Values{"mode": {"ro"}, "immutable": {"1"}, "_pragma": {"query_only(1)", "trusted_schema(0)", "cell_size_check(1)"}}
-	db, err := sql.Open("sqlite", (&url.URL{Scheme: "file", Path: filepath.ToSlash(path), RawQuery: options.Encode()}).String())
+	db, err := sql.Open("sqlite", fileuri.Format(path, options))
 	if err != nil {
 		return err
 	}
