@@ -37,6 +37,8 @@ func typists() map[string]typist {
 		"token":       {"test/security/docs_test.go", "TestDocumentedCluster"},
 		"admin-token": {"test/security/docs_test.go", "TestDocumentedCluster"},
 
+		"release": {"test/supply/release_test.go", "TestDocumentedTags"},
+
 		"kubernetes secrets": {"deploy/kubernetes/checks/docs_test.go", "TestDocumentedSecrets"},
 
 		// These need root, and more programs than Go and git.

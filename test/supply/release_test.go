@@ -4,10 +4,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/pages"
 )
 
 func writeFiles(t *testing.T, dir string, files map[string]string) {
@@ -75,4 +77,28 @@ func TestOnlyACleanCheckoutOfATagGetsAVersion(t *testing.T) {
 	expect("with uncommitted changes", "")
 	git("commit", "-qam", "Second")
 	expect("after the tag", "")
+}
+
+// The commands of the release procedure give each version's tag to the commit that the changelog names.
+func TestDocumentedTags(t *testing.T) {
+	origin, clone := t.TempDir(), t.TempDir()
+	gitserver.Git(t, root, "clone", "-q", "--shared", "--bare", "--no-tags", ".", origin)
+	gitserver.Git(t, root, "clone", "-q", "--shared", "--no-checkout", origin, clone)
+	shell := pages.Shell{Dir: clone, Env: []string{"GIT_CONFIG_GLOBAL=/dev/null", "GIT_COMMITTER_NAME=Ada", "GIT_COMMITTER_EMAIL=ada@example.com"}}
+	for _, block := range pages.Marked(t, "release") {
+		for _, command := range block.Commands() {
+			if _, err := shell.Run(t, command); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	releases := regexp.MustCompile("(?m)^## (0\\.[1-4]\\.0) \\(`(\\w+)`\\)$").FindAllStringSubmatch(source(t, "CHANGELOG.md"), -1)
+	if len(releases) != 4 {
+		t.Fatalf("the changelog names %q", releases)
+	}
+	for _, release := range releases {
+		if commit := gitserver.Git(t, origin, "rev-parse", "v"+release[1]+"^{commit}"); !strings.HasPrefix(commit, release[2]) {
+			t.Errorf("v%s is %s, not %s", release[1], commit, release[2])
+		}
+	}
 }
