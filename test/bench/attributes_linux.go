@@ -83,15 +83,6 @@ func attributes(ctx context.Context, b *bench) (err error) {
 	if err := os.Setenv(scaffold.ConnectionVariable, database.Net(readerName, readerPassword, "postgres")); err != nil {
 		return err
 	}
-	folder, err := released.Prepare(released.Fourth)
-	if err != nil {
-		return err
-	}
-	old, err := startAddresses(ctx, filepath.Join(folder, "honua"), repo.plan("old", 1))
-	if err != nil {
-		return err
-	}
-	defer old.stop()
 	cluster, err := startAddresses(ctx, b.program, repo.plan("cluster", nodeCount))
 	if err != nil {
 		return err
@@ -101,11 +92,9 @@ func attributes(ctx context.Context, b *bench) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := b.firstAttributeQueries(ctx, old, leader); err != nil {
-		return err
-	}
-	old.stop()
-	return errors.Join(b.attributeCrowd(ctx, cluster, leader), b.attributePages(ctx, leader), b.filteredDownloads(ctx, repo, leader))
+	err = b.firstAttributeQueries(ctx, repo, leader)
+	err = errors.Join(err, deleteColumns(ctx, leader), b.attributeCrowd(ctx, cluster, leader))
+	return errors.Join(err, b.attributePages(ctx, leader), b.filteredDownloads(ctx, repo, leader))
 }
 
 func startAddresses(ctx context.Context, program string, p plan) (*running, error) {
@@ -153,7 +142,7 @@ func fetch(ctx context.Context, client *http.Client, n *node, path string) (body
 	content.Grow(int(max(0, response.ContentLength)) + bytes.MinRead)
 	_, err = io.Copy(&content, response.Body)
 	if err == nil && response.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%w: %s: %s: %s", errAnswer, path, response.Status, content.Bytes())
+		err = fmt.Errorf("%w: %s: %s: %s", errAnswer, request.URL, response.Status, content.Bytes())
 	}
 	return content.Bytes(), milliseconds(time.Since(begun)), err
 }
@@ -185,7 +174,16 @@ func deleteColumns(ctx context.Context, n *node) error {
 
 // firstAttributeQueries compares requests without column indexes with those of 0.4.0. That release keeps sorted orders in
 // memory, so it is restarted before a sort.
-func (b *bench) firstAttributeQueries(ctx context.Context, old *running, n *node) error {
+func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepository, n *node) error {
+	folder, err := released.Prepare(released.Fourth)
+	if err != nil {
+		return err
+	}
+	old, err := startAddresses(ctx, filepath.Join(folder, "honua"), repo.plan("old", 1))
+	if err != nil {
+		return err
+	}
+	defer old.stop()
 	for _, q := range attributeQueries() {
 		var ratios, builds []float64
 		for round := range b.rounds {
@@ -213,7 +211,7 @@ func (b *bench) firstAttributeQueries(ctx context.Context, old *running, n *node
 		b.add("attributes/"+q.name+"/first-beside-0.4.0", "times", atMost(1), ratios...)
 		b.add("attributes/"+q.name+"/build", "ms", goal{}, builds...)
 	}
-	return deleteColumns(ctx, n)
+	return nil
 }
 
 // attributePages compares the file with the table, and with a file of a tenth of the rows. The requests alternate.
