@@ -49,7 +49,7 @@ func compareWithData(ctx context.Context, model *catalog.Model, folder, committe
 		Drivers: map[string]registry.Driver{
 			catalog.TypeGeoJSON: texts, catalog.TypeGeoPackage: packages, catalog.TypeSQLite: tables, catalog.TypePostgreSQL: databases,
 		},
-		Importer: texts, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet,
+		Importer: texts, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet, QuoteFeatures: true,
 	})
 	if err != nil {
 		return nil, 0, err
