@@ -35,6 +35,7 @@ var writePoints string
 type crsSample struct {
 	Code          int
 	Datum, Method string // as in GDAL's WKT
+	Deprecated    bool
 	Points        []samplePoint
 }
 
@@ -76,13 +77,14 @@ func TestEveryProjectedCRS(t *testing.T) {
 			}
 		}
 		all++
-		if _, err := projection.RulesOf(catalog.NewestDialect).ByCode(sample.Code); err == nil {
+		// EPSG has withdrawn the transformations of many deprecated CRSs. Their points are checked, but need not be served.
+		if _, err := projection.RulesOf(catalog.NewestDialect).ByCode(sample.Code); err == nil && !sample.Deprecated {
 			known++
 			served += centres
 		}
 	}
 	share := float64(served) / float64(2*known)
-	t.Logf("%d files of %d CRSs, of which %d are known; %.2f %% of their centres are served", points, all, known, 100*share)
+	t.Logf("%d files of %d CRSs, of which %d are known and current; %.2f %% of their centres are served", points, all, known, 100*share)
 	if known < 40 || (*crsStep == 1 && share < 0.97) || share < 0.9 {
 		t.Error("too few centres are served")
 	}

@@ -146,16 +146,18 @@ def sample(code):
         expected = [one for one in expected if math.isfinite(sum(one))]
         points.append({"Files": files, "Table": name, "Expected": expected, "Helmert": helmert, "Unshifted": (lon, lat), "SameDatum": same})
     package.CommitTransaction()
-    return {"Code": code, "Datum": system.GetAttrValue("DATUM"), "Method": system.GetAttrValue("PROJECTION"), "Points": points}
+    return {"Datum": system.GetAttrValue("DATUM"), "Method": system.GetAttrValue("PROJECTION"), "Points": points}
 
 
 directory, step, chosen = sys.argv[1:]
 os.chdir(directory)
 registry = sqlite3.connect("file:/usr/share/proj/proj.db?mode=ro", uri=True)
-codes = [code for (code,) in registry.execute("SELECT CAST(code AS INTEGER) FROM projected_crs WHERE auth_name = 'EPSG' ORDER BY 1")]
+deprecated = dict(registry.execute("SELECT CAST(code AS INTEGER), deprecated FROM projected_crs WHERE auth_name = 'EPSG'"))
+codes = sorted(deprecated)
 for code in sorted({*codes[:: int(step)], *map(int, chosen.split(","))}):
+    known = {"Code": code, "Deprecated": bool(deprecated[code])}
     try:
-        print(json.dumps(sample(code)))
+        print(json.dumps(known | sample(code)))
     except (RuntimeError, TypeError) as error:  # GDAL has no WKT 1 for the CRS, or PROJ lacks its projection
-        print(json.dumps({"Code": code}))  # it counts as not served
+        print(json.dumps(known))  # it counts as not served
         print(f"EPSG:{code} cannot be written: {error}", file=sys.stderr)

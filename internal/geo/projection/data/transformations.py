@@ -16,8 +16,8 @@ HEADER = """\
 """
 WORST_ACCURACY = 50  # metres; the dataset has 999 for "unknown"
 WORLD = (-90, 90, -180, 180)
-# In the ocean south-east of New Zealand, the Helmert transformations of NZGD49 are more than 10 m from the official grid.
-NARROWER_AREAS = {(-47.65, -33.89, 165.87, 179.27): [(-46.0, -33.89, 165.87, 179.27), (-47.65, -33.89, 165.87, 172.0)]}
+# In the ocean east of New Zealand, the Helmert transformations of NZGD49 are more than 10 m from the official grid.
+NARROWER_AREAS = {(-47.65, -33.89, 165.87, 179.27): [(-46.0, -33.89, 165.87, 179.0), (-46.0, -36.0, 165.87, 179.27), (-47.65, -33.89, 165.87, 172.0)]}
 
 registry = sqlite3.connect("/usr/share/proj/proj.db")
 proj = ctypes.CDLL(ctypes.util.find_library("proj"))
