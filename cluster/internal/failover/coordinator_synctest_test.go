@@ -19,6 +19,7 @@ type fakeGroup struct {
 	voters []string
 	nodes  map[string]*fakeNode
 
+	// mu also guards the leader of each node.
 	mu        sync.Mutex
 	campaigns []string
 }
@@ -74,6 +75,8 @@ func (g *fakeGroup) disconnect(ids ...string) []string {
 type fakePort struct{ n *fakeNode }
 
 func (p fakePort) View() (View, bool) {
+	p.n.group.mu.Lock()
+	defer p.n.group.mu.Unlock()
 	return View{Leader: p.n.leader, Voters: p.n.group.voters, Log: p.n.log}, true
 }
 
@@ -155,8 +158,10 @@ func TestWhoCampaigns(t *testing.T) {
 		}},
 		"the term changes before delivery": {followers: two, disconnected: two, prepare: func(nodes map[string]*fakeNode) {
 			nodes["a"].beforeCampaign = func() {
-				time.Sleep(time.Millisecond) // until b has its response
-				nodes["a"].leader.Term++
+				a := nodes["a"]
+				a.group.mu.Lock()
+				defer a.group.mu.Unlock()
+				a.leader.Term++
 			}
 		}},
 		"the leader reconnects before delivery": {followers: two, disconnected: two, prepare: func(nodes map[string]*fakeNode) {
