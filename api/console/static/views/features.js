@@ -6,7 +6,8 @@ import { count, number } from '../text.js';
 
 /**
  * @typedef {{code: string, message: string, status?: string}} Sign
- * @typedef {{summary: string, signs?: Sign[], columns?: {changed?: Record<string, string>}}} DataChange
+ * @typedef {{summary: string, edited?: string, revealed?: string, renumbered?: string, signs?: Sign[],
+ *   columns?: {changed?: Record<string, string>}}} DataChange
  */
 
 const NAMED = 3; // columns that the summary names
@@ -15,7 +16,21 @@ const NAMED = 3; // columns that the summary names
  * Returns the parts of the summary, beginning with the counts.
  * @param {DataChange} data
  */
-export const clausesOf = (data) => data.summary.split('; ');
+const clausesOf = (data) => data.summary.split('; ');
+
+/**
+ * Returns what an approver must know even if the risk is Low: the counts, rows that were hidden, and links that break.
+ * @param {DataChange} data
+ */
+export function headline(data) {
+  const [revealed, renumbered] = [Number(data.revealed ?? 0), Number(data.renumbered ?? 0)];
+  const onlyIDs = !Number(data.edited ?? 0) && renumbered > 0; // then the summary may begin with them
+  return [
+    !onlyIDs && clausesOf(data)[0],
+    revealed > 0 && count(revealed, 'hidden row becomes visible', 'hidden rows become visible'),
+    renumbered > 0 && `links to ${count(renumbered, 'feature')} break`,
+  ];
+}
 
 /**
  * Shows the counts, the signs that the layer expects, and on request all changed columns.

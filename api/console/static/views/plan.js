@@ -63,14 +63,15 @@ export function line(c) {
 const few = 12; // lines of a plan that are open, so that the map is not far below
 const most = 200;
 
-// whatChanges shows the plan with the map below it, and the files beside them. Without files, the map is beside the plan.
+// whatChanges shows the plan with the map below it, or above it if features change, and the files beside them. Without files, the map is beside the plan.
 export function whatChanges(answer, { heading = 'Plan', active, map, others } = {}) {
   const lines = changesOf(answer);
   const { plan, replaces, files = [] } = answer;
   const from = replaces?.commit || plan?.fromCommit;
   const noFiles = !files.length && lines.length > 0 && from && (!replaces || lines.every((c) => c.data)) && h('p.soft', lines.every((c) => c.data)
     ? 'Only data change, and no other files.' : 'The files cannot be compared: one of the two versions is not kept any more.');
-  return h('div.decision', { 'data-key': 'decision' }, h('div.seen', { 'data-key': 'seen' },
+  const mapFirst = files.length > 0 && lines.some((c) => c.data);
+  return h('div.decision', { 'data-key': 'decision' }, h('div.seen', { 'data-key': 'seen' }, mapFirst && map,
     section(heading,
       h('p.soft', from ? ['Compared with ', commit(from), replaces?.at && [active ? ', which has been served since ' : ', served since ', stamp(replaces.at)], `: ${count(lines.length, 'change')}.`] : 'The first deployment of this environment.'),
       commits(answer.commits),
@@ -78,7 +79,7 @@ export function whatChanges(answer, { heading = 'Plan', active, map, others } = 
       lines.length > few && h('details.diff', { 'data-key': 'more changes' }, h('summary', `and ${count(lines.length - few, 'more change')}`), h('ul.changes', lines.slice(few, most).map(line))),
       lines.length > most && h('p.soft', `and ${count(lines.length - most, 'more change')}, which the files show.`),
       (plan?.migrations || []).length > 0 && h('div', { 'data-key': 'migrations' }, h('h3', 'Migrations'), h('ul', plan.migrations.slice(0, most).map((m) => h('li', m)))),
-      map && noFiles, others), files.length > 0 && map),
+      map && noFiles, others), files.length > 0 && !mapFirst && map),
     files.length > 0 ? section('Files', filesOf(files)) : map || noFiles && section('Files', noFiles));
 }
 

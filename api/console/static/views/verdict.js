@@ -3,8 +3,8 @@
 
 import { h } from '../dom.js';
 import { riskBadge } from '../parts.js';
-import { count, riskOf } from '../text.js';
-import { clausesOf } from './features.js';
+import { count, number, riskOf } from '../text.js';
+import { headline } from './features.js';
 import { changesOf } from './plan.js';
 
 /**
@@ -15,7 +15,9 @@ import { changesOf } from './plan.js';
  *   data?: import('./features.js').DataChange}} Change
  */
 
-const SHOWN = 3; // reasons and changes that are visible without a click
+const SHOWN = 3; // changes that are visible without a click
+const KINDS = 4; // kinds of reasons that are
+const DETAIL = 120; // characters of a change's detail
 const verbs = { Added: 'Adds', Modified: 'Changes', Removed: 'Removes' };
 
 /**
@@ -33,15 +35,32 @@ export function verdict(answer) {
 export function riskReasons(plan) {
   if (!plan?.reasons?.length) return null;
   const signs = raisedSigns(plan);
-  const items = plan.reasons.map((reason) => reasonItem(reason, plan, signs));
+  const byCode = groupByCode(plan.reasons).slice(0, KINDS);
+  const shown = new Set(byCode.map(([first]) => first));
+  const rest = plan.reasons.filter((reason) => !shown.has(reason));
   const omitted = Number(plan.omittedReasons ?? 0);
-  const more = items.length - SHOWN + omitted;
+  const more = rest.length + omitted;
   return h('div.reasons', { 'data-key': 'risk reasons' },
     h('p', riskBadge(riskOf(plan.risk)), ' because'),
-    h('ul', items.slice(0, SHOWN)),
+    h('ul', byCode.map(([first, ...similar]) => h('li', reasonText(first, plan, signs), similar.length > 0 && h('span.soft', `, and ${number(similar.length)} similar`)))),
     signs.size > 0 && h('small', 'If a layer does this on purpose, list the code in its ', h('code', 'expectedChanges'), '.'),
     more > 0 && h('details', h('summary', count(more, 'more reason')),
-      h('ul', items.slice(SHOWN), omitted > 0 && h('li.soft', `and ${count(omitted, 'more reason')}`))));
+      h('ul', rest.map((reason) => h('li', reasonText(reason, plan, signs))), omitted > 0 && h('li.soft', `and ${count(omitted, 'more reason')}`))));
+}
+
+/**
+ * Groups reasons by code and risk, so that many similar ones do not push a different one out of sight. Reasons from earlier
+ * releases have no code of their own, and stay apart.
+ * @param {Reason[]} reasons
+ */
+function groupByCode(reasons) {
+  /** @type {Map<unknown, Reason[]>} */
+  const groups = new Map();
+  for (const reason of reasons) {
+    const key = reason.code === 'unclassified' ? reason : `${reason.code} ${reason.risk}`;
+    groups.set(key, [...groups.get(key) ?? [], reason]);
+  }
+  return [...groups.values()];
 }
 
 /**
@@ -58,9 +77,9 @@ function raisedSigns(plan) {
  * @param {Plan} plan
  * @param {Set<string>} signs
  */
-function reasonItem({ code, risk, subject, message }, plan, signs) {
+function reasonText({ code, risk, subject, message }, plan, signs) {
   const notes = [signs.has(code) && code, risk !== plan.risk && riskOf(risk)].filter(Boolean);
-  return h('li', subject && [h('strong', subject), ': '], message, notes.length > 0 && h('span.soft', ` (${notes.join(', ')})`));
+  return [subject && [h('strong', subject), ': '], message, notes.length > 0 && h('span.soft', ` (${notes.join(', ')})`)];
 }
 
 /** @param {Change[]} changes the riskiest first */
@@ -75,7 +94,7 @@ function mainChanges(changes) {
 function changeItem(change) {
   const kind = change.kind.replace('DataSource', 'data source').toLowerCase();
   const fields = (change.fields ?? []).filter((field) => field !== 'features' && field !== 'content' && field !== 'value');
-  const [counts, ...rest] = change.data ? clausesOf(change.data) : [];
-  const main = [fields.slice(0, 2 * SHOWN).join(', '), counts ?? change.detail].filter(Boolean).join('; ');
-  return h('li', `${verbs[change.what]} ${kind} `, h('strong', change.id), main && `: ${main}`, rest.length > 0 && h('span.soft', `; ${rest.join('; ')}`));
+  const detail = change.detail && change.detail.length > DETAIL ? `${change.detail.slice(0, DETAIL)}…` : change.detail;
+  const details = [fields.slice(0, 2 * SHOWN).join(', '), detail, ...change.data ? headline(change.data) : []].filter(Boolean).join('; ');
+  return h('li', `${verbs[change.what]} ${kind} `, h('strong', change.id), details && `: ${details}`);
 }
