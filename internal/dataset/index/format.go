@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"sort"
 	"strings"
 	"unsafe"
 
@@ -78,14 +77,14 @@ type origin struct {
 
 // describeFeature names a feature for people.
 func (m *metadata) describeFeature(feature, line int) string {
-	file := ""
-	if after := sort.Search(len(m.Files), func(i int) bool { return m.Files[i].First > feature }); after > 0 {
-		file, feature = " of "+m.Files[after-1].Path, feature-m.Files[after-1].First
+	origin, file := m.origin(feature, line), ""
+	if origin.File != "" {
+		file = " of " + origin.File
 	}
 	if line > 0 {
 		return fmt.Sprintf("line %d%s", line, file)
 	}
-	return fmt.Sprintf("features[%d]%s", feature, file)
+	return fmt.Sprintf("features[%d]%s", origin.Record-1, file)
 }
 
 // notes are the first of any number of messages.
