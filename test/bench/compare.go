@@ -107,7 +107,7 @@ func (e treeExport) write(path string) (catalog.DataFile, error) {
 			x, y = x+float64(n%1000)*0.00037, y+float64(n/1000)*0.00023
 		}
 		if e.later && e.shifted {
-			y += 0.00207
+			y += 0.0021
 		}
 		if e.later && n < grownTrees {
 			height++
