@@ -79,10 +79,10 @@ func TestWhatAPlanNames(t *testing.T) {
 
 		"a first policy":       {Request{After: Version{Policy: lax}}, catalog.RiskHigh, []string{"requiresApproval: true -> false"}},
 		"back to the settings": {Request{Before: Version{Policy: two}, Fallback: lax}, catalog.RiskCritical, []string{"minimumApprovers: 2 -> 1", "requiresApproval: true -> false"}},
-		"an equal policy":      {Request{After: Version{Policy: lax}, Fallback: lax}, catalog.RiskHigh, []string{"the settings of the cluster -> the repository, with the same values"}},
+		"an equal policy":      {Request{After: Version{Policy: lax}, Fallback: lax}, catalog.RiskHigh, []string{"the settings of the cluster -> the repository, with the same values", "who can change it"}},
 
-		"a default, written down": {settings(``, `"Cors":{"AllowedOrigins":[]}`), catalog.RiskLow, []string{"stays []"}},
-		"a default, taken out":    {settings(`"Cors":{"AllowedOrigins":[]}`, ``), catalog.RiskLow, []string{"stays []"}},
+		"a default, written down": {settings(``, `"Cors":{"AllowedOrigins":[]}`), catalog.RiskLow, []string{"[], the default"}},
+		"a default, taken out":    {settings(`"Cors":{"AllowedOrigins":[]}`, ``), catalog.RiskLow, []string{"[], the default"}},
 		"a known setting":         {settings(``, `"Cors":{"AllowedOrigins":["*"]}`), catalog.RiskMedium, []string{`[] -> ["*"]`}},
 		"unknown settings": {settings(`"Mail":{"Port":25,"Url":"hunter2"}`, `"Mail":{"Port":587,"Url":["hunter2"],"Password":4711}`), catalog.RiskMedium,
 			[]string{"Port: 25 -> 587", "Url: *** -> ***", "Password: none -> ***"}},

@@ -83,7 +83,7 @@ func settingValues(name string, before, after any) []FieldChange {
 func settingText(name string, before, after any) string {
 	values := settingValues(name, before, after)
 	if _, unknown := after.(json.RawMessage); len(values) == 0 && after != nil && !unknown { // the files repeat a default
-		return "stays " + valueText(after)
+		return valueText(after) + ", the default"
 	}
 	texts := make([]string, len(values))
 	for i, v := range values {
