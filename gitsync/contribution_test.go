@@ -107,3 +107,30 @@ func TestContributionsOfABranchThatIsMergedTwice(t *testing.T) {
 		t.Errorf("contributors are %q, not %q", changers(got), want)
 	}
 }
+
+// Whoever last changed a data file contributes to the commit that first names it, wherever the deployed commit is.
+func TestUploadersContributeToTheFirstPublication(t *testing.T) {
+	const homes, parks, roads = "environments/common/data/x/homes.geojson", "environments/common/data/parks.geojson", "environments/common/data/x/roads.geojson"
+	s := newSite(t)
+	mirror := s.open(s.fileURL())
+	commit := func(author string, files map[string]string, parents ...string) string {
+		return s.repo.Commit(gitserver.Change{Files: sample(files), Parents: parents, Author: author + " <" + author + "@example.com>"})
+	}
+	first := commit("First", map[string]string{homes: "1", parks: "1"})
+	update := commit("Update", map[string]string{homes: "2", parks: "1"}, first)
+	side := commit("Side", map[string]string{homes: "1", parks: "1", roads: "1"}, first)
+	merge := commit("Merge", map[string]string{homes: "2", parks: "1", roads: "1"}, update, side)
+	deployed := commit("Other", map[string]string{homes: "2", parks: "1", roads: "1", "environments/common/data/x/y": "1"}, merge)
+	head := commit("Editor", map[string]string{homes: "2", parks: "1", roads: "1", "environments/production/a.json": "{}"}, deployed)
+	for named, want := range map[string][]string{
+		"environments/common/data/**": {"Editor"},
+		parks + "\n" + roads:          {"Editor", "Update"},
+		parks:                         {"Editor", "Side", "Update"},
+		"":                            {"Editor", "First", "Side", "Update"},
+	} {
+		got := read(t, mirror, Request{Commit: head, Deployed: deployed, DeployedData: named})
+		if !slices.Equal(changers(got), want) || got.ContributionsUnknown {
+			t.Errorf("with %q deployed: %+v", named, got.Contributions)
+		}
+	}
+}

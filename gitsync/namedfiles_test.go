@@ -45,7 +45,7 @@ func TestContributorsOfDataFilesElsewhere(t *testing.T) {
 			"merge that edits":    {"production", commit("merger", map[string]string{"t/a.csv": "2", "t/c.csv": "2"}, rename, edit), "editor merger renamer", 3},
 			"merge that drops":    {"production", commit("merger", nil, rename, edit), "editor merger renamer", 1},
 			"another file is named": {
-				"production", commit("lister", map[string]string{productionList: "**/*.csv new"}, commit("deleter", map[string]string{"old": ""}, deployed)), "deleter lister", 3,
+				"production", commit("lister", map[string]string{productionList: "**/*.csv new"}, commit("deleter", map[string]string{"old": ""}, deployed)), "deleter founder lister", 3,
 			},
 		} {
 			got := read(t, m, Request{
@@ -59,7 +59,8 @@ func TestContributorsOfDataFilesElsewhere(t *testing.T) {
 				}
 			}
 			slices.Sort(authors)
-			if strings.Join(authors, " ") != c.authors || got.RelevantFiles != c.relevant || len(got.Commits) != len(authors) {
+			sinceDeployed := slices.DeleteFunc(slices.Clone(authors), func(name string) bool { return name == "founder" }) // who added the file that is named now
+			if strings.Join(authors, " ") != c.authors || got.RelevantFiles != c.relevant || len(got.Commits) != len(sinceDeployed) {
 				t.Errorf("%q, %s: authors %v, %d relevant files, %d commits", folder, name, authors, got.RelevantFiles, len(got.Commits))
 			}
 		}
