@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"strings"
+	"sync"
 	"testing"
 
 	"google.golang.org/grpc/metadata"
@@ -11,17 +12,18 @@ import (
 )
 
 // echo names a caller after the token that came with the call.
-type echo struct{ seen chan Identity }
+// It keeps the newest name from each source.
+type echo struct{ seen *sync.Map }
 
 func (e echo) Identify(ctx context.Context) (Identity, error) {
 	i, err := NoAuthentication{}.Identify(ctx)
 	i.Name = strings.Join(metadata.ValueFromIncomingContext(ctx, "authorization"), "")
-	e.seen <- i
+	e.seen.Store(i.Source, i.Name)
 	return i, err
 }
 
 func TestCallsInsideTheProcessKeepTokenAndSource(t *testing.T) {
-	callers := echo{make(chan Identity, 1)}
+	callers := echo{&sync.Map{}}
 	a := serve(t, func(c *Config) { c.Authenticator = callers })
 	conn := must(a.server.Local())(t)
 	defer conn.Close()
@@ -36,8 +38,9 @@ func TestCallsInsideTheProcessKeepTokenAndSource(t *testing.T) {
 				must(must(client.WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{}))(t).Recv())(t)
 			},
 		} {
+			callers.seen.Clear()
 			call()
-			if got := <-callers.seen; got.Name != name || got.Source != caller.Source {
+			if got, _ := callers.seen.Load(caller.Source); got != name {
 				t.Errorf("%s of %+v: %+v", kind, caller, got)
 			}
 		}

@@ -51,9 +51,9 @@ func follow[M indexed](ctx context.Context, c *Client, after uint64, open opener
 func resume[M indexed](ctx context.Context, c *Client, after uint64, open opener[M], yield func(M) bool) error {
 	heard, broken := false, time.Time{}
 	for {
-		began := after
+		began, opened, received := after, time.Now(), false
 		err := receive(ctx, after, open, func(m M) bool {
-			heard, after = true, max(after, m.GetIndex())
+			heard, received, after = true, true, max(after, m.GetIndex())
 			return yield(m)
 		})
 		switch {
@@ -62,7 +62,10 @@ func resume[M indexed](ctx context.Context, c *Client, after uint64, open opener
 		case ctx.Err() != nil:
 			return ctx.Err()
 		}
-		if reason := watchEnds(err); reason != nil {
+		// Credentials that expire during a watch may have been renewed since. If not, the next attempt is refused at once.
+		wasAdmitted := received || time.Since(opened) >= time.Second
+		expired := wasAdmitted && status.Code(err) == codes.Unauthenticated
+		if reason := watchEnds(err); reason != nil && !expired {
 			return &Error{Method: "Watch", Reason: reason, Cause: err}
 		}
 		if unopened := (*Error)(nil); errors.As(err, &unopened) && (!heard || errors.Is(err, ErrRefused)) {

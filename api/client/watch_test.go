@@ -114,3 +114,24 @@ func TestCallsAndWatchesThatNobodyWaitsFor(t *testing.T) {
 		t.Errorf("the node got %d calls", calls)
 	}
 }
+
+// Credentials that expire during a watch may have been renewed, so the watch is opened again. Revoked ones end it.
+func TestWatchIsOpenedAgainAfterItsCredentialsExpired(t *testing.T) {
+	var starts atomic.Uint64
+	node := startNode(t, &fakeNode{watch: func(_ *pb.WatchDeploymentsRequest, stream pb.DeploymentService_WatchDeploymentsServer) error {
+		if index := starts.Add(1); index <= 2 {
+			if err := stream.Send(&pb.WatchDeploymentsResponse{Index: index}); err != nil {
+				return err
+			}
+		}
+		return status.Error(codes.Unauthenticated, "the token has expired")
+	}})
+	c, received := newTestClient(t, Config{Addresses: []string{node.address}}), 0
+	err := connection.Each(c.WatchDeployments(withDeadline(t, time.Minute), &pb.WatchDeploymentsRequest{}), func(*pb.WatchDeploymentsResponse) error {
+		received++
+		return nil
+	})
+	if !errors.Is(err, ErrRefused) || received != 2 {
+		t.Errorf("%d messages, %v", received, err)
+	}
+}
