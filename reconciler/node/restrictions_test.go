@@ -3,6 +3,7 @@ package node
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -137,5 +138,38 @@ func TestRestrictionsOnDiskOutlastAnOlderState(t *testing.T) {
 		if other.equal(restrictions{}) {
 			t.Errorf("%+v would not be saved", other)
 		}
+	}
+}
+
+// An unchanged layer that is broken already does not stop a version that only narrows exposure. It stops any other.
+func TestNarrowingPassesAnUnrelatedOutage(t *testing.T) {
+	const sources = `{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"points.geojson"},{"id":"bus","type":"GeoJSON","connectionString":"buses.geojson"}]}`
+	metadata := func(member string) string {
+		const rest = `"title":"t","geometryType":"Point","srid":4326`
+		return `{"services":[{"id":"s","title":"s","layers":[{"id":"buses","datasource":"bus",` + rest + `},{"id":"cities","datasource":"files",` + rest + member + `}]}]}`
+	}
+	for member, accepted := range map[string]bool{
+		`,"access":"private"`: true, `,"description":"d"`: false,
+	} {
+		l := newAccessLab(t)
+		buses := filepath.Join(l.dir, "data", "buses.geojson")
+		if err := os.WriteFile(buses, []byte(`{"type":"FeatureCollection","features":[]}`), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		n := l.open()
+		n.config.IdentifiesReaders, l.dialect = true, catalog.WithAccess
+		stop := l.run(n)
+		l.beginRecorded(l.recordFiles(sources, metadata("")))
+		l.activate()
+		l.awaitServing(n, 1)
+		l.finish()
+		if err := os.Remove(buses); err != nil {
+			t.Fatal(err)
+		}
+		l.beginRecorded(l.recordFiles(sources, metadata(member)))
+		if answer, err := n.Stage(t.Context(), l.question()); err != nil || answer.GetAccepted() != accepted {
+			t.Errorf("%s: %v, %v", member, answer, err)
+		}
+		stop()
 	}
 }

@@ -31,3 +31,15 @@ func (n *Node) checkAccess(environment string, op *fsm.Operation, model *catalog
 		"upgrade all nodes, run `honua cluster finish-upgrade`, and commit again"
 	return ignored
 }
+
+// onlyNarrows reports whether a version takes something from readers of the active one, and gives them nothing. Like a
+// rollback, it may be urgent, so an unchanged layer that is broken already must not stop it.
+func (n *Node) onlyNarrows(environment string, model *catalog.Model) bool {
+	active, release, found := n.config.Registry.Current(environment)
+	if !found {
+		return false
+	}
+	defer release()
+	restrictions, known := n.Restrictions(environment, active.Digest())
+	return known && catalog.OnlyNarrows(active.Model().Restricted(restrictions), model)
+}
