@@ -27,7 +27,10 @@ func TestRecordHasAllOfACommit(t *testing.T) {
 	m.Digest, m.PreviousCommit = l.upload("c2"), l.env("production").DeployedCommit()
 	m.Problems, m.ReasonCode = nil, "" // a commit without problems
 	id := l.ok(l.lead(m)).DeploymentID
-	nothingIsLost(t, filled.Differences(m, l.deployment(id), filled.Names{"expected_sequence": filled.Other, "id_stem": filled.Other, "earlier_begins_ms": filled.Other, "feeds": filled.Other, "voters": filled.Other}))
+	nothingIsLost(t, filled.Differences(m, l.deployment(id), filled.Names{
+		"expected_sequence": filled.Other, "id_stem": filled.Other, "earlier_begins_ms": filled.Other, "feeds": filled.Other, "voters": filled.Other,
+		"corrections": filled.Other,
+	}))
 }
 
 // The settings in force have every field of the message, including those of the

@@ -20,6 +20,8 @@ type change struct {
 	told uint64
 	// earlierBegins is when the approved deployment that waits will begin, as the leader knows it; 0 if it does not.
 	earlierBegins int64
+	// corrections are those that the command reports.
+	corrections []*pb.CorrectionValue
 	// unreviewed are the environments whose gates have to be looked at; see reviewGates.
 	unreviewed map[string]bool
 }

@@ -113,6 +113,8 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.StoreManifest, (*change).storeManifest).since(FourthFormat)
 	case *pb.Payload_ObserveAncestry:
 		return decided(m.ObserveAncestry, (*change).observeAncestry).since(FourthFormat)
+	case *pb.Payload_ObserveHead:
+		return decided(m.ObserveHead, (*change).observeHead).since(FifthFormat)
 	case *pb.Payload_ObserveGates:
 		return decided(m.ObserveGates, (*change).observeGates).since(FourthFormat)
 	case *pb.Payload_CorrectTime:

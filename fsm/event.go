@@ -164,6 +164,9 @@ func (c *change) nameEarlier(d *Deployment, e *Event) {
 		if p := c.rules().passage(earlier, c.now()); c.meta.Format >= FourthFormat && (p.Lost || p.Unfit || p.Replaced) {
 			continue // it does not begin before somebody acts
 		}
+		if c.newCorrection(earlier) != nil {
+			continue // it is about to ask for another approval
+		}
 		if earlier.State == Pending && earlier.Ordinal < d.Ordinal && (earlier.Required > 0 || earlier.Overridden) {
 			summary, _, _ := strings.Cut(strings.TrimSpace(earlier.Message), "\n")
 			e.EarlierID, e.EarlierSummary, e.EarlierBegins = earlier.ID, shorten(short(earlier.Commit)+" "+summary), c.earlierBegins

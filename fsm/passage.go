@@ -34,7 +34,7 @@ func (r rules) passageByContent(own, other *Environment, d *Deployment, now int6
 	// The evidence is not final during a verification or a rollback, nor before the leader has looked at a new head.
 	op := other.Operation
 	settled := op == nil || (op.Kind == Deploy && op.Phase != Verifying)
-	final := other.TrialIndex == other.Base().Activation && settled && d.Head == own.LatestCommit
+	final := other.TrialIndex == other.Base().Activation && settled && d.Head == own.KnownHead()
 	over := now >= p.Opens && other.AilingSince == 0 && final
 	p.Open, p.Asks = over && !p.Replaced, over && p.Replaced
 	return p
@@ -67,34 +67,6 @@ func (c *change) observeGates(command *pb.ObserveGates) (Result, error) {
 		}
 	}
 	return Result{}, nil
-}
-
-// observeAncestry supersedes a deployment at a gate whose commit has left the branch.
-func (c *change) observeAncestry(command *pb.ObserveAncestry) (Result, error) {
-	d, env, err := c.deployment(command.GetDeploymentId())
-	if err != nil {
-		return Result{}, err
-	}
-	if command.GetHead() != env.LatestCommit || !d.AncestryUnknown(env) {
-		return Result{}, refuse(ClassAborted, "stale_head", "deployment %s or its branch has moved on", d.ID)
-	}
-	d.Head = env.LatestCommit
-	if !command.GetOnBranch() {
-		if err := c.move(d, Superseded, "commit "+short(d.Commit)+" is not on the branch any more, which is at "+short(d.Head)); err != nil {
-			return Result{}, err
-		}
-		c.unwait(env, d.ID)
-		env.Sequence++
-	}
-	c.deployments.put(d)
-	c.retain(env)
-	c.touch(env)
-	return result(env, d.ID), nil
-}
-
-// AncestryUnknown reports whether a deployment waits at a gate, and the branch may have dropped its commit.
-func (d *Deployment) AncestryUnknown(env *Environment) bool {
-	return d.State.Waiting() && d.Gate() != nil && !d.Overridden && d.Head != env.LatestCommit
 }
 
 // Gates yields the environments that have a gate, with that of the policy in force or those of their first deployments.
@@ -178,7 +150,7 @@ func (c *change) reviewGate(env Environment, reader *trialReader) error {
 			continue
 		}
 		d := *known
-		if d.Commit == env.LatestCommit {
+		if d.Commit == env.KnownHead() {
 			d.Head = d.Commit
 		}
 		crossed := c.cross(&d)
@@ -225,9 +197,10 @@ func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
 	var unaided, approved, replaced string
 	for _, d := range slices.SortedFunc(c.waiting(env), byOrdinal) {
 		p := c.rules().passage(d, c.now())
+		asksAgain := d.State != Pending && (d.AfterReplaced || d.Corrected != "")
 		switch {
 		case p.Lost || p.Unfit:
-		case p.Replaced || (d.AfterReplaced && d.State != Pending):
+		case p.Replaced || asksAgain:
 			replaced = orText(replaced, d.ID)
 		default:
 			unaided = orText(unaided, d.ID)

@@ -84,8 +84,12 @@ type Deployment struct {
 	Evidence *Evidence
 	// AfterReplaced means that its time at the gate is over, and that it needs an approval because of Evidence.Replaced.
 	AfterReplaced bool
-	// Head is the newest head of the branch that is known not to have dropped its commit. It is followed only at a gate.
+	// Head is the newest head of the branch that is known not to have dropped its commit.
 	Head string
+	// Corrected identifies what it gives to an audience and a newer commit withholds. If it is set, it needs an approval (I21).
+	Corrected string
+	// DecidedRisk replaces Risk in the decision about approvals, if a new plan was riskier only by narrowing exposure.
+	DecidedRisk Risk
 }
 
 var deploymentCodec = codec[Deployment]{
@@ -149,6 +153,8 @@ var deploymentCodec = codec[Deployment]{
 	optionalField(58, evidenceCodec, func(d *Deployment) **Evidence { return &d.Evidence }),
 	flagField(59, func(d *Deployment) *bool { return &d.AfterReplaced }),
 	textField(60, func(d *Deployment) *string { return &d.Head }),
+	textField(61, func(d *Deployment) *string { return &d.Corrected }),
+	enumField(62, len(riskNames), func(d *Deployment) *Risk { return &d.DecidedRisk }),
 }
 
 // Base is the activation against which a plan was computed. It is zero if nothing was active.

@@ -62,6 +62,9 @@ type Environment struct {
 	TaggedCommit string
 	// TrialIndex is the newest activation that the environment's trials include; 0 if no gate ever named it.
 	TrialIndex uint64
+	// Head is the newest head that a poll has seen. It is ahead of LatestCommit while that commit is fetched and planned.
+	// Earlier formats have none.
+	Head string
 }
 
 var environmentCodec = codec[Environment]{
@@ -100,6 +103,7 @@ var environmentCodec = codec[Environment]{
 	textField(33, func(e *Environment) *string { return &e.LatestTag }),
 	textField(34, func(e *Environment) *string { return &e.TaggedCommit }),
 	numberField(35, func(e *Environment) *uint64 { return &e.TrialIndex }),
+	textField(36, func(e *Environment) *string { return &e.Head }),
 }
 
 var faultCodec = codec[Fault]{

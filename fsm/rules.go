@@ -82,6 +82,9 @@ func (r rules) mayBegin(env *Environment, d *Deployment) error {
 	case !r.passage(d, r.now).Open:
 		return refuse(ClassPrecondition, ReasonGate, "environment %q has to serve commit %s first", d.Gate().Environment, short(d.Commit))
 	}
+	if env.Head != "" && d.AncestryUnknown(env) {
+		return refuse(ClassPrecondition, ReasonAncestry, "the branch has moved, and may have dropped commit %s", short(d.Commit))
+	}
 	if r.planStale(d) {
 		return refuse(ClassPrecondition, ReasonStalePlan, "another version became active since deployment %s was planned", d.ID)
 	}

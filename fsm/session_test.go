@@ -13,7 +13,7 @@ import (
 func knowingAll(t testing.TB) *lab {
 	t.Helper()
 	l := inSecondFormat(t)
-	l.raise(fsm.FourthFormat)
+	l.raise(fsm.FormatVersion)
 	return l
 }
 

@@ -29,11 +29,44 @@ func (m *Mirror) highestTag(ctx context.Context, login protocol.Login) (commit, 
 	if tag == "" {
 		return "", "", fmt.Errorf("%w: none of the repository's %d tags matches %q", ErrTagNotFound, len(tags), m.config.Tag)
 	}
-	commit = tags[tag]
-	if local, ok := m.poller.(localHead); ok { // a server does this for us
-		commit, err = local.peel(commit)
-	}
+	commit, err = m.peeled(tags[tag])
 	return commit, tag, err
+}
+
+// TaggedCommits returns the commits that some tags name now. Tags that do not exist are left out. It fails like Head, and
+// with ErrTagNotFound if the repository shows no tag at all, which may be a broken answer.
+func (m *Mirror) TaggedCommits(ctx context.Context, names []string) (map[string]string, error) {
+	login, err := m.login()
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, min(maxPollTime, m.config.Limits.FetchTimeout))
+	defer cancel()
+	tags, err := m.poller.Tags(ctx, login)
+	if err != nil {
+		return nil, m.describe(timeoutError(ctx, err))
+	}
+	if len(tags) == 0 {
+		return nil, m.describe(fmt.Errorf("%w: the repository has no tags", ErrTagNotFound))
+	}
+	commits := map[string]string{}
+	for _, name := range names {
+		if target, exists := tags[name]; exists {
+			commits[name], err = m.peeled(target)
+			if err != nil {
+				return nil, m.describe(err)
+			}
+		}
+	}
+	return commits, nil
+}
+
+// peeled returns the commit behind the target of a tag.
+func (m *Mirror) peeled(target string) (string, error) {
+	if local, ok := m.poller.(localHead); ok { // a server does this for us
+		return local.peel(target)
+	}
+	return target, nil
 }
 
 // Tags implements headReader. Annotated tags are not peeled.

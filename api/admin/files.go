@@ -97,13 +97,14 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 		}
 	}
 	target := next.Parse(d.Environment).Model
-	var restrictions []string
+	var present, restrictions []string
 	if answer.GetRollback() { // it lifts none
-		restrictions = state.Restrictions(d.Environment)
+		present = state.Restrictions(d.Environment)
+		restrictions = slices.Concat(present, planning.RollbackRestrictions(state, state, d.Environment, d.Digest))
 	}
 	plan, _ := planning.Make(planning.Request{ // what cannot be served has its reason in the plan
 		Environment: d.Environment, Fallback: planning.FallbackPolicy(state, d.Environment), Compare: features,
-		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model.Restricted(restrictions), Policy: before.Policy},
+		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model.Restricted(present), Policy: before.Policy},
 		After:  planning.Version{Commit: d.Commit, Model: target.Restricted(restrictions), Policy: next.Policy},
 	})
 	if kept := target.KeptPrivate(restrictions); len(kept) > 0 {

@@ -11,11 +11,15 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // DataStore has the data files that are beside the state.
@@ -56,6 +60,7 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 		return err
 	}
 	command.Digest = bundle.Digest(snapshot.Bytes())
+	command.Restrictions = restoreRestrictions(s.Store.State(), saved)
 	var files []bundle.Reference
 	for f := range saved.DataFiles() {
 		if f.Complete() && f.Refs > 0 && lease.Has(f.SHA256) { // neither lost nor removed
@@ -79,6 +84,25 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 		return err
 	}
 	return restore()
+}
+
+// maxRestoreRestrictions bounds the restrictions that a restore adds, in bytes, because they travel in one log entry.
+const maxRestoreRestrictions = 192 << 10
+
+// restoreRestrictions returns what keeps the active versions of a backup from publishing private data, as in a rollback. An
+// environment whose restrictions do not fit stays private as a whole.
+func restoreRestrictions(state, saved *fsm.State) (all []*pb.RestrictionsValue) {
+	size := 0
+	for env := range saved.Environments() {
+		added := &pb.RestrictionsValue{Environment: env.Name, Entries: planning.RollbackRestrictions(state, saved, env.Name, env.Base().Digest)}
+		if size+proto.Size(added) > maxRestoreRestrictions && len(added.GetEntries()) > 0 {
+			added.Entries = []string{catalog.PrivateEnvironment}
+		}
+		if len(added.GetEntries()) > 0 {
+			all, size = append(all, added), size+proto.Size(added)
+		}
+	}
+	return all
 }
 
 // readBackup checks a whole backup, and stores its data files on this node.

@@ -88,7 +88,7 @@ func currentOutcome(e *pb.Environment, current *pb.Deployment) (syncResult, stri
 // waits reports whether a deployment is Pending for a reason that can last, such as a window or a pause.
 func waits(d *pb.Deployment) bool {
 	code := d.GetWaitingCode()
-	return code != "" && code != "turn" && code != "stale_plan"
+	return code != "" && code != "turn" && code != "stale_plan" && code != "ancestry_unknown"
 }
 
 func lastMessage(d *pb.Deployment) string {

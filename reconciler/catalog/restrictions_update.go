@@ -72,7 +72,7 @@ func RollbackRestrictions(stored []string, active, target *Model) []string {
 				continue
 			}
 			if !added.add(keyLayer + fold(layer.ID) + " " + gain.Private.Audience) {
-				return []string{keyEnvironment + " "}
+				return []string{PrivateEnvironment}
 			}
 			found = true // it is a private layer now, which others may disclose
 		}

@@ -2,23 +2,28 @@ package leader
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// liftedRestrictions returns the restrictions that an operation lifts when it is activated. If its bundle cannot be read,
-// all stay.
-func liftedRestrictions(state *fsm.State, environment string, op *fsm.Operation) []byte {
-	stored := state.Bundle(op.Digest)
-	if op.Kind != fsm.Deploy || stored == nil || len(state.Restrictions(environment)) == 0 {
-		return nil
+// changedRestrictions returns the restrictions that an operation lifts when it is activated, and those that it adds beside
+// the ones of its bundle. If that bundle cannot be read, all stay.
+func changedRestrictions(state *fsm.State, env *fsm.Environment, op *fsm.Operation) (lifted []byte, added []string) {
+	stored := state.Restrictions(env.Name)
+	if op.Kind != fsm.Deploy {
+		return nil, planning.RollbackRestrictions(state, state, env.Name, op.Digest)
 	}
-	opened, err := content.Unpack(stored.Compressed, stored.RawSize)
-	if err != nil {
-		return nil
+	if len(stored) == 0 {
+		return nil, nil
 	}
-	model := opened.Parse(environment).Model
-	if model == nil {
-		return nil
+	next, err := planning.Stored(state, env.Name, op.Digest)
+	if err != nil || next.Model == nil {
+		return nil, nil
 	}
-	return state.LiftedRestrictions(environment, model.Lifts())
+	if !state.FormatEnabled(fsm.FifthFormat) {
+		return state.LiftedRestrictions(env.Name, next.Model.Lifts()), nil
+	}
+	active, _ := planning.Stored(state, env.Name, activeDigest(env)) // without it, only what is stored is carried on
+	lifts, added := catalog.DeploymentRestrictions(stored, active.Model, next.Model)
+	return state.LiftedRestrictions(env.Name, lifts), added
 }

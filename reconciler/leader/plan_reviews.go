@@ -9,8 +9,8 @@ import (
 // takes a minute without one for an outage.
 const gateHeartbeat = 10_000
 
-// planReviews asks for new plans of the deployments whose base is not active any more (I18), and whether those at a gate are
-// still on the branch.
+// planReviews asks for new plans of the deployments whose base is not active any more (I18), and whether those that wait are
+// still on the branch (I21).
 func planReviews(in Inputs, env *fsm.Environment, d *Decisions) {
 	if !in.State.FormatEnabled(fsm.FourthFormat) {
 		return
@@ -30,6 +30,9 @@ func planReviews(in Inputs, env *fsm.Environment, d *Decisions) {
 // headRecorded reports whether the state has the newest head that this leader has seen. A deployment is on record before
 // the poll that found it, and is no ancestor of the head before.
 func (in *Inputs) headRecorded(env *fsm.Environment) bool {
+	if env.Head != "" {
+		return in.sightings[env.Name].Head == env.Head
+	}
 	c := in.Candidates[env.Name]
 	return env.LatestCommit != "" && in.heads[env.Branch] == env.LatestCommit && (c == nil || c.Commit == env.LatestCommit)
 }

@@ -141,19 +141,38 @@ func (p *poller) poll(ctx context.Context, repository Repository, poll *Poll) []
 	p.begun = time.Now()
 	head, tag, err := resolve(ctx, repository)
 	p.answered = time.Now()
+	if err == nil {
+		p.watcher.foundTag(tag)
+		err = p.sight(ctx, repository, head)
+	}
 	if err != nil {
 		poll.Code, poll.Err = gitsync.Code(err), errorText(err)
 		p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
 		return nil
 	}
 	poll.Head, poll.Tag = head, tag
-	p.watcher.foundTag(tag)
 	p.announceHead(ctx, head)
 	candidates, watching := p.read(ctx, repository, head)
 	if len(candidates) == watching {
 		poll.Code, poll.Err = shared(candidates)
 	}
 	return candidates
+}
+
+// sight tells the planner of a head before its files are read, which can take long.
+func (p *poller) sight(ctx context.Context, repository Repository, head string) error {
+	sightings, err := p.watcher.Sight(p.Store.State(), head, func(tags []string) (map[string]string, error) {
+		return lookUpTags(ctx, repository, tags)
+	})
+	if err != nil {
+		return err
+	}
+	p.post(ctx, func() {
+		if ctx.Err() == nil { // else the settings changed since
+			p.planner.Seen(sightings)
+		}
+	})
+	return nil
 }
 
 // read finds out what the head means for each environment. One read covers all environments that need it. The first

@@ -56,7 +56,7 @@ func (w *BranchWatcher) Review(state *fsm.State, r Review, read func(gitsync.Req
 		return []*pb.Payload{{Command: &pb.Payload_ReplanDeployment{ReplanDeployment: m}}}, err
 	case d != nil && r.kind == reviewAncestry && d.AncestryUnknown(env):
 		onBranch, err := w.onBranch(state, env, d, read)
-		m := &pb.ObserveAncestry{DeploymentId: d.ID, Head: env.LatestCommit, OnBranch: onBranch}
+		m := &pb.ObserveAncestry{DeploymentId: d.ID, Head: env.KnownHead(), OnBranch: onBranch}
 		return []*pb.Payload{{Command: &pb.Payload_ObserveAncestry{ObserveAncestry: m}}}, err
 	}
 	return nil, nil
@@ -82,7 +82,7 @@ func manifestCommands(state *fsm.State, environment, digest string) (commands []
 
 // onBranch reports whether the head on record descends from the commit of a deployment.
 func (w *BranchWatcher) onBranch(state *fsm.State, env *fsm.Environment, d *fsm.Deployment, read readFunc) (bool, error) {
-	reading, err := read(w.request(state, env.Name, env.LatestCommit, d.Commit))
+	reading, err := read(w.request(state, env.Name, env.KnownHead(), d.Commit))
 	if err == nil {
 		return reading.Relation != gitsync.Rewritten, nil
 	}
@@ -90,7 +90,7 @@ func (w *BranchWatcher) onBranch(state *fsm.State, env *fsm.Environment, d *fsm.
 		return false, err
 	}
 	// The files of the head are refused, but its history is there. An ancestor has no commit that the head lacks.
-	reading, err = read(w.request(state, env.Name, d.Commit, env.LatestCommit))
+	reading, err = read(w.request(state, env.Name, d.Commit, env.KnownHead()))
 	if errors.Is(err, gitsync.ErrCommitNotFound) {
 		return false, nil
 	}

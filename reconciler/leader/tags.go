@@ -3,6 +3,8 @@ package leader
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
@@ -22,6 +24,55 @@ func resolve(ctx context.Context, repository Repository) (commit, tag string, er
 	}
 	commit, err = repository.Head(ctx)
 	return commit, "", err
+}
+
+// tagLookup is a Repository that can say which commits some tags name. Those that are gone are not in the result.
+type tagLookup interface {
+	TaggedCommits(ctx context.Context, tags []string) (map[string]string, error)
+}
+
+// Sight returns what a head means for the waiting deployments of each environment that accepts it (I21). lookUp returns
+// the commits of tags, and is called only if a deployment waits with another tag than the head's.
+func (w *BranchWatcher) Sight(state *fsm.State, head string, lookUp func(tags []string) (map[string]string, error)) (map[string]Sighting, error) {
+	sightings, commits := map[string]Sighting{}, map[string]string{}
+	var tagged []*fsm.Deployment
+	var others []string
+	for _, env := range w.Watched(state) {
+		if w.refuseTag(state, env, head) != nil { // its poll fails, and withdraws nothing
+			sightings[env.Name] = Sighting{}
+			continue
+		}
+		sightings[env.Name] = Sighting{Head: head}
+		for _, id := range env.Waiting {
+			if d := state.Deployment(id); w.tag != "" && d.Tag != "" {
+				tagged = append(tagged, d)
+				others = append(others, d.Tag)
+			}
+		}
+	}
+	others = slices.DeleteFunc(others, func(tag string) bool { return tag == w.tag })
+	if len(others) > 0 && state.FormatEnabled(fsm.FifthFormat) {
+		found, err := lookUp(others)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(commits, found)
+	}
+	commits[w.tag] = head
+	for _, d := range tagged {
+		if state.FormatEnabled(fsm.FifthFormat) && commits[d.Tag] != d.Commit {
+			sightings[d.Environment] = Sighting{Head: head, Untagged: append(sightings[d.Environment].Untagged, d.ID)}
+		}
+	}
+	return sightings, nil
+}
+
+// lookUpTags returns the commits of tags.
+func lookUpTags(ctx context.Context, repository Repository, tags []string) (map[string]string, error) {
+	if r, ok := repository.(tagLookup); ok {
+		return r.TaggedCommits(ctx, tags)
+	}
+	return nil, fmt.Errorf("%w: the repository cannot look up tags", gitsync.ErrConfig)
 }
 
 // foundTag notes the tag of the head. Candidates carry their tag, so those of another one are made again.

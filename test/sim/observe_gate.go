@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -108,6 +109,9 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 	if env.Pause != nil || t.prev.Meta().Freeze != nil {
 		t.broken("I5", "deployment %s begins in a pause", d.ID)
 	}
+	if env.Head != "" && t.b.w.offBranch(env, d) {
+		t.broken("I21", "deployment %s begins, and its commit has left the branch", d.ID)
+	}
 	p := fsm.PolicyInForce(t.prev, env.Name)
 	if p.After != nil {
 		t.passes(env, d, p.After)
@@ -128,10 +132,10 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 
 // gated reports whether a policy asks for approvals of a deployment.
 func gated(p *fsm.Policy, env *fsm.Environment, d *fsm.Deployment) bool {
-	risky := p.MinimumRisk != fsm.RiskNone && d.Risk >= p.MinimumRisk
+	risky := p.MinimumRisk != fsm.RiskNone && cmp.Or(d.DecidedRisk, d.Risk) >= p.MinimumRisk
 	rewritten := d.Rewritten && p.ApproveRewrite
 	afterRollback := env.AfterRollback && p.ApproveAfterRollback
-	return p.RequiresApproval || risky || rewritten || afterRollback || d.AfterReplaced
+	return p.RequiresApproval || risky || rewritten || afterRollback || d.AfterReplaced || d.Corrected != ""
 }
 
 // involved reports whether a person wrote or requested a deployment. It compares

@@ -160,7 +160,7 @@ func (t *transition) passesByContent(env *fsm.Environment, d *fsm.Deployment, ga
 }
 
 func (w *world) offBranch(env *fsm.Environment, d *fsm.Deployment) bool {
-	return d.InitiatedBy == fsm.Watcher && w.git.relation(env.LatestCommit, d.Commit) == gitsync.Rewritten
+	return d.InitiatedBy == fsm.Watcher && w.git.relation(env.KnownHead(), d.Commit) == gitsync.Rewritten
 }
 
 // keptAtGate checks that changes of other layers cost a deployment no time, and that only an approved one replaces an approved one.

@@ -68,6 +68,9 @@ func (p *poller) begin() {
 		return
 	}
 	poll.Head = head
+	sightings, _ := p.watcher.Sight(p.state(), head, nil) // only the lookup of tags can fail, and no branch here has any
+	p.t.planner.Seen(sightings)
+	p.t.kick(2)
 	p.readNext(poll, p.watcher.Watched(p.state()), nil)
 }
 

@@ -5,10 +5,11 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"google.golang.org/protobuf/proto"
 )
 
 // settingsFile holds the shared settings as they are in a node's own file.

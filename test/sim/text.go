@@ -68,6 +68,8 @@ func kindOf(p *pb.Payload) string {
 		return "StoreManifest"
 	case *pb.Payload_ObserveAncestry:
 		return "ObserveAncestry"
+	case *pb.Payload_ObserveHead:
+		return "ObserveHead"
 	case *pb.Payload_ObserveGates:
 		return "ObserveGates"
 	case *pb.Payload_CorrectTime:

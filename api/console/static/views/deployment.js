@@ -19,6 +19,7 @@ const reasons = {
   risk: 'The policy asks for an approval of such a risk.',
   force_push: 'The history of the branch was rewritten, and the deployed commit is not part of it any more: this needs an approval.',
   after_rollback: 'The environment was rolled back before: this needs an approval.',
+  corrected: 'A newer commit withholds something that this one would publish. Better approve the newer commit.',
   after_replaced: 'The environment that it waited for replaced this change before the time was over. Better wait for the newer commit.',
   rollback: 'The policy of this environment asks for an approval of rollbacks.',
 };

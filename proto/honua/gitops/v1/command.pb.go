@@ -471,6 +471,7 @@ type Payload struct {
 	//	*Payload_StoreManifest
 	//	*Payload_ObserveAncestry
 	//	*Payload_ObserveGates
+	//	*Payload_ObserveHead
 	//	*Payload_ObserveOutages
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
@@ -946,6 +947,15 @@ func (x *Payload) GetObserveGates() *ObserveGates {
 	return nil
 }
 
+func (x *Payload) GetObserveHead() *ObserveHead {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_ObserveHead); ok {
+			return x.ObserveHead
+		}
+	}
+	return nil
+}
+
 func (x *Payload) GetObserveOutages() *ObserveOutages {
 	if x != nil {
 		if x, ok := x.Command.(*Payload_ObserveOutages); ok {
@@ -1151,6 +1161,10 @@ type Payload_ObserveGates struct {
 	ObserveGates *ObserveGates `protobuf:"bytes,73,opt,name=observe_gates,json=observeGates,proto3,oneof"`
 }
 
+type Payload_ObserveHead struct {
+	ObserveHead *ObserveHead `protobuf:"bytes,74,opt,name=observe_head,json=observeHead,proto3,oneof"`
+}
+
 type Payload_ObserveOutages struct {
 	ObserveOutages *ObserveOutages `protobuf:"bytes,90,opt,name=observe_outages,json=observeOutages,proto3,oneof"`
 }
@@ -1250,6 +1264,8 @@ func (*Payload_StoreManifest) isPayload_Command() {}
 func (*Payload_ObserveAncestry) isPayload_Command() {}
 
 func (*Payload_ObserveGates) isPayload_Command() {}
+
+func (*Payload_ObserveHead) isPayload_Command() {}
 
 func (*Payload_ObserveOutages) isPayload_Command() {}
 
@@ -2690,7 +2706,9 @@ type CreateDeployment struct {
 	// Digests of the changes of the plan whose risk is Medium or more. From format 4 on.
 	Risks []byte `protobuf:"bytes,29,opt,name=risks,proto3" json:"risks,omitempty"`
 	// A majority of these has to hold the data files (I20). From format 4 on.
-	Voters        []string `protobuf:"bytes,30,rep,name=voters,proto3" json:"voters,omitempty"`
+	Voters []string `protobuf:"bytes,30,rep,name=voters,proto3" json:"voters,omitempty"`
+	// The waiting deployments that this commit corrects. From format 5 on.
+	Corrections   []*CorrectionValue `protobuf:"bytes,31,rep,name=corrections,proto3" json:"corrections,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2935,6 +2953,76 @@ func (x *CreateDeployment) GetVoters() []string {
 	return nil
 }
 
+func (x *CreateDeployment) GetCorrections() []*CorrectionValue {
+	if x != nil {
+		return x.Corrections
+	}
+	return nil
+}
+
+// CorrectionValue says that a waiting deployment gives an audience something which the newest commit withholds (I21).
+type CorrectionValue struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	DeploymentId string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// Identifies all that is withheld.
+	Digest string `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	// Says it in words.
+	Summary       string `protobuf:"bytes,3,opt,name=summary,proto3" json:"summary,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CorrectionValue) Reset() {
+	*x = CorrectionValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CorrectionValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CorrectionValue) ProtoMessage() {}
+
+func (x *CorrectionValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CorrectionValue.ProtoReflect.Descriptor instead.
+func (*CorrectionValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *CorrectionValue) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *CorrectionValue) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *CorrectionValue) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
 // ReplanDeployment replaces the plan of a deployment that waits, because another version is active.
 type ReplanDeployment struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -2949,14 +3037,19 @@ type ReplanDeployment struct {
 	// The first few changes of Medium or more that the replaced plan lacked.
 	NewRisks []string `protobuf:"bytes,7,rep,name=new_risks,json=newRisks,proto3" json:"new_risks,omitempty"`
 	// Absent if the deployed commit is still the same.
-	Lineage       *LineageValue `protobuf:"bytes,8,opt,name=lineage,proto3" json:"lineage,omitempty"`
+	Lineage *LineageValue `protobuf:"bytes,8,opt,name=lineage,proto3" json:"lineage,omitempty"`
+	// From format 5 on: the plan is riskier than the replaced one only by changes that narrow exposure, so the earlier risk
+	// still decides about approvals.
+	NarrowingExempt bool `protobuf:"varint,9,opt,name=narrowing_exempt,json=narrowingExempt,proto3" json:"narrowing_exempt,omitempty"`
+	// Set if the newest commit withholds something of the new plan. From format 5 on.
+	Correction    *CorrectionValue `protobuf:"bytes,10,opt,name=correction,proto3" json:"correction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReplanDeployment) Reset() {
 	*x = ReplanDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3061,7 @@ func (x *ReplanDeployment) String() string {
 func (*ReplanDeployment) ProtoMessage() {}
 
 func (x *ReplanDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3074,7 @@ func (x *ReplanDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplanDeployment.ProtoReflect.Descriptor instead.
 func (*ReplanDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReplanDeployment) GetDeploymentId() string {
@@ -3040,6 +3133,20 @@ func (x *ReplanDeployment) GetLineage() *LineageValue {
 	return nil
 }
 
+func (x *ReplanDeployment) GetNarrowingExempt() bool {
+	if x != nil {
+		return x.NarrowingExempt
+	}
+	return false
+}
+
+func (x *ReplanDeployment) GetCorrection() *CorrectionValue {
+	if x != nil {
+		return x.Correction
+	}
+	return nil
+}
+
 // LineageValue says how a commit follows the deployed one, as CreateDeployment does.
 type LineageValue struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
@@ -3056,7 +3163,7 @@ type LineageValue struct {
 
 func (x *LineageValue) Reset() {
 	*x = LineageValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3175,7 @@ func (x *LineageValue) String() string {
 func (*LineageValue) ProtoMessage() {}
 
 func (x *LineageValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3188,7 @@ func (x *LineageValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LineageValue.ProtoReflect.Descriptor instead.
 func (*LineageValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LineageValue) GetPreviousCommit() string {
@@ -3148,7 +3255,7 @@ type StoreManifest struct {
 
 func (x *StoreManifest) Reset() {
 	*x = StoreManifest{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3160,7 +3267,7 @@ func (x *StoreManifest) String() string {
 func (*StoreManifest) ProtoMessage() {}
 
 func (x *StoreManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3173,7 +3280,7 @@ func (x *StoreManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreManifest.ProtoReflect.Descriptor instead.
 func (*StoreManifest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *StoreManifest) GetEnvironment() string {
@@ -3223,7 +3330,7 @@ type ComponentValue struct {
 
 func (x *ComponentValue) Reset() {
 	*x = ComponentValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3235,7 +3342,7 @@ func (x *ComponentValue) String() string {
 func (*ComponentValue) ProtoMessage() {}
 
 func (x *ComponentValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3248,7 +3355,7 @@ func (x *ComponentValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComponentValue.ProtoReflect.Descriptor instead.
 func (*ComponentValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ComponentValue) GetName() string {
@@ -3284,7 +3391,7 @@ type ObserveAncestry struct {
 
 func (x *ObserveAncestry) Reset() {
 	*x = ObserveAncestry{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3296,7 +3403,7 @@ func (x *ObserveAncestry) String() string {
 func (*ObserveAncestry) ProtoMessage() {}
 
 func (x *ObserveAncestry) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3309,7 +3416,7 @@ func (x *ObserveAncestry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveAncestry.ProtoReflect.Descriptor instead.
 func (*ObserveAncestry) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ObserveAncestry) GetDeploymentId() string {
@@ -3333,6 +3440,76 @@ func (x *ObserveAncestry) GetOnBranch() bool {
 	return false
 }
 
+// ObserveHead records the head that a poll has seen, before its files are read. From format 5 on.
+type ObserveHead struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Branch       string                 `protobuf:"bytes,1,opt,name=branch,proto3" json:"branch,omitempty"`
+	Head         string                 `protobuf:"bytes,2,opt,name=head,proto3" json:"head,omitempty"`
+	Environments []string               `protobuf:"bytes,3,rep,name=environments,proto3" json:"environments,omitempty"`
+	// The waiting deployments whose own tags no longer name their commits.
+	Untagged      []string `protobuf:"bytes,4,rep,name=untagged,proto3" json:"untagged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObserveHead) Reset() {
+	*x = ObserveHead{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObserveHead) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObserveHead) ProtoMessage() {}
+
+func (x *ObserveHead) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObserveHead.ProtoReflect.Descriptor instead.
+func (*ObserveHead) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *ObserveHead) GetBranch() string {
+	if x != nil {
+		return x.Branch
+	}
+	return ""
+}
+
+func (x *ObserveHead) GetHead() string {
+	if x != nil {
+		return x.Head
+	}
+	return ""
+}
+
+func (x *ObserveHead) GetEnvironments() []string {
+	if x != nil {
+		return x.Environments
+	}
+	return nil
+}
+
+func (x *ObserveHead) GetUntagged() []string {
+	if x != nil {
+		return x.Untagged
+	}
+	return nil
+}
+
 // ObserveGates says that a leader watches the environments at the gates, and that a time has come.
 type ObserveGates struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3343,7 +3520,7 @@ type ObserveGates struct {
 
 func (x *ObserveGates) Reset() {
 	*x = ObserveGates{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3355,7 +3532,7 @@ func (x *ObserveGates) String() string {
 func (*ObserveGates) ProtoMessage() {}
 
 func (x *ObserveGates) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3368,7 +3545,7 @@ func (x *ObserveGates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveGates.ProtoReflect.Descriptor instead.
 func (*ObserveGates) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ObserveGates) GetDueMs() int64 {
@@ -3395,7 +3572,7 @@ type SignatureValue struct {
 
 func (x *SignatureValue) Reset() {
 	*x = SignatureValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3407,7 +3584,7 @@ func (x *SignatureValue) String() string {
 func (*SignatureValue) ProtoMessage() {}
 
 func (x *SignatureValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3420,7 +3597,7 @@ func (x *SignatureValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignatureValue.ProtoReflect.Descriptor instead.
 func (*SignatureValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SignatureValue) GetStatus() string {
@@ -3468,7 +3645,7 @@ type ParticipantValue struct {
 
 func (x *ParticipantValue) Reset() {
 	*x = ParticipantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3480,7 +3657,7 @@ func (x *ParticipantValue) String() string {
 func (*ParticipantValue) ProtoMessage() {}
 
 func (x *ParticipantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3493,7 +3670,7 @@ func (x *ParticipantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParticipantValue.ProtoReflect.Descriptor instead.
 func (*ParticipantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ParticipantValue) GetNodeId() string {
@@ -3524,7 +3701,7 @@ type BeginStaging struct {
 
 func (x *BeginStaging) Reset() {
 	*x = BeginStaging{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3536,7 +3713,7 @@ func (x *BeginStaging) String() string {
 func (*BeginStaging) ProtoMessage() {}
 
 func (x *BeginStaging) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3549,7 +3726,7 @@ func (x *BeginStaging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginStaging.ProtoReflect.Descriptor instead.
 func (*BeginStaging) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BeginStaging) GetEnvironment() string {
@@ -3601,7 +3778,7 @@ type AnswerValue struct {
 
 func (x *AnswerValue) Reset() {
 	*x = AnswerValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3613,7 +3790,7 @@ func (x *AnswerValue) String() string {
 func (*AnswerValue) ProtoMessage() {}
 
 func (x *AnswerValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3626,7 +3803,7 @@ func (x *AnswerValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerValue.ProtoReflect.Descriptor instead.
 func (*AnswerValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AnswerValue) GetNodeId() string {
@@ -3680,7 +3857,7 @@ type RecordStaging struct {
 
 func (x *RecordStaging) Reset() {
 	*x = RecordStaging{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3692,7 +3869,7 @@ func (x *RecordStaging) String() string {
 func (*RecordStaging) ProtoMessage() {}
 
 func (x *RecordStaging) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3705,7 +3882,7 @@ func (x *RecordStaging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordStaging.ProtoReflect.Descriptor instead.
 func (*RecordStaging) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RecordStaging) GetEnvironment() string {
@@ -3758,14 +3935,16 @@ type Activate struct {
 	Voters           []string               `protobuf:"bytes,4,rep,name=voters,proto3" json:"voters,omitempty"`
 	// From format 4 on: the restrictions that a deployment lifts. Bit i%8 of byte
 	// i/8 stands for entry i of the environment's RestrictionsRecord.
-	Lifted        []byte `protobuf:"bytes,5,opt,name=lifted,proto3" json:"lifted,omitempty"`
+	Lifted []byte `protobuf:"bytes,5,opt,name=lifted,proto3" json:"lifted,omitempty"`
+	// From format 5 on: restrictions that come into effect beside those of the bundle.
+	Restrictions  []string `protobuf:"bytes,6,rep,name=restrictions,proto3" json:"restrictions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Activate) Reset() {
 	*x = Activate{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3777,7 +3956,7 @@ func (x *Activate) String() string {
 func (*Activate) ProtoMessage() {}
 
 func (x *Activate) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3790,7 +3969,7 @@ func (x *Activate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activate.ProtoReflect.Descriptor instead.
 func (*Activate) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Activate) GetEnvironment() string {
@@ -3828,6 +4007,13 @@ func (x *Activate) GetLifted() []byte {
 	return nil
 }
 
+func (x *Activate) GetRestrictions() []string {
+	if x != nil {
+		return x.Restrictions
+	}
+	return nil
+}
+
 // FinishDeployment closes an operation with what verification found.
 type FinishDeployment struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
@@ -3843,7 +4029,7 @@ type FinishDeployment struct {
 
 func (x *FinishDeployment) Reset() {
 	*x = FinishDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3855,7 +4041,7 @@ func (x *FinishDeployment) String() string {
 func (*FinishDeployment) ProtoMessage() {}
 
 func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3868,7 +4054,7 @@ func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishDeployment.ProtoReflect.Descriptor instead.
 func (*FinishDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FinishDeployment) GetEnvironment() string {
@@ -3917,7 +4103,7 @@ type ExpireApproval struct {
 
 func (x *ExpireApproval) Reset() {
 	*x = ExpireApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3929,7 +4115,7 @@ func (x *ExpireApproval) String() string {
 func (*ExpireApproval) ProtoMessage() {}
 
 func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3942,7 +4128,7 @@ func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireApproval.ProtoReflect.Descriptor instead.
 func (*ExpireApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ExpireApproval) GetEnvironment() string {
@@ -3976,7 +4162,7 @@ type ExpirePause struct {
 
 func (x *ExpirePause) Reset() {
 	*x = ExpirePause{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3988,7 +4174,7 @@ func (x *ExpirePause) String() string {
 func (*ExpirePause) ProtoMessage() {}
 
 func (x *ExpirePause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4001,7 +4187,7 @@ func (x *ExpirePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpirePause.ProtoReflect.Descriptor instead.
 func (*ExpirePause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ExpirePause) GetEnvironment() string {
@@ -4025,7 +4211,7 @@ type ServedValue struct {
 
 func (x *ServedValue) Reset() {
 	*x = ServedValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4037,7 +4223,7 @@ func (x *ServedValue) String() string {
 func (*ServedValue) ProtoMessage() {}
 
 func (x *ServedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4050,7 +4236,7 @@ func (x *ServedValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedValue.ProtoReflect.Descriptor instead.
 func (*ServedValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ServedValue) GetEnvironment() string {
@@ -4115,7 +4301,7 @@ type ObserveNode struct {
 
 func (x *ObserveNode) Reset() {
 	*x = ObserveNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4127,7 +4313,7 @@ func (x *ObserveNode) String() string {
 func (*ObserveNode) ProtoMessage() {}
 
 func (x *ObserveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4140,7 +4326,7 @@ func (x *ObserveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveNode.ProtoReflect.Descriptor instead.
 func (*ObserveNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ObserveNode) GetNodeId() string {
@@ -4236,7 +4422,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4248,7 +4434,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4261,7 +4447,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RegisterNode) GetNodeId() string {
@@ -4330,7 +4516,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4342,7 +4528,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4355,7 +4541,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ForgetNode) GetNodeId() string {
@@ -4386,7 +4572,7 @@ type RequestPoll struct {
 
 func (x *RequestPoll) Reset() {
 	*x = RequestPoll{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4398,7 +4584,7 @@ func (x *RequestPoll) String() string {
 func (*RequestPoll) ProtoMessage() {}
 
 func (x *RequestPoll) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4411,7 +4597,7 @@ func (x *RequestPoll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPoll.ProtoReflect.Descriptor instead.
 func (*RequestPoll) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RequestPoll) GetEnvironment() string {
@@ -4452,7 +4638,7 @@ type ApproveCommand struct {
 
 func (x *ApproveCommand) Reset() {
 	*x = ApproveCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4464,7 +4650,7 @@ func (x *ApproveCommand) String() string {
 func (*ApproveCommand) ProtoMessage() {}
 
 func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4477,7 +4663,7 @@ func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveCommand.ProtoReflect.Descriptor instead.
 func (*ApproveCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ApproveCommand) GetDeploymentId() string {
@@ -4546,7 +4732,7 @@ type RejectCommand struct {
 
 func (x *RejectCommand) Reset() {
 	*x = RejectCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4558,7 +4744,7 @@ func (x *RejectCommand) String() string {
 func (*RejectCommand) ProtoMessage() {}
 
 func (x *RejectCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4571,7 +4757,7 @@ func (x *RejectCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectCommand.ProtoReflect.Descriptor instead.
 func (*RejectCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RejectCommand) GetDeploymentId() string {
@@ -4598,7 +4784,7 @@ type CancelCommand struct {
 
 func (x *CancelCommand) Reset() {
 	*x = CancelCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4610,7 +4796,7 @@ func (x *CancelCommand) String() string {
 func (*CancelCommand) ProtoMessage() {}
 
 func (x *CancelCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4623,7 +4809,7 @@ func (x *CancelCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCommand.ProtoReflect.Descriptor instead.
 func (*CancelCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CancelCommand) GetDeploymentId() string {
@@ -4651,7 +4837,7 @@ type RetryCommand struct {
 
 func (x *RetryCommand) Reset() {
 	*x = RetryCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4663,7 +4849,7 @@ func (x *RetryCommand) String() string {
 func (*RetryCommand) ProtoMessage() {}
 
 func (x *RetryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4676,7 +4862,7 @@ func (x *RetryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCommand.ProtoReflect.Descriptor instead.
 func (*RetryCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RetryCommand) GetDeploymentId() string {
@@ -4711,7 +4897,7 @@ type RollbackCommand struct {
 
 func (x *RollbackCommand) Reset() {
 	*x = RollbackCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4723,7 +4909,7 @@ func (x *RollbackCommand) String() string {
 func (*RollbackCommand) ProtoMessage() {}
 
 func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4736,7 +4922,7 @@ func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackCommand.ProtoReflect.Descriptor instead.
 func (*RollbackCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RollbackCommand) GetEnvironment() string {
@@ -4772,7 +4958,7 @@ type PauseCommand struct {
 
 func (x *PauseCommand) Reset() {
 	*x = PauseCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4784,7 +4970,7 @@ func (x *PauseCommand) String() string {
 func (*PauseCommand) ProtoMessage() {}
 
 func (x *PauseCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4797,7 +4983,7 @@ func (x *PauseCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseCommand.ProtoReflect.Descriptor instead.
 func (*PauseCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *PauseCommand) GetEnvironment() string {
@@ -4839,7 +5025,7 @@ type ResumeCommand struct {
 
 func (x *ResumeCommand) Reset() {
 	*x = ResumeCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4851,7 +5037,7 @@ func (x *ResumeCommand) String() string {
 func (*ResumeCommand) ProtoMessage() {}
 
 func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4864,7 +5050,7 @@ func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCommand.ProtoReflect.Descriptor instead.
 func (*ResumeCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ResumeCommand) GetEnvironment() string {
@@ -4904,7 +5090,7 @@ type StoreBackup struct {
 
 func (x *StoreBackup) Reset() {
 	*x = StoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4916,7 +5102,7 @@ func (x *StoreBackup) String() string {
 func (*StoreBackup) ProtoMessage() {}
 
 func (x *StoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4929,7 +5115,7 @@ func (x *StoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreBackup.ProtoReflect.Descriptor instead.
 func (*StoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *StoreBackup) GetUploadId() string {
@@ -4977,14 +5163,16 @@ type RestoreBackup struct {
 	Force  bool   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Set if data files were reserved for the backup: a majority of these has to hold them (I20).
-	Voters        []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
+	Voters []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
+	// From format 5 on: restrictions that come into effect beside those of the cluster and of the backup.
+	Restrictions  []*RestrictionsValue `protobuf:"bytes,6,rep,name=restrictions,proto3" json:"restrictions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreBackup) Reset() {
 	*x = RestoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4996,7 +5184,7 @@ func (x *RestoreBackup) String() string {
 func (*RestoreBackup) ProtoMessage() {}
 
 func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5009,7 +5197,7 @@ func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackup.ProtoReflect.Descriptor instead.
 func (*RestoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RestoreBackup) GetUploadId() string {
@@ -5047,6 +5235,66 @@ func (x *RestoreBackup) GetVoters() []string {
 	return nil
 }
 
+func (x *RestoreBackup) GetRestrictions() []*RestrictionsValue {
+	if x != nil {
+		return x.Restrictions
+	}
+	return nil
+}
+
+// RestrictionsValue has restrictions for one environment.
+type RestrictionsValue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Entries       []string               `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestrictionsValue) Reset() {
+	*x = RestrictionsValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestrictionsValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestrictionsValue) ProtoMessage() {}
+
+func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestrictionsValue.ProtoReflect.Descriptor instead.
+func (*RestrictionsValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *RestrictionsValue) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *RestrictionsValue) GetEntries() []string {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
 // RaiseFormat takes what a later build brings into use, once every node knows it.
 type RaiseFormat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5057,7 +5305,7 @@ type RaiseFormat struct {
 
 func (x *RaiseFormat) Reset() {
 	*x = RaiseFormat{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5069,7 +5317,7 @@ func (x *RaiseFormat) String() string {
 func (*RaiseFormat) ProtoMessage() {}
 
 func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5082,7 +5330,7 @@ func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFormat.ProtoReflect.Descriptor instead.
 func (*RaiseFormat) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RaiseFormat) GetFormat() uint32 {
@@ -5110,7 +5358,7 @@ type ImportHistory struct {
 
 func (x *ImportHistory) Reset() {
 	*x = ImportHistory{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5122,7 +5370,7 @@ func (x *ImportHistory) String() string {
 func (*ImportHistory) ProtoMessage() {}
 
 func (x *ImportHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5135,7 +5383,7 @@ func (x *ImportHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportHistory.ProtoReflect.Descriptor instead.
 func (*ImportHistory) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ImportHistory) GetEnvironment() string {
@@ -5193,7 +5441,7 @@ type ImportedDeployment struct {
 
 func (x *ImportedDeployment) Reset() {
 	*x = ImportedDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5205,7 +5453,7 @@ func (x *ImportedDeployment) String() string {
 func (*ImportedDeployment) ProtoMessage() {}
 
 func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5218,7 +5466,7 @@ func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedDeployment.ProtoReflect.Descriptor instead.
 func (*ImportedDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ImportedDeployment) GetId() string {
@@ -5302,7 +5550,7 @@ type RecordDenials struct {
 
 func (x *RecordDenials) Reset() {
 	*x = RecordDenials{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5314,7 +5562,7 @@ func (x *RecordDenials) String() string {
 func (*RecordDenials) ProtoMessage() {}
 
 func (x *RecordDenials) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5327,7 +5575,7 @@ func (x *RecordDenials) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDenials.ProtoReflect.Descriptor instead.
 func (*RecordDenials) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RecordDenials) GetNodeId() string {
@@ -5358,7 +5606,7 @@ type DenialValue struct {
 
 func (x *DenialValue) Reset() {
 	*x = DenialValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5370,7 +5618,7 @@ func (x *DenialValue) String() string {
 func (*DenialValue) ProtoMessage() {}
 
 func (x *DenialValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5383,7 +5631,7 @@ func (x *DenialValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialValue.ProtoReflect.Descriptor instead.
 func (*DenialValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DenialValue) GetIdentity() string {
@@ -5443,7 +5691,7 @@ type RecordFault struct {
 
 func (x *RecordFault) Reset() {
 	*x = RecordFault{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5455,7 +5703,7 @@ func (x *RecordFault) String() string {
 func (*RecordFault) ProtoMessage() {}
 
 func (x *RecordFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5468,7 +5716,7 @@ func (x *RecordFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordFault.ProtoReflect.Descriptor instead.
 func (*RecordFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RecordFault) GetEnvironment() string {
@@ -5510,7 +5758,7 @@ type GrantValue struct {
 
 func (x *GrantValue) Reset() {
 	*x = GrantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5522,7 +5770,7 @@ func (x *GrantValue) String() string {
 func (*GrantValue) ProtoMessage() {}
 
 func (x *GrantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5535,7 +5783,7 @@ func (x *GrantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
 func (*GrantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *GrantValue) GetEnvironment() string {
@@ -5572,7 +5820,7 @@ type CreateTokenCommand struct {
 
 func (x *CreateTokenCommand) Reset() {
 	*x = CreateTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5584,7 +5832,7 @@ func (x *CreateTokenCommand) String() string {
 func (*CreateTokenCommand) ProtoMessage() {}
 
 func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5597,7 +5845,7 @@ func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenCommand.ProtoReflect.Descriptor instead.
 func (*CreateTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *CreateTokenCommand) GetHash() []byte {
@@ -5652,7 +5900,7 @@ type RevokeTokenCommand struct {
 
 func (x *RevokeTokenCommand) Reset() {
 	*x = RevokeTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5664,7 +5912,7 @@ func (x *RevokeTokenCommand) String() string {
 func (*RevokeTokenCommand) ProtoMessage() {}
 
 func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5677,7 +5925,7 @@ func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenCommand.ProtoReflect.Descriptor instead.
 func (*RevokeTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RevokeTokenCommand) GetTokenId() string {
@@ -5708,7 +5956,7 @@ type RecordActionCommand struct {
 
 func (x *RecordActionCommand) Reset() {
 	*x = RecordActionCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5720,7 +5968,7 @@ func (x *RecordActionCommand) String() string {
 func (*RecordActionCommand) ProtoMessage() {}
 
 func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5733,7 +5981,7 @@ func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordActionCommand.ProtoReflect.Descriptor instead.
 func (*RecordActionCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RecordActionCommand) GetAction() string {
@@ -5782,7 +6030,7 @@ type RecordDelivery struct {
 
 func (x *RecordDelivery) Reset() {
 	*x = RecordDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5794,7 +6042,7 @@ func (x *RecordDelivery) String() string {
 func (*RecordDelivery) ProtoMessage() {}
 
 func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5807,7 +6055,7 @@ func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDelivery.ProtoReflect.Descriptor instead.
 func (*RecordDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RecordDelivery) GetTarget() string {
@@ -5863,7 +6111,7 @@ type ReportHealth struct {
 
 func (x *ReportHealth) Reset() {
 	*x = ReportHealth{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5875,7 +6123,7 @@ func (x *ReportHealth) String() string {
 func (*ReportHealth) ProtoMessage() {}
 
 func (x *ReportHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5888,7 +6136,7 @@ func (x *ReportHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportHealth.ProtoReflect.Descriptor instead.
 func (*ReportHealth) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ReportHealth) GetEnvironment() string {
@@ -5907,7 +6155,7 @@ type ObserveOutages struct {
 
 func (x *ObserveOutages) Reset() {
 	*x = ObserveOutages{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5919,7 +6167,7 @@ func (x *ObserveOutages) String() string {
 func (*ObserveOutages) ProtoMessage() {}
 
 func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5932,7 +6180,7 @@ func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveOutages.ProtoReflect.Descriptor instead.
 func (*ObserveOutages) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 // RemindApproval puts on record that an approval is about to expire.
@@ -5945,7 +6193,7 @@ type RemindApproval struct {
 
 func (x *RemindApproval) Reset() {
 	*x = RemindApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5957,7 +6205,7 @@ func (x *RemindApproval) String() string {
 func (*RemindApproval) ProtoMessage() {}
 
 func (x *RemindApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5970,7 +6218,7 @@ func (x *RemindApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindApproval.ProtoReflect.Descriptor instead.
 func (*RemindApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RemindApproval) GetDeploymentId() string {
@@ -5993,7 +6241,7 @@ type ChangeDelivery struct {
 
 func (x *ChangeDelivery) Reset() {
 	*x = ChangeDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6005,7 +6253,7 @@ func (x *ChangeDelivery) String() string {
 func (*ChangeDelivery) ProtoMessage() {}
 
 func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6018,7 +6266,7 @@ func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeDelivery.ProtoReflect.Descriptor instead.
 func (*ChangeDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ChangeDelivery) GetTarget() string {
@@ -6053,7 +6301,7 @@ type CorrectTime struct {
 
 func (x *CorrectTime) Reset() {
 	*x = CorrectTime{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6065,7 +6313,7 @@ func (x *CorrectTime) String() string {
 func (*CorrectTime) ProtoMessage() {}
 
 func (x *CorrectTime) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6078,7 +6326,7 @@ func (x *CorrectTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectTime.ProtoReflect.Descriptor instead.
 func (*CorrectTime) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CorrectTime) GetTimeMs() int64 {
@@ -6108,7 +6356,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6120,7 +6368,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6133,7 +6381,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CommandResult) GetIndex() uint64 {
@@ -6217,7 +6465,7 @@ type ReserveData struct {
 
 func (x *ReserveData) Reset() {
 	*x = ReserveData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6229,7 +6477,7 @@ func (x *ReserveData) String() string {
 func (*ReserveData) ProtoMessage() {}
 
 func (x *ReserveData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6242,7 +6490,7 @@ func (x *ReserveData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveData.ProtoReflect.Descriptor instead.
 func (*ReserveData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReserveData) GetEnvironment() string {
@@ -6299,7 +6547,7 @@ type DataReference struct {
 
 func (x *DataReference) Reset() {
 	*x = DataReference{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6311,7 +6559,7 @@ func (x *DataReference) String() string {
 func (*DataReference) ProtoMessage() {}
 
 func (x *DataReference) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6324,7 +6572,7 @@ func (x *DataReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReference.ProtoReflect.Descriptor instead.
 func (*DataReference) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *DataReference) GetSha256() string {
@@ -6365,7 +6613,7 @@ type RecordData struct {
 
 func (x *RecordData) Reset() {
 	*x = RecordData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6377,7 +6625,7 @@ func (x *RecordData) String() string {
 func (*RecordData) ProtoMessage() {}
 
 func (x *RecordData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6390,7 +6638,7 @@ func (x *RecordData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordData.ProtoReflect.Descriptor instead.
 func (*RecordData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RecordData) GetNodeId() string {
@@ -6446,7 +6694,7 @@ type DetachData struct {
 
 func (x *DetachData) Reset() {
 	*x = DetachData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6458,7 +6706,7 @@ func (x *DetachData) String() string {
 func (*DetachData) ProtoMessage() {}
 
 func (x *DetachData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6471,7 +6719,7 @@ func (x *DetachData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachData.ProtoReflect.Descriptor instead.
 func (*DetachData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *DetachData) GetSha256() []string {
@@ -6507,7 +6755,7 @@ type RecordProgress struct {
 
 func (x *RecordProgress) Reset() {
 	*x = RecordProgress{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6519,7 +6767,7 @@ func (x *RecordProgress) String() string {
 func (*RecordProgress) ProtoMessage() {}
 
 func (x *RecordProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6532,7 +6780,7 @@ func (x *RecordProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProgress.ProtoReflect.Descriptor instead.
 func (*RecordProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *RecordProgress) GetNodeId() string {
@@ -6609,7 +6857,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xcb\x1a\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\x8e\x1b\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -6665,7 +6913,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x11replan_deployment\x18F \x01(\v2!.honua.gitops.v1.ReplanDeploymentH\x00R\x10replanDeployment\x12G\n" +
 	"\x0estore_manifest\x18G \x01(\v2\x1e.honua.gitops.v1.StoreManifestH\x00R\rstoreManifest\x12M\n" +
 	"\x10observe_ancestry\x18H \x01(\v2 .honua.gitops.v1.ObserveAncestryH\x00R\x0fobserveAncestry\x12D\n" +
-	"\robserve_gates\x18I \x01(\v2\x1d.honua.gitops.v1.ObserveGatesH\x00R\fobserveGates\x12J\n" +
+	"\robserve_gates\x18I \x01(\v2\x1d.honua.gitops.v1.ObserveGatesH\x00R\fobserveGates\x12A\n" +
+	"\fobserve_head\x18J \x01(\v2\x1c.honua.gitops.v1.ObserveHeadH\x00R\vobserveHead\x12J\n" +
 	"\x0fobserve_outages\x18Z \x01(\v2\x1f.honua.gitops.v1.ObserveOutagesH\x00R\x0eobserveOutagesB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
@@ -6798,7 +7047,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
 	"\x04role\x18\x03 \x01(\tR\x04role\x12\x16\n" +
-	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xc0\b\n" +
+	"\x06commit\x18\x04 \x01(\tR\x06commit\"\x84\t\n" +
 	"\x10CreateDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x17\n" +
@@ -6832,7 +7081,12 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x11earlier_begins_ms\x18\x1b \x01(\x03R\x0fearlierBeginsMs\x12\x10\n" +
 	"\x03tag\x18\x1c \x01(\tR\x03tag\x12\x14\n" +
 	"\x05risks\x18\x1d \x01(\fR\x05risks\x12\x16\n" +
-	"\x06voters\x18\x1e \x03(\tR\x06voters\"\xb1\x02\n" +
+	"\x06voters\x18\x1e \x03(\tR\x06voters\x12B\n" +
+	"\vcorrections\x18\x1f \x03(\v2 .honua.gitops.v1.CorrectionValueR\vcorrections\"h\n" +
+	"\x0fCorrectionValue\x12#\n" +
+	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x18\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\"\x9e\x03\n" +
 	"\x10ReplanDeployment\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12(\n" +
 	"\x10expected_plan_id\x18\x02 \x01(\tR\x0eexpectedPlanId\x12\x1e\n" +
@@ -6843,7 +7097,12 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x04risk\x18\x05 \x01(\x0e2\x1a.honua.gitops.v1.RiskValueR\x04risk\x12\x14\n" +
 	"\x05risks\x18\x06 \x01(\fR\x05risks\x12\x1b\n" +
 	"\tnew_risks\x18\a \x03(\tR\bnewRisks\x127\n" +
-	"\alineage\x18\b \x01(\v2\x1d.honua.gitops.v1.LineageValueR\alineage\"\xc2\x02\n" +
+	"\alineage\x18\b \x01(\v2\x1d.honua.gitops.v1.LineageValueR\alineage\x12)\n" +
+	"\x10narrowing_exempt\x18\t \x01(\bR\x0fnarrowingExempt\x12@\n" +
+	"\n" +
+	"correction\x18\n" +
+	" \x01(\v2 .honua.gitops.v1.CorrectionValueR\n" +
+	"correction\"\xc2\x02\n" +
 	"\fLineageValue\x12'\n" +
 	"\x0fprevious_commit\x18\x01 \x01(\tR\x0epreviousCommit\x12#\n" +
 	"\rchanged_files\x18\x02 \x01(\rR\fchangedFiles\x12%\n" +
@@ -6869,7 +7128,12 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0fObserveAncestry\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x12\n" +
 	"\x04head\x18\x02 \x01(\tR\x04head\x12\x1b\n" +
-	"\ton_branch\x18\x03 \x01(\bR\bonBranch\"%\n" +
+	"\ton_branch\x18\x03 \x01(\bR\bonBranch\"y\n" +
+	"\vObserveHead\x12\x16\n" +
+	"\x06branch\x18\x01 \x01(\tR\x06branch\x12\x12\n" +
+	"\x04head\x18\x02 \x01(\tR\x04head\x12\"\n" +
+	"\fenvironments\x18\x03 \x03(\tR\fenvironments\x12\x1a\n" +
+	"\buntagged\x18\x04 \x03(\tR\buntagged\"%\n" +
 	"\fObserveGates\x12\x15\n" +
 	"\x06due_ms\x18\x01 \x01(\x03R\x05dueMs\"\x82\x01\n" +
 	"\x0eSignatureValue\x12\x16\n" +
@@ -6899,13 +7163,14 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\toperation\x18\x03 \x01(\x04R\toperation\x126\n" +
 	"\aanswers\x18\x04 \x03(\v2\x1c.honua.gitops.v1.AnswerValueR\aanswers\x12\x1a\n" +
 	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x1a\n" +
-	"\bservices\x18\x06 \x01(\rR\bservices\"\xa7\x01\n" +
+	"\bservices\x18\x06 \x01(\rR\bservices\"\xcb\x01\n" +
 	"\bActivate\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
 	"\toperation\x18\x03 \x01(\x04R\toperation\x12\x16\n" +
 	"\x06voters\x18\x04 \x03(\tR\x06voters\x12\x16\n" +
-	"\x06lifted\x18\x05 \x01(\fR\x06lifted\"\xd3\x01\n" +
+	"\x06lifted\x18\x05 \x01(\fR\x06lifted\x12\"\n" +
+	"\frestrictions\x18\x06 \x03(\tR\frestrictions\"\xd3\x01\n" +
 	"\x10FinishDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -6992,13 +7257,17 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x1a\n" +
 	"\bsequence\x18\x03 \x01(\rR\bsequence\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x12\x12\n" +
-	"\x04data\x18\x05 \x01(\fR\x04data\"\x8a\x01\n" +
+	"\x04data\x18\x05 \x01(\fR\x04data\"\xd2\x01\n" +
 	"\rRestoreBackup\x12\x1b\n" +
 	"\tupload_id\x18\x01 \x01(\tR\buploadId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x16\n" +
-	"\x06voters\x18\x05 \x03(\tR\x06voters\"%\n" +
+	"\x06voters\x18\x05 \x03(\tR\x06voters\x12F\n" +
+	"\frestrictions\x18\x06 \x03(\v2\".honua.gitops.v1.RestrictionsValueR\frestrictions\"O\n" +
+	"\x11RestrictionsValue\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x18\n" +
+	"\aentries\x18\x02 \x03(\tR\aentries\"%\n" +
 	"\vRaiseFormat\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\"\xde\x01\n" +
 	"\rImportHistory\x12 \n" +
@@ -7146,7 +7415,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 72)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),              // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),              // 1: honua.gitops.v1.RoleValue
@@ -7171,143 +7440,150 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*UploadChunk)(nil),         // 20: honua.gitops.v1.UploadChunk
 	(*ContributorValue)(nil),    // 21: honua.gitops.v1.ContributorValue
 	(*CreateDeployment)(nil),    // 22: honua.gitops.v1.CreateDeployment
-	(*ReplanDeployment)(nil),    // 23: honua.gitops.v1.ReplanDeployment
-	(*LineageValue)(nil),        // 24: honua.gitops.v1.LineageValue
-	(*StoreManifest)(nil),       // 25: honua.gitops.v1.StoreManifest
-	(*ComponentValue)(nil),      // 26: honua.gitops.v1.ComponentValue
-	(*ObserveAncestry)(nil),     // 27: honua.gitops.v1.ObserveAncestry
-	(*ObserveGates)(nil),        // 28: honua.gitops.v1.ObserveGates
-	(*SignatureValue)(nil),      // 29: honua.gitops.v1.SignatureValue
-	(*ParticipantValue)(nil),    // 30: honua.gitops.v1.ParticipantValue
-	(*BeginStaging)(nil),        // 31: honua.gitops.v1.BeginStaging
-	(*AnswerValue)(nil),         // 32: honua.gitops.v1.AnswerValue
-	(*RecordStaging)(nil),       // 33: honua.gitops.v1.RecordStaging
-	(*Activate)(nil),            // 34: honua.gitops.v1.Activate
-	(*FinishDeployment)(nil),    // 35: honua.gitops.v1.FinishDeployment
-	(*ExpireApproval)(nil),      // 36: honua.gitops.v1.ExpireApproval
-	(*ExpirePause)(nil),         // 37: honua.gitops.v1.ExpirePause
-	(*ServedValue)(nil),         // 38: honua.gitops.v1.ServedValue
-	(*ObserveNode)(nil),         // 39: honua.gitops.v1.ObserveNode
-	(*RegisterNode)(nil),        // 40: honua.gitops.v1.RegisterNode
-	(*ForgetNode)(nil),          // 41: honua.gitops.v1.ForgetNode
-	(*RequestPoll)(nil),         // 42: honua.gitops.v1.RequestPoll
-	(*ApproveCommand)(nil),      // 43: honua.gitops.v1.ApproveCommand
-	(*RejectCommand)(nil),       // 44: honua.gitops.v1.RejectCommand
-	(*CancelCommand)(nil),       // 45: honua.gitops.v1.CancelCommand
-	(*RetryCommand)(nil),        // 46: honua.gitops.v1.RetryCommand
-	(*RollbackCommand)(nil),     // 47: honua.gitops.v1.RollbackCommand
-	(*PauseCommand)(nil),        // 48: honua.gitops.v1.PauseCommand
-	(*ResumeCommand)(nil),       // 49: honua.gitops.v1.ResumeCommand
-	(*StoreBackup)(nil),         // 50: honua.gitops.v1.StoreBackup
-	(*RestoreBackup)(nil),       // 51: honua.gitops.v1.RestoreBackup
-	(*RaiseFormat)(nil),         // 52: honua.gitops.v1.RaiseFormat
-	(*ImportHistory)(nil),       // 53: honua.gitops.v1.ImportHistory
-	(*ImportedDeployment)(nil),  // 54: honua.gitops.v1.ImportedDeployment
-	(*RecordDenials)(nil),       // 55: honua.gitops.v1.RecordDenials
-	(*DenialValue)(nil),         // 56: honua.gitops.v1.DenialValue
-	(*RecordFault)(nil),         // 57: honua.gitops.v1.RecordFault
-	(*GrantValue)(nil),          // 58: honua.gitops.v1.GrantValue
-	(*CreateTokenCommand)(nil),  // 59: honua.gitops.v1.CreateTokenCommand
-	(*RevokeTokenCommand)(nil),  // 60: honua.gitops.v1.RevokeTokenCommand
-	(*RecordActionCommand)(nil), // 61: honua.gitops.v1.RecordActionCommand
-	(*RecordDelivery)(nil),      // 62: honua.gitops.v1.RecordDelivery
-	(*ReportHealth)(nil),        // 63: honua.gitops.v1.ReportHealth
-	(*ObserveOutages)(nil),      // 64: honua.gitops.v1.ObserveOutages
-	(*RemindApproval)(nil),      // 65: honua.gitops.v1.RemindApproval
-	(*ChangeDelivery)(nil),      // 66: honua.gitops.v1.ChangeDelivery
-	(*CorrectTime)(nil),         // 67: honua.gitops.v1.CorrectTime
-	(*CommandResult)(nil),       // 68: honua.gitops.v1.CommandResult
-	(*ReserveData)(nil),         // 69: honua.gitops.v1.ReserveData
-	(*DataReference)(nil),       // 70: honua.gitops.v1.DataReference
-	(*RecordData)(nil),          // 71: honua.gitops.v1.RecordData
-	(*DetachData)(nil),          // 72: honua.gitops.v1.DetachData
-	(*RecordProgress)(nil),      // 73: honua.gitops.v1.RecordProgress
-	nil,                         // 74: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	(*CorrectionValue)(nil),     // 23: honua.gitops.v1.CorrectionValue
+	(*ReplanDeployment)(nil),    // 24: honua.gitops.v1.ReplanDeployment
+	(*LineageValue)(nil),        // 25: honua.gitops.v1.LineageValue
+	(*StoreManifest)(nil),       // 26: honua.gitops.v1.StoreManifest
+	(*ComponentValue)(nil),      // 27: honua.gitops.v1.ComponentValue
+	(*ObserveAncestry)(nil),     // 28: honua.gitops.v1.ObserveAncestry
+	(*ObserveHead)(nil),         // 29: honua.gitops.v1.ObserveHead
+	(*ObserveGates)(nil),        // 30: honua.gitops.v1.ObserveGates
+	(*SignatureValue)(nil),      // 31: honua.gitops.v1.SignatureValue
+	(*ParticipantValue)(nil),    // 32: honua.gitops.v1.ParticipantValue
+	(*BeginStaging)(nil),        // 33: honua.gitops.v1.BeginStaging
+	(*AnswerValue)(nil),         // 34: honua.gitops.v1.AnswerValue
+	(*RecordStaging)(nil),       // 35: honua.gitops.v1.RecordStaging
+	(*Activate)(nil),            // 36: honua.gitops.v1.Activate
+	(*FinishDeployment)(nil),    // 37: honua.gitops.v1.FinishDeployment
+	(*ExpireApproval)(nil),      // 38: honua.gitops.v1.ExpireApproval
+	(*ExpirePause)(nil),         // 39: honua.gitops.v1.ExpirePause
+	(*ServedValue)(nil),         // 40: honua.gitops.v1.ServedValue
+	(*ObserveNode)(nil),         // 41: honua.gitops.v1.ObserveNode
+	(*RegisterNode)(nil),        // 42: honua.gitops.v1.RegisterNode
+	(*ForgetNode)(nil),          // 43: honua.gitops.v1.ForgetNode
+	(*RequestPoll)(nil),         // 44: honua.gitops.v1.RequestPoll
+	(*ApproveCommand)(nil),      // 45: honua.gitops.v1.ApproveCommand
+	(*RejectCommand)(nil),       // 46: honua.gitops.v1.RejectCommand
+	(*CancelCommand)(nil),       // 47: honua.gitops.v1.CancelCommand
+	(*RetryCommand)(nil),        // 48: honua.gitops.v1.RetryCommand
+	(*RollbackCommand)(nil),     // 49: honua.gitops.v1.RollbackCommand
+	(*PauseCommand)(nil),        // 50: honua.gitops.v1.PauseCommand
+	(*ResumeCommand)(nil),       // 51: honua.gitops.v1.ResumeCommand
+	(*StoreBackup)(nil),         // 52: honua.gitops.v1.StoreBackup
+	(*RestoreBackup)(nil),       // 53: honua.gitops.v1.RestoreBackup
+	(*RestrictionsValue)(nil),   // 54: honua.gitops.v1.RestrictionsValue
+	(*RaiseFormat)(nil),         // 55: honua.gitops.v1.RaiseFormat
+	(*ImportHistory)(nil),       // 56: honua.gitops.v1.ImportHistory
+	(*ImportedDeployment)(nil),  // 57: honua.gitops.v1.ImportedDeployment
+	(*RecordDenials)(nil),       // 58: honua.gitops.v1.RecordDenials
+	(*DenialValue)(nil),         // 59: honua.gitops.v1.DenialValue
+	(*RecordFault)(nil),         // 60: honua.gitops.v1.RecordFault
+	(*GrantValue)(nil),          // 61: honua.gitops.v1.GrantValue
+	(*CreateTokenCommand)(nil),  // 62: honua.gitops.v1.CreateTokenCommand
+	(*RevokeTokenCommand)(nil),  // 63: honua.gitops.v1.RevokeTokenCommand
+	(*RecordActionCommand)(nil), // 64: honua.gitops.v1.RecordActionCommand
+	(*RecordDelivery)(nil),      // 65: honua.gitops.v1.RecordDelivery
+	(*ReportHealth)(nil),        // 66: honua.gitops.v1.ReportHealth
+	(*ObserveOutages)(nil),      // 67: honua.gitops.v1.ObserveOutages
+	(*RemindApproval)(nil),      // 68: honua.gitops.v1.RemindApproval
+	(*ChangeDelivery)(nil),      // 69: honua.gitops.v1.ChangeDelivery
+	(*CorrectTime)(nil),         // 70: honua.gitops.v1.CorrectTime
+	(*CommandResult)(nil),       // 71: honua.gitops.v1.CommandResult
+	(*ReserveData)(nil),         // 72: honua.gitops.v1.ReserveData
+	(*DataReference)(nil),       // 73: honua.gitops.v1.DataReference
+	(*RecordData)(nil),          // 74: honua.gitops.v1.RecordData
+	(*DetachData)(nil),          // 75: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),      // 76: honua.gitops.v1.RecordProgress
+	nil,                         // 77: honua.gitops.v1.SettingsValue.IdentitiesEntry
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,  // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
 	16, // 1: honua.gitops.v1.Payload.observe_poll:type_name -> honua.gitops.v1.ObservePoll
 	20, // 2: honua.gitops.v1.Payload.upload_chunk:type_name -> honua.gitops.v1.UploadChunk
 	22, // 3: honua.gitops.v1.Payload.create_deployment:type_name -> honua.gitops.v1.CreateDeployment
-	31, // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
-	33, // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
-	34, // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
-	35, // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
-	36, // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
-	39, // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
+	33, // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
+	35, // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
+	36, // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
+	37, // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
+	38, // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
+	41, // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
 	15, // 10: honua.gitops.v1.Payload.set_settings:type_name -> honua.gitops.v1.SetSettings
-	40, // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
-	41, // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
-	42, // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
-	43, // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
-	44, // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
-	45, // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
-	46, // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
-	47, // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
-	48, // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
-	49, // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
+	42, // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
+	43, // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
+	44, // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
+	45, // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
+	46, // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
+	47, // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
+	48, // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
+	49, // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
+	50, // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
+	51, // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
 	8,  // 21: honua.gitops.v1.Payload.init_cluster:type_name -> honua.gitops.v1.InitCluster
-	37, // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
-	55, // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
-	57, // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
-	59, // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
-	60, // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
-	61, // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
-	53, // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
-	50, // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
-	51, // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
-	52, // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
-	62, // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
-	63, // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
-	65, // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
-	66, // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
-	67, // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
+	39, // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
+	58, // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
+	60, // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
+	62, // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
+	63, // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
+	64, // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
+	56, // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
+	52, // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
+	53, // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
+	55, // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
+	65, // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
+	66, // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
+	68, // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
+	69, // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
+	70, // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
 	6,  // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
 	7,  // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
 	18, // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
 	19, // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	69, // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
-	71, // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
-	72, // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
-	73, // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
-	23, // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
-	25, // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
-	27, // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
-	28, // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
-	64, // 49: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
-	13, // 50: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,  // 51: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10, // 52: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,  // 53: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12, // 54: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11, // 55: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	74, // 56: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14, // 57: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13, // 58: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	17, // 59: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	21, // 60: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,  // 61: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,  // 62: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	29, // 63: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	0,  // 64: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	24, // 65: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	21, // 66: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	26, // 67: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	30, // 68: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	32, // 69: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	32, // 70: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	38, // 71: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	54, // 72: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	56, // 73: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,  // 74: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	58, // 75: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,  // 76: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	70, // 77: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	78, // [78:78] is the sub-list for method output_type
-	78, // [78:78] is the sub-list for method input_type
-	78, // [78:78] is the sub-list for extension type_name
-	78, // [78:78] is the sub-list for extension extendee
-	0,  // [0:78] is the sub-list for field type_name
+	72, // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
+	74, // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
+	75, // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	76, // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	24, // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
+	26, // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
+	28, // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
+	30, // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
+	29, // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
+	67, // 50: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
+	13, // 51: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,  // 52: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10, // 53: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,  // 54: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12, // 55: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11, // 56: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	77, // 57: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14, // 58: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13, // 59: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	17, // 60: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	21, // 61: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,  // 62: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,  // 63: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	31, // 64: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	23, // 65: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	0,  // 66: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	25, // 67: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	23, // 68: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	21, // 69: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	27, // 70: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	32, // 71: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	34, // 72: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	34, // 73: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	40, // 74: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	54, // 75: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	57, // 76: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	59, // 77: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,  // 78: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	61, // 79: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,  // 80: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	73, // 81: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	82, // [82:82] is the sub-list for method output_type
+	82, // [82:82] is the sub-list for method input_type
+	82, // [82:82] is the sub-list for extension type_name
+	82, // [82:82] is the sub-list for extension extendee
+	0,  // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -7364,6 +7640,7 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_StoreManifest)(nil),
 		(*Payload_ObserveAncestry)(nil),
 		(*Payload_ObserveGates)(nil),
+		(*Payload_ObserveHead)(nil),
 		(*Payload_ObserveOutages)(nil),
 	}
 	type x struct{}
@@ -7372,7 +7649,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   72,
+			NumMessages:   75,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1646,6 +1646,7 @@ type EnvironmentRecord struct {
 	LatestTag       string                 `protobuf:"bytes,33,opt,name=latest_tag,json=latestTag,proto3" json:"latest_tag,omitempty"`
 	TaggedCommit    string                 `protobuf:"bytes,34,opt,name=tagged_commit,json=taggedCommit,proto3" json:"tagged_commit,omitempty"`
 	TrialIndex      uint64                 `protobuf:"varint,35,opt,name=trial_index,json=trialIndex,proto3" json:"trial_index,omitempty"`
+	Head            string                 `protobuf:"bytes,36,opt,name=head,proto3" json:"head,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1923,6 +1924,13 @@ func (x *EnvironmentRecord) GetTrialIndex() uint64 {
 		return x.TrialIndex
 	}
 	return 0
+}
+
+func (x *EnvironmentRecord) GetHead() string {
+	if x != nil {
+		return x.Head
+	}
+	return ""
 }
 
 type FaultRecord struct {
@@ -2716,6 +2724,8 @@ type DeploymentRecord struct {
 	Evidence            *EvidenceRecord        `protobuf:"bytes,58,opt,name=evidence,proto3" json:"evidence,omitempty"`
 	AfterReplaced       bool                   `protobuf:"varint,59,opt,name=after_replaced,json=afterReplaced,proto3" json:"after_replaced,omitempty"`
 	Head                string                 `protobuf:"bytes,60,opt,name=head,proto3" json:"head,omitempty"`
+	Corrected           string                 `protobuf:"bytes,61,opt,name=corrected,proto3" json:"corrected,omitempty"`
+	DecidedRisk         RecordedRisk           `protobuf:"varint,62,opt,name=decided_risk,json=decidedRisk,proto3,enum=honua.gitops.v1.RecordedRisk" json:"decided_risk,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -3168,6 +3178,20 @@ func (x *DeploymentRecord) GetHead() string {
 		return x.Head
 	}
 	return ""
+}
+
+func (x *DeploymentRecord) GetCorrected() string {
+	if x != nil {
+		return x.Corrected
+	}
+	return ""
+}
+
+func (x *DeploymentRecord) GetDecidedRisk() RecordedRisk {
+	if x != nil {
+		return x.DecidedRisk
+	}
+	return RecordedRisk_RECORDED_RISK_UNSPECIFIED
 }
 
 type SignatureRecord struct {
@@ -6673,7 +6697,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vhealthy_for\x18\x02 \x01(\x03R\n" +
 	"healthyFor\x12\x14\n" +
-	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\xb3\n" +
+	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\xc7\n" +
 	"\n" +
 	"\x11EnvironmentRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
@@ -6715,7 +6739,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"latest_tag\x18! \x01(\tR\tlatestTag\x12#\n" +
 	"\rtagged_commit\x18\" \x01(\tR\ftaggedCommit\x12\x1f\n" +
 	"\vtrial_index\x18# \x01(\x04R\n" +
-	"trialIndex\"K\n" +
+	"trialIndex\x12\x12\n" +
+	"\x04head\x18$ \x01(\tR\x04head\"K\n" +
 	"\vFaultRecord\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x12\n" +
@@ -6779,7 +6804,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\ttarget_id\x18\x04 \x01(\tR\btargetId\x12\x0e\n" +
 	"\x02ok\x18\x05 \x01(\bR\x02ok\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12\x0e\n" +
-	"\x02at\x18\a \x01(\x03R\x02at\"\xd3\x11\n" +
+	"\x02at\x18\a \x01(\x03R\x02at\"\xb3\x12\n" +
 	"\x10DeploymentRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aordinal\x18\x02 \x01(\x04R\aordinal\x12 \n" +
@@ -6849,7 +6874,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"askedAgain\x12;\n" +
 	"\bevidence\x18: \x01(\v2\x1f.honua.gitops.v1.EvidenceRecordR\bevidence\x12%\n" +
 	"\x0eafter_replaced\x18; \x01(\bR\rafterReplaced\x12\x12\n" +
-	"\x04head\x18< \x01(\tR\x04head\"\x83\x01\n" +
+	"\x04head\x18< \x01(\tR\x04head\x12\x1c\n" +
+	"\tcorrected\x18= \x01(\tR\tcorrected\x12@\n" +
+	"\fdecided_risk\x18> \x01(\x0e2\x1d.honua.gitops.v1.RecordedRiskR\vdecidedRisk\"\x83\x01\n" +
 	"\x0fSignatureRecord\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -7378,33 +7405,34 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	29, // 39: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
 	30, // 40: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
 	35, // 41: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
-	32, // 42: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
-	34, // 43: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
-	36, // 44: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
-	1,  // 45: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
-	1,  // 46: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
-	2,  // 47: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	5,  // 48: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	63, // 49: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
-	47, // 50: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	50, // 51: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	51, // 52: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
-	7,  // 53: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
-	4,  // 54: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	56, // 55: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	53, // 56: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	57, // 57: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	58, // 58: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	53, // 59: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	61, // 60: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	8,  // 61: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	65, // 62: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	66, // 63: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	64, // [64:64] is the sub-list for method output_type
-	64, // [64:64] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	4,  // 42: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
+	32, // 43: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
+	34, // 44: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
+	36, // 45: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	1,  // 46: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
+	1,  // 47: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
+	2,  // 48: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	5,  // 49: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	63, // 50: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	47, // 51: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	50, // 52: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	51, // 53: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	7,  // 54: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
+	4,  // 55: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	56, // 56: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	53, // 57: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	57, // 58: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	58, // 59: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	53, // 60: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	61, // 61: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	8,  // 62: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	65, // 63: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	66, // 64: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	65, // [65:65] is the sub-list for method output_type
+	65, // [65:65] is the sub-list for method input_type
+	65, // [65:65] is the sub-list for extension type_name
+	65, // [65:65] is the sub-list for extension extendee
+	0,  // [0:65] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }

@@ -677,7 +677,7 @@ type Deployment struct {
 	RewrittenAway []string `protobuf:"bytes,34,rep,name=rewritten_away,json=rewrittenAway,proto3" json:"rewritten_away,omitempty"`
 	// Another program's record; it has no content and cannot be rolled back to.
 	Imported bool `protobuf:"varint,35,opt,name=imported,proto3" json:"imported,omitempty"`
-	// Why it is Pending, as a stable code: paused, frozen, window, dry_run, turn, stale_plan,
+	// Why it is Pending, as a stable code: paused, frozen, window, dry_run, turn, stale_plan, ancestry_unknown,
 	// gate (another environment has to serve the commit first) or gate_closed (the
 	// same, and somebody has to act); empty if it is about to begin, or is not Pending.
 	WaitingCode string `protobuf:"bytes,36,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`

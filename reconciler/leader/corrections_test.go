@@ -1,0 +1,201 @@
+package leader
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// newCorrectionRig returns a rig in the fifth format in which prod serves the layer roads, and then asks for approvals from
+// a risk on.
+func newCorrectionRig(t *testing.T, threshold pb.RiskValue) *reviewRig {
+	r := newReviewRig(t, nil)
+	for n := range r.store.State().Nodes() {
+		r.says(n.ID, fsm.FifthFormat)
+	}
+	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FifthFormat}}})
+	r.in.sightings = map[string]Sighting{}
+	r.record("c1", "roads", "parks")
+	r.deploy()
+	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{Environments: []*pb.EnvironmentValue{
+		{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{MinimumRisk: threshold}}, {Name: "stage", Branch: "main", Policy: &pb.PolicyValue{}},
+	}}}}})
+	return r
+}
+
+// see makes a commit the head, which the leader has seen and not read yet.
+func (r *reviewRig) see(commit string, layers ...string) {
+	r.in.Now += 1000
+	r.branch, r.layers[commit], r.in.sightings["prod"] = append(r.branch, commit), layers, Sighting{Head: commit}
+}
+
+// propose applies the proposals of one look whose keys have a prefix, and returns them.
+func (r *reviewRig) propose(prefix string) (applied []*pb.Payload) {
+	for _, p := range r.plan().Proposals {
+		if strings.HasPrefix(p.Key, prefix) {
+			r.apply(p.Payload)
+			applied = append(applied, p.Payload)
+		}
+	}
+	return applied
+}
+
+// record takes a commit to its deployment in prod as the planner does, without beginning any.
+func (r *reviewRig) record(commit string, layers ...string) (id string) {
+	r.see(commit, layers...)
+	r.propose("head/")
+	c := r.watcher.Find(r.store.State(), r.env(), commit, r.read).Candidate
+	r.upload(c)
+	in := r.in
+	in.State, in.Candidates = r.store.State(), map[string]*Candidate{"prod": c}
+	var d Decisions
+	planCandidate(in, r.env(), &d)
+	return r.apply(d.Proposals[0].Payload).DeploymentID
+}
+
+func (r *reviewRig) approve(id string) {
+	r.t.Helper()
+	header := fsm.Header{Proposer: "a", ProposedAt: r.in.Now, IssuedAt: r.in.Now, RequestID: fmt.Sprint(r.store.State().Index()), Caller: &pb.Caller{Identity: "ada"}}
+	data, err := fsm.Encode(header, &pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	if result, err := r.store.Apply(fsm.Entry{Index: r.store.State().Index() + 1, Term: 1, Data: data}); err != nil || result.Err() != nil {
+		r.t.Fatal(err, result.Err())
+	}
+}
+
+// I21: from the moment that the leader sees a head, a waiting deployment begins only once its commit is found behind it.
+func TestI21WithdrawnBeforeTheHeadIsRead(t *testing.T) {
+	for _, amended := range []bool{false, true} {
+		r := newCorrectionRig(t, 0)
+		id := r.record("c2", "roads", "parks", "wells")
+		if amended {
+			r.branch = r.branch[:1]
+		}
+		r.see("c3", "roads", "parks", "wells", "trees")
+		if r.step() || len(r.review()) > 0 {
+			t.Fatal("something happens before the head is recorded")
+		}
+		if len(r.propose("head/")) != 1 || len(r.propose("head/")) != 0 || r.step() {
+			t.Fatal("the head must be recorded once, and nothing begin")
+		}
+		r.review()
+		r.deploy()
+		if d := r.deployment(id); (d.State == fsm.Superseded) != amended || (d.State == fsm.Completed) == amended {
+			t.Errorf("amended %t: %s", amended, d.State)
+		}
+	}
+}
+
+// I21: the approved deployment that publishes a layer stops for the commit that makes it private. If it is approved again,
+// the correction follows without another approval.
+func TestI21CorrectionAndItsApproval(t *testing.T) {
+	r := newCorrectionRig(t, pb.RiskValue_RISK_VALUE_LOW)
+	mistake := r.record("c2", "roads", "parks", "shelters")
+	r.approve(mistake)
+	r.record("c3", "roads", "parks", "shelters", "trees")
+	if d := r.deployment(mistake); d.State != fsm.Pending {
+		t.Fatalf("a commit that withholds nothing leaves it %s", d.State)
+	}
+	correction := r.record("c4", "roads", "parks", "shelters:private")
+	r.review()
+	r.deploy()
+	if d := r.deployment(mistake); d.State != fsm.AwaitingApproval || !strings.Contains(d.AskedAgain, "c4 withholds what this one would publish: shelters") {
+		t.Fatalf("%s: %s", d.State, d.AskedAgain)
+	}
+	r.approve(mistake)
+	r.step()
+	r.approve(correction)
+	r.deploy()
+	r.review()
+	if d := r.deployment(correction); d.State != fsm.Pending || d.Risk != fsm.High || len(d.Approvals) != 1 {
+		t.Fatalf("the correction is %s with risk %s: %s", d.State, d.Risk, d.AskedAgain)
+	}
+	r.deploy()
+	if commit := r.env().DeployedCommit(); commit != "c4" {
+		t.Errorf("%s is deployed", commit)
+	}
+}
+
+func TestNarrowingNeedsNoApprovalInANewPlan(t *testing.T) {
+	r := newCorrectionRig(t, pb.RiskValue_RISK_VALUE_MEDIUM)
+	r.record("c2", "roads", "parks", "shelters")
+	r.step()
+	r.record("c3", "roads", "parks", "shelters:private")
+	r.deploy()
+	r.review()
+	r.deploy()
+	if commit := r.env().DeployedCommit(); commit != "c3" {
+		t.Errorf("%s is deployed", commit)
+	}
+}
+
+func TestRiskWithoutNarrowing(t *testing.T) {
+	model := func(layers ...catalog.Layer) *catalog.Model {
+		for i := range layers {
+			layers[i].DataSource, layers[i].Table, layers[i].Service = "d", layers[i].ID, "s"
+		}
+		return &catalog.Model{
+			Services: []catalog.Service{{ID: "s", Layers: layers}}, DataSources: []catalog.DataSource{{ID: "d", Type: catalog.TypePostgreSQL}},
+		}
+	}
+	before := model(catalog.Layer{ID: "a"}, catalog.Layer{ID: "b", Private: true})
+	for want, after := range map[catalog.Risk]*catalog.Model{
+		catalog.RiskLow:      model(catalog.Layer{ID: "a", Private: true}, catalog.Layer{ID: "b", Private: true}),
+		catalog.RiskCritical: model(catalog.Layer{ID: "a", Private: true}, catalog.Layer{ID: "b"}),
+	} {
+		if rest := withoutNarrowing(catalog.Diff(before, after), before, after); rest.Risk != want || (len(rest.Risks) == 0) != (want == catalog.RiskLow) {
+			t.Errorf("%s: %q, want %s", rest.Risk, rest.Risks, want)
+		}
+	}
+}
+
+// I21: of two that may begin the newer one does, also if it is still being planned again.
+func TestI21TheNewestBegins(t *testing.T) {
+	r := newReviewRig(t, &pb.GateValue{Environment: "stage"})
+	r.push("c1", "roads")
+	older, newer := r.push("c2", "roads", "parks"), r.push("c3", "roads", "parks", "wells")
+	state := r.store.State()
+	a, b := state.Deployment(older), state.Deployment(newer)
+	if preferred(state, a, b) != b || preferred(state, b, a) != b || preferred(state, a, nil) != a || preferred(fsm.New(), a, b) != a {
+		t.Error("the newer one is preferred from the third format on")
+	}
+}
+
+func TestI21TagsOfWaitingDeployments(t *testing.T) {
+	r := newCorrectionRig(t, pb.RiskValue_RISK_VALUE_LOW)
+	r.watcher.foundTag("v1.1.0")
+	id := r.record("c2", "roads", "parks", "wells")
+	down := errors.New("down")
+	for name, test := range map[string]struct {
+		tag, head string
+		tags      map[string]string
+		err       error
+		untagged  bool
+	}{
+		"unchanged":           {tag: "v1.1.0", head: "c2", err: down},
+		"moved":               {tag: "v1.1.0", head: "c3", err: down, untagged: true},
+		"behind a higher tag": {tag: "v1.2.0", head: "c3", tags: map[string]string{"v1.1.0": "c2"}},
+		"moved behind it":     {tag: "v1.2.0", head: "c3", tags: map[string]string{"v1.1.0": "c1"}, untagged: true},
+		"deleted behind it":   {tag: "v1.2.0", head: "c3", untagged: true},
+		"the lookup fails":    {tag: "v1.2.0", head: "c3", err: down},
+	} {
+		r.watcher.foundTag(test.tag)
+		sightings, err := r.watcher.Sight(r.store.State(), test.head, func([]string) (map[string]string, error) { return test.tags, test.err })
+		if needed := test.tag != "v1.1.0"; (err != nil) != (needed && test.err != nil) || slices.Contains(sightings["prod"].Untagged, id) != test.untagged {
+			t.Errorf("%s: %v, %v", name, sightings, err)
+		}
+	}
+	r.approve(id)
+	r.in.sightings["prod"] = Sighting{Head: "c2", Untagged: []string{id}}
+	if r.step() || len(r.propose("head/")) != 1 || r.deployment(id).State != fsm.Superseded || len(r.propose("head/")) != 0 {
+		t.Errorf("without its tag it is %s", r.deployment(id).State)
+	}
+}

@@ -1,0 +1,62 @@
+package leader
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Sighting is what a poll has seen for one environment, before it reads any file.
+type Sighting struct {
+	// Head is empty if the environment refuses it.
+	Head string
+	// Untagged are the waiting deployments whose own tags no longer name their commits.
+	Untagged []string
+}
+
+// Seen notes the sightings of a poll that has not ended yet, by environment.
+func (p *Planner) Seen(sightings map[string]Sighting) {
+	for environment, sighting := range sightings {
+		p.sightings[environment] = sighting
+		if len(sighting.Untagged) > 0 { // it may be the one with that tag, which must not be recorded again
+			delete(p.candidates, environment)
+		}
+	}
+}
+
+// untagged returns those of the sighting's deployments that are still to be withdrawn.
+func (s Sighting) untagged(state *fsm.State) []string {
+	return slices.DeleteFunc(slices.Clone(s.Untagged), func(id string) bool {
+		d := state.Deployment(id)
+		return d == nil || !d.State.Waiting() || d.Overridden
+	})
+}
+
+// headPending reports whether this leader has seen something about an environment's branch that the state lacks. Until
+// that is recorded, nothing begins and nothing is created (I21).
+func (in *Inputs) headPending(env *fsm.Environment) bool {
+	sighting := in.sightings[env.Name]
+	return sighting.Head != "" && in.State.FormatEnabled(fsm.FifthFormat) && (sighting.Head != env.Head || len(sighting.untagged(in.State)) > 0)
+}
+
+// planHeads records what polls have seen, with one command for all environments that see the same head.
+func planHeads(in Inputs, d *Decisions) {
+	commands := map[string]*pb.ObserveHead{}
+	for env := range in.State.Environments() {
+		if env.Retired || !in.headPending(env) {
+			continue
+		}
+		sighting := in.sightings[env.Name]
+		if commands[env.Branch] == nil {
+			commands[env.Branch] = &pb.ObserveHead{Branch: env.Branch, Head: sighting.Head}
+		}
+		if m := commands[env.Branch]; m.GetHead() == sighting.Head {
+			m.Environments, m.Untagged = append(m.Environments, env.Name), append(m.Untagged, sighting.untagged(in.State)...)
+		}
+	}
+	for _, branch := range slices.Sorted(maps.Keys(commands)) {
+		d.propose("head/"+branch, &pb.Payload{Command: &pb.Payload_ObserveHead{ObserveHead: commands[branch]}})
+	}
+}
