@@ -118,11 +118,16 @@ func (s *story) commit(c config, message string, flags ...string) {
 		rules["after"] = object{"environment": staging, "healthyFor": s.healthyFor}
 	}
 	s.Repo.Write(".gitops/deployment-policy.yaml", encode(object{"environments": object{production: rules}}))
+	s.commitFiles(message, flags...)
+	s.configs[s.head] = c
+	s.history = append(s.history, c)
+}
+
+// commitFiles makes the working tree the head of the branch.
+func (s *story) commitFiles(message string, flags ...string) {
 	s.Repo.Git("add", "-A")
 	s.Repo.Git(append([]string{"commit", "-q", "--allow-empty", "-m", fmt.Sprint(s.unique(), " ", message)}, flags...)...)
 	s.head = s.Repo.Git("rev-parse", "HEAD")[:40]
-	s.configs[s.head] = c
-	s.history = append(s.history, c)
 	s.t.Logf("commit %.7s: %s", s.head, message)
 }
 

@@ -51,6 +51,11 @@ type story struct {
 	// seen has the plan that each approver of a deployment saw, and rollbackPlan that of the newest rollback.
 	seen         map[string]map[string]changes
 	rollbackPlan *pb.Plan
+	// inspect checks what is new in an environment, and approvers are the people who approve.
+	inspect   func(*pb.Environment)
+	approvers []string
+	// approved is told of each approval, with the plan that was shown. It may be nil.
+	approved func(d *pb.Deployment, plan *pb.Plan)
 }
 
 func pick[T any](s *story, list []T) T { return list[s.random.IntN(len(list))] }
@@ -89,6 +94,7 @@ func newStory(t *testing.T, seed uint64, options harness.Options) *story {
 		t: t, random: rand.New(rand.NewPCG(seed, 0)), configs: map[string]config{}, views: map[string]view{},
 		checked: map[string]*pb.Activation{}, seen: map[string]map[string]changes{}, healthyFor: "00:00:01",
 	}
+	s.inspect, s.approvers = s.check, []string{"ana", "bob"}
 	options.Idle, options.Environments, options.PollSeconds = true, []string{staging, production}, 3600
 	s.Cluster = harness.Start(t, options)
 	return s
@@ -97,6 +103,11 @@ func newStory(t *testing.T, seed uint64, options harness.Options) *story {
 // begin starts the nodes, and lets both environments serve two layers.
 func (s *story) begin(p policy) {
 	s.commit(config{Layers: map[string]*layer{"roads": s.newLayer(), "wells": s.newLayer()}, Policy: p}, "first")
+	s.start()
+}
+
+// start starts the nodes, lets both environments serve the head, and pauses production.
+func (s *story) start() {
 	for _, n := range s.Nodes {
 		n.Start()
 	}
@@ -175,7 +186,7 @@ func (s *story) approve() {
 }
 
 func (s *story) approveOne(d *pb.Deployment) {
-	for _, who := range []string{"ana", "bob"} {
+	for _, who := range s.approvers {
 		shown := s.plan(&pb.PlanDeploymentRequest{Id: d.GetId()})
 		if shown.GetDeployment().GetState() == awaiting && s.change(func(ctx context.Context, id string) error {
 			_, err := s.Client().Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{
@@ -188,6 +199,9 @@ func (s *story) approveOne(d *pb.Deployment) {
 				s.seen[d.GetId()] = map[string]changes{}
 			}
 			s.seen[d.GetId()][who] = promised(shown.GetPlan())
+			if s.approved != nil {
+				s.approved(d, shown.GetPlan())
+			}
 		}
 	}
 }
@@ -195,7 +209,7 @@ func (s *story) approveOne(d *pb.Deployment) {
 func (s *story) rollBack(environment string) {
 	s.rollbackPlan = s.plan(&pb.PlanDeploymentRequest{Environment: environment, Rollback: true}).GetPlan()
 	done := s.change(func(ctx context.Context, id string) error {
-		_, err := s.Client().Deployments().RollbackDeployment(ctx, &pb.RollbackDeploymentRequest{RequestId: id, Environment: environment, Reason: "wrong", Actor: "cyd"})
+		_, err := s.Client().Deployments().RollbackDeployment(ctx, &pb.RollbackDeploymentRequest{RequestId: id, Environment: environment, Reason: "wrong", Actor: s.approvers[0]})
 		return err
 	})
 	if done != (s.rollbackPlan != nil) {
@@ -254,13 +268,13 @@ func (s *story) settle() {
 	s.t.Helper()
 	for {
 		e := s.await(staging, true)
-		s.check(e)
+		s.inspect(e)
 		if len(e.GetWaiting()) == 0 {
 			break
 		}
 		s.approveOne(e.GetWaiting()[0])
 	}
-	s.check(s.await(production, false))
+	s.inspect(s.await(production, false))
 }
 
 // check reads an environment, and compares each new activation with its plan.
