@@ -28,8 +28,10 @@ func (w *workTree) findConverted(ctx context.Context, paths []string) {
 	if len(counts) == 0 {
 		return
 	}
-	setting, _ := w.git.run(ctx, "", "config", "--type=bool-or-str", "core.autocrlf") // it fails if that is not set
-	autocrlf := slices.Contains([]string{"true", "input"}, strings.TrimSpace(setting))
+	if w.autocrlf == nil {
+		setting, _ := w.git.run(ctx, "", "config", "--type=bool-or-str", "core.autocrlf") // it fails if that is not set
+		w.autocrlf = new(slices.Contains([]string{"true", "input"}, strings.TrimSpace(setting)))
+	}
 	for some := range slices.Chunk(slices.Sorted(maps.Keys(counts)), pathsPerCommand) {
 		out, err := w.git.run(ctx, "", append([]string{"ls-files", "-z", "--eol", "--cached", "--others", "--"}, some...)...)
 		if err != nil {
@@ -37,7 +39,7 @@ func (w *workTree) findConverted(ctx context.Context, paths []string) {
 		}
 		for record := range strings.SplitSeq(out, "\x00") {
 			info, name, _ := strings.Cut(record, "\t")
-			if convertsToLF(strings.Fields(info), autocrlf) {
+			if convertsToLF(strings.Fields(info), *w.autocrlf) {
 				w.converted[name] = counts[name]
 			}
 		}

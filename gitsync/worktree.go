@@ -30,6 +30,8 @@ type workTree struct {
 	store   *objects
 	// converted has the number of CRLF line endings in each file that git stores with LF.
 	converted map[string]int64
+	// autocrlf is nil until git has been asked.
+	autocrlf *bool
 }
 
 // openWorkTree opens the configuration in dir. The caller closes it.

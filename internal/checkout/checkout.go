@@ -24,6 +24,9 @@ type Checkout struct {
 	dir    string
 	limits gitsync.Limits
 	data   temporaryStore
+	// These cache what Exposures has read.
+	models  map[environmentAt]*catalog.Model
+	private map[environmentAt]bool
 }
 
 // Open prepares for reading the configuration in a folder. The caller calls Close.
@@ -32,7 +35,10 @@ func Open(dir string, limits gitsync.Limits) (*Checkout, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Checkout{dir: dir, limits: limits, data: temporaryStore(data)}, nil
+	return &Checkout{
+		dir: dir, limits: limits, data: temporaryStore(data),
+		models: map[environmentAt]*catalog.Model{}, private: map[environmentAt]bool{},
+	}, nil
 }
 
 // Close deletes the temporary folder.

@@ -21,19 +21,40 @@ func (c *Checkout) Exposures(ctx context.Context, revision string, version *Vers
 		if name == version.Environment || (model.FirstPrivateLayer() == nil && !c.mentionsPrivate(ctx, revision, name)) {
 			continue
 		}
-		if other, err := c.Read(ctx, revision, name); err == nil {
-			if parsed := other.Parse(); parsed.Model != nil {
-				others = append(others, parsed.Model)
-			}
+		if other := c.modelOf(ctx, revision, name); other != nil {
+			others = append(others, other)
 		}
 	}
 	return model.Exposures(others...)
 }
 
+// environmentAt is a key of the caches that keep a check of all environments from reading each one for every other.
+type environmentAt struct{ revision, environment string }
+
+// modelOf returns the model of an environment, or nil if it has errors.
+func (c *Checkout) modelOf(ctx context.Context, revision, environment string) *catalog.Model {
+	key := environmentAt{revision, environment}
+	model, known := c.models[key]
+	if known {
+		return model
+	}
+	if version, err := c.Read(ctx, revision, environment); err == nil {
+		model = version.Parse().Model
+	}
+	c.models[key] = model
+	return model
+}
+
 // mentionsPrivate reports whether an environment may have private layers, without reading its data.
 func (c *Checkout) mentionsPrivate(ctx context.Context, revision, environment string) bool {
+	key := environmentAt{revision, environment}
+	if mentions, known := c.private[key]; known {
+		return mentions
+	}
 	version, err := c.read(ctx, revision, environment, configurationSelector{})
-	return err == nil && slices.ContainsFunc(version.Files, func(f catalog.File) bool { return bytes.Contains(bytes.ToLower(f.Content), []byte("private")) })
+	mentions := func(f catalog.File) bool { return bytes.Contains(bytes.ToLower(f.Content), []byte("private")) }
+	c.private[key] = err == nil && slices.ContainsFunc(version.Files, mentions)
+	return c.private[key]
 }
 
 // configurationSelector selects no data files.
