@@ -104,6 +104,7 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 	}
 	plan, _ := planning.Make(planning.Request{ // what cannot be served has its reason in the plan
 		Environment: d.Environment, Fallback: planning.FallbackPolicy(state, d.Environment), Compare: features,
+		Signs:  planning.SignRulesOf(state, d.Environment),
 		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model.Restricted(present), Policy: before.Policy},
 		After:  planning.Version{Commit: d.Commit, Model: target.Restricted(restrictions), Policy: next.Policy},
 	})
