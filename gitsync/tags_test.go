@@ -2,6 +2,7 @@ package gitsync
 
 import (
 	"errors"
+	"maps"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/gitserver"
@@ -30,6 +31,10 @@ func followTags(t *testing.T, s *site, url string, login func(*Config)) {
 			t.Errorf("%s: %s", name, got.Relation)
 		}
 	}
+	s.repo.Commit(gitserver.Change{Files: sample(nil)})
+	if _, err := m.TaggedCommits(t.Context(), []string{"v1.0.0"}); err == nil {
+		t.Error("an answer without any tag must not count as a deleted tag (I17)")
+	}
 	zero := tag("v0.9.0")
 	if _, err := m.Head(t.Context()); !errors.Is(err, ErrTagNotFound) {
 		t.Errorf("without a tag in the range: %v", err)
@@ -41,5 +46,9 @@ func followTags(t *testing.T, s *site, url string, login func(*Config)) {
 	tag("v2.0.0")
 	gitserver.Git(t, s.repo.Dir, "pack-refs")
 	finds("v1.10.0", ten, nine)
+	commits, err := m.TaggedCommits(t.Context(), []string{"v1.9.0", "v1.10.0", "v1.5.0"})
+	if want := map[string]string{"v1.9.0": nine, "v1.10.0": ten}; err != nil || !maps.Equal(commits, want) {
+		t.Errorf("the tags name %v (%v), want %v", commits, err, want)
+	}
 	finds("v1.10.0", tag("v1.10.0", "-f"), ten)
 }

@@ -24,8 +24,8 @@ func (x *index) showingAll(g *Grant) *Grant {
 	for i := range g.Sources {
 		s := &g.Sources[i]
 		for u := range x.wider(s, g.Rows) {
-			lacksSome := slices.ContainsFunc(attributes, func(column string) bool { return !u.shows(column, g.Rows) })
-			if !lacksSome && s.maySameFile(u.source) {
+			lacksSome := slices.ContainsFunc(attributes, func(column string) bool { return !u.Columns.has(column) })
+			if !lacksSome && g.Rows.Within(u.Rows) && s.maySameFile(u.source) {
 				return u.Grant
 			}
 		}

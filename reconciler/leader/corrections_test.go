@@ -157,15 +157,67 @@ func TestRiskWithoutNarrowing(t *testing.T) {
 	}
 }
 
-// I21: of two that may begin the newer one does, also if it is still being planned again.
+// I21: of two that may begin the newer one does, also if it is still being planned again. Two can be pending only at a
+// gate, so the test edits the record of the newer one.
 func TestI21TheNewestBegins(t *testing.T) {
-	r := newReviewRig(t, &pb.GateValue{Environment: "stage"})
-	r.push("c1", "roads")
-	older, newer := r.push("c2", "roads", "parks"), r.push("c3", "roads", "parks", "wells")
-	state := r.store.State()
-	a, b := state.Deployment(older), state.Deployment(newer)
-	if preferred(state, a, b) != b || preferred(state, b, a) != b || preferred(state, a, nil) != a || preferred(fsm.New(), a, b) != a {
-		t.Error("the newer one is preferred from the third format on")
+	r := newCorrectionRig(t, pb.RiskValue_RISK_VALUE_LOW)
+	older := r.record("c2", "roads", "parks", "wells")
+	r.approve(older)
+	newer := r.deployment(r.record("c3", "roads", "parks", "wells", "trees"))
+	r.review()
+	begins := func() string {
+		for _, p := range r.plan().Proposals {
+			if m := p.Payload.GetBeginStaging(); m != nil {
+				return m.GetDeploymentId()
+			}
+		}
+		return ""
+	}
+	if begins() != older {
+		t.Errorf("while the newer one awaits approval, %q begins", begins())
+	}
+	newer.State, newer.Required = fsm.Pending, 0
+	if begins() != newer.ID {
+		t.Errorf("of two, %q begins", begins())
+	}
+	newer.Base = nil
+	if begins() != "" {
+		t.Errorf("while the newer one is planned again, %q begins", begins())
+	}
+	r.deployment(older).Overridden = true
+	if begins() != older {
+		t.Errorf("after an override, %q begins", begins())
+	}
+	if a := r.deployment(older); preferred(fsm.New(), a, newer) != a {
+		t.Error("before the third format the older one has to go first, because nothing would supersede it")
+	}
+}
+
+// A rollback can turn what a waiting deployment keeps into a gain, so a new plan is compared with the newest commit too.
+func TestI21CorrectionInANewPlan(t *testing.T) {
+	r := newCorrectionRig(t, pb.RiskValue_RISK_VALUE_LOW)
+	older := r.record("c2", "roads", "parks", "wells")
+	r.approve(older)
+	newer := r.record("c3", "roads", "parks:private", "wells")
+	state, env := r.store.State(), *r.env()
+	if found := correctionOf(state, &env, r.deployment(older)); found != nil {
+		t.Errorf("parks are public already: %v", found)
+	}
+	env.Active = nil
+	if found := correctionOf(state, &env, r.deployment(older)); !strings.Contains(found.GetSummary(), "c3 withholds what this one would publish: parks") {
+		t.Errorf("against another base: %v", found)
+	}
+	if found := correctionOf(state, &env, r.deployment(newer)); found != nil {
+		t.Errorf("the newest one corrects itself: %v", found)
+	}
+}
+
+func TestCandidateOfALostTagIsForgotten(t *testing.T) {
+	p := NewPlanner()
+	p.Found([]*Candidate{{Environment: "prod"}, {Environment: "stage"}})
+	p.Seen(map[string]Sighting{"prod": {Head: "c2", Untagged: []string{"id"}}, "stage": {Head: "c2"}})
+	if p.candidates["prod"] != nil || p.candidates["stage"] == nil {
+		t.Errorf("%v", p.candidates)
 	}
 }
 
