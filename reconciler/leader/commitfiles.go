@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"io"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
@@ -59,10 +61,27 @@ func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, poli
 	case parsed.Model != nil:
 		c.Data = parsed.Model.DataFiles()
 		c.Restrictions = parsed.Model.RestrictionsIn(dialect)
+		if dialect < catalog.WithChecks {
+			c.Files = f.withSidecars(parsed.Model.Environment, c.Data)
+		}
 	default: // the digest is needed to hold this commit, which has errors
 		c.Data = f.data
 	}
 	return c
+}
+
+// withSidecars returns the files together with the .csvt and -wal files that lie among them. These are fetched as data, but
+// dialects before WithChecks store them like any other file, and must keep their digests. read are the model's data files.
+func (f commitFiles) withSidecars(environment string, read []catalog.DataFile) []catalog.File {
+	files := slices.Clip(f.files)
+	for _, d := range f.data {
+		ending := strings.ToLower(path.Ext(d.Path))
+		amongFiles := strings.HasPrefix(d.Path, "environments/") && !catalog.InDataFolder(environment, d.Path)
+		if amongFiles && (ending == ".csvt" || ending == ".gpkg-wal") && !slices.Contains(read, d) {
+			files = append(files, catalog.File{Path: d.Path, Content: f.whole(d.SHA256)})
+		}
+	}
+	return slices.SortedFunc(slices.Values(files), func(a, b catalog.File) int { return cmp.Compare(a.Path, b.Path) })
 }
 
 // whole returns a data file, or nil if it is not there any more.

@@ -74,3 +74,25 @@ func TestDigestsSurviveTheFifthFormat(t *testing.T) {
 		}
 	}
 }
+
+// 0.4.0 read a .csvt outside the data folders as an ordinary file. That it is data now must deploy nothing.
+func TestSidecarKeepsTheDigestOfTheFourthDialect(t *testing.T) {
+	read := func(sidecarIsData bool) *gitsync.Reading {
+		r := readingOf(`{"services":[],"dataSources":[{"id":"d","type":"CSV","path":"a.csv"}]}`, "")
+		asData := func(path, content string) gitsync.File {
+			return gitsync.File{Path: path, Content: []byte(content), SHA256: bundle.Digest([]byte(content)), Size: int64(len(content))}
+		}
+		sidecar := gitsync.File{Path: "environments/prod/a.csvt", Content: []byte("String")}
+		if sidecarIsData {
+			sidecar = asData(sidecar.Path, "String")
+		}
+		r.Files = append([]gitsync.File{asData("environments/prod/a.csv", "x,y"), sidecar}, r.Files...)
+		return r
+	}
+	old := prepare("prod", "main", baseline{dialect: catalog.WithAccess}, read(false)).Digest
+	for _, dialect := range []catalog.Dialect{catalog.WithAccess, catalog.WithChecks} {
+		if got := prepare("prod", "main", baseline{digest: old, dialect: dialect}, read(true)); old == "" || got.Digest != old {
+			t.Errorf("dialect %d: the digest changes; %v", dialect, got.Problems)
+		}
+	}
+}
