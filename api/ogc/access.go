@@ -28,7 +28,7 @@ const loginParameter = "login"
 
 const (
 	basicChallenge  = `Basic realm="Honua", charset="UTF-8"`
-	bearerChallenge = `Bearer realm="Honua"`
+	bearerChallenge = `Bearer realm="Honua"` //nolint:gosec // a challenge, not a credential
 	noStore         = "private, no-store"
 )
 

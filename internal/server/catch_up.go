@@ -1,11 +1,8 @@
 package server
 
 import (
-	"context"
 	"sync"
 	"time"
-
-	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (
@@ -30,8 +27,10 @@ func (srv *Server) layerRestrictions() restrictionsFunc {
 func afterCatchUp(caughtUp func() bool, restrictions restrictionsFunc) restrictionsFunc {
 	deadline := time.Now().Add(catchUpTimeout)
 	wait := sync.OnceFunc(func() {
+		poll := time.NewTicker(catchUpPoll)
+		defer poll.Stop()
 		for !caughtUp() && time.Now().Before(deadline) {
-			clock.Sleep(context.Background(), catchUpPoll)
+			<-poll.C
 		}
 	})
 	return func(environment, digest string) ([]string, bool) {

@@ -65,22 +65,22 @@ func newExposureDiff(old, next *Model, data map[string]*LayerData) *exposureDiff
 	return e
 }
 
-// featureless reports whether the layer is known to have no features. d may be nil.
-func (d *LayerData) featureless() bool {
-	return d != nil && d.Change.After != nil && *d.Change.After == 0
+// featureless reports whether the layer is known to have no features. l may be nil.
+func (l *LayerData) featureless() bool {
+	return l != nil && l.Change.After != nil && *l.Change.After == 0
 }
 
-// refine adds what the data show to the grant of their layer. d may be nil.
-func (d *LayerData) refine(g *exposure.Grant) {
-	if d.featureless() {
+// refine adds what the data show to the grant of their layer. l may be nil.
+func (l *LayerData) refine(g *exposure.Grant) {
+	if l.featureless() {
 		g.Sources = slices.Clone(g.Sources)
 		for i := range g.Sources {
 			g.Sources[i].Contents = nil
 		}
 	}
-	if d != nil && len(d.Columns) > 0 {
+	if l != nil && len(l.Columns) > 0 {
 		stated := slices.DeleteFunc(g.Columns, func(column string) bool { return column == exposure.OtherColumns })
-		g.Columns = exposure.NewColumns(append(stated, d.Columns...)...)
+		g.Columns = exposure.NewColumns(append(stated, l.Columns...)...)
 	}
 }
 

@@ -88,16 +88,16 @@ func (c DataChange) leavesExtent() bool {
 }
 
 // judgedSigns returns all signs of a layer's change, one for each code, with their status.
-func (d *LayerData) judgedSigns() []Sign {
-	established := d.Change.establishedSigns()
-	signs := slices.Clone(d.Change.Signs)
+func (l *LayerData) judgedSigns() []Sign {
+	established := l.Change.establishedSigns()
+	signs := slices.Clone(l.Change.Signs)
 	for _, sign := range established {
 		if !hasSign(signs, sign.Code) {
 			signs = append(signs, sign)
 		}
 	}
 	for i, sign := range signs {
-		signs[i].Status = d.signStatus(sign.Code, hasSign(established, sign.Code))
+		signs[i].Status = l.signStatus(sign.Code, hasSign(established, sign.Code))
 	}
 	return signs
 }
@@ -106,15 +106,15 @@ func hasSign(signs []Sign, code string) bool {
 	return slices.ContainsFunc(signs, func(s Sign) bool { return s.Code == code })
 }
 
-func (d *LayerData) signStatus(code string, established bool) string {
+func (l *LayerData) signStatus(code string, established bool) string {
 	switch {
-	case slices.Contains(d.Expected, code):
+	case slices.Contains(l.Expected, code):
 		return SignExpected
-	case d.WarnOnly && established: // also for a feed, whose swapped axes no other sign would stop yet
+	case l.WarnOnly && established: // also for a feed, whose swapped axes no other sign would stop yet
 		return SignRaised
-	case d.Feed && slices.Contains(FeedSigns(), code):
+	case l.Feed && slices.Contains(FeedSigns(), code):
 		return SignExpected
-	case d.WarnOnly:
+	case l.WarnOnly:
 		return SignWarning
 	}
 	return SignRaised

@@ -19,7 +19,7 @@ func layerChecks(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(file.Path)
+	defer func() { _ = os.Remove(file.Path) }() // the folder is removed after the run anyway
 	source := catalog.DataSource{ID: "trees", Type: catalog.TypeGeoJSON, Data: file, Dialect: catalog.NewestDialect}
 	layer := catalog.Layer{ID: "trees", DataSource: "trees", GeometryType: "Point", Checks: []catalog.Check{
 		{Every: "tag IS NOT NULL AND species LIKE 'Tilia%'"},
