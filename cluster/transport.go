@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"io"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,8 @@ const (
 	oneAtATime = 1
 	// awaitPeerPoll is how often a waiting replication checks whether its peer has answered.
 	awaitPeerPoll = 50 * time.Millisecond
+	// maxRefusalPause is the longest of the doubling pauses after which a refused replication is retried at once.
+	maxRefusalPause = 8 * time.Millisecond
 	// awaitPeerSilence is the time without a heartbeat after which this node does not lead any more.
 	awaitPeerSilence = 2 * time.Second
 )
@@ -180,10 +183,26 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 
 func (t *transport) replicate(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	err := t.append(id, target, args, resp)
+	// A read replica first meets a restarted voter when that leads, and refuses it until it has found the earlier process gone.
+	for pause := time.Millisecond; errors.Is(err, errRefused) && pause <= maxRefusalPause && t.pause(pause); pause *= 2 {
+		err = t.append(id, target, args, resp)
+	}
 	if err == nil || !t.awaitPeer(id, target, time.Now()) {
 		return err
 	}
 	return t.append(id, target, args, resp)
+}
+
+// pause waits for a time, and returns false if the transport is closed before.
+func (t *transport) pause(d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-t.stream.closing:
+		return false
+	case <-timer.C:
+		return true
+	}
 }
 
 func (t *transport) append(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
