@@ -35,7 +35,8 @@ export function verdict(answer) {
 export function riskReasons(plan) {
   if (!plan?.reasons?.length) return null;
   const signs = raisedSigns(plan);
-  const byCode = groupByCode(plan.reasons).slice(0, KINDS);
+  const deciding = plan.reasons.filter((reason) => reason.risk === plan.reasons?.[0].risk); // lower risks are folded
+  const byCode = groupByCode(deciding).slice(0, KINDS);
   const shown = new Set(byCode.map(([first]) => first));
   const rest = plan.reasons.filter((reason) => !shown.has(reason));
   const omitted = Number(plan.omittedReasons ?? 0);
