@@ -158,15 +158,15 @@ func TestPeopleLearnWhatIsPublic(t *testing.T) {
 	t.Parallel()
 	free := harness.Section{"RequiresApproval": false, "MinimumRiskLevelForApproval": "Critical"}
 	c := harness.Start(t, harness.Options{
-		Nodes: 1, Environments: []string{"live", "test"}, Policies: map[string]harness.Section{"live": free, "test": free},
+		Nodes: 1, Environments: []string{"prod", "test"}, Policies: map[string]harness.Section{"prod": free, "test": free},
 		Adjust: func(_ *harness.Node, settings harness.Section) {
 			settings["Auth"] = harness.Section{"ReadersOnly": true}
 		},
 	})
 	c.AwaitServed("test", c.Repo.Commits()[0])
-	c.Repo.Write("environments/live/appsettings.json", `{"Ogc":{"Access":"private"}}`)
-	id := c.AwaitServed("live", c.Repo.Commit("Make the layers private")).GetActiveDeploymentId()
-	for _, args := range [][]string{{"deployment", "plan", "-e", "live", "--id", id}, {"plan", c.Repo.Dir, "-e", "live", "--from", "HEAD~1"}} {
+	c.Repo.Write("environments/prod/appsettings.json", `{"Ogc":{"Access":"private"}}`)
+	id := c.AwaitServed("prod", c.Repo.Commit("Make the layers private")).GetActiveDeploymentId()
+	for _, args := range [][]string{{"deployment", "plan", "-e", "prod", "--id", id}, {"plan", c.Repo.Dir, "-e", "prod", "--from", "HEAD~1"}} {
 		if plan := c.CLI(args...).Expect(t, 0).Out; !strings.Contains(plan, "access: public -> private") || !strings.Contains(plan, "public in test as layer cities") {
 			t.Errorf("%s:\n%s", args, plan)
 		}
@@ -175,7 +175,7 @@ func TestPeopleLearnWhatIsPublic(t *testing.T) {
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
 	empty := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{production}, Unready: true})
 	await(t, empty, production, empty.Repo.Commits()[0], awaiting)
-	if out := empty.CLI("cluster", "snapshot", "restore", backup, "--reason", "a test", "--yes").Expect(t, 0).Out; !strings.Contains(out, "test/cities") || strings.Contains(out, "live/") {
+	if out := empty.CLI("cluster", "snapshot", "restore", backup, "--reason", "a test", "--yes").Expect(t, 0).Out; !strings.Contains(out, "test/cities") || strings.Contains(out, "prod/") {
 		t.Error(out)
 	}
 }

@@ -198,7 +198,7 @@ func TestRepositoryCommandsOfTheDocs(t *testing.T) {
 	}
 	for _, block := range pages.Marked(t, "repository") {
 		for _, command := range block.Commands() {
-			shows := regexp.MustCompile(`(?s)High.*olicy|olicy.*High`)
+			shows := regexp.MustCompile(`(?s)Critical.*olicy|olicy.*Critical`)
 			if strings.Contains(command, "--between") {
 				shows = regexp.MustCompile("for production with the configuration of staging")
 			} else if !strings.Contains(command, "--from") {
