@@ -69,7 +69,8 @@ const (
 	changingMethods = `CancelDeployment RetryDeployment ApproveDeployment RejectDeployment RollbackDeployment OpenDataSource SyncEnvironment
 		PauseEnvironment ResumeEnvironment ImportEnvironment AddServer RemoveServer RestoreSnapshot TransferLeadership FinishUpgrade ChangeGossipKey
 		RemoveDataFile CreateToken RevokeToken ApplySettings TestNotification RetryNotification SkipNotification RenewSession EndSession Join
-		GetPeerState Propose GetReadIndex Remove GetStateHash Transfer RaiseFormat ChangeKeyring Stage Verify GetNodeStatus InspectDrift FetchBlob`
+		GetPeerState Propose GetReadIndex Remove GetStateHash Transfer RaiseFormat ChangeKeyring Stage Verify GetNodeStatus InspectDrift FetchBlob
+		ConfirmLeaderLoss EndorseCandidate Leave`
 )
 
 // everyMethod returns the methods of all services, and fails for one that the lists above lack.
