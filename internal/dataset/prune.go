@@ -17,8 +17,8 @@ import (
 // errRemoved ends the import of a file that must not be kept.
 var errRemoved = errors.New("a data file has been removed from the cluster")
 
-// Prune deletes the indexes that are not kept, not in use and not new, with their column indexes, and whatever a crash has left
-// behind. Those of a removed file are deleted in any case, and revoked. removed may be nil.
+// Prune deletes unused indexes, their column indexes, and files left by a crash. It retains indexes that are listed in keep, in
+// use or new, unless removed reports their data file as removed: those are always deleted and revoked. removed may be nil.
 func (c *Cache) Prune(keep []Spec, removed func(sha256 string) bool) error {
 	kept := make(map[string]bool, len(keep))
 	for _, spec := range keep {

@@ -56,8 +56,8 @@ func (p DataPair) onlyHides() bool {
 	return !slices.ContainsFunc(p.layerFields(nil), func(c fieldChange) bool { return rules[ruleKey{KindLayer, c.rule}].Risk > RiskLow })
 }
 
-// Withheld describes what a waiting version gives to an audience, compared with the active one, that the newest version
-// withholds. The list has one entry for each layer, and no filter text. active may be nil.
+// Withheld describes the access that the waiting version adds to the active one and that the newest version no longer grants.
+// The list has one entry per layer and contains no filter text. active may be nil.
 func Withheld(active, waiting, newest *Model) (list []string) {
 	for _, gain := range newExposureDiff(active, waiting, nil).change.GainsWithheldBy(newest.grants()) {
 		list = append(list, fmt.Sprintf("%s (%s, for %s)", gain.Layer, columnsText(gain.Gained), audienceText(gain.Grant)))

@@ -12,8 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// newCorrectionRig returns a rig in the fifth format in which prod serves the layer roads, and then asks for approvals from
-// a risk on.
+// newCorrectionRig returns a rig in format 5 with one active deployment. From then on, prod requires approval for changes
+// whose risk is at least threshold.
 func newCorrectionRig(t *testing.T, threshold pb.RiskValue) *reviewRig {
 	r := newReviewRig(t, nil)
 	for n := range r.store.State().Nodes() {

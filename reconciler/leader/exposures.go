@@ -31,7 +31,7 @@ func (w *BranchWatcher) exposures(state *fsm.State, before, after *catalog.Model
 	return catalog.NewProblems(found, before.Exposures(served...))
 }
 
-// warnFirst adds warnings ahead of the others, which must not push them past a limit.
+// warnFirst prepends warnings, so that existing ones cannot cause them to be truncated at maxWarnings.
 func (c *Candidate) warnFirst(problems []catalog.Problem) {
 	others := c.Warnings
 	c.Warnings = nil

@@ -15,7 +15,7 @@ const (
 	// firstProbePause doubles with each inconclusive probe. The kernel closes the sockets of a process one by one, so the
 	// first probe may still reach the listener, and is then reset.
 	firstProbePause = time.Millisecond
-	// stragglerShare is the fraction of the timeout for which a majority waits for the remaining voters. Voters that see
+	// stragglerShare divides the timeout to give the time that a majority waits for the remaining voters. Voters that see
 	// the same confirmations choose the same candidate.
 	stragglerShare = 10
 )

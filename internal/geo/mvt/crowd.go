@@ -130,8 +130,8 @@ func OnePerSpot(all iter.Seq[Small], limit int) []Small {
 	return kept
 }
 
-// InMortonOrder returns features in the order of their Morton codes. It sorts them digit by digit from the last one. For the thousands of features of a tile, that
-// takes a tenth of the time that comparisons take. The features of a tile have most of the first digits in common.
+// InMortonOrder returns features sorted by Morton code. It uses an LSD radix sort, which takes a tenth of the time of a comparison
+// sort for the thousands of features in a tile. Their codes share most of the high digits.
 func InMortonOrder(all []Small) iter.Seq[Small] {
 	const width = 11 // bits of a digit
 	var sorted []Small
