@@ -28,15 +28,17 @@ func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.G
 	}
 	status := s.Membership.Status()
 	meta := state.Meta()
+	servers, members := s.servers(ctx, state, status)
 	answer := &pb.GetStatusResponse{
 		LeaderId: status.LeaderID, Term: status.Term, Quorum: quorum(status.Servers),
 		ClusterId: cmp.Or(meta.ClusterID, status.ClusterID), Epoch: meta.Epoch, AppliedIndex: state.Index(),
 		NodeId: status.NodeID, HasQuorum: status.HasQuorum, Format: meta.Format, WaitsFor: status.WaitsFor,
-		Servers: s.servers(ctx, state, status), ConsoleUrl: s.ConsoleURL,
+		Servers: servers, ConsoleUrl: s.ConsoleURL,
 	}
 	if meta.Settings != nil {
 		answer.SettingsDigest = meta.Settings.FileDigest
 	}
+	answer.Attention = s.attention(ctx, state, answer, members)
 	return answer, nil
 }
 

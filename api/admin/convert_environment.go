@@ -18,7 +18,7 @@ func environmentMessage(state *fsm.State, e *fsm.Environment) *pb.Environment {
 		PolicyDigest: fsm.PolicyInForce(state, e.Name).Digest(), PollError: e.PollError,
 	}
 	m.Operation, m.LastOutcome = operationMessage(e.Operation), outcomeMessage(e.LastOutcome)
-	m.Transfer, m.DataWarnings = transferMessage(state, e.Name), dataWarnings(state, e)
+	m.Transfer, m.DataWarnings = transferMessage(state, e.Name), findingTexts(dataProblems(state, e))
 	if a := e.Active; a != nil {
 		m.DeployedCommit, m.ActiveDigest = a.Commit, a.Digest
 		m.ActivationIndex, m.ActiveDeploymentId = a.Index, a.DeploymentID

@@ -55,8 +55,8 @@ func TestActiveDataThatAreMissingAreNamed(t *testing.T) {
 	roads, rivers := dataReference("roads").SHA256, dataReference("rivers").SHA256
 	a.state().DataFile(roads).Copies, a.state().DataFile(rivers).RemovedAtMs = nil, 1
 	want := []string{
-		"development: no node has the data file roads.geojson: copy it to data/" + roads + " in the data directory of one node",
-		"development: the data file rivers.geojson (" + rivers + ") was removed, and its layers answer 503: commit another version",
+		"development: no node has the data file roads.geojson; copy it to data/" + roads + " in the data directory of one node",
+		"development: the data file rivers.geojson (" + rivers + ") was removed, and its layers answer 503; commit another version",
 	}
 	if got := slices.Sorted(slices.Values(missingData(a.state()))); !slices.Equal(got, want) {
 		t.Errorf("%q", got)

@@ -72,14 +72,16 @@ func (c *core) permit(ctx context.Context, environment string, least Role) error
 // mayRead checks whether a caller may see one environment. If environment is
 // empty, it returns which environments the caller may see in a list.
 func (c *core) mayRead(ctx context.Context, environment string) (visible func(string) bool, err error) {
-	identity := identityOf(ctx)
-	visible = func(name string) bool {
-		return (identity.RoleIn(name) >= Viewer && name != "") || identity.RoleIn(AllEnvironments) >= Viewer
-	}
+	visible = identityOf(ctx).sees
 	if environment == "" {
 		return visible, nil
 	}
 	return visible, c.permit(ctx, environment, Viewer)
+}
+
+// sees reports whether the identity may read an environment. The empty name stands for all of them.
+func (i Identity) sees(environment string) bool {
+	return (i.RoleIn(environment) >= Viewer && environment != "") || i.RoleIn(AllEnvironments) >= Viewer
 }
 
 // visibleOnly removes the items of environments that the caller may not see.

@@ -3,10 +3,13 @@ package admin
 import (
 	"bytes"
 	"fmt"
+	"iter"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/attention"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -16,79 +19,134 @@ const SettingsNotice = "its settings file differs from what is in force"
 
 // notices lists the problems of a member, each with the remedy.
 func (v serverView) notices() []string {
-	var found []string
-	add := func(format string, args ...any) { found = append(found, fmt.Sprintf(format, args...)) }
+	problems, reachable := v.problems()
+	if !reachable {
+		return findingTexts(problems)
+	}
+	return append(findingTexts(problems), v.behind()...)
+}
+
+func findingTexts(findings []attention.Finding) []string {
+	var texts []string
+	for _, f := range findings {
+		texts = append(texts, f.String())
+	}
+	return texts
+}
+
+// problems lists what is wrong with the member itself. Unless it is reachable, it is unknown what it serves.
+func (v serverView) problems() (found []attention.Finding, reachable bool) {
+	report := func(code, message, remedy string) {
+		found = append(found, attention.Finding{Code: code, Message: message, Remedy: remedy})
+	}
 	if v.member.ID == v.status.NodeID && v.status.Halted != nil {
-		add("halted, it applies nothing any more: %v", v.status.Halted)
+		report(attention.CodeNodeHalted, fmt.Sprintf("halted, it applies nothing any more: %v", v.status.Halted), "see docs/troubleshooting.md")
 	}
-	if v.aside != "" {
-		return append(found, fmt.Sprintf("serves what it has, and takes no part in the cluster: %s; make room, or repair the disk: it then takes part again by itself", v.aside))
+	if absence, absent := v.absence(); absent {
+		return append(found, absence), false
 	}
-	n := v.node
-	if n == nil {
-		return append(found, v.neverSeen())
-	}
-	if other := v.answer.GetIncarnation(); other != "" && other != n.Incarnation {
-		return append(found, "answers with another data directory than the one on record: it has nothing of the cluster until a leader admits it again")
-	}
-	since := time.UnixMilli(n.Since).UTC().Format(time.RFC3339)
 	switch {
-	case v.asked && v.answer == nil && n.Available:
-		add("did not answer %s within %s: start it, or look at its log messages; %s has to be reachable", v.status.NodeID, inspectionTime, n.GRPCAddress)
 	case v.asked && v.answer == nil:
-		// Without an answer it is unknown what the node serves, and one line with a remedy is enough.
-		remedy := "start it, or look at its log messages"
-		if v.status.HasQuorum { // without a quorum no node can be removed
-			remedy += "; if it never comes back: honua cluster remove " + v.member.ID
-		}
-		add("did not answer %s, and has been unavailable since %s: %s", v.status.NodeID, since, remedy)
-		return found
-	case !n.Available:
-		add("unavailable since %s although it answers: look at its log messages, and check whether the leader reaches %s; until then it takes no part in deployments",
-			since, v.member.RaftAddress)
+		report(attention.CodeNodeDown, fmt.Sprintf("did not answer %s within %s", v.status.NodeID, inspectionTime),
+			fmt.Sprintf("start it, or look at its log messages; %s has to be reachable", v.node.GRPCAddress))
+	case !v.node.Available:
+		report(attention.CodeNodeProblem, fmt.Sprintf("unavailable since %s although it answers", v.since()),
+			fmt.Sprintf("look at its log messages, and check whether the leader reaches %s; until then it takes no part in deployments", v.member.RaftAddress))
 	}
+	const equalize = "make the files equal and restart it"
 	keys, known := v.ownFile()
 	switch {
 	case v.followed() || (known && len(keys) == 0):
 	case known:
-		add("%s in %s: make the files equal and restart it", SettingsNotice, someOf(keys))
+		report(attention.CodeSettingsDiffer, SettingsNotice+" in "+someOf(keys), equalize)
 	default:
-		add("%s: make the files equal and restart it", SettingsNotice)
+		report(attention.CodeSettingsDiffer, SettingsNotice, equalize)
 	}
 	if a := v.answer; a != nil && a.GetStateHashIndex() == v.state.Index() {
 		if own := v.state.Hash(); !bytes.Equal(a.GetStateHash(), own[:]) {
-			add("its state differs from that of %s at index %d: stop the one that differs from the others and wipe its data directory",
-				v.status.NodeID, v.state.Index())
+			report(attention.CodeStateDiffers, fmt.Sprintf("its state differs from that of %s at index %d", v.status.NodeID, v.state.Index()),
+				"stop the one that differs from the others and wipe its data directory")
 		}
 	}
-	return append(append(found, v.differs...), v.behind()...)
+	return append(found, attention.FreeText(attention.CodeNodeProblem, v.differs)...), true
 }
 
-// neverSeen returns the remedy for a member without a record. Without a quorum no node can be removed, and a node that
+// absence returns why the member takes no part in the cluster, and false if it may.
+func (v serverView) absence() (attention.Finding, bool) {
+	incarnation := v.answer.GetIncarnation()
+	switch {
+	case v.aside != "":
+		return attention.Finding{
+			Code: attention.CodeNodeDisk, Message: "serves what it has, and takes no part in the cluster: " + string(v.aside),
+			Remedy: "make room, or repair the disk: it then takes part again by itself",
+		}, true
+	case v.node == nil:
+		return v.neverSeen(), true
+	case incarnation != "" && incarnation != v.node.Incarnation:
+		return attention.Finding{
+			Code: attention.CodeNodeProblem, Message: "answers with another data directory than the one on record",
+			Remedy: "it has nothing of the cluster until a leader admits it again",
+		}, true
+	case v.asked && v.answer == nil && !v.node.Available:
+		remedy := "start it, or look at its log messages"
+		if v.status.HasQuorum { // without a quorum no node can be removed
+			remedy += "; if it never comes back: honua cluster remove " + v.member.ID
+		}
+		message := fmt.Sprintf("did not answer %s, and has been unavailable since %s", v.status.NodeID, v.since())
+		return attention.Finding{Code: attention.CodeNodeDown, Message: message, Remedy: remedy}, true
+	}
+	return attention.Finding{}, false
+}
+
+func (v serverView) since() string { return time.UnixMilli(v.node.Since).UTC().Format(time.RFC3339) }
+
+// neverSeen describes a member without a record. Without a quorum no node can be removed, and a node that
 // started without a quorum has not read its log yet, so it knows no records.
-func (v serverView) neverSeen() string {
+func (v serverView) neverSeen() attention.Finding {
 	switch {
 	case v.status.HasQuorum:
-		return fmt.Sprintf("is in the raft configuration but was never seen: start it, or remove it with `honua cluster remove %s`", v.member.ID)
+		return attention.Finding{
+			Code: attention.CodeNodeDown, Message: "is in the raft configuration but was never seen",
+			Remedy: fmt.Sprintf("start it, or remove it with `honua cluster remove %s`", v.member.ID),
+		}
 	case v.member.ID == v.status.NodeID:
-		return "runs, and reads its Raft log when there is a leader"
+		return attention.Finding{Code: attention.CodeNodeStarting, Message: "runs, and reads its Raft log when there is a leader"}
 	default:
-		return fmt.Sprintf("is not known to %s, which reads its Raft log when there is a leader: start it, if it does not run", v.status.NodeID)
+		return attention.Finding{
+			Code: attention.CodeNodeProblem, Message: fmt.Sprintf("is not known to %s, which reads its Raft log when there is a leader", v.status.NodeID),
+			Remedy: "start it, if it does not run",
+		}
 	}
+}
+
+// served yields each environment that the member should serve, with what it last reported about it.
+func (v serverView) served() iter.Seq2[*fsm.Environment, fsm.Served] {
+	return func(yield func(*fsm.Environment, fsm.Served) bool) {
+		for e := range v.state.Environments() {
+			if e.Active == nil || e.Retired {
+				continue
+			}
+			served, _ := v.node.Serving(e.Name)
+			if !yield(e, served) {
+				return
+			}
+		}
+	}
+}
+
+// isActive reports whether a node serves the active version of an environment.
+func isActive(served fsm.Served, e *fsm.Environment) bool {
+	return served.Digest != "" && served.Epoch >= e.Active.Epoch && served.Index >= e.Active.Index
 }
 
 // behind names the environments that the node should serve and does not.
 func (v serverView) behind() []string {
 	var found []string
-	for e := range v.state.Environments() {
-		if e.Active == nil || e.Retired {
-			continue
-		}
-		served, ok := v.node.Serving(e.Name)
+	for e, served := range v.served() {
 		switch {
-		case !ok || served.Digest == "":
+		case served.Digest == "":
 			found = append(found, fmt.Sprintf("serves nothing of %s yet", e.Name))
-		case served.Epoch < e.Active.Epoch || served.Index < e.Active.Index:
+		case !isActive(served, e):
 			found = append(found, fmt.Sprintf("serves activation %d of %s, the newest is %d", served.Index, e.Name, e.Active.Index))
 		case !served.Healthy && v.hidden[e.Name]:
 			found = append(found, e.Name+": people with a role there see what is wrong")

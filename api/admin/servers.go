@@ -16,8 +16,8 @@ import (
 const inspectionTime = 500 * time.Millisecond
 
 // servers describes every member of the raft configuration, by its replicated
-// record and by its own answer if it gives one.
-func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status) []*pb.Server {
+// record and by its own answer if it gives one. Each message comes with the view that it was built from.
+func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status) ([]*pb.Server, []serverView) {
 	answers, aside := s.inspect(ctx, status)
 	compared := s.comparison(answers, status)
 	hidden := map[string]bool{}
@@ -25,18 +25,19 @@ func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status)
 		hidden[e.Name] = identityOf(ctx).RoleIn(e.Name) < Viewer
 	}
 	messages := make([]*pb.Server, len(status.Servers))
+	views := make([]serverView, len(status.Servers))
 	for i, member := range status.Servers {
 		v := serverView{member: member, node: state.Node(member.ID), state: state, status: status, differs: compared.of(member.ID), aside: aside[member.ID]}
 		v.asked, v.answer = s.Nodes != nil && member.ID != status.NodeID, answers[member.ID]
 		v.hidden = hidden
-		messages[i] = v.message()
+		messages[i], views[i] = v.message(), v
 		if messages[i].GetLeader() { // one line is enough for the whole cluster
 			if line := compared.replicatedTime(state); line != "" {
 				messages[i].Warnings = append(slices.Clone(messages[i].Warnings), line)
 			}
 		}
 	}
-	return messages
+	return messages, views
 }
 
 // AsideError is the reason, such as a full disk, why a node has stopped taking part in the cluster. Such a node keeps

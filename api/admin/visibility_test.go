@@ -81,8 +81,10 @@ func TestReasonsOfAnotherEnvironmentAreHidden(t *testing.T) {
 		addDecision(m, state, d)
 		for _, role := range []Role{NoRole, Viewer} {
 			caller := Identity{Roles: map[string]Role{"production": Viewer, "development": role}}
-			servers := (&clusters{core: c}).servers(withIdentity(t.Context(), caller), state, Status{Servers: []RaftServer{{ID: "n1"}}})
-			shown := fmt.Sprint(c.withoutOtherEnvironments(caller, m), c.withoutOtherEnvironments(caller, servers[0]))
+			service, ctx := &clusters{core: c}, withIdentity(t.Context(), caller)
+			servers, members := service.servers(ctx, state, Status{Servers: []RaftServer{{ID: "n1"}}})
+			entries := service.attention(ctx, state, &pb.GetStatusResponse{Servers: servers}, members)
+			shown := fmt.Sprint(c.withoutOtherEnvironments(caller, m), c.withoutOtherEnvironments(caller, servers[0]), entries)
 			if strings.Contains(shown, text) != (test.shareable || role == Viewer) {
 				t.Errorf("%q with the role %v: %s", text, role, shown)
 			}

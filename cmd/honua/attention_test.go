@@ -6,118 +6,65 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Each problem is described with what the operator has to do.
-func TestAttentionWithoutALeader(t *testing.T) {
-	server := []view.Server{{ID: "node1", Voter: true, Healthy: true}}
-	for _, tt := range []struct {
-		name           string
-		status         view.ClusterStatus
-		line, remedies string
+// The CLI displays the node's entries and derives none of its own. The sample has four problems, which it finds only if the
+// node is of a release that sends no entries.
+func TestStatusDisplaysTheEntriesOfTheNode(t *testing.T) {
+	problem := &pb.AttentionEntry{Code: "new_code", Subject: "node1", Nodes: []string{"node1"}, Message: "is \x1b[31mhot", Remedy: "cool it"}
+	info := &pb.AttentionEntry{Code: "new_info", Subject: "cluster", Message: "all is busy", Informational: true}
+	for name, test := range map[string]struct {
+		attention      *pb.Attention
+		code, problems int
+		line           string
 	}{
-		{"before there is a cluster", view.ClusterStatus{NodeID: "node1"}, "NO CLUSTER YET: node1 belongs to none", "as many nodes as their Cluster.BootstrapExpect says"},
-		{"right after a start", view.ClusterStatus{NodeID: "node1", ClusterID: "c1"}, "STARTING: node1", "ask again"},
-		{"a quorum lost", view.ClusterStatus{NodeID: "node1", Quorum: 2, Servers: server}, "NO LEADER: 2 voters have to reach each other", "start nodes until 2 voters reach each other"},
-		{"what a node waits for", view.ClusterStatus{NodeID: "node1", WaitsFor: "it was removed"}, "NO CLUSTER YET", "node1: it was removed"},
-		{
-			"a full disk, named once", view.ClusterStatus{NodeID: "node1", WaitsFor: "no space", Quorum: 1, Servers: []view.Server{{ID: "node1", Notices: []string{"serves what it has: no space; make room"}}}},
-			"NO LEADER", "make room",
-		},
-		{
-			"an upgrade to be finished", view.ClusterStatus{NodeID: "node1", LeaderID: "node1", HasQuorum: true, Format: 1, Servers: []view.Server{{ID: "node1", Healthy: true, Format: 2}}},
-			"Leader node1", "honua cluster finish-upgrade",
-		},
+		"earlier release": {nil, 2, 4, "! node2: no contact for 12s"},
+		"nothing":         {&pb.Attention{}, 0, 0, ""},
+		"information":     {&pb.Attention{Entries: []*pb.AttentionEntry{info}}, 0, 0, "- all is busy\n"},
+		"problem":         {&pb.Attention{Entries: []*pb.AttentionEntry{info, problem}}, 2, 1, "! node1: is \uFFFD[31mhot; cool it\n"},
+	} {
+		api := sampleAPI()
+		api.status.Attention = test.attention
+		address := api.serve(t)
+		status := honua(t, "status", "--exit-code", "--address", address)
+		if status.code != test.code {
+			t.Errorf("%s: exit code %d, want %d: %s", name, status.code, test.code, status.err)
+		}
+		for _, out := range []string{status.out, honua(t, "cluster", "status", "--address", address).out} {
+			if strings.Count(out, "! ") != test.problems || !strings.Contains(out, test.line) {
+				t.Errorf("%s: want %d problems and %q:\n%s", name, test.problems, test.line, out)
+			}
+		}
+	}
+}
+
+func TestLeaderLine(t *testing.T) {
+	server := []view.Server{{ID: "node1", Voter: true, Healthy: true}}
+	for want, status := range map[string]view.ClusterStatus{
+		"NO CLUSTER YET: node1 belongs to none":        {NodeID: "node1"},
+		"STARTING: node1":                              {NodeID: "node1", ClusterID: "c1"},
+		"NO LEADER: 2 voters have to reach each other": {NodeID: "node1", Quorum: 2, Servers: server},
+		"NO CLUSTER YET":                               {NodeID: "node1", ClusterID: "c1", WaitsFor: "it was removed"},
+		"Leader node1":                                 {NodeID: "node1", LeaderID: "node1", HasQuorum: true, Servers: server},
 	} {
 		var line bytes.Buffer
-		leaderLine(&line, tt.status)
-		if !strings.HasPrefix(line.String(), tt.line) {
-			t.Errorf("%s: %q", tt.name, line.String())
-		}
-		if found := attention(overview{Cluster: tt.status}); len(found) != 1 || !strings.Contains(found[0], tt.remedies) {
-			t.Errorf("%s: %q", tt.name, found)
+		leaderLine(&line, status)
+		if !strings.HasPrefix(line.String(), want) {
+			t.Errorf("%q, want %q", line.String(), want)
 		}
 	}
 }
 
-// A target that gets no messages is named, with the reason and a remedy.
-func TestAttentionForMessages(t *testing.T) {
-	for want, n := range map[string]view.Notification{
-		"":                                    {Name: "chat", Waiting: 3},
-		"chat refused messages: not found;":   {Name: "chat", Waiting: 3, Problem: "busy", SetAside: []view.SetAsideEvent{{Problem: "gone"}, {Problem: "not found"}}},
-		"messages for chat have waited since": {Name: "chat", Waiting: 3, Problem: "busy"},
-		"the newest message for chat: 1 of 2 recipients did not get it": {Name: "chat", Problem: "1 of 2 recipients did not get it"},
-	} {
-		if got := notificationAttention(n); (want == "" && got != "") || !strings.Contains(got, want) {
-			t.Errorf("%q lacks %q", got, want)
-		}
-	}
-	if found := attention(overview{Cluster: view.ClusterStatus{NodeID: "n", WaitsFor: "w"}, Notifications: []view.Notification{{Name: "chat", Problem: "busy"}}}); len(found) != 2 {
-		t.Errorf("%q", found)
-	}
-}
-
-// A hold applies to a content. It also keeps back later commits with the same content, and status reports it for them
-// too.
-func TestAttentionForAHeldContent(t *testing.T) {
-	e := view.Environment{
-		Name: "production", LatestCommit: "2222222222", LatestDigest: "d1", DeployedCommit: "0000000000",
-		Holds: []view.Hold{{Digest: "d0", Commit: "9999999999", Reason: "older"}, {Digest: "d1", Commit: "1111111111", Reason: "the title misleads"}},
-	}
-	lines := strings.Join(environmentAttention(e), "\n")
-	for _, want := range []string{"2222222", "1111111", "the title misleads", "sync production --lift-hold"} {
-		if !strings.Contains(lines, want) {
-			t.Errorf("%q lacks %q", lines, want)
-		}
-	}
-	e.LatestDigest = "d2"
-	if len(environmentAttention(e)) != 0 {
-		t.Errorf("another content: %q", environmentAttention(e))
-	}
-}
-
-// One commit that fails in many environments is one line, and so is a repository that cannot be read.
-func TestAttentionForManyEnvironments(t *testing.T) {
-	var all []view.Environment
-	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g"} {
-		all = append(all, view.Environment{
-			Name: name, LatestCommit: "1111111111", PollError: "no answer", Holds: []view.Hold{{Commit: "1111111111", Reason: "failed"}},
-			CurrentDeployment: &view.Deployment{ID: name + "-1", Commit: "1111111111", State: "Failed", ErrorMessage: "no title"},
-		})
-	}
-	failed := func(who, environment, id string) string {
-		return who + ": the newest commit 1111111 failed: no title; fix it with a new commit, or try it again: honua environment sync " +
-			environment + " --lift-hold; details: honua deployment show " + id
-	}
-	for count, want := range map[int]string{
-		1: failed("a", "a", "a-1"), 2: failed("a and b", "ENVIRONMENT", "ID"), 6: failed("a, b, c, d, e and f", "ENVIRONMENT", "ID"),
-		7: failed("a, b, c, d, e and 2 more environments", "ENVIRONMENT", "ID"),
-	} {
-		lines := environmentsAttention(all[:count])
-		if len(lines) != 2 || lines[1] != want {
-			t.Errorf("%d environments: %q, want %q", count, lines, want)
-		}
-	}
-	all[1].CurrentDeployment.ErrorMessage = "no id"
-	if lines := environmentsAttention(all[:2]); len(lines) != 3 {
-		t.Errorf("two faults: %q", lines)
-	}
-}
-
-// A deployment that waits for another environment needs attention only if nothing goes on there by itself.
+// A deployment that waits for another environment is listed apart if nothing goes on there by itself.
 func TestGatesInStatus(t *testing.T) {
 	for code, want := range map[string]struct {
-		attention       int
 		heading, begins string
 	}{
-		"gate":        {0, "Begins by itself", "begins as soon as it can: waits for staging"},
-		"gate_closed": {1, "Stopped at the gate", "does not begin before somebody acts: waits for staging"},
+		"gate":        {"Begins by itself", "begins as soon as it can: waits for staging"},
+		"gate_closed": {"Stopped at the gate", "does not begin before somebody acts: waits for staging"},
 	} {
 		d := view.Deployment{ID: "production-1", State: "Pending", WaitingCode: code, WaitingFor: "waits for staging"}
-		lines := environmentAttention(view.Environment{Name: "production", Waiting: []view.Deployment{d}})
-		if len(lines) != want.attention || (len(lines) == 1 && lines[0] != "production: production-1 waits for staging") {
-			t.Errorf("%s: %q", code, lines)
-		}
 		var shown bytes.Buffer
 		printPending(&shown, []view.Deployment{d})
 		if !strings.HasPrefix(shown.String(), "\n"+want.heading) || !strings.Contains(shown.String(), want.begins) {

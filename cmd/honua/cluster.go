@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
-	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -42,22 +41,25 @@ func newClusterStatusCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			status, err := s.clusterStatus(cmd.Context(), read)
+			answer, err := s.getStatus(cmd.Context(), read)
 			if errors.Is(err, client.ErrNoLeader) || errors.Is(err, client.ErrTimeout) {
 				// Without a leader the status is needed most, so show what one node knows.
-				status, err = s.clusterStatus(cmd.Context(), readFlags{stale: true})
+				answer, err = s.getStatus(cmd.Context(), readFlags{stale: true})
 			}
 			if err != nil {
 				return err
 			}
+			status := view.NewClusterStatus(answer)
 			return s.print(status, func(w io.Writer) error {
 				leaderLine(w, status)
 				if err := s.serverTable(w, status.Servers); err != nil {
 					return err
 				}
-				// Like `honua status`, say what is wrong and what helps.
-				for _, line := range attention(s.around(cmd.Context(), status)) {
-					fmt.Fprintf(w, "! %s\n", terminal.Sanitize(line))
+				entries, err := s.attention(cmd.Context(), answer)
+				printLines(w, "", "! ", attentionLines(entries, false))
+				printLines(w, "", "- ", attentionLines(entries, true))
+				if err != nil {
+					printLines(w, "", "! ", []string{"the environments cannot be read: " + err.Error()})
 				}
 				return nil
 			})
@@ -67,23 +69,17 @@ func newClusterStatusCommand(s *session) *cobra.Command {
 	return command
 }
 
-// around adds the environments to the status of a cluster, because they can have problems too. If they cannot be read,
-// it returns the status alone.
-func (s *session) around(ctx context.Context, status view.ClusterStatus) overview {
-	list, err := s.environments(ctx, pb.Consistency_CONSISTENCY_STALE)
-	if err != nil {
-		return overview{Cluster: status}
-	}
-	return overview{Cluster: status, Environments: list.Environments, Freeze: list.Freeze}
+func (s *session) clusterStatus(ctx context.Context, read readFlags) (view.ClusterStatus, error) {
+	answer, err := s.getStatus(ctx, read)
+	return view.NewClusterStatus(answer), err
 }
 
-func (s *session) clusterStatus(ctx context.Context, read readFlags) (status view.ClusterStatus, err error) {
+func (s *session) getStatus(ctx context.Context, read readFlags) (status *pb.GetStatusResponse, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) error {
-		answer, err := c.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: read.consistency()})
-		status = view.NewClusterStatus(answer)
+		status, err = c.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: read.consistency()})
 		return err
 	})
-	if err == nil && !status.Led() {
+	if err == nil && !view.NewClusterStatus(status).Led() {
 		return s.anyLed(ctx, status), nil
 	}
 	return status, err
@@ -91,14 +87,14 @@ func (s *session) clusterStatus(ctx context.Context, read readFlags) (status vie
 
 // anyLed is called if one node knows no leader. It asks the other nodes of --address, because that node may have been
 // removed or cut off while the cluster works.
-func (s *session) anyLed(ctx context.Context, status view.ClusterStatus) view.ClusterStatus {
+func (s *session) anyLed(ctx context.Context, status *pb.GetStatusResponse) *pb.GetStatusResponse {
 	target, err := s.target()
 	if err != nil || len(target.Addresses) < 2 {
 		return status
 	}
 	for _, address := range target.Addresses {
 		other, err := s.statusOf(ctx, address)
-		if err == nil && other.Led() {
+		if err == nil && view.NewClusterStatus(other).Led() {
 			return other
 		}
 	}
@@ -106,16 +102,15 @@ func (s *session) anyLed(ctx context.Context, status view.ClusterStatus) view.Cl
 }
 
 // statusOf asks the node at an address for the status of the cluster.
-func (s *session) statusOf(ctx context.Context, address string) (status view.ClusterStatus, err error) {
+func (s *session) statusOf(ctx context.Context, address string) (*pb.GetStatusResponse, error) {
 	c, err := s.clientOf([]string{address})
 	if err != nil {
-		return status, err
+		return nil, err
 	}
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	answer, err := c.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_STALE})
-	return view.NewClusterStatus(answer), err
+	return c.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_STALE})
 }
 
 // statusTimeout limits the time in which one node has to answer.

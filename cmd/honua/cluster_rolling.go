@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,7 +83,7 @@ func (r *rolling) run(ctx context.Context) error {
 		}
 		if err != nil {
 			return fmt.Errorf("%w at %s: %w; not begun: %s. Once `honua cluster status` shows all nodes healthy, run it again for those that are left",
-				errRolling, node, err, orElse(strings.Join(order[i+1:], ", "), "none"))
+				errRolling, node, err, cmp.Or(strings.Join(order[i+1:], ", "), "none"))
 		}
 		fmt.Fprintf(r.session.out, "%s was restarted and is well, after %.1f s\n", node, time.Since(begun).Seconds())
 	}
@@ -176,7 +177,7 @@ func unwell(status view.ClusterStatus) string {
 		// People restart nodes to put new settings in force. On the way there, the files differ.
 		notices := slices.DeleteFunc(slices.Clone(server.Notices), func(n string) bool { return strings.HasPrefix(n, admin.SettingsNotice) })
 		if !server.Healthy && (len(notices) > 0 || len(server.Notices) == 0) {
-			return server.ID + ": " + orElse(strings.Join(notices, "; "), "not healthy")
+			return server.ID + ": " + cmp.Or(strings.Join(notices, "; "), "not healthy")
 		}
 	}
 	return ""

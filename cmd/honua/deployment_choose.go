@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,7 +86,7 @@ func (s *session) waitingDeployment(ctx context.Context, c deploymentChoice, rea
 func (s *session) listWaiting(problem string, list []*pb.Deployment) error {
 	fmt.Fprintf(s.err, "Error: %s:\n", terminal.Sanitize(problem))
 	for _, d := range list {
-		fmt.Fprintf(s.err, "  %s  %s  commit %s  plan %s  %s\n", d.GetId(), stateName(d), view.Short(d.GetCommit()), orElse(d.GetPlanId(), "-"), terminal.Sanitize(view.FirstLine(d.GetMessage())))
+		fmt.Fprintf(s.err, "  %s  %s  commit %s  plan %s  %s\n", d.GetId(), stateName(d), view.Short(d.GetCommit()), cmp.Or(d.GetPlanId(), "-"), terminal.Sanitize(view.FirstLine(d.GetMessage())))
 	}
 	return errSaid
 }

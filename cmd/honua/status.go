@@ -61,22 +61,22 @@ type overview struct {
 	AwaitingApproval []view.Deployment  `json:"awaitingApproval"`
 	// BeginsByItself are the deployments that need no more decision, and wait for a time or another deployment.
 	BeginsByItself []view.Deployment `json:"beginsByItself"`
-	// Notifications are only used for Attention. `notification list` prints them.
-	Notifications []view.Notification `json:"-"`
 	// Stale means that the environments are shown as one node knows them, for example because there is no leader.
 	Stale bool `json:"stale"`
 	// Attention lists problems, each with a command that helps.
 	Attention []string `json:"attention"`
+	// AttentionEntries has the same problems as fields, and informational entries too.
+	AttentionEntries []view.AttentionEntry `json:"attentionEntries"`
 }
 
 // overview reads everything that status shows. Without a leader it shows what one node knows, because that is when
 // status is needed most.
 func (s *session) overview(ctx context.Context, read readFlags) (overview, error) {
-	cluster, err := s.clusterStatus(ctx, readFlags{stale: true})
+	status, err := s.getStatus(ctx, readFlags{stale: true})
 	if err != nil {
 		return overview{}, err
 	}
-	o := overview{Cluster: cluster, Stale: read.stale || !cluster.HasQuorum, AwaitingApproval: []view.Deployment{}, BeginsByItself: []view.Deployment{}}
+	o := overview{Stale: read.stale || !status.GetHasQuorum(), AwaitingApproval: []view.Deployment{}, BeginsByItself: []view.Deployment{}}
 	list, err := s.environments(ctx, readFlags{stale: o.Stale}.consistency())
 	if errors.Is(err, client.ErrNoLeader) || errors.Is(err, client.ErrTimeout) {
 		o.Stale = true
@@ -85,6 +85,14 @@ func (s *session) overview(ctx context.Context, read readFlags) (overview, error
 	if err != nil {
 		return overview{}, err
 	}
+	if !o.Stale && status.GetAppliedIndex() < list.AppliedIndex { // the entries must not be older than the table
+		if newer, err := s.getStatus(ctx, read); err == nil {
+			status = newer
+		} else {
+			o.Stale = true
+		}
+	}
+	o.Cluster = view.NewClusterStatus(status)
 	o.Environments, o.Freeze = list.Environments, list.Freeze
 	for _, e := range o.Environments {
 		for _, d := range e.Waiting {
@@ -96,14 +104,17 @@ func (s *session) overview(ctx context.Context, read readFlags) (overview, error
 			}
 		}
 	}
-	// The caller may not be allowed to see notifications, and a cluster that is being upgraded may have none.
-	if list, err := s.notifications(ctx, pb.Consistency_CONSISTENCY_STALE); err == nil {
-		o.Notifications = list.Notifications
+	o.AttentionEntries, err = s.attention(ctx, status)
+	if err != nil {
+		return overview{}, err
 	}
-	o.Attention = attention(o)
-	if notice := s.resolved.CertificateNotice(); notice != "" {
-		o.Attention = append(o.Attention, "your own "+strings.TrimPrefix(notice, "the ")+": make another one with honua tls client")
+	if notice := s.resolved.CertificateNotice(); notice != "" { // only the client knows its own certificate
+		o.AttentionEntries = append(o.AttentionEntries, view.AttentionEntry{
+			Code: "client_certificate", Subject: "client", Nodes: []string{}, Environments: []string{},
+			Message: "your own " + strings.TrimPrefix(notice, "the "), Remedy: "make another one with honua tls client",
+		})
 	}
+	o.Attention = attentionLines(o.AttentionEntries, false)
 	return o, nil
 }
 
@@ -133,12 +144,8 @@ func (s *session) printOverview(w io.Writer, o overview) error {
 		}
 	}
 	printPending(w, o.BeginsByItself)
-	if len(o.Attention) > 0 {
-		fmt.Fprintln(w, "\nNeeds attention:")
-	}
-	for _, line := range o.Attention {
-		fmt.Fprintf(w, "  ! %s\n", terminal.Sanitize(line))
-	}
+	printLines(w, "\nInformation:\n", "  - ", attentionLines(o.AttentionEntries, true))
+	printLines(w, "\nNeeds attention:\n", "  ! ", o.Attention)
 	return nil
 }
 

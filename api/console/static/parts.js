@@ -103,7 +103,6 @@ function merge(texts, known, list) {
 }
 
 export const perNode = (texts) => merge(texts, (name) => live.status?.servers?.some((s) => s.id === name), (names) => names.join(', '));
-export const perEnvironment = (texts) => merge(texts, (name) => live.environments.has(name), (names) => some(names).join(''));
 
 // some lists names with commas, and only counts the last ones of a long list.
 export function some(names, show = (name) => name) {

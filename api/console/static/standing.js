@@ -115,12 +115,6 @@ export function outageText({ why, layers, nodes, more }) {
   return `${which ? `${which}${where || ''}: ` : nodes.length ? `${nodes.join(', ')}: ` : ''}${why}`;
 }
 
-// briefly shortens what a node says about the layers of an environment, "staging: layer roads: …; layer rivers: …".
-export function briefly(text) {
-  const [, environment, layers] = text.match(/^([\w.-]+): (layer .*)$/s) || [];
-  return environment ? `${environment}: ${outages({ healthMessage: layers }).map(outageText).join('; ')}` : text;
-}
-
 // outageNotice shows what is wrong with the data of an environment, or of one of its layers.
 export function outageNotice(e, layer) {
   const found = outages(e).filter((c) => !layer || !c.layers.length || c.layers.includes(layer) || c.more > 0);

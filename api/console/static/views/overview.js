@@ -4,7 +4,7 @@ import { changed, live, may } from '../live.js';
 import { badge, causeText, commit, deploymentLink, healthBadge, learn, productionFirst, riskBadge, stateBadge, title, waits, when } from '../parts.js';
 import { newsButton } from '../news.js';
 import { activeOf, gated, given, nothingNewer, outageText, outages } from '../standing.js';
-import { problems } from './problems.js';
+import { attentionEntries, attentionItem, describe } from './attention.js';
 import { summary } from './plan.js';
 import { count, healthOf, number, riskOf, short, stateOf } from '../text.js';
 
@@ -27,7 +27,8 @@ export function page(_, redraw) {
         h('div.heading', { 'data-key': 'heading' }, h('h1', 'Overview'),
           all.length > 12 && h('input', { type: 'search', placeholder: 'Find an environment', 'aria-label': 'Find an environment', oninput: (event) => { wanted = event.target.value.toLowerCase(); redraw(); } }),
           newsButton(redraw)),
-        attention(all),
+        attention(),
+        information(),
         // Environments without news need less room.
         [false, true].map((calm) => h('div.cards', { 'data-key': `calm ${calm}` }, found.slice(0, most).filter((e) => quiet(e, waiting(e)) === calm).map((e) => card(e, waiting(e))))),
         !all.length && h('div.empty', { 'data-key': 'none' }, h('p', 'No environment is configured yet.'), h('p.soft', 'Name one in ', h('code', 'GitOps.Environments'), ' of the nodes, and commit its files to the repository.')),
@@ -111,8 +112,8 @@ function decision({ list, rollback }, planned) {
 
 // attention lists everything in all environments that a person has to decide or look at: problems first,
 // then what waits for approval.
-function attention(all) {
-  const items = [...problems(live.status?.servers || [], all, all.filter(broken)), ...decisions().map((one, i) => decision(one, i < mostItems))];
+function attention() {
+  const items = [...attentionEntries().filter((entry) => !entry.informational).map(attentionItem), ...decisions().map((one, i) => decision(one, i < mostItems))];
   if (!items.length) return null;
   const entries = (list) => h('ul', list.map((item) => h('li', item[0], h('span', item.slice(1)))));
   return h('section.attention', { 'data-key': 'attention', 'aria-label': 'Needs attention' }, h('h2', 'Needs attention'),
@@ -120,8 +121,12 @@ function attention(all) {
     items.length > mostItems && h('details', { 'data-key': 'rest' }, h('summary', `and ${count(items.length - mostItems, 'more thing')}`), entries(items.slice(mostItems))));
 }
 
-// said is what a node says about itself. What it says about an environment is listed there, if that is degraded.
-const said = (node) => [...(node.notices || []), ...(node.warnings || [])];
+// information lists the entries that need no action.
+function information() {
+  const entries = attentionEntries().filter((entry) => entry.informational);
+  return entries.length > 0 && h('section.notices', { 'data-key': 'information', 'aria-label': 'Information' },
+    entries.map((entry) => h('p.notice.tone-busy', describe(entry))));
+}
 
 const link = (e) => h('a', { href: `/ui/environments/${encodeURIComponent(e.name)}` }, e.name);
 
@@ -148,13 +153,13 @@ function nodes() {
   return h('section.nodes', { 'data-key': 'nodes', 'aria-label': 'Nodes' }, h('h2', h('a', { href: '/ui/cluster' }, 'Nodes')),
     h('ul', (status.servers || []).map((node) => h('li', { 'data-key': node.id, class: `tone-${{ Healthy: 'good', Degraded: 'warn' }[stateOfNode(node)] || 'bad'}` },
       h('strong', node.id), node.leader && h('small', 'leader'),
-      h('span.soft', { Healthy: served(node.id), Degraded: 'cannot read all data' }[stateOfNode(node)] || (said(node).length ? 'has problems' : 'does not answer, or is behind'))))));
+      h('span.soft', { Healthy: served(node.id), Degraded: 'cannot read all data' }[stateOfNode(node)] || 'has problems')))));
 }
 
 // stateOfNode tells a node that works, but cannot read the data of some layers, from one that has problems of its own.
 export function stateOfNode(node) {
-  const ofData = (text) => [...live.environments.values()].some((e) => broken(e) && text.startsWith(`${e.name}: `));
-  return node.healthy ? 'Healthy' : said(node).length && said(node).every(ofData) ? 'Degraded' : 'Unhealthy';
+  const own = attentionEntries().filter((entry) => !entry.informational && entry.nodes?.includes(node.id));
+  return node.healthy ? 'Healthy' : own.length && own.every((entry) => entry.code === 'degraded') ? 'Degraded' : 'Unhealthy';
 }
 
 // served describes what a node serves.

@@ -602,7 +602,9 @@ type GetStatusResponse struct {
 	// Why the node that answered does not take part, and what to do; empty if it does.
 	WaitsFor string `protobuf:"bytes,12,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
 	// Where people find the console of the node that answered; empty where it is off.
-	ConsoleUrl    string `protobuf:"bytes,20,opt,name=console_url,json=consoleUrl,proto3" json:"console_url,omitempty"`
+	ConsoleUrl string `protobuf:"bytes,20,opt,name=console_url,json=consoleUrl,proto3" json:"console_url,omitempty"`
+	// What the caller should know. Absent, as opposed to empty, in the answers of releases before 0.5.0.
+	Attention     *Attention `protobuf:"bytes,21,opt,name=attention,proto3" json:"attention,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -728,6 +730,164 @@ func (x *GetStatusResponse) GetConsoleUrl() string {
 	return ""
 }
 
+func (x *GetStatusResponse) GetAttention() *Attention {
+	if x != nil {
+		return x.Attention
+	}
+	return nil
+}
+
+// Attention lists what needs attention, the most urgent first. It covers only the environments that the caller may see.
+type Attention struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Entries       []*AttentionEntry      `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Attention) Reset() {
+	*x = Attention{}
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Attention) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Attention) ProtoMessage() {}
+
+func (x *Attention) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Attention.ProtoReflect.Descriptor instead.
+func (*Attention) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Attention) GetEntries() []*AttentionEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+// AttentionEntry is one cause with everything that it affects. Clients should display entries whose code they do not know.
+type AttentionEntry struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A stable code, such as `node_down` or `rollback_failed`.
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// What is affected, for display: nodes, environments, a notification target, or "cluster".
+	Subject string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// What to do. Empty if there is nothing to do, or if the message includes it.
+	Remedy string `protobuf:"bytes,4,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	// No action is needed, and `honua status --exit-code` ignores the entry.
+	Informational bool     `protobuf:"varint,5,opt,name=informational,proto3" json:"informational,omitempty"`
+	Nodes         []string `protobuf:"bytes,6,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Environments  []string `protobuf:"bytes,7,rep,name=environments,proto3" json:"environments,omitempty"`
+	// The deployment that the entry is about, in the first of its environments; empty if there is none.
+	DeploymentId  string `protobuf:"bytes,8,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AttentionEntry) Reset() {
+	*x = AttentionEntry{}
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AttentionEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AttentionEntry) ProtoMessage() {}
+
+func (x *AttentionEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AttentionEntry.ProtoReflect.Descriptor instead.
+func (*AttentionEntry) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *AttentionEntry) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *AttentionEntry) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *AttentionEntry) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *AttentionEntry) GetRemedy() string {
+	if x != nil {
+		return x.Remedy
+	}
+	return ""
+}
+
+func (x *AttentionEntry) GetInformational() bool {
+	if x != nil {
+		return x.Informational
+	}
+	return false
+}
+
+func (x *AttentionEntry) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *AttentionEntry) GetEnvironments() []string {
+	if x != nil {
+		return x.Environments
+	}
+	return nil
+}
+
+func (x *AttentionEntry) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
 type ListMembersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -736,7 +896,7 @@ type ListMembersRequest struct {
 
 func (x *ListMembersRequest) Reset() {
 	*x = ListMembersRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -748,7 +908,7 @@ func (x *ListMembersRequest) String() string {
 func (*ListMembersRequest) ProtoMessage() {}
 
 func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -761,7 +921,7 @@ func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListMembersRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{8}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{10}
 }
 
 // Member is a node as gossip sees it.
@@ -782,7 +942,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +954,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +967,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{9}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Member) GetId() string {
@@ -875,7 +1035,7 @@ type ListMembersResponse struct {
 
 func (x *ListMembersResponse) Reset() {
 	*x = ListMembersResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -887,7 +1047,7 @@ func (x *ListMembersResponse) String() string {
 func (*ListMembersResponse) ProtoMessage() {}
 
 func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -900,7 +1060,7 @@ func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListMembersResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{10}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListMembersResponse) GetMembers() []*Member {
@@ -921,7 +1081,7 @@ type AddServerRequest struct {
 
 func (x *AddServerRequest) Reset() {
 	*x = AddServerRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +1093,7 @@ func (x *AddServerRequest) String() string {
 func (*AddServerRequest) ProtoMessage() {}
 
 func (x *AddServerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +1106,7 @@ func (x *AddServerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddServerRequest.ProtoReflect.Descriptor instead.
 func (*AddServerRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AddServerRequest) GetRequestId() string {
@@ -973,7 +1133,7 @@ type AddServerResponse struct {
 
 func (x *AddServerResponse) Reset() {
 	*x = AddServerResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -985,7 +1145,7 @@ func (x *AddServerResponse) String() string {
 func (*AddServerResponse) ProtoMessage() {}
 
 func (x *AddServerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -998,7 +1158,7 @@ func (x *AddServerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddServerResponse.ProtoReflect.Descriptor instead.
 func (*AddServerResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AddServerResponse) GetAppliedIndex() uint64 {
@@ -1027,7 +1187,7 @@ type RemoveServerRequest struct {
 
 func (x *RemoveServerRequest) Reset() {
 	*x = RemoveServerRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1199,7 @@ func (x *RemoveServerRequest) String() string {
 func (*RemoveServerRequest) ProtoMessage() {}
 
 func (x *RemoveServerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1212,7 @@ func (x *RemoveServerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServerRequest.ProtoReflect.Descriptor instead.
 func (*RemoveServerRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RemoveServerRequest) GetRequestId() string {
@@ -1085,7 +1245,7 @@ type RemoveServerResponse struct {
 
 func (x *RemoveServerResponse) Reset() {
 	*x = RemoveServerResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1097,7 +1257,7 @@ func (x *RemoveServerResponse) String() string {
 func (*RemoveServerResponse) ProtoMessage() {}
 
 func (x *RemoveServerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1110,7 +1270,7 @@ func (x *RemoveServerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveServerResponse.ProtoReflect.Descriptor instead.
 func (*RemoveServerResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RemoveServerResponse) GetAppliedIndex() uint64 {
@@ -1130,7 +1290,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1302,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1315,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *TransferLeadershipRequest) GetId() string {
@@ -1175,7 +1335,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1187,7 +1347,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1200,7 +1360,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TransferLeadershipResponse) GetLeaderId() string {
@@ -1226,7 +1386,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1398,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1411,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FinishUpgradeRequest) GetRequestId() string {
@@ -1274,7 +1434,7 @@ type FinishUpgradeResponse struct {
 
 func (x *FinishUpgradeResponse) Reset() {
 	*x = FinishUpgradeResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1446,7 @@ func (x *FinishUpgradeResponse) String() string {
 func (*FinishUpgradeResponse) ProtoMessage() {}
 
 func (x *FinishUpgradeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1459,7 @@ func (x *FinishUpgradeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeResponse.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FinishUpgradeResponse) GetAppliedIndex() uint64 {
@@ -1332,7 +1492,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1344,7 +1504,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1357,7 +1517,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SaveSnapshotRequest) GetConsistency() Consistency {
@@ -1376,7 +1536,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1388,7 +1548,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1401,7 +1561,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SaveSnapshotResponse) GetData() []byte {
@@ -1421,7 +1581,7 @@ type RestoreSnapshotRequest struct {
 
 func (x *RestoreSnapshotRequest) Reset() {
 	*x = RestoreSnapshotRequest{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1433,7 +1593,7 @@ func (x *RestoreSnapshotRequest) String() string {
 func (*RestoreSnapshotRequest) ProtoMessage() {}
 
 func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1446,7 +1606,7 @@ func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RestoreSnapshotRequest) GetHeader() *RestoreSnapshotHeader {
@@ -1479,7 +1639,7 @@ type RestoreSnapshotHeader struct {
 
 func (x *RestoreSnapshotHeader) Reset() {
 	*x = RestoreSnapshotHeader{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1491,7 +1651,7 @@ func (x *RestoreSnapshotHeader) String() string {
 func (*RestoreSnapshotHeader) ProtoMessage() {}
 
 func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1504,7 +1664,7 @@ func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotHeader.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RestoreSnapshotHeader) GetRequestId() string {
@@ -1567,7 +1727,7 @@ type RestoreSnapshotResponse struct {
 
 func (x *RestoreSnapshotResponse) Reset() {
 	*x = RestoreSnapshotResponse{}
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1579,7 +1739,7 @@ func (x *RestoreSnapshotResponse) String() string {
 func (*RestoreSnapshotResponse) ProtoMessage() {}
 
 func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_cluster_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1592,7 +1752,7 @@ func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_cluster_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RestoreSnapshotResponse) GetAppliedIndex() uint64 {
@@ -1674,7 +1834,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x0eoverruled_keys\x18\x12 \x03(\tR\roverruledKeys\x12\x1a\n" +
 	"\bwarnings\x18\x13 \x03(\tR\bwarnings\"R\n" +
 	"\x10GetStatusRequest\x12>\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xa0\x03\n" +
+	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xda\x03\n" +
 	"\x11GetStatusResponse\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +
@@ -1692,7 +1852,19 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x06format\x18\v \x01(\rR\x06format\x12\x1b\n" +
 	"\twaits_for\x18\f \x01(\tR\bwaitsFor\x12\x1f\n" +
 	"\vconsole_url\x18\x14 \x01(\tR\n" +
-	"consoleUrl\"\x14\n" +
+	"consoleUrl\x128\n" +
+	"\tattention\x18\x15 \x01(\v2\x1a.honua.gitops.v1.AttentionR\tattention\"F\n" +
+	"\tAttention\x129\n" +
+	"\aentries\x18\x01 \x03(\v2\x1f.honua.gitops.v1.AttentionEntryR\aentries\"\xf5\x01\n" +
+	"\x0eAttentionEntry\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x16\n" +
+	"\x06remedy\x18\x04 \x01(\tR\x06remedy\x12$\n" +
+	"\rinformational\x18\x05 \x01(\bR\rinformational\x12\x14\n" +
+	"\x05nodes\x18\x06 \x03(\tR\x05nodes\x12\"\n" +
+	"\fenvironments\x18\a \x03(\tR\fenvironments\x12#\n" +
+	"\rdeployment_id\x18\b \x01(\tR\fdeploymentId\"\x14\n" +
 	"\x12ListMembersRequest\"\xe3\x01\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
@@ -1782,7 +1954,7 @@ func file_honua_gitops_v1_cluster_service_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_cluster_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_honua_gitops_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_honua_gitops_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_honua_gitops_v1_cluster_service_proto_goTypes = []any{
 	(GossipKeyOperation)(0),            // 0: honua.gitops.v1.GossipKeyOperation
 	(*ChangeGossipKeyRequest)(nil),     // 1: honua.gitops.v1.ChangeGossipKeyRequest
@@ -1793,62 +1965,66 @@ var file_honua_gitops_v1_cluster_service_proto_goTypes = []any{
 	(*Server)(nil),                     // 6: honua.gitops.v1.Server
 	(*GetStatusRequest)(nil),           // 7: honua.gitops.v1.GetStatusRequest
 	(*GetStatusResponse)(nil),          // 8: honua.gitops.v1.GetStatusResponse
-	(*ListMembersRequest)(nil),         // 9: honua.gitops.v1.ListMembersRequest
-	(*Member)(nil),                     // 10: honua.gitops.v1.Member
-	(*ListMembersResponse)(nil),        // 11: honua.gitops.v1.ListMembersResponse
-	(*AddServerRequest)(nil),           // 12: honua.gitops.v1.AddServerRequest
-	(*AddServerResponse)(nil),          // 13: honua.gitops.v1.AddServerResponse
-	(*RemoveServerRequest)(nil),        // 14: honua.gitops.v1.RemoveServerRequest
-	(*RemoveServerResponse)(nil),       // 15: honua.gitops.v1.RemoveServerResponse
-	(*TransferLeadershipRequest)(nil),  // 16: honua.gitops.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 17: honua.gitops.v1.TransferLeadershipResponse
-	(*FinishUpgradeRequest)(nil),       // 18: honua.gitops.v1.FinishUpgradeRequest
-	(*FinishUpgradeResponse)(nil),      // 19: honua.gitops.v1.FinishUpgradeResponse
-	(*SaveSnapshotRequest)(nil),        // 20: honua.gitops.v1.SaveSnapshotRequest
-	(*SaveSnapshotResponse)(nil),       // 21: honua.gitops.v1.SaveSnapshotResponse
-	(*RestoreSnapshotRequest)(nil),     // 22: honua.gitops.v1.RestoreSnapshotRequest
-	(*RestoreSnapshotHeader)(nil),      // 23: honua.gitops.v1.RestoreSnapshotHeader
-	(*RestoreSnapshotResponse)(nil),    // 24: honua.gitops.v1.RestoreSnapshotResponse
-	(*ServedBy)(nil),                   // 25: honua.gitops.v1.ServedBy
-	(*BackupStatus)(nil),               // 26: honua.gitops.v1.BackupStatus
-	(Consistency)(0),                   // 27: honua.gitops.v1.Consistency
+	(*Attention)(nil),                  // 9: honua.gitops.v1.Attention
+	(*AttentionEntry)(nil),             // 10: honua.gitops.v1.AttentionEntry
+	(*ListMembersRequest)(nil),         // 11: honua.gitops.v1.ListMembersRequest
+	(*Member)(nil),                     // 12: honua.gitops.v1.Member
+	(*ListMembersResponse)(nil),        // 13: honua.gitops.v1.ListMembersResponse
+	(*AddServerRequest)(nil),           // 14: honua.gitops.v1.AddServerRequest
+	(*AddServerResponse)(nil),          // 15: honua.gitops.v1.AddServerResponse
+	(*RemoveServerRequest)(nil),        // 16: honua.gitops.v1.RemoveServerRequest
+	(*RemoveServerResponse)(nil),       // 17: honua.gitops.v1.RemoveServerResponse
+	(*TransferLeadershipRequest)(nil),  // 18: honua.gitops.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 19: honua.gitops.v1.TransferLeadershipResponse
+	(*FinishUpgradeRequest)(nil),       // 20: honua.gitops.v1.FinishUpgradeRequest
+	(*FinishUpgradeResponse)(nil),      // 21: honua.gitops.v1.FinishUpgradeResponse
+	(*SaveSnapshotRequest)(nil),        // 22: honua.gitops.v1.SaveSnapshotRequest
+	(*SaveSnapshotResponse)(nil),       // 23: honua.gitops.v1.SaveSnapshotResponse
+	(*RestoreSnapshotRequest)(nil),     // 24: honua.gitops.v1.RestoreSnapshotRequest
+	(*RestoreSnapshotHeader)(nil),      // 25: honua.gitops.v1.RestoreSnapshotHeader
+	(*RestoreSnapshotResponse)(nil),    // 26: honua.gitops.v1.RestoreSnapshotResponse
+	(*ServedBy)(nil),                   // 27: honua.gitops.v1.ServedBy
+	(*BackupStatus)(nil),               // 28: honua.gitops.v1.BackupStatus
+	(Consistency)(0),                   // 29: honua.gitops.v1.Consistency
 }
 var file_honua_gitops_v1_cluster_service_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.ChangeGossipKeyRequest.operation:type_name -> honua.gitops.v1.GossipKeyOperation
 	3,  // 1: honua.gitops.v1.ChangeGossipKeyResponse.nodes:type_name -> honua.gitops.v1.NodeGossipKeys
 	3,  // 2: honua.gitops.v1.ListGossipKeysResponse.nodes:type_name -> honua.gitops.v1.NodeGossipKeys
-	25, // 3: honua.gitops.v1.Server.serves:type_name -> honua.gitops.v1.ServedBy
-	26, // 4: honua.gitops.v1.Server.backup:type_name -> honua.gitops.v1.BackupStatus
-	27, // 5: honua.gitops.v1.GetStatusRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	27, // 3: honua.gitops.v1.Server.serves:type_name -> honua.gitops.v1.ServedBy
+	28, // 4: honua.gitops.v1.Server.backup:type_name -> honua.gitops.v1.BackupStatus
+	29, // 5: honua.gitops.v1.GetStatusRequest.consistency:type_name -> honua.gitops.v1.Consistency
 	6,  // 6: honua.gitops.v1.GetStatusResponse.servers:type_name -> honua.gitops.v1.Server
-	10, // 7: honua.gitops.v1.ListMembersResponse.members:type_name -> honua.gitops.v1.Member
-	27, // 8: honua.gitops.v1.SaveSnapshotRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	23, // 9: honua.gitops.v1.RestoreSnapshotRequest.header:type_name -> honua.gitops.v1.RestoreSnapshotHeader
-	7,  // 10: honua.gitops.v1.ClusterService.GetStatus:input_type -> honua.gitops.v1.GetStatusRequest
-	9,  // 11: honua.gitops.v1.ClusterService.ListMembers:input_type -> honua.gitops.v1.ListMembersRequest
-	12, // 12: honua.gitops.v1.ClusterService.AddServer:input_type -> honua.gitops.v1.AddServerRequest
-	14, // 13: honua.gitops.v1.ClusterService.RemoveServer:input_type -> honua.gitops.v1.RemoveServerRequest
-	16, // 14: honua.gitops.v1.ClusterService.TransferLeadership:input_type -> honua.gitops.v1.TransferLeadershipRequest
-	18, // 15: honua.gitops.v1.ClusterService.FinishUpgrade:input_type -> honua.gitops.v1.FinishUpgradeRequest
-	1,  // 16: honua.gitops.v1.ClusterService.ChangeGossipKey:input_type -> honua.gitops.v1.ChangeGossipKeyRequest
-	4,  // 17: honua.gitops.v1.ClusterService.ListGossipKeys:input_type -> honua.gitops.v1.ListGossipKeysRequest
-	20, // 18: honua.gitops.v1.ClusterService.SaveSnapshot:input_type -> honua.gitops.v1.SaveSnapshotRequest
-	22, // 19: honua.gitops.v1.ClusterService.RestoreSnapshot:input_type -> honua.gitops.v1.RestoreSnapshotRequest
-	8,  // 20: honua.gitops.v1.ClusterService.GetStatus:output_type -> honua.gitops.v1.GetStatusResponse
-	11, // 21: honua.gitops.v1.ClusterService.ListMembers:output_type -> honua.gitops.v1.ListMembersResponse
-	13, // 22: honua.gitops.v1.ClusterService.AddServer:output_type -> honua.gitops.v1.AddServerResponse
-	15, // 23: honua.gitops.v1.ClusterService.RemoveServer:output_type -> honua.gitops.v1.RemoveServerResponse
-	17, // 24: honua.gitops.v1.ClusterService.TransferLeadership:output_type -> honua.gitops.v1.TransferLeadershipResponse
-	19, // 25: honua.gitops.v1.ClusterService.FinishUpgrade:output_type -> honua.gitops.v1.FinishUpgradeResponse
-	2,  // 26: honua.gitops.v1.ClusterService.ChangeGossipKey:output_type -> honua.gitops.v1.ChangeGossipKeyResponse
-	5,  // 27: honua.gitops.v1.ClusterService.ListGossipKeys:output_type -> honua.gitops.v1.ListGossipKeysResponse
-	21, // 28: honua.gitops.v1.ClusterService.SaveSnapshot:output_type -> honua.gitops.v1.SaveSnapshotResponse
-	24, // 29: honua.gitops.v1.ClusterService.RestoreSnapshot:output_type -> honua.gitops.v1.RestoreSnapshotResponse
-	20, // [20:30] is the sub-list for method output_type
-	10, // [10:20] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	9,  // 7: honua.gitops.v1.GetStatusResponse.attention:type_name -> honua.gitops.v1.Attention
+	10, // 8: honua.gitops.v1.Attention.entries:type_name -> honua.gitops.v1.AttentionEntry
+	12, // 9: honua.gitops.v1.ListMembersResponse.members:type_name -> honua.gitops.v1.Member
+	29, // 10: honua.gitops.v1.SaveSnapshotRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	25, // 11: honua.gitops.v1.RestoreSnapshotRequest.header:type_name -> honua.gitops.v1.RestoreSnapshotHeader
+	7,  // 12: honua.gitops.v1.ClusterService.GetStatus:input_type -> honua.gitops.v1.GetStatusRequest
+	11, // 13: honua.gitops.v1.ClusterService.ListMembers:input_type -> honua.gitops.v1.ListMembersRequest
+	14, // 14: honua.gitops.v1.ClusterService.AddServer:input_type -> honua.gitops.v1.AddServerRequest
+	16, // 15: honua.gitops.v1.ClusterService.RemoveServer:input_type -> honua.gitops.v1.RemoveServerRequest
+	18, // 16: honua.gitops.v1.ClusterService.TransferLeadership:input_type -> honua.gitops.v1.TransferLeadershipRequest
+	20, // 17: honua.gitops.v1.ClusterService.FinishUpgrade:input_type -> honua.gitops.v1.FinishUpgradeRequest
+	1,  // 18: honua.gitops.v1.ClusterService.ChangeGossipKey:input_type -> honua.gitops.v1.ChangeGossipKeyRequest
+	4,  // 19: honua.gitops.v1.ClusterService.ListGossipKeys:input_type -> honua.gitops.v1.ListGossipKeysRequest
+	22, // 20: honua.gitops.v1.ClusterService.SaveSnapshot:input_type -> honua.gitops.v1.SaveSnapshotRequest
+	24, // 21: honua.gitops.v1.ClusterService.RestoreSnapshot:input_type -> honua.gitops.v1.RestoreSnapshotRequest
+	8,  // 22: honua.gitops.v1.ClusterService.GetStatus:output_type -> honua.gitops.v1.GetStatusResponse
+	13, // 23: honua.gitops.v1.ClusterService.ListMembers:output_type -> honua.gitops.v1.ListMembersResponse
+	15, // 24: honua.gitops.v1.ClusterService.AddServer:output_type -> honua.gitops.v1.AddServerResponse
+	17, // 25: honua.gitops.v1.ClusterService.RemoveServer:output_type -> honua.gitops.v1.RemoveServerResponse
+	19, // 26: honua.gitops.v1.ClusterService.TransferLeadership:output_type -> honua.gitops.v1.TransferLeadershipResponse
+	21, // 27: honua.gitops.v1.ClusterService.FinishUpgrade:output_type -> honua.gitops.v1.FinishUpgradeResponse
+	2,  // 28: honua.gitops.v1.ClusterService.ChangeGossipKey:output_type -> honua.gitops.v1.ChangeGossipKeyResponse
+	5,  // 29: honua.gitops.v1.ClusterService.ListGossipKeys:output_type -> honua.gitops.v1.ListGossipKeysResponse
+	23, // 30: honua.gitops.v1.ClusterService.SaveSnapshot:output_type -> honua.gitops.v1.SaveSnapshotResponse
+	26, // 31: honua.gitops.v1.ClusterService.RestoreSnapshot:output_type -> honua.gitops.v1.RestoreSnapshotResponse
+	22, // [22:32] is the sub-list for method output_type
+	12, // [12:22] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_cluster_service_proto_init() }
@@ -1863,7 +2039,7 @@ func file_honua_gitops_v1_cluster_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_cluster_service_proto_rawDesc), len(file_honua_gitops_v1_cluster_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,126 @@
+package admin
+
+import (
+	"context"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/attention"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// attention computes the entries for the caller. Entries quote their input as text, which cannot be filtered afterwards,
+// so everything that the caller may not see is removed first.
+func (s *clusters) attention(ctx context.Context, state *fsm.State, status *pb.GetStatusResponse, members []serverView) *pb.Attention {
+	caller := identityOf(ctx)
+	input := attention.Cluster{Now: s.Now(), Status: status, Freeze: pauseMessage(state.Meta().Freeze)}
+	list := &pb.ListEnvironmentsResponse{}
+	databaseLayers := map[string]func(string) bool{}
+	for e := range state.Environments() {
+		if !e.Retired && caller.sees(e.Name) {
+			list.Environments = append(list.Environments, environmentStatus(state, e))
+			databaseLayers[e.Name] = readsDatabase(state, e)
+		}
+	}
+	failures := rollbackFailures(state)
+	for _, m := range s.withoutOtherEnvironments(caller, list).(*pb.ListEnvironmentsResponse).GetEnvironments() {
+		e := state.Environment(m.GetName())
+		input.Environments = append(input.Environments, attention.Environment{
+			Environment: m, PollErrorCode: e.PollErrorCode, DataProblems: dataProblems(state, e),
+			FailedRollback: failures[e.Name], RollbackTarget: targetWithoutApproval(state, e),
+		})
+	}
+	for i, server := range s.withoutOtherEnvironments(caller, status).(*pb.GetStatusResponse).GetServers() {
+		input.Nodes = append(input.Nodes, members[i].attentionNode(server, databaseLayers))
+	}
+	if state.FormatEnabled(fsm.SecondFormat) {
+		input.Notifications = visibleNotifications(state, caller.sees)
+	}
+	return &pb.Attention{Entries: attention.Entries(input)}
+}
+
+// attentionNode returns the notices of a member as fields. databaseLayers has a function for each visible environment.
+func (v serverView) attentionNode(server *pb.Server, databaseLayers map[string]func(string) bool) attention.Node {
+	problems, reachable := v.problems()
+	n := attention.Node{Server: server, Problems: problems}
+	if !reachable {
+		return n
+	}
+	for e, served := range v.served() {
+		current := isActive(served, e)
+		switch {
+		case current && served.Healthy:
+		case v.hidden[e.Name]:
+			n.Problems = append(n.Problems, attention.Finding{
+				Code: attention.CodeNodeProblem, Message: "has a problem in an environment in which you have no role",
+				Remedy: "people with a role there see what is wrong",
+			})
+		case current:
+			n.Faults = append(n.Faults, attention.DecodeFaults(e.Name, served.Message, databaseLayers[e.Name])...)
+		default:
+			n.Behind = append(n.Behind, e.Name)
+		}
+	}
+	return n
+}
+
+// readsDatabase returns a function that reports whether a layer of the active version reads a database server. The version
+// is parsed on the first call.
+func readsDatabase(state *fsm.State, e *fsm.Environment) func(layer string) bool {
+	parsed := sync.OnceValue(func() *catalog.Model { return activeModel(state, e) })
+	return func(id string) bool {
+		model := parsed()
+		if model == nil {
+			return false
+		}
+		layer, _ := model.Layer(id)
+		source, _ := model.DataSource(layer.DataSource)
+		return source.Type == catalog.TypePostgreSQL
+	}
+}
+
+// rollbackFailures returns the newest failed rollback of each environment in which nothing has succeeded since. It reads
+// the audit log, because the last outcome is overwritten by a later failure, and does not tell a failed rollback from a
+// rejected or cancelled one.
+func rollbackFailures(state *fsm.State) map[string]*attention.FailedRollback {
+	activatedAt := map[string]int64{}
+	oldest := int64(math.MaxInt64)
+	for e := range state.Environments() {
+		if e.Active != nil && e.LastOutcome != nil && !e.LastOutcome.OK {
+			activatedAt[e.Name] = e.Active.At
+			oldest = min(oldest, e.Active.At)
+		}
+	}
+	failures := map[string]*attention.FailedRollback{}
+	for r := range state.AuditBack(math.MaxUint64) {
+		if r.At < oldest {
+			break
+		}
+		since, unresolved := activatedAt[r.Environment]
+		if r.Action != "deployment.rollback_failed" || !unresolved || r.At < since {
+			continue
+		}
+		failure := &attention.FailedRollback{DeploymentID: r.Object, At: time.UnixMilli(r.At), Cause: r.Detail}
+		if last := state.Environment(r.Environment).LastOutcome; last.Kind == fsm.Rollback {
+			failure.TargetID = last.TargetID
+		}
+		failures[r.Environment] = failure
+		delete(activatedAt, r.Environment)
+	}
+	return failures
+}
+
+// targetWithoutApproval returns the previous version, if a rollback to it can start now and needs no approval.
+func targetWithoutApproval(state *fsm.State, e *fsm.Environment) *attention.RollbackTarget {
+	if len(e.Waiting) == 0 || e.Operation != nil || fsm.PolicyInForce(state, e.Name).RollbackRequiresApproval {
+		return nil
+	}
+	d := state.PreviousVersion(e)
+	if d == nil || len(lostFiles(state, d.Digest)) > 0 {
+		return nil
+	}
+	return &attention.RollbackTarget{DeploymentID: d.ID, Digest: d.Digest}
+}

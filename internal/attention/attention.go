@@ -1,0 +1,113 @@
+// Package attention computes what an operator should know about a cluster: one entry for each cause, with its remedy.
+//
+// Entries is a pure function of a Cluster. To add a kind of entry, declare its code in codes.go, write a rule, and list the
+// rule in Entries, nodeRules or environmentRules. The CLI and the console display any entry without knowing its code.
+package attention
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Cluster is the input of Entries. It must contain only what the caller may see.
+type Cluster struct {
+	Now    time.Time
+	Status *pb.GetStatusResponse
+	// Freeze is the pause of all environments, or nil.
+	Freeze        *pb.Pause
+	Nodes         []Node
+	Environments  []Environment
+	Notifications []*pb.Notification
+}
+
+// Finding is the result of a rule for one node or environment. Equal findings are merged into one entry.
+type Finding struct {
+	Code    string
+	Message string
+	// Remedy is empty if there is nothing to do, or if Message is free text that includes the remedy.
+	Remedy string
+	// DeploymentID names the deployment that the finding is about, if there is one.
+	DeploymentID string
+	// Informational findings need no action, and do not affect the exit code of `honua status`.
+	Informational bool
+}
+
+// String returns the message followed by the remedy.
+func (f Finding) String() string {
+	if f.Remedy == "" {
+		return f.Message
+	}
+	return f.Message + "; " + f.Remedy
+}
+
+func (f Finding) entry(subject string) *pb.AttentionEntry {
+	return &pb.AttentionEntry{
+		Code: f.Code, Subject: subject, Message: f.Message, Remedy: f.Remedy,
+		DeploymentId: f.DeploymentID, Informational: f.Informational,
+	}
+}
+
+// Entries returns what needs attention, the most urgent first.
+func Entries(c Cluster) []*pb.AttentionEntry {
+	c.Nodes = slices.SortedFunc(slices.Values(c.Nodes), func(a, b Node) int { return strings.Compare(a.GetId(), b.GetId()) })
+	return slices.Concat(
+		leadership(c),
+		nodeEntries(c),
+		faultEntries(c),
+		unfinishedUpgrade(c),
+		freeze(c),
+		environmentEntries(c),
+		notificationEntries(c),
+	)
+}
+
+// FromResponses builds the input for a node before 0.5.0, which computes no entries. The API of such a node has no codes
+// for notices, data warnings and poll errors, so these get generic codes and remedies.
+func FromResponses(now time.Time, status *pb.GetStatusResponse, list *pb.ListEnvironmentsResponse, targets []*pb.Notification) Cluster {
+	c := Cluster{Now: now, Status: status, Freeze: list.GetFreeze(), Notifications: targets}
+	for _, server := range status.GetServers() {
+		c.Nodes = append(c.Nodes, Node{Server: server, Problems: FreeText(CodeNodeProblem, server.GetNotices())})
+	}
+	for _, e := range list.GetEnvironments() {
+		c.Environments = append(c.Environments, Environment{
+			Environment: e, PollErrorCode: pollUnknown, DataProblems: FreeText(CodeDataWarning, e.GetDataWarnings()),
+		})
+	}
+	return c
+}
+
+// FreeText converts messages that include their remedy.
+func FreeText(code string, messages []string) []Finding {
+	var findings []Finding
+	for _, message := range messages {
+		findings = append(findings, Finding{Code: code, Message: message})
+	}
+	return findings
+}
+
+// enumerate writes "a, b and c", and only counts the last ones of a long list.
+func enumerate(names []string, plural string) string {
+	const limit = 5
+	if more := len(names) - limit; more > 1 {
+		names = append(names[:limit:limit], fmt.Sprintf("%d more %s", more, plural))
+	}
+	if last := len(names) - 1; last > 0 {
+		return strings.Join(names[:last], ", ") + " and " + names[last]
+	}
+	return strings.Join(names, "")
+}
+
+func appendUnique(list []string, name string) []string {
+	if name == "" || slices.Contains(list, name) {
+		return list
+	}
+	return append(list, name)
+}
+
+func utc(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
+
+func short(commit string) string { return commit[:min(7, len(commit))] }
