@@ -49,6 +49,8 @@ type worker struct {
 	to  *caller
 	// ready is set once the commit was fetched. An error before that is the answer to all requests.
 	ready bool
+	// events counts what the child has reported for the log.
+	events int
 }
 
 // run gives the job to a child and reads its answers. The child is killed with everything it started when ctx ends, or
@@ -100,6 +102,8 @@ func (w *worker) listen(in io.Writer, out io.Reader) error {
 			return err
 		case header.Kind == frameProgress:
 			w.to.progress()
+		case header.Kind == frameEvent:
+			w.logEvent(header.Event)
 		case header.Kind == frameReady:
 			w.ready = true
 			w.to.progress()
@@ -125,6 +129,16 @@ func (w *worker) listen(in io.Writer, out io.Reader) error {
 		}
 	}
 	return nil
+}
+
+// maxEvents limits what one child can write to the node's log.
+const maxEvents = 16
+
+func (w *worker) logEvent(event mirrorEvent) {
+	w.events++
+	if w.events <= maxEvents {
+		event.logTo(w.log)
+	}
 }
 
 // reply answers a question of the child.

@@ -33,6 +33,8 @@ const (
 	// one without a Size, which may have an Error.
 	framePut
 	frameChunk
+	// frameEvent has an Event for the log.
+	frameEvent
 )
 
 type frameHeader struct {
@@ -45,6 +47,8 @@ type frameHeader struct {
 	IDs    []string `json:",omitempty"`
 	ID     string   `json:",omitempty"`
 	Size   int64    `json:",omitempty"`
+
+	Event mirrorEvent `json:",omitzero"`
 }
 
 type wireFile struct {

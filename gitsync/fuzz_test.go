@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"log/slog"
 	"strings"
 	"testing"
 )
@@ -37,7 +38,7 @@ func FuzzAnswer(f *testing.F) {
 				t.Errorf("%d files", len(got.Files))
 			}
 		}}
-		w := worker{job: job{Limits: limits}, to: to}
+		w := worker{job: job{Limits: limits}, log: slog.New(slog.DiscardHandler), to: to}
 		to.failRest(w.listen(io.Discard, bytes.NewReader(data)))
 		for _, content := range store.puts {
 			if int64(len(content)) > limits.MaxDataFileBytes {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"slices"
 
@@ -69,7 +68,7 @@ type receiver interface {
 type objectStore func(ctx context.Context, doubt error) (*objects, error)
 
 // run does the work in this process. An error is the answer to all requests that have none yet.
-func (j job) run(ctx context.Context, to receiver, log *slog.Logger) error {
+func (j job) run(ctx context.Context, to receiver, report func(mirrorEvent)) error {
 	r, err := protocol.Parse(j.URL)
 	if err != nil {
 		return err
@@ -87,7 +86,7 @@ func (j job) run(ctx context.Context, to receiver, log *slog.Logger) error {
 		return err
 	}
 	defer source.Close()
-	f := fetcher{dir: dir, source: source, branch: j.Branch, limits: j.Limits, progress: progressTo(to), log: log}
+	f := fetcher{dir: dir, source: source, branch: j.Branch, limits: j.Limits, progress: progressTo(to), report: report}
 	return j.each(ctx, f.objectStore(j.Requests[0].Commit), needsClone, to)
 }
 

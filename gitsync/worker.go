@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"log/slog"
 
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
 )
@@ -31,7 +30,7 @@ func WorkerMain(ctx context.Context, stdin io.Reader, stdout io.Writer) int {
 	defer watch.Wait()
 	defer stop()
 	to := &parent{to: stdout, from: from, chunk: make([]byte, chunkBytes)}
-	if err := j.run(ctx, to, slog.New(slog.DiscardHandler)); err != nil && !to.begun {
+	if err := j.run(ctx, to, to.report); err != nil && !to.begun {
 		to.failed = writeAnswer(stdout, nil, err)
 	}
 	if to.failed != nil {
@@ -83,6 +82,8 @@ func (p *parent) answer(reading *Reading, err error) error {
 }
 
 func (p *parent) progress() { p.send(frameHeader{Kind: frameProgress}) }
+
+func (p *parent) report(event mirrorEvent) { p.send(frameHeader{Kind: frameEvent, Event: event}) }
 
 func (p *parent) choose(files []File) (Selection, error) {
 	packed, contents := packFiles(files)
