@@ -55,7 +55,7 @@ func FromEnvironment() (*Client, error) {
 	return New(Config{Addresses: target.Addresses, TLS: target.TLS, CertFile: target.CertFile, Token: target.Token, TokenSource: target.TokenSource})
 }
 
-// Close closes all connections. Calls that are still running fail.
+// Close closes all connections. Running calls fail, and later ones return ErrClosed.
 func (c *Client) Close() { c.pool.close() }
 
 // Deployments returns the deployment service.

@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -10,20 +12,24 @@ import (
 	"google.golang.org/grpc/connectivity"
 )
 
-// endpoint is one node's address and the connection to it.
+// endpoint is one node's address and the connections to it.
 type endpoint struct {
 	address string
 	timeout time.Duration
 	options []grpc.DialOption
 
-	mu   sync.Mutex
-	conn *grpc.ClientConn
+	mu sync.Mutex
+	// current takes new calls. It is nil if the next call has to dial.
+	current *grpc.ClientConn
+	// calls counts the running calls of each connection that has any. A retired connection is closed by its last call.
+	calls  map[*grpc.ClientConn]int
+	closed bool
 }
 
-// connect returns a connection that is ready, within the connection timeout. If that fails it closes the connection, so
-// that the next call does not have to wait for gRPC's own backoff.
+// connect returns a connection that is ready, within the connection timeout. The caller releases it. If connecting fails
+// it retires the connection, so that the next call does not have to wait for gRPC's own backoff.
 func (e *endpoint) connect(ctx context.Context) (*grpc.ClientConn, error) {
-	conn, err := e.current()
+	conn, err := e.acquire()
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +41,8 @@ func (e *endpoint) connect(ctx context.Context) (*grpc.ClientConn, error) {
 	if ready(bounded, conn) {
 		return conn, nil
 	}
-	e.discard(conn)
+	e.retire(conn)
+	e.release(conn)
 	return nil, fmt.Errorf("cannot connect to %s", e.address)
 }
 
@@ -56,34 +63,61 @@ func ready(ctx context.Context, conn *grpc.ClientConn) bool {
 	}
 }
 
-func (e *endpoint) current() (*grpc.ClientConn, error) {
+// acquire adds a call to the current connection. It returns ErrClosed after close.
+func (e *endpoint) acquire() (*grpc.ClientConn, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.conn == nil {
+	if e.closed {
+		return nil, ErrClosed
+	}
+	if e.current == nil {
 		conn, err := grpc.NewClient("passthrough:///"+e.address, e.options...)
 		if err != nil {
 			return nil, fmt.Errorf("address %s: %w", e.address, err)
 		}
-		e.conn = conn
+		e.current = conn
 	}
-	return e.conn, nil
+	if e.calls == nil {
+		e.calls = map[*grpc.ClientConn]int{}
+	}
+	e.calls[e.current]++
+	return e.current, nil
 }
 
-// discard closes a connection, unless another one has taken its place.
-func (e *endpoint) discard(conn *grpc.ClientConn) {
-	e.mu.Lock()
-	if e.conn == conn {
-		e.conn = nil
-	}
-	e.mu.Unlock()
-	_ = conn.Close()
-}
-
-func (e *endpoint) close() {
+// retire makes later calls dial again. Running calls keep the connection, so the caller must not have released it yet.
+func (e *endpoint) retire(conn *grpc.ClientConn) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.conn != nil {
-		_ = e.conn.Close()
-		e.conn = nil
+	if e.current == conn {
+		e.current = nil
+	}
+}
+
+// release ends a call, and closes a retired connection that has no other.
+func (e *endpoint) release(conn *grpc.ClientConn) {
+	e.mu.Lock()
+	e.calls[conn]--
+	idle := e.calls[conn] == 0
+	if idle {
+		delete(e.calls, conn)
+	}
+	retired := conn != e.current
+	e.mu.Unlock()
+	if idle && retired {
+		_ = conn.Close()
+	}
+}
+
+// close closes all connections, which fails their calls, and refuses new ones.
+func (e *endpoint) close() {
+	e.mu.Lock()
+	conns := slices.Collect(maps.Keys(e.calls))
+	if e.current != nil {
+		conns = append(conns, e.current)
+	}
+	e.current, e.closed = nil, true
+	e.mu.Unlock()
+	for _, conn := range conns {
+		_ = conn.Close()
 	}
 }

@@ -25,6 +25,8 @@ type fakeNode struct {
 	approve func(context.Context, *pb.ApproveDeploymentRequest) (*pb.ApproveDeploymentResponse, error)
 	list    func(context.Context) (*pb.ListDeploymentsResponse, error)
 	watch   func(*pb.WatchDeploymentsRequest, pb.DeploymentService_WatchDeploymentsServer) error
+	// transfer answers TransferLeadership. If it is nil, the connection seems to break.
+	transfer func(context.Context) error
 
 	mu       sync.Mutex
 	requests []string // request ids, in order of arrival
@@ -86,8 +88,11 @@ func (n *fakeNode) WatchDeployments(request *pb.WatchDeploymentsRequest, stream 
 	return n.watch(request, stream)
 }
 
-func (n *fakeNode) TransferLeadership(context.Context, *pb.TransferLeadershipRequest) (*pb.TransferLeadershipResponse, error) {
+func (n *fakeNode) TransferLeadership(ctx context.Context, _ *pb.TransferLeadershipRequest) (*pb.TransferLeadershipResponse, error) {
 	n.note("")
+	if n.transfer != nil {
+		return &pb.TransferLeadershipResponse{}, n.transfer(ctx)
+	}
 	return nil, status.Error(codes.Unavailable, "the connection broke")
 }
 

@@ -79,6 +79,7 @@ func (a *attempts) next(ctx context.Context, reply any) (done bool, err error) {
 	if err != nil {
 		return a.unreachable(ctx, node, fresh, err)
 	}
+	defer node.release(conn)
 	a.lost = time.Time{}
 	authorized, err := a.client.authorize(ctx)
 	if err != nil {
@@ -98,7 +99,7 @@ func (a *attempts) next(ctx context.Context, reply any) (done bool, err error) {
 	}
 	if len(a.client.config.Addresses) == 1 {
 		// The address may be that of a load balancer, which leads each connection to one node and the next to another.
-		node.discard(conn)
+		node.retire(conn)
 	}
 	return false, nil
 }
@@ -113,6 +114,9 @@ func (a *attempts) tooLate(ctx context.Context) bool {
 
 // unreachable continues with the next node, after a pause if all of them were tried.
 func (a *attempts) unreachable(ctx context.Context, node *endpoint, fresh bool, err error) (bool, error) {
+	if errors.Is(err, ErrClosed) {
+		return true, a.failure(ErrClosed)
+	}
 	now := time.Now()
 	a.client.pool.avoid(node, now.Add(avoidUnreachable))
 	a.client.config.Logger.Debug("node unreachable", "address", node.address, "error", err)

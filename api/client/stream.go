@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -14,18 +16,22 @@ func (c *Client) NewStream(ctx context.Context, desc *grpc.StreamDesc, method st
 	if err != nil {
 		return nil, err
 	}
+	release := sync.OnceFunc(func() { node.release(conn) })
 	ctx, err = c.authorize(ctx)
 	if err != nil {
+		release()
 		return nil, &Error{Method: method, Reason: ErrRefused, Cause: err}
 	}
+	opts = append(slices.Clip(opts), grpc.OnFinish(func(error) { release() }))
 	stream, err := conn.NewStream(ctx, desc, method, opts...)
 	if err != nil {
+		release()
 		c.pool.avoid(node, time.Now().Add(avoidUnhelpful))
 	}
 	return stream, err
 }
 
-// reach returns a connection to the first node that it can reach.
+// reach returns a connection to the first node that it can reach. The caller releases it.
 func (c *Client) reach(ctx context.Context, method string) (*grpc.ClientConn, *endpoint, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()

@@ -68,7 +68,8 @@ func resume[M indexed](ctx context.Context, c *Client, after uint64, open opener
 		if reason := watchEnds(err); reason != nil && !expired {
 			return &Error{Method: "Watch", Reason: reason, Cause: err}
 		}
-		if unopened := (*Error)(nil); errors.As(err, &unopened) && (!heard || errors.Is(err, ErrRefused)) {
+		permanent := errors.Is(err, ErrRefused) || errors.Is(err, ErrClosed)
+		if unopened := (*Error)(nil); errors.As(err, &unopened) && (!heard || permanent) {
 			return err
 		}
 		if after != began || broken.IsZero() {

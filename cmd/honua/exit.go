@@ -53,6 +53,7 @@ func exitRows() []exitRow {
 		{client.ErrTrust, exitError},
 		{client.ErrCanceled, exitError},
 		{client.ErrFailed, exitError},
+		{client.ErrClosed, exitError},
 		{client.ErrGap, exitError},
 		{client.ErrConfig, exitError},
 		{errSaid, exitError},

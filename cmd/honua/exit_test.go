@@ -62,7 +62,7 @@ func TestExitTableIsTotal(t *testing.T) {
 	names := map[error]string{
 		client.ErrNoLeader: "ErrNoLeader", client.ErrTimeout: "ErrTimeout", client.ErrUnreachable: "ErrUnreachable",
 		client.ErrCanceled: "ErrCanceled", client.ErrFailed: "ErrFailed", client.ErrTrust: "ErrTrust", client.ErrGap: "ErrGap", client.ErrConfig: "ErrConfig",
-		client.ErrUndecided: "ErrUndecided",
+		client.ErrUndecided: "ErrUndecided", client.ErrClosed: "ErrClosed",
 	}
 	for _, row := range exitRows() {
 		rows[names[row.err]] = true
