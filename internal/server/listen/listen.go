@@ -14,7 +14,7 @@ import (
 
 // Config has the limits for the connections to one port.
 type Config struct {
-	// Total is the limit for all connections, and PerHost the one for a single address. Both are at least 1.
+	// Total is the limit for all connections, and PerHost the one for an IPv4 address or an IPv6 /64 network. Both are at least 1.
 	Total, PerHost int
 	// Logger receives refusals, at most once a second.
 	Logger *slog.Logger
@@ -52,7 +52,7 @@ func (l *listener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		host := remote.Host(conn.RemoteAddr().String())
+		host := remote.Client(conn.RemoteAddr().String())
 		if l.take(host) {
 			return &counted{Conn: conn, release: sync.OnceFunc(func() { l.release(host) })}, nil
 		}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/netip"
 	"strings"
 	"sync"
 	"testing"
@@ -121,6 +122,49 @@ func TestBoundsArePositive(t *testing.T) {
 	for _, c := range []Config{{}, {Total: 1}, {PerHost: 1}} {
 		if _, err := New(nil, c); !errors.Is(err, ErrConfig) {
 			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+// arrivals is a listener whose connections come from these addresses, one after the other.
+type arrivals struct {
+	net.Listener
+
+	addresses []string
+}
+
+type connFrom struct {
+	net.Conn
+
+	remote net.Addr
+}
+
+func (c connFrom) RemoteAddr() net.Addr { return c.remote }
+func (connFrom) Close() error           { return nil }
+
+func (a *arrivals) Accept() (net.Conn, error) {
+	if len(a.addresses) == 0 {
+		return nil, net.ErrClosed
+	}
+	next := netip.MustParseAddrPort(a.addresses[0])
+	a.addresses = a.addresses[1:]
+	return connFrom{remote: net.TCPAddrFromAddrPort(next)}, nil
+}
+
+// One machine can use every address of its /64.
+func TestIPv6NetworkCountsAsOneHost(t *testing.T) {
+	inner := &arrivals{addresses: []string{"[2001:db8::1]:1", "[2001:db8::2]:1", "[2001:db8:0:1::1]:1"}}
+	bounded, err := New(inner, Config{Total: 10, PerHost: 1, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"[2001:db8::1]:1", "[2001:db8:0:1::1]:1"} {
+		conn, err := bounded.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := conn.RemoteAddr().String(); got != want {
+			t.Errorf("accepted %s, want %s", got, want)
 		}
 	}
 }
