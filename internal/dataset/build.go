@@ -94,7 +94,10 @@ func (c *Cache) buildOnDisk(ctx context.Context, key string, m *meter) (*index.I
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(closeErr, os.Rename(file.Name(), c.path(key))); err != nil {
+	if closeErr != nil {
+		return nil, m.noRoom(closeErr)
+	}
+	if err := os.Rename(file.Name(), c.path(key)); err != nil {
 		return nil, m.noRoom(err)
 	}
 	x, err := index.Open(c.path(key))
