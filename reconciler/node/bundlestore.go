@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -101,7 +102,7 @@ func (s *bundleStore) put(digest string, compressed []byte, rawSize int64) error
 	_ = binary.Write(&content, binary.BigEndian, rawSize) // a bytes.Buffer takes everything
 	content.Write(compressed)
 	failpoint.Reach(failpoint.BeforeStageSync)
-	if err := s.files.WriteFile(s.path(digest), content.Bytes()); outOfDescriptors(err) {
+	if err := s.write(digest, content.Bytes()); outOfDescriptors(err) {
 		return fmt.Errorf("%w %s: %w", ErrBundle, digest, err)
 	} else if err != nil {
 		return fmt.Errorf("%w: %w %s: %w", ErrDisk, ErrBundle, digest, err)
@@ -161,4 +162,15 @@ func (s *bundleStore) remove(unwanted func(name string) bool) error {
 		}
 	}
 	return nil
+}
+
+// write replaces the file of a bundle, also if somebody has deleted the directory since the start.
+func (s *bundleStore) write(digest string, content []byte) error {
+	if err := s.files.WriteFile(s.path(digest), content); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := s.files.RecreateDirectory(s.directory); err != nil {
+		return err
+	}
+	return s.files.WriteFile(s.path(digest), content)
 }

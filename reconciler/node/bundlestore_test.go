@@ -173,3 +173,18 @@ func TestFilesThatAreNoBundles(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletedBundleDirectoryIsRecreated(t *testing.T) {
+	directory := filepath.Join(t.TempDir(), "bundles")
+	store, err := openBundleStore(durable.Files{FS: durable.Disk{}}, directory)
+	if err = errors.Join(err, os.RemoveAll(directory)); err != nil {
+		t.Fatal(err)
+	}
+	encoded, compressed, digest := encodedContent(t, "{}")
+	if err := store.put(digest, compressed, int64(len(encoded))); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := store.get(digest); err != nil || !bytes.Equal(got, encoded) {
+		t.Errorf("read %q, %v", got, err)
+	}
+}

@@ -80,6 +80,19 @@ func (f Files) put(path string, fill func(File) error) error {
 	return nil
 }
 
+// RecreateDirectory creates a directory again that was deleted while the process runs, and waits until its name is on disk. It
+// fails if the parent is gone too, because a node whose whole data directory is lost must not carry on as if it had one.
+func (f Files) RecreateDirectory(directory string) error {
+	parent := filepath.Dir(filepath.Clean(directory))
+	if _, err := f.ReadDir(parent); err != nil {
+		return err
+	}
+	if err := f.MkdirAll(directory, 0o700); err != nil {
+		return err
+	}
+	return f.SyncDirectory(parent)
+}
+
 // SyncDirectory does the same as the function SyncDirectory.
 func (f Files) SyncDirectory(path string) error {
 	if runtime.GOOS == "windows" { // it cannot flush a directory; NTFS journals renames
