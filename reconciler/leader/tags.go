@@ -107,7 +107,8 @@ func (w *BranchWatcher) refuseTag(state *fsm.State, env *fsm.Environment, head s
 	return nil
 }
 
-// deployedTags returns the tags of what is active or being applied.
+// deployedTags returns the tags of what is active or being applied. A tag that changed nothing is not among them: it may
+// be a typo, and no rollback could undo it. A lower tag that does not descend from it still counts as a rewrite (I13).
 func deployedTags(state *fsm.State, env *fsm.Environment) (tags []string) {
 	add := func(id string) {
 		if d := state.Deployment(id); d != nil {
@@ -119,9 +120,6 @@ func deployedTags(state *fsm.State, env *fsm.Environment) (tags []string) {
 	}
 	if env.Active != nil {
 		add(env.Active.DeploymentID)
-		if env.LatestDigest == env.Active.Digest { // a tag that changed nothing has no record
-			tags = append(tags, env.LatestTag)
-		}
 	}
 	return tags
 }

@@ -83,8 +83,13 @@ func TestFollowingTags(t *testing.T) {
 		step("c1@v1.9.0", "1", "c2@v1.10.0 rewritten=false [tag_not_found]")
 		step("c4@v1.10.0", "4", "c4@v1.10.0 rewritten=true []") // the tag that failed holds nothing back
 		step("c5@v1.12.0", "4", "c4@v1.10.0 rewritten=true []")
-		step("c6@v1.11.0", "6", "c4@v1.10.0 rewritten=true [tag_not_found]")
 		step("c7@v1.12.0", "7", "c7@v1.12.0 rewritten=true []")
+		step("c6@v1.11.0", "6", "c7@v1.12.0 rewritten=true [tag_not_found]")
+		step("c7@v1.130.0", "7", "c7@v1.12.0 rewritten=true []") // a typo on the deployed commit
+		step("c8@v1.13.0", "8", "c8@v1.13.0 rewritten=false []")
+		step("c9@v1.140.0", "8", "c8@v1.13.0 rewritten=false []") // a typo on a later commit that changes nothing
+		step("c6@v1.11.0", "6", "c8@v1.13.0 rewritten=false [tag_not_found]")
+		step("c10@v1.14.0", "10", "c10@v1.14.0 rewritten=false []")
 		follow("~1.9")
 		step("c1@v1.9.0", "1", "c1@v1.9.0")
 	})
