@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -67,6 +68,45 @@ func TestFinishUpgrade(t *testing.T) {
 			return a.node.Store().State().FormatEnabled(fsm.FormatVersion) && b.node.Store().State().FormatEnabled(fsm.FormatVersion) &&
 				c.node.Store().State().FormatEnabled(fsm.FormatVersion)
 		})
+	})
+}
+
+// A leader that still runs the earlier release answers that its newest format is enabled already. That is no success.
+func TestFinishUpgradeNamesAnOldLeader(t *testing.T) {
+	bubble(t, func(l *lab) {
+		enabled, err := fsm.EncodeResult(fsm.Result{Refusal: &fsm.Refusal{Class: fsm.ClassExists, Reason: "format_in_force"}})
+		if err != nil {
+			l.t.Fatal(err)
+		}
+		machines := []*machine{l.machine("a"), l.machine("b"), l.machine("c")}
+		for _, m := range machines {
+			m.answers = func(answer any) {
+				switch answer := answer.(type) {
+				case *pb.GetPeerStateResponse:
+					answer.NewestFormat = 0
+				case *pb.RaiseFormatResponse:
+					answer.Result = enabled
+				}
+			}
+			m.start()
+		}
+		l.settle(machines...)
+		leader := l.awaitLeader()
+		observed, err := leader.node.Propose(l.t.Context(), Command{Term: leader.node.leading.Load().number, Payload: &pb.Payload{
+			Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
+				NodeId: leader.cfg.NodeID, Incarnation: leader.node.Incarnation(), Available: true, Format: fsm.FirstFormat,
+			}},
+		}})
+		if err = errors.Join(err, observed.Err()); err != nil {
+			l.t.Fatal(err)
+		}
+		result, err := l.followers()[0].node.FinishUpgrade(l.t.Context(), nil)
+		if err != nil || result.Refusal == nil {
+			l.t.Fatalf("%+v, %v", result, err)
+		}
+		if got := result.Refusal; got.Reason != "old_node" || !strings.Contains(got.Message, strconv.Quote(leader.cfg.NodeID)) {
+			l.t.Errorf("the refusal is %+v, and the leader is %s", got, leader.cfg.NodeID)
+		}
 	})
 }
 

@@ -37,6 +37,8 @@ type fakeAPI struct {
 	// more registers further services. It can be nil.
 	more   func(*grpc.Server)
 	remove func(*pb.RemoveServerRequest) (*pb.RemoveServerResponse, error)
+	// finishedFormat is the format that FinishUpgrade reports.
+	finishedFormat uint32
 	// restore is called with the request id and the whole file of each restore.
 	restore func(id, file string) (*pb.RestoreSnapshotResponse, error)
 }
@@ -133,6 +135,10 @@ func (f *fakeAPI) WatchEnvironments(_ *pb.WatchEnvironmentsRequest, stream grpc.
 
 func (f *fakeAPI) GetStatus(context.Context, *pb.GetStatusRequest) (*pb.GetStatusResponse, error) {
 	return f.status, nil
+}
+
+func (f *fakeAPI) FinishUpgrade(context.Context, *pb.FinishUpgradeRequest) (*pb.FinishUpgradeResponse, error) {
+	return &pb.FinishUpgradeResponse{Format: f.finishedFormat}, nil
 }
 
 func (f *fakeAPI) RemoveServer(_ context.Context, r *pb.RemoveServerRequest) (*pb.RemoveServerResponse, error) {
