@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/paulmach/orb"
 
@@ -141,6 +142,44 @@ func TestReplacedFile(t *testing.T) {
 	}
 	if got, _ := collect(t, source, townLayer(), geo.Query{}); len(got) != 9 {
 		t.Errorf("%d features of a file that is gone", len(got))
+	}
+}
+
+// Images and archives give all files one time. Each replacement needs a new version, or cached tiles and ETags stay valid.
+func TestReplacedFileWithTheSameSizeAndTime(t *testing.T) {
+	dir := t.TempDir()
+	place := func(name string) int64 {
+		path := filepath.Join(t.TempDir(), "towns.gpkg")
+		g := newGPKG(t, path)
+		g.table("towns", townColumns, "POINT", 4326)
+		g.run("INSERT INTO towns (fid, geom, name) VALUES (1, ?, ?)", pointBlob(orb.Point{1, 2}), name)
+		closeErr := g.db.Close()
+		fixed := time.Unix(1_700_000_000, 0)
+		timeErr := os.Chtimes(path, fixed, fixed)
+		info, statErr := os.Stat(path)
+		if err := errors.Join(closeErr, timeErr, statErr, os.Rename(path, filepath.Join(dir, "towns.gpkg"))); err != nil {
+			t.Fatal(err)
+		}
+		return info.Size()
+	}
+	size := place("Aa")
+	source := mustOpen(t, dir, "towns.gpkg")
+	versions := map[string]bool{}
+	for _, name := range []string{"Aa", "Bb", "Cc"} {
+		if name != "Aa" && place(name) != size {
+			t.Fatal("the files differ in size")
+		}
+		if _, err := source.Check(t.Context(), townLayer()); err != nil {
+			t.Fatal(err)
+		}
+		if feature, err := source.Get(t.Context(), townLayer(), "1", geo.CRS{}); err != nil || !strings.Contains(string(feature), name) {
+			t.Errorf("want %s, got %s, %v", name, feature, err)
+		}
+		version, err := source.Version(t.Context())
+		if err != nil || versions[version] {
+			t.Errorf("%s has the version %q of an earlier file: %v", name, version, err)
+		}
+		versions[version] = true
 	}
 }
 

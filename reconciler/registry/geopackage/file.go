@@ -25,7 +25,9 @@ type file struct {
 	db    *sql.DB
 	real  string // its path, links resolved
 	stamp datadir.Stamp
-	plain bool // any SQLite database, not a GeoPackage
+	// version keys cached tiles and ETags.
+	version string
+	plain   bool // any SQLite database, not a GeoPackage
 
 	mu     sync.Mutex
 	tables map[tableKey]*table
@@ -72,7 +74,10 @@ func openFile(ctx context.Context, path, real string, found datadir.Stamp, confi
 	if err != nil {
 		return nil, datadir.FileError(path, err)
 	}
-	f := &file{db: db, real: real, stamp: found, plain: config.plain, tables: make(map[tableKey]*table), counts: make(map[string]counted), bounds: make(map[*table]bounded)}
+	f := &file{
+		db: db, real: real, stamp: found, version: found.Version(), plain: config.plain,
+		tables: make(map[tableKey]*table), counts: make(map[string]counted), bounds: make(map[*table]bounded),
+	}
 	f.users.Store(1)
 	return f, nil
 }

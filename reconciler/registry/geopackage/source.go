@@ -2,10 +2,12 @@ package geopackage
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
@@ -49,6 +51,9 @@ func (s *source) refreshLocked(ctx context.Context) error {
 	next, err := openFile(ctx, s.path, real, found, s.config)
 	if err != nil {
 		return s.report(err)
+	}
+	if old != nil && strings.HasPrefix(old.version, next.version) { // another file with the same size and time
+		next.version += "-" + rand.Text()
 	}
 	s.problem = nil
 	s.current.Store(next)
@@ -203,7 +208,7 @@ func (s *source) Version(ctx context.Context) (string, error) {
 		if log, err := os.Stat(real + logSuffix); err == nil && log.Size() > 0 {
 			return nil
 		}
-		version = f.stamp.Version()
+		version = f.version
 		return nil
 	})
 	return version, err
