@@ -76,6 +76,9 @@ type Config struct {
 	Warnings func() []string
 	// RemovedData returns where this node still has data files that were removed; optional.
 	RemovedData func() []string
+	// ScrubIndexes verifies the indexes of the files that include selects, and reports whether one was damaged and will be
+	// rebuilt. It calls pace with the size of each read. It is optional.
+	ScrubIndexes func(ctx context.Context, include func(sha256 string) bool, pace func(bytes int)) bool
 	// FreeBytes returns the free space on the disk of the data directory; optional.
 	FreeBytes func() int64
 	Now       func() time.Time

@@ -62,6 +62,7 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 	}
 	if files {
 		found.drift = append(found.drift, n.inspectFiles(ctx, s.Environment)...)
+		found.drift = append(found.drift, n.inspectIndexes(ctx, s.Environment)...)
 	}
 	results, ok := n.probeLayers(ctx, s.Environment)
 	if (files || slices.ContainsFunc(results, n.failsOnDataFile(s.Environment))) && n.repairData(ctx, s.Environment) {

@@ -42,8 +42,11 @@ type Config struct {
 	Served func() map[string]bool
 	// Ephemeral keeps only the files of the active, previous and staging versions.
 	Ephemeral bool
-	Now       func() time.Time
-	Logger    *slog.Logger
+	// ScrubDerived verifies what was built from the files, after each search for damaged files and at the same pace. It
+	// is optional.
+	ScrubDerived func(ctx context.Context, pace func(bytes int))
+	Now          func() time.Time
+	Logger       *slog.Logger
 }
 
 // ErrConfig means that a Config is incomplete.

@@ -21,9 +21,13 @@ const (
 
 // scrub reads all files slowly, again and again, so that damage is found while other nodes have good copies.
 func (r *Replicator) scrub(ctx context.Context) {
+	pace := func(n int) { clock.Sleep(ctx, time.Duration(n)*time.Second/scrubBytesPerSecond) }
 	for pause := scrubPause; clock.Sleep(ctx, pause); {
 		begun := time.Now()
-		r.check(ctx, r.blobs.Hashes(), func(n int) { clock.Sleep(ctx, time.Duration(n)*time.Second/scrubBytesPerSecond) })
+		r.check(ctx, r.blobs.Hashes(), pace)
+		if r.config.ScrubDerived != nil {
+			r.config.ScrubDerived(ctx, pace)
+		}
 		pause = max(scrubPause, scrubShare*time.Since(begun))
 	}
 }

@@ -2,6 +2,7 @@ package geojson
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -144,7 +145,11 @@ func (s *source) replace(next *index.Index) {
 	for _, finding := range next.Warnings() {
 		log.Warn("a data file has features that are wrong", "problem", finding.Message)
 	}
-	if old := s.current.Swap(&snapshot{Index: next, version: s.spec.Key()[:16]}); old != nil {
+	version := s.spec.Key()[:16]
+	if old := s.current.Load(); old != nil && old.Revoked() { // tiles and ETags of the damaged index must not stay valid
+		version += "-" + rand.Text()
+	}
+	if old := s.current.Swap(&snapshot{Index: next, version: version}); old != nil {
 		old.Close()
 	}
 }
