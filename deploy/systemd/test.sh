@@ -218,6 +218,7 @@ run node1 'systemd reload'
 is node1 MainPID "$pid"
 is node1 ActiveState active
 run node1 'systemd journal'
+is node1 OOMPolicy continue
 
 say 'a leader is killed'
 old=$(leader) restarts=$(of "$(leader)" NRestarts) from=$(cursor "$(leader)")

@@ -11,10 +11,10 @@ import (
 )
 
 // limitMemory makes the garbage collector work harder before the process reaches the limit of its cgroup, of which the
-// runtime knows nothing. A quarter is left for child processes and mapped files. GOMEMLIMIT wins.
+// runtime knows nothing. GOMEMLIMIT wins.
 func limitMemory() {
 	if limit := cgroupMemory(os.DirFS("/")); limit < unlimited && os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(limit / 4 * 3)
+		debug.SetMemoryLimit(nodeMemory(limit))
 	}
 }
 

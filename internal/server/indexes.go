@@ -23,7 +23,7 @@ func (srv *Server) newIndexes() *dataset.Cache {
 		Directory: filepath.Join(root, indexFolder), Executable: srv.process.Executable, Logger: srv.component("registry"),
 		Locate: func(file catalog.DataFile) string { return filepath.Join(root, node.DataFolder, file.SHA256) },
 		// The child counts for the node's cgroup, and has to end before the kernel ends them both.
-		MaxMemory: min(dataset.DefaultMemory, cgroupMemory(os.DirFS("/"))/2), ReserveBytes: indexReserve,
+		MaxMemory: importMemory(cgroupMemory(os.DirFS("/"))), ReserveBytes: indexReserve,
 		Scheduler: dataset.RunNow,
 	})
 }

@@ -17,6 +17,8 @@ const (
 	// the Go runtime maps before it uses it, and a runtime that gets no memory crashes. The kernel's limit therefore
 	// only stops what grows faster than our check notices.
 	memoryHeadroom = 256 << 20
+	// maxOOMScore is OOM_SCORE_ADJ_MAX of proc(5).
+	maxOOMScore = "1000"
 )
 
 // Watchdog owns the goroutine that watches this process's memory.
@@ -28,9 +30,13 @@ func (w Watchdog) Wait() { <-w.done }
 // LimitMemory limits the resident memory of this process in three ways. From four fifths of the limit on, the garbage
 // collector works harder. A check every few milliseconds ends the process beyond the limit. The kernel refuses memory
 // to a process that grows faster than that.
+//
+// It also makes this process the first victim of the OOM killer, so that the node survives if their cgroup is full.
 func LimitMemory(ctx context.Context, bytes int64) Watchdog {
 	debug.SetMemoryLimit(bytes / 5 * 4)
 	_ = unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{}) // a dump would hold the secrets
+	// Raising the score needs no privilege. Where /proc is read-only, the kernel kills the largest process.
+	_ = os.WriteFile("/proc/self/oom_score_adj", []byte(maxOOMScore), 0)
 	w := Watchdog{done: make(chan struct{})}
 	if underRace {
 		close(w.done)
