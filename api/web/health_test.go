@@ -65,6 +65,9 @@ func TestReadiness(t *testing.T) {
 		{"no backup for long", func(n *testNode, _ *admintest.Node) {
 			n.contact.Backups = &Backups{Directory: "/backups", Interval: time.Hour, LastSuccess: admintest.Epoch.Add(-3 * time.Hour)}
 		}, time.Second, 200, "", `"status":"Degraded"`},
+		{"no room for all backups", func(n *testNode, _ *admintest.Node) {
+			n.contact.Backups = &Backups{Directory: "/backups", Interval: time.Hour, Kept: 5, Keep: 28, LimitedByDisk: true}
+		}, time.Second, 200, "", `"warnings":[{"code":"backup-space","message":"only 5 of 28 backups are kept in /backups`},
 		{"a backup in time", func(n *testNode, _ *admintest.Node) {
 			n.contact.Backups = &Backups{Directory: "/backups", Interval: time.Hour, LastSuccess: admintest.Epoch.Add(-time.Hour)}
 		}, time.Second, 200, "", `"warnings":[]`},

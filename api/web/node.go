@@ -64,6 +64,10 @@ type Backups struct {
 	Saved, Failed uint64
 	// Size is the size of the newest backup that this process made, bytes.
 	Size int64
+	// Kept is the number of backups in the directory, and Keep the configured one.
+	Kept, Keep int
+	// LimitedByDisk means that there are fewer than Keep, because the disk has no room for more.
+	LimitedByDisk bool
 }
 
 // Served describes the catalog that a node serves for one environment.

@@ -19,6 +19,9 @@ func (v view) warnings(now time.Time) []notice {
 	case !b.LastSuccess.IsZero() && now.Sub(b.LastSuccess) > 2*b.Interval:
 		add("backup-overdue", fmt.Sprintf("no backup to %s for two intervals; %s", b.Directory, b.newest()),
 			"the log messages of this node say why")
+	case b.LimitedByDisk:
+		add("backup-space", fmt.Sprintf("only %d of %d backups are kept in %s, because the disk has no room for more", b.Kept, b.Keep, b.Directory),
+			"free or add disk space, move Backup.Directory to another disk, or lower Backup.Keep")
 	}
 	if v.contact.Unwritten != "" {
 		add("file-not-written", "a state or approval file cannot be written: "+v.contact.Unwritten,

@@ -17,16 +17,19 @@ type Config struct {
 	Directory string
 	// Interval is between two backups, at least MinInterval.
 	Interval time.Duration
-	// Keep is how many of the newest backups stay; at least 1.
+	// Keep is how many of the newest backups stay if the disk has room; at least 1.
 	Keep int
 	// ClusterName and NodeID are part of the files' names.
 	ClusterName, NodeID string
 	// Read returns a state that holds everything that was acknowledged.
 	Read func(ctx context.Context) (*fsm.State, error)
 	// Write writes a state with its data files. If it is nil, only states that have all their files can be saved.
-	Write  func(ctx context.Context, w io.Writer, state *fsm.State) error
-	Now    func() time.Time
-	Logger *slog.Logger
+	Write func(ctx context.Context, w io.Writer, state *fsm.State) error
+	// Headroom returns how many bytes beyond Raft's reserve the node needs on the disk of Directory. Old backups are
+	// deleted to keep them free. It is optional.
+	Headroom func() int64
+	Now      func() time.Time
+	Logger   *slog.Logger
 }
 
 // MinInterval is the shortest interval.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,6 +23,7 @@ const (
 type backupFile struct {
 	path string
 	at   time.Time
+	size int64
 }
 
 // fileName is honua_<cluster>_<time>_<node>_<index>.snap.
@@ -43,14 +45,30 @@ func list(directory, cluster string) ([]backupFile, error) {
 		rest, ours := strings.CutPrefix(e.Name(), prefix(cluster))
 		stamp, _, _ := strings.Cut(rest, "_")
 		at, err := time.Parse(timeLayout, stamp)
-		if ours && err == nil && filepath.Ext(rest) == extension && e.Type().IsRegular() {
-			found = append(found, backupFile{path: filepath.Join(directory, e.Name()), at: at})
+		if !ours || err != nil || filepath.Ext(rest) != extension || !e.Type().IsRegular() {
+			continue
 		}
+		info, err := e.Info()
+		if errors.Is(err, fs.ErrNotExist) { // a job may move backups elsewhere
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, backupFile{path: filepath.Join(directory, e.Name()), at: at, size: info.Size()})
 	}
 	slices.SortFunc(found, func(a, b backupFile) int {
 		return cmp.Or(b.at.Compare(a.at), cmp.Compare(b.path, a.path))
 	})
 	return found, nil
+}
+
+// madeBy leaves out the backups with a time after now, because a clock was wrong when they were made.
+func madeBy(backups []backupFile, now time.Time) []backupFile {
+	for len(backups) > 0 && backups[0].at.After(now) {
+		backups = backups[1:]
+	}
+	return backups
 }
 
 // removeLeftovers removes the unfinished files of processes that were killed.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
@@ -29,7 +30,8 @@ var errBusy = errors.New("another process is saving to the directory")
 
 // Saver makes the backups of one node.
 type Saver struct {
-	cfg Config
+	cfg    Config
+	statfs func(directory string) (diskspace.Space, error)
 
 	mu     sync.Mutex
 	status Status
@@ -47,6 +49,10 @@ type Status struct {
 	// Saved and Failed count this process's attempts; Size is the newest file's, bytes.
 	Saved, Failed uint64
 	Size          int64
+	// Kept is the number of backups in the directory, and Keep the configured one.
+	Kept, Keep int
+	// LimitedByDisk means that there are fewer than Keep, and that the disk has no room for another.
+	LimitedByDisk bool
 }
 
 // Overdue reports whether a second backup should have been made since the newest one.
@@ -64,7 +70,7 @@ func New(cfg Config) (*Saver, error) {
 			return fsm.WriteBackup(w, state, func(io.Writer, *fsm.DataFile) error { return fsm.ErrDetached })
 		}
 	}
-	return &Saver{cfg: cfg, status: Status{Directory: cfg.Directory, Interval: cfg.Interval}}, nil
+	return &Saver{cfg: cfg, statfs: diskspace.Of, status: Status{Directory: cfg.Directory, Interval: cfg.Interval, Keep: cfg.Keep}}, nil
 }
 
 // Status returns the state of the backups.
@@ -97,9 +103,10 @@ func (s *Saver) once(ctx context.Context) (time.Duration, error) {
 	if errors.Is(err, errBusy) {
 		return busyPause, nil
 	}
+	kept, limited := s.retention()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.status.Err = err
+	s.status.Err, s.status.Kept, s.status.LimitedByDisk = err, kept, limited
 	if !at.IsZero() {
 		s.status.LastSuccess = at
 	}
@@ -130,25 +137,24 @@ func (s *Saver) saveIfDue(ctx context.Context) (newest time.Time, size int64, er
 		return newest, 0, err
 	}
 	now := s.cfg.Now()
-	for _, k := range kept {
-		// Ignore a backup with a time in the future, because a clock was wrong when it was made.
-		if !k.at.After(now) {
-			newest = k.at
-			break
-		}
+	kept = madeBy(kept, now)
+	if len(kept) > 0 {
+		newest = kept[0].at
 	}
 	if !newest.IsZero() && now.Sub(newest) < s.cfg.Interval {
 		return newest, 0, nil
 	}
-	size, err = s.save(ctx, now)
+	leftoverErr := removeLeftovers(s.cfg.Directory, s.cfg.ClusterName) // first, because they take room
+	size, err = s.save(ctx, now, kept)
 	if err != nil {
 		return newest, 0, err
 	}
-	return now, size, s.retain()
+	return now, size, errors.Join(leftoverErr, s.retain(now))
 }
 
-// save writes a backup to a temporary file, reads it back, and renames it.
-func (s *Saver) save(ctx context.Context, now time.Time) (size int64, err error) {
+// save writes a backup to a temporary file, reads it back, and renames it. It deletes some of the earlier ones
+// if it needs their room.
+func (s *Saver) save(ctx context.Context, now time.Time, earlier []backupFile) (size int64, err error) {
 	bounded, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	state, err := s.cfg.Read(bounded)
@@ -157,7 +163,8 @@ func (s *Saver) save(ctx context.Context, now time.Time) (size int64, err error)
 	}
 	path := filepath.Join(s.cfg.Directory, fileName(s.cfg.ClusterName, s.cfg.NodeID, now, state.Index()))
 	err = durable.Write(path, func(file durable.File) error {
-		if err := s.cfg.Write(ctx, file, state); err != nil {
+		w := &spaceWriter{saver: s, to: file, budget: s.budget(), backups: earlier}
+		if err := s.cfg.Write(ctx, w, state); err != nil {
 			return err
 		}
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
@@ -177,17 +184,29 @@ func (s *Saver) save(ctx context.Context, now time.Time) (size int64, err error)
 	return size, nil
 }
 
-// retain removes the oldest backups over the limit, and the leftovers of
-// interrupted attempts.
-func (s *Saver) retain() error {
-	kept, err := list(s.cfg.Directory, s.cfg.ClusterName)
+// retain removes the oldest backups that exceed Keep or the disk's budget.
+func (s *Saver) retain(now time.Time) error {
+	all, err := list(s.cfg.Directory, s.cfg.ClusterName)
 	if err != nil {
 		return err
 	}
-	for _, old := range kept[min(s.cfg.Keep, len(kept)):] {
+	budget, keep := s.budget(), min(s.cfg.Keep, len(all))
+	for _, old := range all[keep:] {
 		if err := os.Remove(old.path); err != nil {
 			return err
 		}
+		budget += old.size
 	}
-	return removeLeftovers(s.cfg.Directory, s.cfg.ClusterName)
+	_, _, err = s.evict(budget, madeBy(all[:keep], now))
+	return err
+}
+
+// retention counts the backups, and reports whether the disk keeps them below the configured number. It derives that from
+// the directory, so that restarted nodes and those that share it agree.
+func (s *Saver) retention() (kept int, limitedByDisk bool) {
+	all, _ := list(s.cfg.Directory, s.cfg.ClusterName) // the attempt has reported a directory that cannot be read
+	if len(all) == 0 || len(all) >= s.cfg.Keep {
+		return len(all), false
+	}
+	return len(all), s.budget() < all[0].size
 }

@@ -71,6 +71,11 @@ type Backup struct {
 	// LastSuccess is the time of the newest backup, or nil if there is none.
 	LastSuccess *Time  `json:"lastSuccess"`
 	Error       string `json:"error"`
+	// Kept is the number of backups in the directory, and Keep the configured one. Nodes before 0.5.0 report neither.
+	Kept uint32 `json:"kept"`
+	Keep uint32 `json:"keep"`
+	// LimitedByDisk means that there are fewer than Keep, because the disk has no room for more.
+	LimitedByDisk bool `json:"limitedByDisk"`
 }
 
 // Member is a node as gossip sees it.
@@ -129,6 +134,7 @@ func newBackup(b *pb.BackupStatus) *Backup {
 	return &Backup{
 		Directory: b.GetDirectory(), IntervalSeconds: float64(b.GetIntervalMs()) / 1000,
 		LastSuccess: millisecond(b.GetLastSuccessMs()), Error: b.GetError(),
+		Kept: b.GetKept(), Keep: b.GetKeep(), LimitedByDisk: b.GetLimitedByDisk(),
 	}
 }
 

@@ -3280,7 +3280,12 @@ type BackupStatus struct {
 	// When the newest backup in the directory was made; 0 if there is none.
 	LastSuccessMs int64 `protobuf:"varint,3,opt,name=last_success_ms,json=lastSuccessMs,proto3" json:"last_success_ms,omitempty"`
 	// Why the newest attempt failed; empty if it did not.
-	Error         string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	Error string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	// The number of backups in the directory, and the configured one.
+	Kept uint32 `protobuf:"varint,5,opt,name=kept,proto3" json:"kept,omitempty"`
+	Keep uint32 `protobuf:"varint,6,opt,name=keep,proto3" json:"keep,omitempty"`
+	// Fewer backups are kept than configured, because the disk has no room for more.
+	LimitedByDisk bool `protobuf:"varint,7,opt,name=limited_by_disk,json=limitedByDisk,proto3" json:"limited_by_disk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3341,6 +3346,27 @@ func (x *BackupStatus) GetError() string {
 		return x.Error
 	}
 	return ""
+}
+
+func (x *BackupStatus) GetKept() uint32 {
+	if x != nil {
+		return x.Kept
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetKeep() uint32 {
+	if x != nil {
+		return x.Keep
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetLimitedByDisk() bool {
+	if x != nil {
+		return x.LimitedByDisk
+	}
+	return false
 }
 
 // DataProgress says how far a node has come with data files.
@@ -3909,13 +3935,16 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06detail\x18\v \x01(\tR\x06detail\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\f \x01(\tR\trequestId\x12\x12\n" +
-	"\x04hash\x18\r \x01(\tR\x04hash\"\x8b\x01\n" +
+	"\x04hash\x18\r \x01(\tR\x04hash\"\xdb\x01\n" +
 	"\fBackupStatus\x12\x1c\n" +
 	"\tdirectory\x18\x01 \x01(\tR\tdirectory\x12\x1f\n" +
 	"\vinterval_ms\x18\x02 \x01(\x03R\n" +
 	"intervalMs\x12&\n" +
 	"\x0flast_success_ms\x18\x03 \x01(\x03R\rlastSuccessMs\x12\x14\n" +
-	"\x05error\x18\x04 \x01(\tR\x05error\"{\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\x12\x12\n" +
+	"\x04kept\x18\x05 \x01(\rR\x04kept\x12\x12\n" +
+	"\x04keep\x18\x06 \x01(\rR\x04keep\x12&\n" +
+	"\x0flimited_by_disk\x18\a \x01(\bR\rlimitedByDisk\"{\n" +
 	"\fDataProgress\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12\x1d\n" +

@@ -1,0 +1,162 @@
+package backup
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
+)
+
+// smallDisk is a disk of 100 backups, so Raft's reserve is 10. It has the bench's directory, and what others use.
+type smallDisk struct {
+	*bench
+
+	// unit is the size of one backup, in bytes. The other fields count such units.
+	unit, others, headroom int64
+	// least is the least free space that was measured, in bytes.
+	least int64
+}
+
+const diskUnits, reserveUnits = 100, 10
+
+func newSmallDisk(t *testing.T) *smallDisk {
+	var backup bytes.Buffer
+	if err := fsm.WriteBackup(&backup, fsm.New(), nil); err != nil {
+		t.Fatal(err)
+	}
+	unit := int64(backup.Len())
+	return &smallDisk{bench: newBench(t), unit: unit, least: diskUnits * unit}
+}
+
+func (d *smallDisk) statfs(directory string) (diskspace.Space, error) {
+	free := (diskUnits - d.others) * d.unit
+	entries, err := os.ReadDir(directory)
+	for _, e := range entries {
+		info, statErr := e.Info()
+		if statErr != nil {
+			d.t.Fatal(statErr)
+		}
+		free -= info.Size()
+	}
+	d.least = min(d.least, free)
+	return diskspace.Space{Size: uint64(diskUnits * d.unit), Free: uint64(free)}, err
+}
+
+func (d *smallDisk) start(keep int) *Saver {
+	s := d.saver("node1", func(c *Config) {
+		c.Keep, c.Headroom = keep, func() int64 { return d.headroom * d.unit }
+	})
+	s.statfs = d.statfs
+	return s
+}
+
+// saveHourly returns the names of the new backups, the newest first.
+func (d *smallDisk) saveHourly(s *Saver, count int) (names []string) {
+	d.t.Helper()
+	for range count {
+		d.now = d.now.Add(time.Hour)
+		d.once(s, time.Hour)
+		names = slices.Insert(names, 0, fileName("lab", "node1", d.now, 0))
+	}
+	return names
+}
+
+func TestOldestBackupsMakeRoom(t *testing.T) {
+	for name, test := range map[string]struct {
+		others, headroom int64
+		keep, kept       int
+		limited          bool
+	}{
+		"enough room":                      {others: 50, keep: 7, kept: 7},
+		"exactly enough room":              {others: 73, keep: 7, kept: 7},
+		"a second reserve is left to data": {others: 75, keep: 28, kept: 5, limited: true},
+		"the next commit needs more":       {others: 50, headroom: 36, keep: 28, kept: 4, limited: true},
+		"no headroom even with two":        {others: 50, headroom: 90, keep: 28, kept: 2, limited: true},
+		"only Raft's reserve is left":      {others: 87, keep: 28, kept: 2, limited: true},
+		"one is configured":                {others: 88, keep: 1, kept: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := newSmallDisk(t)
+			d.others, d.headroom = test.others, test.headroom
+			s := d.start(test.keep)
+			saved := d.saveHourly(s, 10)
+			if got := d.files(); !slices.Equal(got, saved[:test.kept]) {
+				t.Errorf("kept %q, want the newest %d", got, test.kept)
+			}
+			if d.least < reserveUnits*d.unit {
+				t.Errorf("only %d bytes were free, and the reserve is %d", d.least, reserveUnits*d.unit)
+			}
+			restarted := d.start(test.keep)
+			d.once(restarted, time.Hour)
+			for _, status := range []Status{s.Status(), restarted.Status()} {
+				if status.Kept != test.kept || status.Keep != test.keep || status.LimitedByDisk != test.limited {
+					t.Errorf("the status is %+v", status)
+				}
+			}
+		})
+	}
+}
+
+func TestYoungDirectoryIsNotLimitedByTheDisk(t *testing.T) {
+	d := newSmallDisk(t)
+	s := d.start(28)
+	d.saveHourly(s, 3)
+	if status := s.Status(); status.Kept != 3 || status.LimitedByDisk {
+		t.Errorf("the status is %+v", status)
+	}
+}
+
+// On a full disk the backup fails. The newest two stay, and one with a wrong time does not count as such.
+func TestNewestTwoBackupsSurviveAFullDisk(t *testing.T) {
+	d := newSmallDisk(t)
+	s := d.start(28)
+	saved := d.saveHourly(s, 5)
+	future := fileName("lab", "node2", d.now.AddDate(1, 0, 0), 0)
+	if err := os.WriteFile(filepath.Join(d.dir, future), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d.others, d.now = 88, d.now.Add(time.Hour)
+	if _, err := s.once(t.Context()); !errors.Is(err, errNoRoom) {
+		t.Errorf("the backup ended with %v", err)
+	}
+	if got, want := d.files(), []string{future, saved[0], saved[1]}; !slices.Equal(got, want) {
+		t.Errorf("kept %q, want %q", got, want)
+	}
+
+	d.others = 0
+	d.saveHourly(s, 1)
+	if status := s.Status(); status.Err != nil || status.LimitedByDisk {
+		t.Errorf("with room again, the status is %+v", status)
+	}
+}
+
+func TestLeftoverIsRemovedBeforeABackupHasToGo(t *testing.T) {
+	d := newSmallDisk(t)
+	s := d.start(28)
+	d.saveHourly(s, 4)
+	leftover := filepath.Join(d.dir, "."+fileName("lab", "node1", d.now, 0)+".77.new")
+	if err := os.WriteFile(leftover, make([]byte, 85*d.unit), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	d.saveHourly(s, 1)
+	if got := d.files(); len(got) != 5 {
+		t.Errorf("kept %q", got)
+	}
+}
+
+func TestDiskThatCannotBeMeasuredHasNoLimit(t *testing.T) {
+	for _, err := range []error{nil, errors.ErrUnsupported} { // some network file systems report a size of zero
+		d := newSmallDisk(t)
+		s := d.start(28)
+		s.statfs = func(string) (diskspace.Space, error) { return diskspace.Space{}, err }
+		if saved := d.saveHourly(s, 4); !slices.Equal(d.files(), saved) {
+			t.Errorf("%v: kept %q", err, d.files())
+		}
+	}
+}
