@@ -13,6 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -125,9 +126,13 @@ func (s *deployments) features(ctx context.Context, state *fsm.State) features {
 		if s.Compare == nil {
 			return nil
 		}
+		slot := s.comparing
+		if scheduler.RequesterOf(ctx).Priority == scheduler.Rollback {
+			slot = s.comparingRollback
+		}
 		select {
-		case s.comparing <- struct{}{}:
-			defer func() { <-s.comparing }()
+		case slot <- struct{}{}:
+			defer func() { <-slot }()
 		case <-ctx.Done():
 			return nil // nobody waits any more
 		}

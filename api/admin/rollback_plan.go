@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -25,6 +26,7 @@ func (s *deployments) planRollback(ctx context.Context, state *fsm.State, r *pb.
 		return nil, err
 	}
 	answer := &pb.PlanDeploymentResponse{Deployment: deploymentMessage(state, target), AppliedIndex: state.Index(), Rollback: true}
+	ctx = scheduler.WithRequester(ctx, scheduler.Requester{Environment: env.Name, Priority: scheduler.Rollback})
 	if err := against(answer, state, target, active, s.features(ctx, state)); err != nil {
 		return nil, s.readFailed(err)
 	}

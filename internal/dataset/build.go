@@ -7,16 +7,24 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const (
-	// smallBytes is the size up to which GeoJSON is imported in this process, and without waiting for other imports. That
+	// inlineBytes is the size up to which GeoJSON is imported in this process, and without waiting for other imports. That
 	// takes less time than to start a child, and the reader's memory is bounded by the size of the file.
-	smallBytes = 1 << 20
+	inlineBytes = 1 << 20
+	// smallBytes is the size up to which an import is a small job.
+	smallBytes = 4 << 20
+	// childBytes is about what a child needs apart from its features.
+	childBytes = 96 << 20
+	// maxAttempts limits how often an import is started whose child dies.
+	maxAttempts = 3
 	// maxIndexBytes limits one index. A small archive, or a table with long names and empty cells, can grow a thousandfold.
 	maxIndexBytes = 16 << 30
 	// temporaryEnding marks an index that is being written.
@@ -27,7 +35,7 @@ const (
 var ErrNoRoom = errors.New("there is no room for the index")
 
 // load opens the index that is on disk, or builds it.
-func (c *Cache) load(ctx context.Context, key string, r request) (*index.Index, error) {
+func (c *Cache) load(ctx context.Context, key string, r request, slot *scheduler.Job) (*index.Index, error) {
 	name := r.spec.Files[0].Path
 	if c.config.Directory != "" {
 		x, err := index.Open(c.path(key))
@@ -49,16 +57,38 @@ func (c *Cache) load(ctx context.Context, key string, r request) (*index.Index, 
 		}
 		j.Paths = append(j.Paths, path)
 	}
-	if !j.isSmall() {
-		release, err := c.Acquire(ctx)
-		if err != nil {
-			return nil, err
-		}
-		defer release()
+	if j.isInline() {
+		return c.runImport(ctx, key, j, r)
 	}
+	return c.schedule(ctx, key, j, r, slot)
+}
+
+// schedule imports when the scheduler admits it, and again if the child dies. That is usually the OOM killer's doing, so the
+// next attempts wait until the child's whole limit is free.
+func (c *Cache) schedule(ctx context.Context, key string, j *job, r request, slot *scheduler.Job) (x *index.Index, err error) {
+	slot.Memory = min(j.Memory, childBytes+j.Spec.Size())
+	if j.Spec.Size() <= smallBytes {
+		slot.Class = scheduler.Small
+	}
+	for attempt := 1; ; attempt++ {
+		err = c.config.Jobs.Run(ctx, slot, func(ctx context.Context) (err error) {
+			x, err = c.runImport(ctx, key, j, r)
+			return err
+		})
+		if !errors.Is(err, ErrKilled) || attempt == maxAttempts {
+			return x, err
+		}
+		c.config.Logger.WarnContext(ctx, "an import was killed, and is retried", "data_file", j.Spec.Files[0].Path, "attempt", attempt, "error", err.Error())
+		slot.Memory = j.Memory
+	}
+}
+
+func (c *Cache) runImport(ctx context.Context, key string, j *job, r request) (*index.Index, error) {
+	name := j.Spec.Files[0].Path
 	ctx, cancel := context.WithTimeoutCause(ctx, c.config.MaxTime, &FileError{Path: name, Reason: fmt.Sprintf("its import took longer than %v", c.config.MaxTime)})
 	defer cancel()
-	m := &meter{job: j, size: r.spec.Size(), progress: r.progress, ended: func() error { return context.Cause(ctx) }}
+	m := &meter{job: j, size: j.Spec.Size(), progress: r.progress, requester: scheduler.RequesterOf(ctx), ended: func() error { return context.Cause(ctx) }}
+	m.report()
 	if c.config.Directory != "" {
 		x, err := c.buildOnDisk(ctx, key, m)
 		if !errors.Is(err, ErrNoRoom) {
@@ -69,8 +99,8 @@ func (c *Cache) load(ctx context.Context, key string, r request) (*index.Index, 
 	return c.buildInMemory(ctx, m)
 }
 
-func (j *job) isSmall() bool {
-	return j.Spec.Type == catalog.TypeGeoJSON && j.Spec.Size() <= smallBytes
+func (j *job) isInline() bool {
+	return j.Spec.Type == catalog.TypeGeoJSON && j.Spec.Size() <= inlineBytes
 }
 
 // buildOnDisk does not sync the file: if a power loss damages it, its checksum shows that.
@@ -136,22 +166,25 @@ func (c *Cache) buildInMemory(ctx context.Context, m *meter) (*index.Index, erro
 // build runs an import. If the destination ended it, that is the error, whatever the reader made of it.
 func (c *Cache) build(ctx context.Context, m *meter, write func([]byte) error) (err error) {
 	m.write, m.written, m.err = write, 0, nil
-	if c.config.Executable == "" || m.job.isSmall() {
+	if c.config.Executable == "" || m.job.isInline() {
 		err = m.job.run(ctx, m)
 	} else {
-		err = m.job.runChild(ctx, c.config.Executable, m)
+		err = m.job.runChild(ctx, c.config.Executable, m, m.report)
 	}
 	return cmp.Or(m.err, context.Cause(ctx), err)
 }
 
 // meter is the destination of an import in the process that wants the index.
 type meter struct {
-	job      *job
-	size     int64 // of the files
-	progress func(done int64)
-	ended    func() error
-	write    func([]byte) error
+	job       *job
+	size      int64 // of the files
+	progress  func(done int64)
+	requester scheduler.Requester
+	ended     func() error
+	write     func([]byte) error
 
+	// done is the estimate of advance.
+	done          atomic.Int64
 	written, work int64
 	err           error
 }
@@ -174,13 +207,22 @@ func (m *meter) Write(part []byte) (int, error) {
 // the estimate grows ever more slowly, so that it shows progress until the end.
 func (m *meter) advance(bytes int) error {
 	m.work += int64(bytes)
-	if m.progress != nil && m.size > 0 {
+	if m.size > 0 {
 		passes := float64(m.work) / float64(m.size)
 		share := passes / 5
 		if passes > 4 {
 			share = 1 - 0.8/passes
 		}
-		m.progress(int64(share * float64(m.size)))
+		m.done.Store(int64(share * float64(m.size)))
+		m.report()
+	}
+	if m.progress != nil {
+		m.progress(m.done.Load())
 	}
 	return m.ended()
+}
+
+// report tells the requester that the import advances. It may be called from any goroutine.
+func (m *meter) report() {
+	m.requester.Report(scheduler.Progress{Step: scheduler.StepImport, Done: m.done.Load(), Total: m.size})
 }

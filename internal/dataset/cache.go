@@ -10,10 +10,12 @@ import (
 	"runtime/debug"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -26,6 +28,8 @@ type Config struct {
 	// Locate returns where a file is on this machine.
 	Locate func(catalog.DataFile) string
 	Logger *slog.Logger
+	// Jobs admits imports. If it is nil, the cache has a scheduler of its own.
+	Jobs *scheduler.Scheduler
 	// Scheduler runs the builds of column indexes, which it is given one at a time. If it is nil, queries always scan.
 	Scheduler Scheduler
 
@@ -55,7 +59,6 @@ const (
 // Cache builds each index once, and keeps it until it is pruned. Its methods may be called concurrently.
 type Cache struct {
 	config Config
-	slot   chan struct{} // see Acquire
 	statfs func(directory string) (diskspace.Space, error)
 
 	mu      sync.Mutex
@@ -72,6 +75,9 @@ type entry struct {
 	spec   Spec
 	cancel context.CancelCauseFunc
 	done   chan struct{}
+	// job is the import, and progress its newest report. Callers that wait for the entry share both.
+	job      scheduler.Job
+	progress atomic.Pointer[scheduler.Progress]
 
 	// These are guarded by Cache.mu.
 	index   *index.Index
@@ -94,22 +100,17 @@ func NewCache(config Config) *Cache {
 	config.MaxMemory = cmp.Or(config.MaxMemory, DefaultMemory)
 	config.MaxTime = cmp.Or(config.MaxTime, 30*time.Minute)
 	config.MaxHeapBytes = cmp.Or(config.MaxHeapBytes, debug.SetMemoryLimit(-1)/2)
+	if config.Jobs == nil {
+		config.Jobs = scheduler.New(scheduler.Config{})
+	}
 	return &Cache{
-		config: config, slot: make(chan struct{}, 1), statfs: diskspace.Of, entries: map[string]*entry{},
+		config: config, statfs: diskspace.Of, entries: map[string]*entry{},
 		columns: columnQueue{blocked: map[columnID]time.Time{}},
 	}
 }
 
-// Acquire waits until no other heavy child process runs, so that a node needs memory for one only. The caller must not
-// open an index before it has called release.
-func (c *Cache) Acquire(ctx context.Context) (release func(), err error) {
-	select {
-	case c.slot <- struct{}{}:
-		return func() { <-c.slot }, nil
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
-}
+// Jobs returns the scheduler that admits the imports, so that other heavy work can share it.
+func (c *Cache) Jobs() *scheduler.Scheduler { return c.config.Jobs }
 
 // Open returns an index, which it builds if necessary. The caller closes it. The error matches ErrInvalid if the files are
 // at fault.
@@ -151,13 +152,44 @@ func (c *Cache) open(ctx context.Context, r request) (*index.Index, error) {
 		case nil:
 			return x, err
 		case mine:
-			x, err = c.load(ctx, key, r)
+			x, err = c.load(mine.sharingProgress(ctx), key, r, &mine.job)
 			return c.publish(ctx, key, mine, x, err)
 		}
+		if err := c.await(ctx, pending); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// sharingProgress returns a context whose progress reports also reach the callers that wait for the entry.
+func (e *entry) sharingProgress(ctx context.Context) context.Context {
+	owner := scheduler.RequesterOf(ctx)
+	shared := owner
+	shared.OnProgress = func(p scheduler.Progress) {
+		e.progress.Store(&p)
+		owner.Report(p)
+	}
+	return scheduler.WithRequester(ctx, shared)
+}
+
+// await waits for the import of another caller, which inherits this caller's priority.
+func (c *Cache) await(ctx context.Context, e *entry) error {
+	requester := scheduler.RequesterOf(ctx)
+	c.config.Jobs.Promote(&e.job, requester.Priority)
+	ticker := time.NewTicker(scheduler.ReportInterval)
+	defer ticker.Stop()
+	var reported *scheduler.Progress
+	for {
 		select {
-		case <-pending.done:
+		case <-e.done:
+			return nil
 		case <-ctx.Done():
-			return nil, context.Cause(ctx)
+			return context.Cause(ctx)
+		case <-ticker.C:
+		}
+		if latest := e.progress.Load(); latest != reported {
+			reported = latest
+			requester.Report(*latest)
 		}
 	}
 }

@@ -5,9 +5,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 )
 
 func TestPruneKeepsWhatIsNeeded(t *testing.T) {
@@ -41,9 +44,7 @@ func TestRemovalReachesEveryIndex(t *testing.T) {
 		deleted := l.open(c, served)
 		l.must(os.Remove(deleted.Path()))
 		rebuilt, innocent := l.open(c, served), l.open(c, other)
-		release, err := c.Acquire(t.Context())
-		l.must(err)
-		defer release()
+		defer l.occupy(c.Jobs())()
 		outcome := make(chan error, 1)
 		go func() { outcome <- c.Import(t.Context(), waiting, nil) }()
 		synctest.Wait()
@@ -58,13 +59,12 @@ func TestRemovalReachesEveryIndex(t *testing.T) {
 	})
 }
 
-// A large import waits for other heavy work, and a small one does not. A caller that gives up takes no other with it.
-func TestOneHeavyJobAtATime(t *testing.T) {
+// An import waits for a slot, unless it is tiny. A caller that gives up takes no other with it.
+func TestImportsWaitForTheScheduler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
 		c, heavy, small := l.start(Config{}), l.commit(pointsFile(large)), l.commit(pointsFile(1))
-		release, err := c.Acquire(t.Context())
-		l.must(err)
+		release := l.occupy(c.Jobs())
 		impatient, cancel := context.WithCancel(t.Context())
 		outcomes := make(chan error, 2)
 		for _, ctx := range []context.Context{impatient, t.Context()} {
@@ -93,4 +93,47 @@ func TestRemovalSparesTheSameFileInTheDataDirectory(t *testing.T) {
 	if !gone.Revoked() || served.Revoked() {
 		t.Errorf("revoked: %t, %t", gone.Revoked(), served.Revoked())
 	}
+}
+
+// occupy takes the slots that a requester without an environment can get, until release is called.
+func (l *lab) occupy(jobs *scheduler.Scheduler) (release func()) {
+	released := make(chan struct{})
+	for _, class := range []scheduler.Class{scheduler.Bulk, scheduler.Small} {
+		go func() {
+			_ = jobs.Run(l.Context(), &scheduler.Job{Class: class}, func(ctx context.Context) error {
+				select {
+				case <-released:
+				case <-ctx.Done():
+				}
+				return nil
+			})
+		}()
+	}
+	synctest.Wait()
+	return func() { close(released) }
+}
+
+// I22: a rollback needs a file whose import is queued for something less urgent.
+func TestCallerThatWaitsForAnImportLendsItsPriorityAndSeesItsProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t)
+		c := l.start(Config{Jobs: scheduler.New(scheduler.Config{BulkSlots: 1})})
+		spec := l.commit(pointsFile(large))
+		defer l.occupy(c.Jobs())()
+		outcomes := make(chan error, 2)
+		var reports atomic.Int64
+		staging := scheduler.Requester{Priority: scheduler.Staging, OnProgress: func(scheduler.Progress) { reports.Add(1) }}
+		for _, requester := range []scheduler.Requester{{}, staging} {
+			go func() { outcomes <- c.Import(scheduler.WithRequester(t.Context(), requester), spec, nil) }()
+			synctest.Wait()
+		}
+		time.Sleep(10 * time.Second)
+		if len(outcomes) > 0 || reports.Load() < 9 {
+			t.Fatalf("%d imports ended, and the second caller got %d reports", len(outcomes), reports.Load())
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		l.must(c.Import(scheduler.WithRequester(ctx, scheduler.Requester{Priority: scheduler.Rollback}), spec, nil))
+		l.must(errors.Join(<-outcomes, <-outcomes))
+	})
 }

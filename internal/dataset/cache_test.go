@@ -160,3 +160,20 @@ func TestKeys(t *testing.T) {
 		t.Error("a copy in another folder has another key")
 	}
 }
+
+// A child that is killed, as by the OOM killer, is retried twice.
+func TestKilledImportIsRetried(t *testing.T) {
+	for kills, want := range map[int]error{1: nil, 2: nil, 3: ErrKilled} {
+		l := newLab(t)
+		child, attempts := filepath.Join(t.TempDir(), "child"), filepath.Join(t.TempDir(), "attempts")
+		self, err := os.Executable()
+		l.must(err)
+		script := fmt.Sprintf("#!/bin/sh\necho >>%[1]q\n[ $(/usr/bin/wc -l <%[1]q) -le %[2]d ] && kill -9 $$\nexec %[3]q \"$@\"\n", attempts, kills, self)
+		l.must(os.WriteFile(child, []byte(script), 0o700))
+		err = l.start(Config{Executable: child}).Import(t.Context(), l.commit(pointsFile(large)), nil)
+		started, _ := os.ReadFile(attempts) // a missing file counts as none
+		if !errors.Is(err, want) || errors.Is(err, ErrInvalid) || len(started) != min(kills+1, 3) {
+			t.Errorf("%d kills: %v after %d attempts", kills, err, len(started))
+		}
+	}
+}

@@ -24,17 +24,24 @@ import (
 // ErrInvalid says that a file cannot be served on any node. Other errors are troubles of this machine.
 var ErrInvalid = errors.New("the file cannot be served")
 
+// ErrKilled means that a signal killed the import, which is no fault of the file.
+var ErrKilled = errors.New("the import was killed")
+
 // FileError says why a file was not imported.
 type FileError struct {
 	Path, Reason string
 	// Invalid makes the error match ErrInvalid.
 	Invalid bool
+	// killed makes it match ErrKilled.
+	killed bool
 }
 
 func (e *FileError) Error() string { return e.Path + ": " + e.Reason }
 
 // Is implements errors.Is.
-func (e *FileError) Is(target error) bool { return e.Invalid && target == ErrInvalid }
+func (e *FileError) Is(target error) bool {
+	return (e.Invalid && target == ErrInvalid) || (e.killed && target == ErrKilled)
+}
 
 // readerOf returns the reader for a type of data source, or nil.
 func readerOf(sourceType string) reader.Func {

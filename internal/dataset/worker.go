@@ -11,6 +11,7 @@ import (
 	"runtime/debug"
 
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 )
 
 // WorkerCommand is the argument with which a Cache starts its Executable; the program must then call WorkerMain.
@@ -71,14 +72,15 @@ func (p *pipe) advance(bytes int) (err error) {
 	return err
 }
 
-// runChild imports in a child process.
-func (j *job) runChild(ctx context.Context, executable string, to destination) error {
+// runChild imports in a child process. It calls active while the child uses the CPU, because a throttled one sends rarely.
+func (j *job) runChild(ctx context.Context, executable string, to destination, active func()) error {
 	process := confined.Start(executable, WorkerCommand, confined.Environment("TMPDIR"))
 	defer context.AfterFunc(ctx, process.Cancel)()
 	in, out, err := process.Pipes()
 	if err != nil {
 		return fmt.Errorf("starting the import: %w", err)
 	}
+	defer process.OnActivity(scheduler.ReportInterval, active)()
 	var m message
 	if err = gob.NewEncoder(in).Encode(j); err == nil {
 		m, err = receive(bufio.NewReader(out), to)
@@ -95,7 +97,9 @@ func (j *job) runChild(ctx context.Context, executable string, to destination) e
 	case confined.ReachedLimit(process.State(), j.Memory):
 		return j.invalid("its import needs more than %d MiB of memory: it has too many features, or one that is too large; split it into several layers", j.Memory>>20)
 	}
-	return &FileError{Path: j.Spec.Files[0].Path, Reason: fmt.Sprintf("its import ended early (%v)", process.State())}
+	early := &FileError{Path: j.Spec.Files[0].Path, Reason: fmt.Sprintf("its import ended early (%v)", process.State())}
+	early.killed = !process.State().Exited()
+	return early
 }
 
 // receive passes on what a worker sends, and returns its last message. A gob.Decoder does not read ahead in a bufio.Reader.

@@ -28,3 +28,25 @@ func TestCgroupMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestFreeMemory(t *testing.T) {
+	for name, test := range map[string]struct {
+		groups string
+		files  map[string]string
+		want   int64
+	}{
+		"no limit":               {"0::/\n", map[string]string{"memory.max": "max", "memory.stat": "anon 5"}, 2048},
+		"the page cache is free": {"0::/\n", map[string]string{"memory.max": "1000", "memory.stat": "file 600\nanon_thp 50\nanon 300"}, 700},
+		"the machine has less":   {"0::/\n", map[string]string{"memory.max": "9000", "memory.stat": "anon 300"}, 2048},
+		"a crowded slice":        {"0::/a/b\n", map[string]string{"a/b/memory.max": "500", "a/b/memory.stat": "anon 100", "a/memory.max": "900", "a/memory.stat": "anon 850"}, 50},
+		"version 1":              {"4:memory:/\n", map[string]string{"memory/memory.limit_in_bytes": "600", "memory/memory.stat": "rss 1\ntotal_rss 200"}, 400},
+	} {
+		root := fstest.MapFS{"proc/self/cgroup": {Data: []byte(test.groups)}, "proc/meminfo": {Data: []byte("MemFree: 1 kB\nMemAvailable:   2 kB\n")}}
+		for file, value := range test.files {
+			root["sys/fs/cgroup/"+file] = &fstest.MapFile{Data: []byte(value + "\n")}
+		}
+		if got := freeMemory(root); got != test.want {
+			t.Errorf("%s: %d, want %d", name, got, test.want)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -90,6 +91,7 @@ func (n *Node) fail(err error) {
 // unreachable source must not keep a node from serving when it starts or
 // catches up.
 func (n *Node) build(ctx context.Context, environment, digest, deployment string, model *catalog.Model) (*registry.Catalog, error) {
+	ctx = scheduler.WithRequester(ctx, scheduler.Requester{Environment: environment, Priority: scheduler.Active})
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
 		Environment: environment, Digest: digest, ActivationLabel: deployment,
 		Model: model, Checks: registry.Structural,

@@ -7,7 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
-	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 )
 
 // dataReady reports whether a node has the data of an environment's active version, so that it may activate it.
@@ -20,7 +20,11 @@ func (n *Node) loadActive(ctx context.Context, state *fsm.State, env *fsm.Enviro
 	if err != nil {
 		return err
 	}
-	err = n.loadData(ctx, model, fetch, nil)
+	requester := scheduler.Requester{Environment: env.Name, Priority: scheduler.Active}
+	if env.Active.Kind == fsm.Rollback {
+		requester.Priority = scheduler.Rollback
+	}
+	err = n.loadData(scheduler.WithRequester(ctx, requester), model, fetch, nil)
 	_, release, serves := n.config.Registry.Current(env.Name)
 	if serves {
 		release()
@@ -28,8 +32,7 @@ func (n *Node) loadActive(ctx context.Context, state *fsm.State, env *fsm.Enviro
 	// The cluster has decided, so a failed import costs only its layer. So does a lost file, where the choice is to serve
 	// nothing at all.
 	waitsForFile := errors.Is(err, errDataMissing) && (serves || !errors.Is(err, replicator.ErrNoHolder))
-	waitsForRoom := serves && errors.Is(err, dataset.ErrNoRoom)
-	waits := waitsForFile || waitsForRoom
+	waits := waitsForFile || (serves && isMachineFault(err))
 	if err != nil && ctx.Err() == nil && !waits {
 		n.config.Logger.ErrorContext(ctx, "a layer of the active version cannot be served", "environment", env.Name, "error", err)
 		return nil

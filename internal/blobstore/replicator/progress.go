@@ -55,6 +55,19 @@ func (t *Task) Advance(step string, done, total int64) {
 	}
 }
 
+// KeepAlive notes that the task is queued for a step or works on it, although no more bytes are done.
+func (t *Task) KeepAlive(step string) {
+	if t == nil {
+		return
+	}
+	t.of.mu.Lock()
+	defer t.of.mu.Unlock()
+	if t.step != step {
+		t.step, t.done = step, 0
+	}
+	t.of.advanced.Store(true)
+}
+
 // show sets what the next report says, and reports whether that is news.
 func (t *Task) show(step string, done, total int64) bool {
 	if t == nil {

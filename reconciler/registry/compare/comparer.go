@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -54,8 +55,12 @@ const (
 	defaultMemory   = 384 << 20
 	maxKnown        = 1000
 	maxKnownBytes   = 4 << 20
-	// smallBytes is the size of two indexes below which comparing them costs less than starting a process.
-	smallBytes = 1 << 20
+	// inlineBytes is the size of two indexes below which comparing them costs less than starting a process, and smallBytes
+	// the size up to which it is a small job.
+	inlineBytes = 1 << 20
+	smallBytes  = 16 << 20
+	// childBytes is about what a child needs apart from its features.
+	childBytes = 64 << 20
 	// maxAttempts limits how often a comparison is tried, and maxSlowAttempts if it times out: others wait meanwhile.
 	maxAttempts     = 3
 	maxSlowAttempts = 2
@@ -183,21 +188,32 @@ func (c *Comparer) paired(ctx context.Context, indexes *dataset.Cache, old, next
 		return change, errMany
 	}
 	key := old.key() + next.key()
-	large := old.index.Size()+next.index.Size() >= smallBytes
-	if _, known := c.known.Get(key); large && !known {
-		release, err := indexes.Acquire(ctx)
-		if err != nil {
-			return change, err
-		}
-		defer release()
+	size := old.index.Size() + next.index.Size()
+	if _, known := c.known.Get(key); known || size < inlineBytes {
+		return c.pairOnce(ctx, key, old, next, false)
 	}
-	if change, known := c.known.Get(key); known { // also if another environment got it while this one waited
+	job := &scheduler.Job{Memory: min(cmp.Or(c.MaxMemory, defaultMemory), childBytes+size)}
+	if size <= smallBytes {
+		job.Class = scheduler.Small
+	}
+	inChild := c.Executable != "" && old.index.Path() != "" && next.index.Path() != ""
+	err = indexes.Jobs().Run(ctx, job, func(ctx context.Context) (err error) {
+		scheduler.RequesterOf(ctx).Report(scheduler.Progress{Step: scheduler.StepCompare})
+		change, err = c.pairOnce(ctx, key, old, next, inChild)
+		return err
+	})
+	return change, err
+}
+
+// pairOnce returns the result that is known for a key, which another environment may have computed meanwhile, or computes it.
+func (c *Comparer) pairOnce(ctx context.Context, key string, old, next *view, inChild bool) (change catalog.DataChange, err error) {
+	if change, known := c.known.Get(key); known {
 		return change, nil
 	}
 	limit := cmp.Or(c.MaxTime, defaultTime)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w than %v", errTimeout, limit))
 	defer cancel()
-	if large && c.Executable != "" && old.index.Path() != "" && next.index.Path() != "" {
+	if inChild {
 		change, err = c.inChild(ctx, old, next)
 	} else {
 		change, err = compareViews(ctx, old, next)

@@ -66,7 +66,7 @@ func onDisk(t *testing.T) *dataset.Cache {
 }
 
 // ballast is a property that makes a layer large enough for a child process.
-func ballast() string { return `"notes":"` + strings.Repeat("x", smallBytes) + `"` }
+func ballast() string { return `"notes":"` + strings.Repeat("x", inlineBytes) + `"` }
 
 // One Comparer gets all cases, so a result that it remembers must not stand in for another filter, id or list of columns.
 func TestModels(t *testing.T) {
