@@ -22,10 +22,13 @@ func startChild(executable string) *confined.Process {
 	))
 }
 
+// maxRetries is how often a child is started again after it was killed, as by the OOM killer.
+const maxRetries = 2
+
 // runWorker runs a job in a child process. If the child fails at a request, the failure is the answer to this request,
 // and another child continues with the next one. c is a child that was started before, or nil.
 func runWorker(ctx context.Context, c *confined.Process, executable string, j job, log *slog.Logger, to *caller) {
-	for ; to.next < len(j.Requests); c = nil {
+	for retries := 0; to.next < len(j.Requests); c = nil {
 		w := worker{job: j, log: log, to: to}
 		w.job.Requests = j.Requests[to.next:]
 		if c == nil {
@@ -34,6 +37,9 @@ func runWorker(ctx context.Context, c *confined.Process, executable string, j jo
 		err := w.run(ctx, c)
 		switch {
 		case err == nil:
+		case errors.Is(err, ErrWorker) && w.killed && retries < maxRetries:
+			retries++
+			log.WarnContext(ctx, "the fetch process was killed, and is retried", "attempt", retries, "error", err)
 		case !w.ready || ctx.Err() != nil:
 			to.failRest(err)
 		default:
@@ -51,6 +57,8 @@ type worker struct {
 	ready bool
 	// events counts what the child has reported for the log.
 	events int
+	// killed is set if a signal ended the child.
+	killed bool
 }
 
 // run gives the job to a child and reads its answers. The child is killed with everything it started when ctx ends, or
@@ -82,6 +90,7 @@ func (w *worker) converse(c *confined.Process, in io.WriteCloser, out io.Reader)
 	}
 	waitErr := c.End()
 	state := c.State()
+	w.killed = !state.Exited()
 	w.log.Debug("fetch process ended", "cpu_ms", (state.UserTime() + state.SystemTime()).Milliseconds(),
 		"max_rss_bytes", confined.MaxResident(state))
 	if errors.Is(answerErr, ErrWorker) {
@@ -101,12 +110,12 @@ func (w *worker) listen(in io.Writer, out io.Reader) error {
 		case err != nil:
 			return err
 		case header.Kind == frameProgress:
-			w.to.progress()
+			w.to.progress(header.Size)
 		case header.Kind == frameEvent:
 			w.logEvent(header.Event)
 		case header.Kind == frameReady:
 			w.ready = true
-			w.to.progress()
+			w.to.progress(0)
 		case !w.ready && header.Error != nil:
 			return header.Error.unpack()
 		case !w.ready:

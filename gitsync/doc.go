@@ -24,8 +24,9 @@
 // A [Selector] says which files are data. They stream from the child into a [DataStore],
 // and are not read again while it has them.
 //
-// One fetch at a time owns a mirror: reads wait for each other, and a file lock
-// keeps other processes away. Polls need no lock.
+// A file lock lets one process at a time change a mirror. A read holds it while it fetches
+// commits and opens the packs. It downloads and stores files without the lock, so that a
+// large file delays no other read. Polls need no lock.
 //
 // Each part has a package of its own below internal/: protocol speaks with servers,
 // repository reads and writes refs, packs and objects, and signature judges who signed a commit.

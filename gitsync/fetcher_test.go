@@ -188,7 +188,7 @@ type progressCounter struct {
 	count int
 }
 
-func (p *progressCounter) progress() { p.count++ }
+func (p *progressCounter) progress(int64) { p.count++ }
 
 func TestUnpackingIsProgress(t *testing.T) {
 	s := newSite(t)

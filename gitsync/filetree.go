@@ -53,7 +53,6 @@ func (o *objects) fetch(ctx context.Context, files []entry) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	defer o.Rescan()
 	return o.fetchBlobs(ctx, missing)
 }
 

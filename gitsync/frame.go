@@ -24,6 +24,7 @@ const (
 	frameAnswer frameKind = iota
 	// frameReady says that the commit was fetched.
 	frameReady
+	// frameProgress has the Size that was unpacked since the last one.
 	frameProgress
 	// frameChoose has Files, and asks for a Selection.
 	frameChoose
@@ -199,7 +200,7 @@ func readContent(from io.Reader, size, limit int64) ([]byte, error) {
 // chunkReader reads the content that follows a framePut.
 type chunkReader struct {
 	from     io.Reader
-	progress func()
+	progress func(bytes int64)
 	// inChunk and afterChunk are the bytes that are still to come.
 	inChunk, afterChunk int64
 	err                 error
@@ -226,7 +227,7 @@ func (r *chunkReader) next() error {
 	case err != nil:
 		return err
 	case header.Kind == frameProgress:
-		r.progress()
+		r.progress(header.Size)
 	case header.Kind != frameChunk:
 		return errUntimely
 	case header.Error != nil:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 )
 
@@ -16,8 +17,8 @@ type host interface {
 	stored(ids []string) (map[string]storedBlob, error)
 	// put gives a content to the DataStore, and returns its SHA-256.
 	put(id string, size int64, content io.Reader) (string, error)
-	// progress says that the job gets on.
-	progress()
+	// progress says that the job advances, and how many more bytes it has unpacked.
+	progress(bytes int64)
 }
 
 // storedBlob is a content in a DataStore.
@@ -29,19 +30,49 @@ type storedBlob struct {
 // maxKnownBlobs bounds the Git ids that a Mirror remembers.
 const maxKnownBlobs = 100_000
 
+// knownBlobs has the contents that were stored before, by their Git ids. It is safe for concurrent use, and remembers
+// nothing if it is nil.
+type knownBlobs struct {
+	mu   sync.Mutex
+	byID map[string]storedBlob
+}
+
+func (k *knownBlobs) get(id string) (storedBlob, bool) {
+	if k == nil {
+		return storedBlob{}, false
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	blob, ok := k.byID[id]
+	return blob, ok
+}
+
+func (k *knownBlobs) add(id string, blob storedBlob) {
+	if k == nil {
+		return
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.byID == nil || len(k.byID) >= maxKnownBlobs {
+		k.byID = map[string]storedBlob{}
+	}
+	k.byID[id] = blob
+}
+
 // caller is the receiver of a job in the process that asked for it.
 type caller struct {
 	requests []Request
 	answers  func(i int, reading *Reading, err error)
-	// known has the contents that were stored before, by their Git ids.
-	known map[string]storedBlob
+	known    *knownBlobs
 	// watchdog is nil if the job has no limit of time.
 	watchdog *watchdog
 	next     int
+	// unpacked counts the bytes of the present download or file. storing is the size of that file, or 0.
+	unpacked, storing int64
 }
 
 func (c *caller) ready() error {
-	c.progress()
+	c.progress(0)
 	return nil
 }
 
@@ -60,7 +91,16 @@ func (c *caller) failRest(err error) {
 	}
 }
 
-func (c *caller) progress() { c.watchdog.extend() }
+func (c *caller) progress(bytes int64) {
+	c.watchdog.extend()
+	c.unpacked += bytes
+	if c.storing > 0 {
+		c.unpacked = min(c.unpacked, c.storing) // the base of a delta is unpacked too
+	}
+	if c.next < len(c.requests) && c.requests[c.next].Progress != nil {
+		c.requests[c.next].Progress.Fetched(c.unpacked, c.storing)
+	}
+}
 
 func (c *caller) choose(files []File) (Selection, error) {
 	request := c.requests[c.next]
@@ -70,7 +110,7 @@ func (c *caller) choose(files []File) (Selection, error) {
 func (c *caller) stored(ids []string) (map[string]storedBlob, error) {
 	found := map[string]storedBlob{}
 	for _, id := range ids {
-		if blob, ok := c.known[id]; ok && c.requests[c.next].Store.Has(blob.SHA256) {
+		if blob, ok := c.known.get(id); ok && c.requests[c.next].Store.Has(blob.SHA256) {
 			found[id] = blob
 		}
 	}
@@ -78,6 +118,8 @@ func (c *caller) stored(ids []string) (map[string]storedBlob, error) {
 }
 
 func (c *caller) put(id string, size int64, content io.Reader) (string, error) {
+	c.unpacked, c.storing = 0, size
+	defer func() { c.unpacked, c.storing = 0, 0 }()
 	hash, err := c.requests[c.next].Store.Put(size, content)
 	// Only its end shows whether a content is sound, and a fault of the content is not the store's.
 	if _, err := io.Copy(io.Discard, content); err != nil {
@@ -86,13 +128,8 @@ func (c *caller) put(id string, size int64, content io.Reader) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%w: a data file: %w", ErrStorage, err)
 	}
-	if len(c.known) >= maxKnownBlobs {
-		clear(c.known)
-	}
-	if c.known != nil {
-		c.known[id] = storedBlob{SHA256: hash, Size: size}
-	}
-	c.progress()
+	c.known.add(id, storedBlob{SHA256: hash, Size: size})
+	c.progress(0)
 	return hash, nil
 }
 

@@ -18,7 +18,7 @@ func TestProgressExtendsTheTimeUpToALimit(t *testing.T) {
 			for i := 0; i < steps && ctx.Err() == nil; i++ {
 				time.Sleep(30 * time.Second)
 				synctest.Wait()
-				c.progress()
+				c.progress(0)
 			}
 			<-ctx.Done()
 			if time.Since(begun) != want || !errors.Is(context.Cause(ctx), ErrTimeout) {

@@ -76,11 +76,10 @@ func (j job) run(ctx context.Context, to receiver, report func(mirrorEvent)) err
 	if r.Scheme == "file" {
 		return j.each(ctx, localObjects(r.Path, progressTo(to)), isStale, to)
 	}
-	dir, err := openMirrorDir(ctx, j.MirrorDir, j.identity())
+	dir, err := openMirrorDir(j.MirrorDir, j.identity())
 	if err != nil {
 		return err
 	}
-	defer dir.close()
 	source, err := protocol.NewSource(r, j.login(), j.Limits.MaxTransferBytes, j.Server)
 	if err != nil {
 		return err
@@ -169,8 +168,8 @@ func progressTo(h host) repository.Progress {
 	return func(bytes int) {
 		pending += bytes
 		if pending >= progressBytes {
+			h.progress(int64(pending))
 			pending = 0
-			h.progress()
 		}
 	}
 }

@@ -211,18 +211,15 @@ func TestMirrorOfAnotherBranch(t *testing.T) {
 
 // Two processes with one directory wait for each other, and a wait ends with its context.
 func TestMirrorLock(t *testing.T) {
-	dir := t.TempDir()
-	home, err := openMirrorDir(t.Context(), dir, "x")
+	home, err := openMirrorDir(t.TempDir(), "x")
 	must(t, err)
+	nothing := func() error { return nil }
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := openMirrorDir(ctx, dir, "x"); !errors.Is(err, context.Canceled) {
+	if err := home.locked(t.Context(), func() error { return home.locked(ctx, nothing) }); !errors.Is(err, context.Canceled) {
 		t.Errorf("%v", err)
 	}
-	home.close()
-	again, err := openMirrorDir(t.Context(), dir, "x")
-	must(t, err)
-	again.close()
+	must(t, home.locked(ctx, nothing))
 }
 
 // A mirror that was forgotten has no object of the repository any more, and the next read clones again. A directory of

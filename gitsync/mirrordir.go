@@ -34,12 +34,10 @@ const (
 type mirrorDir struct {
 	dir      string
 	identity string
-	unlock   func()
 }
 
-// openMirrorDir locks the directory, and waits while another process has the lock. It fails with ErrConfig if the
-// directory has other files.
-func openMirrorDir(ctx context.Context, dir, identity string) (*mirrorDir, error) {
+// openMirrorDir creates the directory if necessary. It fails with ErrConfig if the directory has other files.
+func openMirrorDir(dir, identity string) (*mirrorDir, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrStorage, err)
 	}
@@ -53,11 +51,17 @@ func openMirrorDir(ctx context.Context, dir, identity string) (*mirrorDir, error
 	if err := os.WriteFile(filepath.Join(dir, markerFile), []byte(markerText), 0o600); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrStorage, err)
 	}
-	unlock, err := takeLock(ctx, filepath.Join(dir, lockFile))
+	return &mirrorDir{dir: dir, identity: identity}, nil
+}
+
+// locked calls change while it holds the lock of the directory. It waits while another process has the lock.
+func (h *mirrorDir) locked(ctx context.Context, change func() error) error {
+	unlock, err := takeLock(ctx, filepath.Join(h.dir, lockFile))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return &mirrorDir{dir: dir, identity: identity, unlock: unlock}, nil
+	defer unlock()
+	return change()
 }
 
 // isOurs reports whether a directory is missing, empty, or marked as a mirror of ours.
@@ -93,9 +97,6 @@ func takeLock(ctx context.Context, path string) (unlock func(), err error) {
 		}
 	}
 }
-
-// close releases the lock.
-func (h *mirrorDir) close() { h.unlock() }
 
 // current returns the mirror in use. ok is false if there is none, or if its identity is another one.
 func (h *mirrorDir) current() (path string, ok bool) {
@@ -150,18 +151,21 @@ func (h *mirrorDir) adopt(path string) error {
 	return nil
 }
 
-// Forget deletes the clones in a directory for mirrors, after a read that is under way. The next read clones again. It
-// leaves a directory alone that is not one of ours.
+// Forget deletes the clones in a directory for mirrors, with the downloads that are under way. The next read clones again.
+// It leaves a directory alone that is not one of ours.
 func Forget(ctx context.Context, dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, markerFile)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	h, err := openMirrorDir(ctx, dir, "")
+	h, err := openMirrorDir(dir, "")
 	if err != nil {
 		return err
 	}
-	defer h.close()
-	clones, err := filepath.Glob(filepath.Join(dir, clonePrefix+"*"))
+	return h.locked(ctx, h.removeClones)
+}
+
+func (h *mirrorDir) removeClones() error {
+	clones, err := filepath.Glob(filepath.Join(h.dir, clonePrefix+"*"))
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrStorage, err)
 	}
@@ -183,10 +187,11 @@ func (h *mirrorDir) sweep(keep string) {
 	}
 }
 
-// size returns the bytes in the packs of all mirrors, with their indexes.
+// size returns the bytes in the packs of all mirrors, with their indexes and downloads.
 func (h *mirrorDir) size() (bytes int64) {
 	files, _ := filepath.Glob(filepath.Join(h.dir, clonePrefix+"*", "objects", "pack", "*"))
-	for _, name := range files {
+	downloads, _ := filepath.Glob(filepath.Join(h.dir, clonePrefix+"*", downloadPrefix+"*", "objects", "pack", "*"))
+	for _, name := range append(files, downloads...) {
 		if info, err := os.Stat(name); err == nil {
 			bytes += info.Size()
 		}

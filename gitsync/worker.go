@@ -81,7 +81,7 @@ func (p *parent) answer(reading *Reading, err error) error {
 	return p.failed
 }
 
-func (p *parent) progress() { p.send(frameHeader{Kind: frameProgress}) }
+func (p *parent) progress(bytes int64) { p.send(frameHeader{Kind: frameProgress, Size: bytes}) }
 
 func (p *parent) report(event mirrorEvent) { p.send(frameHeader{Kind: frameEvent, Event: event}) }
 

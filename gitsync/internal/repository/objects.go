@@ -102,10 +102,15 @@ func (o *Objects) Close() {
 	}
 }
 
-// Rescan finds the packs that were stored since the objects were opened.
-func (o *Objects) Rescan() {
+// Pin opens all packs, also those that were stored since the last call. They stay readable if they are deleted afterwards.
+// A pack that cannot be opened fails when it is read.
+func (o *Objects) Pin() {
 	for _, folder := range o.folders {
 		folder.looked = false
+		_ = folder.look()
+		for _, pack := range folder.packs {
+			_ = pack.open()
+		}
 	}
 }
 
