@@ -62,6 +62,8 @@ func SyncOf(env *Environment) SyncStatus {
 	switch {
 	case env.Operation != nil && env.Operation.Kind == Deploy:
 		return Syncing
+	case env.KnownHead() != env.LatestCommit: // the head is still being fetched or planned
+		return OutOfSync
 	case env.LatestCommit == "":
 		return SyncUnknown
 	case env.Active != nil && env.LatestDigest != "" && env.LatestDigest == env.Active.Digest:

@@ -115,6 +115,8 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.ObserveAncestry, (*change).observeAncestry).since(FourthFormat)
 	case *pb.Payload_ObserveHead:
 		return decided(m.ObserveHead, (*change).observeHead).since(FifthFormat)
+	case *pb.Payload_RecordPlanning:
+		return decided(m.RecordPlanning, (*change).recordPlanning).since(FifthFormat)
 	case *pb.Payload_ObserveGates:
 		return decided(m.ObserveGates, (*change).observeGates).since(FourthFormat)
 	case *pb.Payload_CorrectTime:

@@ -11,8 +11,9 @@ func (c *change) observePoll(command *pb.ObservePoll) (Result, error) {
 	for _, f := range command.GetFindings() {
 		findings[f.GetEnvironment()] = f
 	}
+	covers := c.coveredBy(command)
 	for _, es := range c.meta.Settings.Environments {
-		if es.Branch != command.GetBranch() {
+		if es.Branch != command.GetBranch() || !covers(es.Name) {
 			continue
 		}
 		env, err := c.environment(es.Name)
@@ -26,6 +27,19 @@ func (c *change) observePoll(command *pb.ObservePoll) (Result, error) {
 	}
 	c.noteCrossings() // without findings too, because a gate can have something new since an operation failed
 	return Result{Value: command.GetGeneration()}, nil
+}
+
+// coveredBy returns whether a poll is complete for an environment of its branch. From format 5 on, a poll is recorded in
+// parts, so that no environment waits for the imports of another (I22).
+func (c *change) coveredBy(command *pb.ObservePoll) func(environment string) bool {
+	if c.meta.Format < FifthFormat || len(command.GetEnvironments()) == 0 {
+		return func(string) bool { return true }
+	}
+	listed := make(map[string]bool, len(command.GetEnvironments()))
+	for _, name := range command.GetEnvironments() {
+		listed[name] = true
+	}
+	return func(environment string) bool { return listed[environment] }
 }
 
 func (c *change) pollEnvironment(env *Environment, command *pb.ObservePoll, finding *pb.PollFinding) error {

@@ -50,6 +50,9 @@ func (c *change) recordProgress(command *pb.RecordProgress) (Result, error) {
 // withProgress returns a list with a node's newest report. Nodes stay in the order of their first reports.
 func (c *change) withProgress(list []Progress, command *pb.RecordProgress) []Progress {
 	p := Progress{NodeID: command.GetNodeId(), Step: command.GetStep(), Done: command.GetDone(), Total: command.GetTotal(), Since: c.now()}
+	if c.meta.Format >= FifthFormat {
+		p.Updated = c.now()
+	}
 	list = slices.Clone(list)
 	i := slices.IndexFunc(list, func(known Progress) bool { return known.NodeID == p.NodeID })
 	if i < 0 {
@@ -58,6 +61,30 @@ func (c *change) withProgress(list []Progress, command *pb.RecordProgress) []Pro
 	p.Since = list[i].Since
 	list[i] = p
 	return list
+}
+
+// skipLagging is called at the deadline of staging. If a majority has staged, it skips the participants that are still
+// making progress, so that a slow node is no worse than a dead one. It reports whether that lets the operation go on.
+func (c *change) skipLagging(env *Environment, op *Operation) bool {
+	if c.meta.Format < FifthFormat || 2*count(op, AnswerYes) <= c.voters() {
+		return false
+	}
+	timeout := c.policyOf(env, c.deployments.get(op.TargetID)).stagingTimeout()
+	var silent []*Participant
+	for i := range op.Participants {
+		if p := &op.Participants[i]; p.Staged == AnswerNone && c.rules().counts(p) {
+			silent = append(silent, p)
+		}
+	}
+	for _, p := range silent {
+		advances := func(report Progress) bool { return report.NodeID == p.NodeID && c.now()-report.Updated < timeout }
+		p.Lagging = slices.ContainsFunc(op.Progress, advances)
+	}
+	if len(silent) == 0 || slices.ContainsFunc(silent, func(p *Participant) bool { return !p.Lagging }) {
+		return false
+	}
+	op.Deadline = c.now() + timeout // for the activation
+	return true
 }
 
 // voters counts the nodes on record that vote, or are about to.

@@ -65,6 +65,8 @@ type Environment struct {
 	// Head is the newest head that a poll has seen. It is ahead of LatestCommit while that commit is fetched and planned.
 	// Earlier formats have none.
 	Head string
+	// Planning is the leader's work on a commit that has no deployment yet, or nil. Earlier formats have none.
+	Planning *Planning
 }
 
 var environmentCodec = codec[Environment]{
@@ -104,6 +106,7 @@ var environmentCodec = codec[Environment]{
 	textField(34, func(e *Environment) *string { return &e.TaggedCommit }),
 	numberField(35, func(e *Environment) *uint64 { return &e.TrialIndex }),
 	textField(36, func(e *Environment) *string { return &e.Head }),
+	optionalField(37, planningCodec, func(e *Environment) **Planning { return &e.Planning }),
 }
 
 var faultCodec = codec[Fault]{

@@ -67,8 +67,10 @@ type Participant struct {
 	Staged      Answer
 	Verified    Answer
 	Problems    []string
-	// Abstained means that it has no room for the data files.
+	// Abstained means that it has no room for the data files, or that its imports are killed.
 	Abstained bool
+	// Lagging means that it was skipped, because it was still transferring or importing at the deadline.
+	Lagging bool
 }
 
 var participantCodec = codec[Participant]{
@@ -78,6 +80,7 @@ var participantCodec = codec[Participant]{
 	enumField(4, int(AnswerNo)+1, func(p *Participant) *Answer { return &p.Verified }),
 	textsField(5, func(p *Participant) *[]string { return &p.Problems }),
 	flagField(6, func(p *Participant) *bool { return &p.Abstained }),
+	flagField(7, func(p *Participant) *bool { return &p.Lagging }),
 }
 
 // Outcome is the end of an operation.

@@ -45,6 +45,8 @@ type Progress struct {
 	Done, Total int64
 	// Since is the time of the node's first report.
 	Since int64
+	// Updated is the time of its last report. Formats before the fifth have none.
+	Updated int64
 }
 
 var progressCodec = codec[Progress]{
@@ -53,4 +55,5 @@ var progressCodec = codec[Progress]{
 	numberField(3, func(p *Progress) *int64 { return &p.Done }),
 	numberField(4, func(p *Progress) *int64 { return &p.Total }),
 	numberField(5, func(p *Progress) *int64 { return &p.Since }),
+	numberField(6, func(p *Progress) *int64 { return &p.Updated }),
 }

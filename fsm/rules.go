@@ -119,5 +119,5 @@ func (r rules) mayActivate(op *Operation, voters []string) error {
 
 func (r rules) counts(p *Participant) bool {
 	n := r.node(p.NodeID)
-	return n != nil && n.Available && n.Incarnation == p.Incarnation && !p.Abstained
+	return n != nil && n.Available && n.Incarnation == p.Incarnation && !p.Abstained && !p.Lagging
 }

@@ -188,7 +188,7 @@ var goldenHashes = map[string]string{
 	"v2.snap": "687652c5a83f65127a3b8ead219084f5881e61a11c78acd969d998c3bdc8f7dc",
 	"v3.snap": "e08884230749ccb98731dd4a86d0b7ac3626ad736201c158ff3490469a5c6e2c",
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
-	"v5.snap": "a7132b162567d609533b7c08e931f9d776c7e79924618a3105175461591cf124",
+	"v5.snap": "fe3b2c53d5647b545bfc92fc845d85cc3b4080ed507a871b51bb68589ae21af1",
 }
 
 func TestSnapshotInfo(t *testing.T) {

@@ -136,6 +136,9 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 		op.Services = command.GetServices()
 	}
 	late := command.GetDeadline() && c.now() >= op.Deadline
+	if late && c.skipLagging(env, op) {
+		late = false
+	}
 	code, problems := c.stagingFault(op, late)
 	switch {
 	case code != "":

@@ -90,7 +90,7 @@ func addNodes(m *pb.Deployment, state *fsm.State, d *fsm.Deployment) {
 		if p, ok := participants[n.ID]; ok {
 			progress.Participant, progress.Problems = true, p.Problems
 			progress.Staged, progress.Rejected = p.Staged == fsm.AnswerYes, p.Staged == fsm.AnswerNo && !p.Abstained
-			progress.Abstained = p.Abstained
+			progress.Abstained, progress.Lagging = p.Abstained, p.Lagging
 			progress.Verified = p.Verified == fsm.AnswerYes
 		}
 		m.Nodes = append(m.Nodes, progress)

@@ -19,6 +19,9 @@ func environmentMessage(state *fsm.State, e *fsm.Environment) *pb.Environment {
 	}
 	m.Operation, m.LastOutcome = operationMessage(e.Operation), outcomeMessage(e.LastOutcome)
 	m.Transfer, m.DataWarnings = transferMessage(state, e.Name), findingTexts(dataProblems(state, e))
+	if p := e.Planning; p != nil {
+		m.Planning = &pb.Planning{Commit: p.Commit, Step: p.Step, DoneBytes: p.Done, TotalBytes: p.Total, Since: timestamp(p.Since)}
+	}
 	if a := e.Active; a != nil {
 		m.DeployedCommit, m.ActiveDigest = a.Commit, a.Digest
 		m.ActivationIndex, m.ActiveDeploymentId = a.Index, a.DeploymentID

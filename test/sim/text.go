@@ -70,6 +70,8 @@ func kindOf(p *pb.Payload) string {
 		return "ObserveAncestry"
 	case *pb.Payload_ObserveHead:
 		return "ObserveHead"
+	case *pb.Payload_RecordPlanning:
+		return "RecordPlanning"
 	case *pb.Payload_ObserveGates:
 		return "ObserveGates"
 	case *pb.Payload_CorrectTime:

@@ -523,8 +523,10 @@ type NodeProgress struct {
 	Problems    []string `protobuf:"bytes,8,rep,name=problems,proto3" json:"problems,omitempty"`
 	// How far the node has come with the data files, while it stages.
 	Data *DataProgress `protobuf:"bytes,9,opt,name=data,proto3" json:"data,omitempty"`
-	// The node has no room for the data files, and goes on serving what it has.
-	Abstained     bool `protobuf:"varint,10,opt,name=abstained,proto3" json:"abstained,omitempty"`
+	// The node has no room for the data files, or its imports are killed. It goes on serving what it has.
+	Abstained bool `protobuf:"varint,10,opt,name=abstained,proto3" json:"abstained,omitempty"`
+	// The node was skipped because it was still transferring or importing at the deadline. It catches up.
+	Lagging       bool `protobuf:"varint,11,opt,name=lagging,proto3" json:"lagging,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -625,6 +627,13 @@ func (x *NodeProgress) GetData() *DataProgress {
 func (x *NodeProgress) GetAbstained() bool {
 	if x != nil {
 		return x.Abstained
+	}
+	return false
+}
+
+func (x *NodeProgress) GetLagging() bool {
+	if x != nil {
+		return x.Lagging
 	}
 	return false
 }
@@ -1624,7 +1633,9 @@ type Environment struct {
 	// The data files of a commit that are on their way to the nodes. Its deployment follows.
 	Transfer *DataTransfer `protobuf:"bytes,29,opt,name=transfer,proto3" json:"transfer,omitempty"`
 	// What people have to know about the data files that the environment keeps.
-	DataWarnings  []string `protobuf:"bytes,30,rep,name=data_warnings,json=dataWarnings,proto3" json:"data_warnings,omitempty"`
+	DataWarnings []string `protobuf:"bytes,30,rep,name=data_warnings,json=dataWarnings,proto3" json:"data_warnings,omitempty"`
+	// The commit that the leader is fetching, importing or comparing; absent if there is none.
+	Planning      *Planning `protobuf:"bytes,40,opt,name=planning,proto3" json:"planning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1869,6 +1880,93 @@ func (x *Environment) GetDataWarnings() []string {
 	return nil
 }
 
+func (x *Environment) GetPlanning() *Planning {
+	if x != nil {
+		return x.Planning
+	}
+	return nil
+}
+
+// Planning is the leader's work on a commit that has no deployment yet.
+type Planning struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Commit string                 `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
+	// queued, fetch, import, compare or transfer.
+	Step string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	// The progress of the step in bytes; 0 if unknown.
+	DoneBytes  int64 `protobuf:"varint,3,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"`
+	TotalBytes int64 `protobuf:"varint,4,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
+	// When the work on this commit was first reported.
+	Since         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Planning) Reset() {
+	*x = Planning{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Planning) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Planning) ProtoMessage() {}
+
+func (x *Planning) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Planning.ProtoReflect.Descriptor instead.
+func (*Planning) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Planning) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *Planning) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *Planning) GetDoneBytes() int64 {
+	if x != nil {
+		return x.DoneBytes
+	}
+	return 0
+}
+
+func (x *Planning) GetTotalBytes() int64 {
+	if x != nil {
+		return x.TotalBytes
+	}
+	return 0
+}
+
+func (x *Planning) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
 // Operation is one content on its way onto the nodes.
 type Operation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1894,7 +1992,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1906,7 +2004,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1919,7 +2017,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Operation) GetId() uint64 {
@@ -2022,7 +2120,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2132,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2145,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Outcome) GetOperationId() uint64 {
@@ -2116,7 +2214,7 @@ type ServedBy struct {
 
 func (x *ServedBy) Reset() {
 	*x = ServedBy{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2128,7 +2226,7 @@ func (x *ServedBy) String() string {
 func (*ServedBy) ProtoMessage() {}
 
 func (x *ServedBy) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2141,7 +2239,7 @@ func (x *ServedBy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedBy.ProtoReflect.Descriptor instead.
 func (*ServedBy) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ServedBy) GetNodeId() string {
@@ -2209,7 +2307,7 @@ type DriftFinding struct {
 
 func (x *DriftFinding) Reset() {
 	*x = DriftFinding{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2221,7 +2319,7 @@ func (x *DriftFinding) String() string {
 func (*DriftFinding) ProtoMessage() {}
 
 func (x *DriftFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2234,7 +2332,7 @@ func (x *DriftFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriftFinding.ProtoReflect.Descriptor instead.
 func (*DriftFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DriftFinding) GetKind() string {
@@ -2291,7 +2389,7 @@ type PlanChange struct {
 
 func (x *PlanChange) Reset() {
 	*x = PlanChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2401,7 @@ func (x *PlanChange) String() string {
 func (*PlanChange) ProtoMessage() {}
 
 func (x *PlanChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2414,7 @@ func (x *PlanChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanChange.ProtoReflect.Descriptor instead.
 func (*PlanChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PlanChange) GetKind() string {
@@ -2415,7 +2513,7 @@ type FieldChange struct {
 
 func (x *FieldChange) Reset() {
 	*x = FieldChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2427,7 +2525,7 @@ func (x *FieldChange) String() string {
 func (*FieldChange) ProtoMessage() {}
 
 func (x *FieldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2440,7 +2538,7 @@ func (x *FieldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldChange.ProtoReflect.Descriptor instead.
 func (*FieldChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FieldChange) GetField() string {
@@ -2483,7 +2581,7 @@ type ColumnChanges struct {
 
 func (x *ColumnChanges) Reset() {
 	*x = ColumnChanges{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2495,7 +2593,7 @@ func (x *ColumnChanges) String() string {
 func (*ColumnChanges) ProtoMessage() {}
 
 func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2508,7 +2606,7 @@ func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges.ProtoReflect.Descriptor instead.
 func (*ColumnChanges) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ColumnChanges) GetAdded() []string {
@@ -2616,7 +2714,7 @@ type DataChange struct {
 
 func (x *DataChange) Reset() {
 	*x = DataChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2628,7 +2726,7 @@ func (x *DataChange) String() string {
 func (*DataChange) ProtoMessage() {}
 
 func (x *DataChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2641,7 +2739,7 @@ func (x *DataChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataChange.ProtoReflect.Descriptor instead.
 func (*DataChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DataChange) GetAdded() uint64 {
@@ -2854,7 +2952,7 @@ type ExportSign struct {
 
 func (x *ExportSign) Reset() {
 	*x = ExportSign{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2866,7 +2964,7 @@ func (x *ExportSign) String() string {
 func (*ExportSign) ProtoMessage() {}
 
 func (x *ExportSign) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2879,7 +2977,7 @@ func (x *ExportSign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSign.ProtoReflect.Descriptor instead.
 func (*ExportSign) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExportSign) GetCode() string {
@@ -2930,7 +3028,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3040,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3053,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Plan) GetEnvironment() string {
@@ -3071,7 +3169,7 @@ type PlanReason struct {
 
 func (x *PlanReason) Reset() {
 	*x = PlanReason{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3083,7 +3181,7 @@ func (x *PlanReason) String() string {
 func (*PlanReason) ProtoMessage() {}
 
 func (x *PlanReason) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3096,7 +3194,7 @@ func (x *PlanReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReason.ProtoReflect.Descriptor instead.
 func (*PlanReason) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PlanReason) GetCode() string {
@@ -3152,7 +3250,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3164,7 +3262,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3177,7 +3275,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AuditRecord) GetSequence() uint64 {
@@ -3292,7 +3390,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3304,7 +3402,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3317,7 +3415,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *BackupStatus) GetDirectory() string {
@@ -3383,7 +3481,7 @@ type DataProgress struct {
 
 func (x *DataProgress) Reset() {
 	*x = DataProgress{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3395,7 +3493,7 @@ func (x *DataProgress) String() string {
 func (*DataProgress) ProtoMessage() {}
 
 func (x *DataProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3408,7 +3506,7 @@ func (x *DataProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataProgress.ProtoReflect.Descriptor instead.
 func (*DataProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DataProgress) GetNodeId() string {
@@ -3451,7 +3549,7 @@ type DataTransfer struct {
 
 func (x *DataTransfer) Reset() {
 	*x = DataTransfer{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3463,7 +3561,7 @@ func (x *DataTransfer) String() string {
 func (*DataTransfer) ProtoMessage() {}
 
 func (x *DataTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3476,7 +3574,7 @@ func (x *DataTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataTransfer.ProtoReflect.Descriptor instead.
 func (*DataTransfer) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DataTransfer) GetEnvironment() string {
@@ -3511,7 +3609,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3621,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3634,7 @@ func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Renamed.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Renamed) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17, 0}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18, 0}
 }
 
 func (x *ColumnChanges_Renamed) GetFrom() string {
@@ -3565,7 +3663,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3577,7 +3675,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3590,7 +3688,7 @@ func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Retyped.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Retyped) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17, 1}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18, 1}
 }
 
 func (x *ColumnChanges_Retyped) GetName() string {
@@ -3628,7 +3726,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\bApproval\x12\x1a\n" +
 	"\bapprover\x18\x01 \x01(\tR\bapprover\x12*\n" +
 	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x18\n" +
-	"\acomment\x18\x03 \x01(\tR\acomment\"\xcb\x02\n" +
+	"\acomment\x18\x03 \x01(\tR\acomment\"\xe5\x02\n" +
 	"\fNodeProgress\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vparticipant\x18\x02 \x01(\bR\vparticipant\x12\x16\n" +
@@ -3640,7 +3738,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\bproblems\x18\b \x03(\tR\bproblems\x121\n" +
 	"\x04data\x18\t \x01(\v2\x1d.honua.gitops.v1.DataProgressR\x04data\x12\x1c\n" +
 	"\tabstained\x18\n" +
-	" \x01(\bR\tabstained\"\x97\x0f\n" +
+	" \x01(\bR\tabstained\x12\x18\n" +
+	"\alagging\x18\v \x01(\bR\alagging\"\x97\x0f\n" +
 	"\n" +
 	"Deployment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -3743,8 +3842,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xe1\n" +
-	"\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\x98\v\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -3778,7 +3876,16 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\fkept_private\x18\x1b \x03(\tR\vkeptPrivate\x12!\n" +
 	"\ffeeds_notice\x18\x1c \x01(\tR\vfeedsNotice\x129\n" +
 	"\btransfer\x18\x1d \x01(\v2\x1d.honua.gitops.v1.DataTransferR\btransfer\x12#\n" +
-	"\rdata_warnings\x18\x1e \x03(\tR\fdataWarnings\"\xca\x03\n" +
+	"\rdata_warnings\x18\x1e \x03(\tR\fdataWarnings\x125\n" +
+	"\bplanning\x18( \x01(\v2\x19.honua.gitops.v1.PlanningR\bplanning\"\xa8\x01\n" +
+	"\bPlanning\x12\x16\n" +
+	"\x06commit\x18\x01 \x01(\tR\x06commit\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x12\x1d\n" +
+	"\n" +
+	"done_bytes\x18\x03 \x01(\x03R\tdoneBytes\x12\x1f\n" +
+	"\vtotal_bytes\x18\x04 \x01(\x03R\n" +
+	"totalBytes\x120\n" +
+	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\xca\x03\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12#\n" +
@@ -4009,7 +4116,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -4028,90 +4135,93 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*Hold)(nil),                  // 14: honua.gitops.v1.Hold
 	(*Pause)(nil),                 // 15: honua.gitops.v1.Pause
 	(*Environment)(nil),           // 16: honua.gitops.v1.Environment
-	(*Operation)(nil),             // 17: honua.gitops.v1.Operation
-	(*Outcome)(nil),               // 18: honua.gitops.v1.Outcome
-	(*ServedBy)(nil),              // 19: honua.gitops.v1.ServedBy
-	(*DriftFinding)(nil),          // 20: honua.gitops.v1.DriftFinding
-	(*PlanChange)(nil),            // 21: honua.gitops.v1.PlanChange
-	(*FieldChange)(nil),           // 22: honua.gitops.v1.FieldChange
-	(*ColumnChanges)(nil),         // 23: honua.gitops.v1.ColumnChanges
-	(*DataChange)(nil),            // 24: honua.gitops.v1.DataChange
-	(*ExportSign)(nil),            // 25: honua.gitops.v1.ExportSign
-	(*Plan)(nil),                  // 26: honua.gitops.v1.Plan
-	(*PlanReason)(nil),            // 27: honua.gitops.v1.PlanReason
-	(*AuditRecord)(nil),           // 28: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 29: honua.gitops.v1.BackupStatus
-	(*DataProgress)(nil),          // 30: honua.gitops.v1.DataProgress
-	(*DataTransfer)(nil),          // 31: honua.gitops.v1.DataTransfer
-	(*ColumnChanges_Renamed)(nil), // 32: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 33: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 34: honua.gitops.v1.ColumnChanges.ChangedEntry
-	(*timestamppb.Timestamp)(nil), // 35: google.protobuf.Timestamp
+	(*Planning)(nil),              // 17: honua.gitops.v1.Planning
+	(*Operation)(nil),             // 18: honua.gitops.v1.Operation
+	(*Outcome)(nil),               // 19: honua.gitops.v1.Outcome
+	(*ServedBy)(nil),              // 20: honua.gitops.v1.ServedBy
+	(*DriftFinding)(nil),          // 21: honua.gitops.v1.DriftFinding
+	(*PlanChange)(nil),            // 22: honua.gitops.v1.PlanChange
+	(*FieldChange)(nil),           // 23: honua.gitops.v1.FieldChange
+	(*ColumnChanges)(nil),         // 24: honua.gitops.v1.ColumnChanges
+	(*DataChange)(nil),            // 25: honua.gitops.v1.DataChange
+	(*ExportSign)(nil),            // 26: honua.gitops.v1.ExportSign
+	(*Plan)(nil),                  // 27: honua.gitops.v1.Plan
+	(*PlanReason)(nil),            // 28: honua.gitops.v1.PlanReason
+	(*AuditRecord)(nil),           // 29: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 30: honua.gitops.v1.BackupStatus
+	(*DataProgress)(nil),          // 31: honua.gitops.v1.DataProgress
+	(*DataTransfer)(nil),          // 32: honua.gitops.v1.DataTransfer
+	(*ColumnChanges_Renamed)(nil), // 33: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 34: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 35: honua.gitops.v1.ColumnChanges.ChangedEntry
+	(*timestamppb.Timestamp)(nil), // 36: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	35, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	36, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	35, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
-	30, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
+	36, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	31, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	35, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	35, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	35, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	36, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	36, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	36, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	6,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	7,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	35, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	36, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	8,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	35, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	36, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
 	12, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	11, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	10, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	35, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	35, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	35, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	35, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	36, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	36, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	36, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	36, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
 	9,  // 26: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
 	2,  // 27: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
 	3,  // 28: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	35, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	36, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
 	15, // 30: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
 	14, // 31: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	19, // 32: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	17, // 33: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	18, // 34: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	20, // 32: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	18, // 33: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	19, // 34: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
 	9,  // 35: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	31, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
-	1,  // 37: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	7,  // 38: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	35, // 39: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	35, // 40: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	35, // 41: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	24, // 42: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	22, // 43: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	32, // 44: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	33, // 45: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	34, // 46: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 47: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	23, // 48: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	25, // 49: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	4,  // 50: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	21, // 51: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	21, // 52: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	21, // 53: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	27, // 54: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	4,  // 55: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	35, // 56: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	30, // 57: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	58, // [58:58] is the sub-list for method output_type
-	58, // [58:58] is the sub-list for method input_type
-	58, // [58:58] is the sub-list for extension type_name
-	58, // [58:58] is the sub-list for extension extendee
-	0,  // [0:58] is the sub-list for field type_name
+	32, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	17, // 37: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
+	36, // 38: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	1,  // 39: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	7,  // 40: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	36, // 41: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	36, // 42: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	36, // 43: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	25, // 44: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	23, // 45: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	33, // 46: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	34, // 47: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	35, // 48: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 49: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	24, // 50: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	26, // 51: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	4,  // 52: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	22, // 53: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	22, // 54: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	22, // 55: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	28, // 56: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	4,  // 57: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	36, // 58: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	31, // 59: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	60, // [60:60] is the sub-list for method output_type
+	60, // [60:60] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -4119,14 +4229,14 @@ func file_honua_gitops_v1_types_proto_init() {
 	if File_honua_gitops_v1_types_proto != nil {
 		return
 	}
-	file_honua_gitops_v1_types_proto_msgTypes[18].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[19].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
