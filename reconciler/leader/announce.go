@@ -74,3 +74,22 @@ func (p *poller) announceReading(ctx context.Context, c *Candidate, r *gitsync.R
 		p.Logger.ErrorContext(ctx, message, "environment", c.Environment, "commit", c.Commit, "problem", problem)
 	}
 }
+
+func (p *poller) announceFinding(ctx context.Context, found Finding) {
+	c := found.Candidate
+	switch {
+	case found.Reading != nil:
+		p.announceReading(ctx, c, found.Reading)
+	case found.Err != nil && c.Code == "":
+		p.Logger.ErrorContext(ctx, msgChecksFailed, "environment", c.Environment, "commit", c.Commit, "error", found.Err)
+	case found.Err != nil:
+		p.Logger.WarnContext(ctx, msgReadFailed, "environment", c.Environment, "commit", c.Commit, "error", found.Err)
+	}
+}
+
+// announcePlan logs the problems that a comparison has found.
+func (p *poller) announcePlan(ctx context.Context, c *Candidate) {
+	for _, problem := range c.Problems {
+		p.Logger.ErrorContext(ctx, msgChecksFailed, "environment", c.Environment, "commit", c.Commit, "problem", problem)
+	}
+}

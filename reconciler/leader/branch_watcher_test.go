@@ -39,7 +39,7 @@ func TestFailuresInARow(t *testing.T) {
 		poll  string
 		found []*Candidate
 		want  int
-	}{{"unavailable", []*Candidate{{}}, 1}, {"", []*Candidate{{Code: "unavailable"}, {}}, 2}, {"", []*Candidate{{Code: codeFormat}}, 0}} {
+	}{{"unavailable", []*Candidate{{}}, 1}, {"unavailable", nil, 2}, {"", []*Candidate{{Code: "unavailable"}, {}}, 0}} {
 		if got := w.Failures(Poll{Code: step.poll}, step.found); got != step.want {
 			t.Errorf("step %d: %d", i, got)
 		}
@@ -136,7 +136,7 @@ func TestTagThatWaitsForTheFormatIsNamed(t *testing.T) {
 	r := newRig(t)
 	r.activate(r.candidate("c1", "one"))
 	w := NewBranchWatcher(r.store.State().Settings(), "main")
-	w.foundTag("v2")
+	w.tag = "v2"
 	if c := w.refuseTag(r.store.State(), r.env(), "c2"); c.Branch != "main" || !c.Current(r.env()) || !strings.Contains(c.Err, "GitOps.Environments.prod.Tag") || !strings.Contains(c.Err, "v2") {
 		t.Errorf("%+v", c)
 	}

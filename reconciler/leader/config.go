@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
@@ -40,7 +41,8 @@ type Nodes interface {
 // Repository is one branch of the watched repository.
 type Repository interface {
 	Head(ctx context.Context) (string, error)
-	// ReadEach reads one commit for several environments; each is called for every request, in their order.
+	// ReadEach reads one commit for several environments; each is called for every request, in their order. Calls may
+	// overlap.
 	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Reading, err error))
 	Close()
 }
@@ -93,6 +95,8 @@ type Leader struct {
 	config Config
 	// transferred has, by branch, the commit for which this node last gave up the leadership.
 	transferred sync.Map
+	// jobs admits the downloads.
+	jobs *scheduler.Scheduler
 }
 
 // New checks the configuration.
@@ -106,5 +110,9 @@ func New(config Config) (*Leader, error) {
 	if config.Comparer == nil {
 		config.Comparer = new(compare.Comparer)
 	}
-	return &Leader{config: config}, nil
+	jobs := scheduler.New(scheduler.Config{})
+	if indexes := config.Comparer.Indexes; indexes != nil {
+		jobs = indexes.Jobs() // a node has one scheduler
+	}
+	return &Leader{config: config, jobs: jobs}, nil
 }

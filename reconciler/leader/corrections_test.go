@@ -223,7 +223,7 @@ func TestCandidateOfALostTagIsForgotten(t *testing.T) {
 
 func TestI21TagsOfWaitingDeployments(t *testing.T) {
 	r := newCorrectionRig(t, pb.RiskValue_RISK_VALUE_LOW)
-	r.watcher.foundTag("v1.1.0")
+	r.watcher.tag = "v1.1.0"
 	id := r.record("c2", "roads", "parks", "wells")
 	down := errors.New("down")
 	for name, test := range map[string]struct {
@@ -239,7 +239,7 @@ func TestI21TagsOfWaitingDeployments(t *testing.T) {
 		"deleted behind it":   {tag: "v1.2.0", head: "c3", untagged: true},
 		"the lookup fails":    {tag: "v1.2.0", head: "c3", err: down},
 	} {
-		r.watcher.foundTag(test.tag)
+		r.watcher.tag = test.tag
 		sightings, err := r.watcher.Sight(r.store.State(), test.head, func([]string) (map[string]string, error) { return test.tags, test.err })
 		if needed := test.tag != "v1.1.0"; (err != nil) != (needed && test.err != nil) || slices.Contains(sightings["prod"].Untagged, id) != test.untagged {
 			t.Errorf("%s: %v, %v", name, sightings, err)

@@ -10,9 +10,9 @@
 //
 // # Concurrency
 //
-// The planner belongs to the goroutine of the loop, and a [BranchWatcher] to that of its
-// branch's poller. Neither has a clock, a network or a goroutine, so that the simulator
-// runs the same code on simulated time.
+// The planner belongs to the goroutine of the loop. A [BranchWatcher] and its [Pipelines]
+// belong to that of their branch's poller. None of them has a timer, a network or a
+// goroutine, so that the simulator runs the same code on simulated time.
 //
 // # Decisions
 //

@@ -130,7 +130,6 @@ func TestErrorsFitIntoTheLog(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	r := newRig(t)
-	poll := &pb.ObservePoll{}
 	names := []*pb.EnvironmentValue{}
 	for i := range 900 {
 		names = append(names, &pb.EnvironmentValue{Name: fmt.Sprintf("e%03d", i), Branch: "main", Policy: &pb.PolicyValue{}})
@@ -142,7 +141,11 @@ func TestErrorsFitIntoTheLog(t *testing.T) {
 	for _, e := range names {
 		r.in.Candidates[e.GetName()] = unread(e.GetName(), "main", "c1", baseline{}, errors.New(strings.Repeat("y", 2000)))
 	}
-	if !findings(r.in, "main", "c1", poll) || len(poll.GetFindings()) != 900 {
+	r.in.Polls["main"] = Poll{Branch: "main", Head: "c1"}
+	var d Decisions
+	planPolls(r.in, &d)
+	poll := d.Proposals[0].Payload.GetObservePoll()
+	if len(poll.GetFindings()) != 900 {
 		t.Fatalf("%d findings", len(poll.GetFindings()))
 	}
 	if size := len(mustMarshal(t, poll)); size > fsm.MaxChunk {

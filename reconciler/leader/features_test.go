@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"log/slog"
 	"strings"
 	"testing"
 
@@ -104,59 +103,5 @@ func TestPlanCountsFeatures(t *testing.T) {
 				t.Errorf("the command has the risk %v", got)
 			}
 		})
-	}
-}
-
-// The poller does not wait for a comparison, and nothing is recorded before its end. A file that cannot be served then fails
-// the deployment, so that nobody is asked to approve it (I19).
-func TestComparisonRunsBesideThePoller(t *testing.T) {
-	for _, broken := range []bool{false, true} {
-		r := newRig(t)
-		for _, id := range []string{"a", "b", "c"} {
-			r.says(id, fsm.ThirdFormat)
-		}
-		r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
-		p := &poller{
-			tenure:  &tenure{Config: Config{Logger: slog.New(slog.DiscardHandler)}, events: make(chan func(), 3)},
-			watcher: NewBranchWatcher(r.store.State().Settings(), "main"), comparisons: map[string]*comparison{},
-		}
-		begun, proceed := make(chan struct{}, 3), make(chan struct{})
-		p.watcher.Compare = func(before, after *catalog.Model, open func(string) io.WriterTo) []catalog.LayerData {
-			begun <- struct{}{}
-			<-proceed
-			return new(compare.Comparer).Models(t.Context(), before, after, open)
-		}
-		judge := func(reading *gitsync.Reading) *Candidate {
-			_, pending := p.watcher.Look(r.store.State(), r.env(), reading.Commit.SHA)
-			return p.judge(t.Context(), pending, reading, nil).Candidate
-		}
-		decide := func(c *Candidate) (d Decisions) {
-			planCandidate(Inputs{State: r.store.State(), Now: start, Candidates: map[string]*Candidate{c.Environment: c.compared()}}, r.env(), &d)
-			return d
-		}
-		judge(treesOf("c1", 1))
-		<-begun
-		judge(treesOf("c2", 2))
-		newest := treesOf("c3", 3)
-		if file := &newest.Files[len(newest.Files)-1]; broken {
-			file.Content = file.Content[:100]
-			file.SHA256, file.Size = bundle.Digest(file.Content), 100
-		}
-		c := judge(newest)
-		if d := decide(c); len(d.Proposals)+len(d.Uploads) > 0 {
-			t.Errorf("without a plan: %+v", d)
-		}
-		close(proceed)
-		p.workers.Wait()
-		if len(begun) != 1 {
-			t.Errorf("%d comparisons followed, and not only that of the newest commit", len(begun))
-		}
-		d := decide(c)
-		switch {
-		case broken && (len(d.Proposals) != 1 || d.Proposals[0].Payload.GetCreateDeployment().GetReasonCode() != "validation_failed"):
-			t.Errorf("a broken file: %+v", d)
-		case !broken && (len(d.Uploads) != 1 || c.compared().plan.Added[1].Data.String() != "3 added"):
-			t.Errorf("a good file: %+v, %+v", d, c.compared().plan)
-		}
 	}
 }

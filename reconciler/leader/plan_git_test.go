@@ -36,11 +36,13 @@ func TestPollRecordsOnlyWhatIsNew(t *testing.T) {
 func TestOneEnvironmentThatWaitsForTheFormatIsItsOwnFinding(t *testing.T) {
 	r := newRig(t)
 	r.follow(map[string]string{"next": "main", "prod": "main"})
+	r.in.State, r.in.Polls["main"] = r.store.State(), Poll{Branch: "main", Head: "c1"}
+	r.in.Candidates["prod"] = &Candidate{Environment: "prod", Branch: "main", Commit: "c1", Code: codeFormat, Err: "it waits"}
 	for _, retired := range []bool{false, true} {
 		r.store.State().Environment("next").Retired = retired
-		m := &pb.ObservePoll{Branch: "main", Findings: []*pb.PollFinding{{ErrorCode: codeFormat, Error: "it waits"}}}
-		countWaiting(r.store.State(), m)
-		if (m.GetError() != "") != retired {
+		var d Decisions
+		planPolls(r.in, &d)
+		if m := d.Proposals[0].Payload.GetObservePoll(); (m.GetError() != "") != retired {
 			t.Errorf("the other one is retired: %t: %v", retired, m)
 		}
 	}

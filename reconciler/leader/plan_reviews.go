@@ -1,6 +1,8 @@
 package leader
 
 import (
+	"cmp"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -34,7 +36,8 @@ func (in *Inputs) headRecorded(env *fsm.Environment) bool {
 		return in.sightings[env.Name].Head == env.Head
 	}
 	c := in.Candidates[env.Name]
-	return env.LatestCommit != "" && in.heads[env.Branch] == env.LatestCommit && (c == nil || c.Commit == env.LatestCommit)
+	head := cmp.Or(in.pinned[env.Branch][env.Name].Head, in.heads[env.Branch])
+	return env.LatestCommit != "" && head == env.LatestCommit && (c == nil || c.Commit == env.LatestCommit)
 }
 
 // planGates gives the state machine what it needs to weigh the deployments at gates: manifests, and the time.

@@ -313,7 +313,7 @@ func TestRetiredEnvironmentsAreLeftAlone(t *testing.T) {
 	}
 }
 
-// Each branch has its own polls, which wait only for what was found at their own head.
+// Each branch has its own polls, which wait only for its own environments.
 func TestFindingsOfOtherBranches(t *testing.T) {
 	r := newRig(t)
 	r.follow(map[string]string{"next": "other", "prod": "main"})
@@ -321,7 +321,7 @@ func TestFindingsOfOtherBranches(t *testing.T) {
 	r.in.Polls["main"] = Poll{Branch: "main", Head: "c1"}
 	r.decides("propose poll/main poll c1 0 findings ", "reread other", "wake 2000")
 	r.in.Candidates["prod"] = &Candidate{Environment: "prod", Branch: "main", Commit: "c0", Digest: "d", BasedOn: "else"}
-	r.decides("propose poll/main poll c1 0 findings ", "reread other", "reread main", "wake 2000")
+	r.decides("reread other", "reread main", "wake 2000") // a sync would find no result for c1
 }
 
 // At its deadline an operation ends, whoever has not answered.

@@ -80,7 +80,7 @@ func TestPlannerFollowsItsCandidates(t *testing.T) {
 	if keys, _ := r.look(p, 0, 0); len(keys) > 0 {
 		t.Errorf("before its features are compared: %q", keys)
 	}
-	comparing.comparison.result.Store(compared)
+	p.Found([]*Candidate{compared})
 	if keys, _ := r.look(p, 0, 0); !slices.Equal(keys, []string{"upload/" + compared.Digest}) {
 		t.Errorf("afterwards: %q", keys)
 	}

@@ -3,6 +3,7 @@ package leader
 import (
 	"context"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -24,32 +25,49 @@ func (t *tenure) follow(ctx context.Context, state *fsm.State) {
 	}
 	for _, branch := range Branches(settings) {
 		pollCtx, cancel := context.WithCancel(ctx)
-		p := &poller{tenure: t, watcher: NewBranchWatcher(settings, branch), stop: cancel, kicked: make(chan struct{}, 1), comparisons: map[string]*comparison{}}
-		p.watcher.withoutAuth = t.WithoutAuth
-		p.watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
-			return t.Comparer.Models(pollCtx, before, after, t.fetching(pollCtx, open))
-		}
-		if t.Data != nil {
-			p.watcher.Blobs = t.Data.Blobs()
-		}
-		p.reviewer = &reviewer{template: p.watcher.fork(), reads: make(chan func(Repository)), stopped: pollCtx.Done()}
+		p := t.newPoller(pollCtx, settings, branch)
+		p.stop = cancel
 		t.pollers[branch] = p
 		t.workers.Go(func() { p.run(pollCtx) })
 	}
 }
 
-// poller watches one branch. Everything but kick and the reviewer belongs to its goroutine.
+// poller watches one branch, and is the Executor of its pipelines. Everything but kick, the reviewer and Download belongs to
+// its goroutine.
 type poller struct {
 	*tenure
-	watcher  *BranchWatcher
-	reviewer *reviewer
-	stop     context.CancelFunc
-	kicked   chan struct{}
-	head     string
-	// comparisons has the newest one of each environment.
-	comparisons map[string]*comparison
+	watcher   *BranchWatcher
+	pipelines *Pipelines
+	reviewer  *reviewer
+	// repository is nil until it could be opened.
+	repository Repository
+	stop       context.CancelFunc
+	stopped    <-chan struct{}
+	kicked     chan struct{}
+	// background has the downloads, comparisons and reads for reviews. results has what follows from the first two.
+	background sync.WaitGroup
+	results    chan func()
+	// early takes the candidates while a poll is under way.
+	early *handover
+	head  string
 	// begun and answered are the times at which the head was asked for last, and at which the answer came.
 	begun, answered time.Time
+}
+
+func (t *tenure) newPoller(ctx context.Context, settings *fsm.Settings, branch string) *poller {
+	p := &poller{tenure: t, watcher: NewBranchWatcher(settings, branch), stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
+	p.watcher.withoutAuth = t.WithoutAuth
+	p.watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
+		return t.compare(ctx, before, after, open, func(string) {})
+	}
+	if t.Data != nil {
+		p.watcher.Blobs = t.Data.Blobs()
+	}
+	p.reviewer = &reviewer{template: p.watcher.fork(), reads: make(chan func(context.Context, Repository)), stopped: ctx.Done()}
+	p.pipelines = NewPipelines(p.watcher, p)
+	p.pipelines.compare, p.pipelines.lookUpTags = t.compare, p.lookUpTags
+	p.pipelines.judged, p.pipelines.planned = p.judged, p.announcePlan
+	return p
 }
 
 // kick requests a poll now, because something has to be read again.
@@ -61,213 +79,136 @@ func (p *poller) kick() {
 }
 
 func (p *poller) run(ctx context.Context) {
-	defer p.watcher.Close()
+	defer p.close()
 	interval := time.Duration(p.watcher.settings.PollInterval) * time.Millisecond
 	p.Logger.InfoContext(ctx, sprintf(msgStarted, p.watcher.branch, int(interval.Seconds())))
-	var repository Repository
-	defer func() {
-		if repository != nil {
-			repository.Close()
-		}
-	}()
 	backoff := gitsync.Backoff{Interval: interval}
-	var behind backlog
 	for requested := false; ctx.Err() == nil; {
 		poll := p.watcher.Begin(p.Store.State())
-		var candidates []*Candidate
-		var err error
-		if repository == nil {
-			repository, err = p.Open(p.watcher.settings, p.watcher.branch)
-		}
-		if err != nil {
-			repository = nil // it is tried again: a full disk or an unreachable place may recover
-			poll.Code, poll.Err = gitsync.Code(err), errorText(err)
-			p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
-		} else {
-			if r, ok := repository.(preparer); ok && requested {
-				r.Prepare()
-			}
-			candidates = p.poll(ctx, repository, &poll)
-		}
+		candidates, err := p.poll(ctx, &poll, requested)
 		if ctx.Err() != nil {
 			return
 		}
-		behind.polled(p.Store.State(), poll, candidates)
+		if err != nil {
+			poll.Code, poll.Err = gitsync.Code(err), errorText(err)
+			p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
+		}
 		next := p.Now().Add(backoff.Next(p.watcher.Failures(poll, candidates), p.Random()))
 		poll.NextPoll = next.UnixMilli()
-		p.post(ctx, func() {
-			if ctx.Err() == nil { // else the settings changed since
-				p.planner.Polled(poll, candidates)
-			}
+		pinned := p.pipelines.Pinned()
+		p.tell(ctx, func() {
+			p.planner.Pin(poll.Branch, pinned)
+			p.planner.Polled(poll, candidates)
 		})
-		requested = p.catchUp(ctx, repository, &behind) || p.await(ctx, repository, next)
+		requested = p.await(ctx, next)
 	}
+}
+
+func (p *poller) close() {
+	p.background.Wait()
+	p.pipelines.Close()
+	if p.repository != nil {
+		p.repository.Close()
+	}
+}
+
+// tell calls a function on the planner's goroutine, unless the settings have changed by then.
+func (p *poller) tell(ctx context.Context, event func()) {
+	p.post(ctx, func() {
+		if ctx.Err() == nil {
+			event()
+		}
+	})
 }
 
 // preparer is a Repository that reads sooner if it is told before a poll that a new commit is expected.
 type preparer interface{ Prepare() }
 
-// await returns when the next poll is due or requested, and says whether it was requested. Meanwhile it reads for reviews.
-func (p *poller) await(ctx context.Context, repository Repository, next time.Time) (requested bool) {
+// await returns when the next poll is due or requested, and says whether it was requested. Meanwhile it takes the results of
+// background work, and starts the reads of reviews.
+func (p *poller) await(ctx context.Context, next time.Time) (requested bool) {
 	timer := time.NewTimer(next.Sub(p.Now()))
 	defer timer.Stop()
 	for {
 		changed := p.Store.Changed()
-		if p.watcher.Hinted(p.Store.State()) {
-			select { // a stream of requests must not starve the reviews
-			case read := <-p.reviewer.reads:
-				read(repository)
-			default:
-			}
+		if state := p.Store.State(); p.watcher.Hinted(state) || p.pipelines.Unpin(state) {
+			p.serveWaiting(ctx)
 			return true
 		}
 		select {
 		case <-ctx.Done():
 			return false
 		case <-timer.C:
+			p.serveWaiting(ctx)
 			return false
 		case <-p.kicked:
 			return true
+		case then := <-p.results:
+			then()
 		case read := <-p.reviewer.reads:
-			read(repository)
+			p.startRead(ctx, read)
 		case <-changed:
 		}
 	}
 }
 
-// poll asks for the head, and reads it if it is new.
-func (p *poller) poll(ctx context.Context, repository Repository, poll *Poll) []*Candidate {
-	p.Logger.DebugContext(ctx, sprintf(msgPolling, poll.Branch))
-	p.begun = time.Now()
-	head, tag, err := resolve(ctx, repository)
-	p.answered = time.Now()
-	if err == nil {
-		p.watcher.foundTag(tag)
-		err = p.sight(ctx, repository, head)
-	}
-	if err != nil {
-		poll.Code, poll.Err = gitsync.Code(err), errorText(err)
-		p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
-		return nil
-	}
-	poll.Head, poll.Tag = head, tag
-	p.announceHead(ctx, head)
-	candidates, watching := p.read(ctx, repository, head)
-	if len(candidates) == watching {
-		poll.Code, poll.Err = shared(candidates)
-	}
-	return candidates
-}
-
-// sight tells the planner of a head before its files are read, which can take long.
-func (p *poller) sight(ctx context.Context, repository Repository, head string) error {
-	sightings, err := p.watcher.Sight(p.Store.State(), head, func(tags []string) (map[string]string, error) {
-		return lookUpTags(ctx, repository, tags)
-	})
-	if err != nil {
-		return err
-	}
-	p.post(ctx, func() {
-		if ctx.Err() == nil { // else the settings changed since
-			p.planner.Seen(sightings)
-		}
-	})
-	return nil
-}
-
-// read finds out what the head means for each environment. One read covers all environments that need it. The first
-// deployments begin while the other environments are still being read.
-func (p *poller) read(ctx context.Context, repository Repository, head string) (candidates []*Candidate, watching int) {
-	early := handover{poller: p}
-	defer early.end()
-	found := func(f Finding) {
-		if f.Candidate != nil && ctx.Err() == nil {
-			p.announceFinding(ctx, f)
-			candidates = append(candidates, f.Candidate)
-			early.add(ctx, f.Candidate)
-		}
-	}
-	state := p.Store.State()
-	var open []*PendingRead
-	var requests []gitsync.Request
-	for _, env := range p.watcher.Watched(state) {
-		watching++
-		f, u := p.watcher.Look(state, env, head)
-		if u == nil {
-			found(f)
-			continue
-		}
-		open, requests = append(open, u), append(requests, u.Request)
-	}
-	if len(open) > 0 {
-		begun := time.Now()
-		repository.ReadEach(ctx, requests, func(i int, reading *gitsync.Reading, err error) {
-			ended := time.Now()
-			f := p.judge(ctx, open[i], reading, err)
-			p.traceReading(ctx, requests[i], begun, ended, f)
-			found(f)
-		})
-	}
-	return candidates, watching
-}
-
-// handover gives candidates to the planner while their poll goes on. It does not wait for the planner.
-type handover struct {
-	*poller
-	found []*Candidate
-	// taken is closed when the planner has the newest candidates that were given to it. It is nil before the first ones.
-	taken chan struct{}
-}
-
-func (h *handover) add(ctx context.Context, c *Candidate) {
-	h.found = append(h.found, c)
-	if h.taken != nil {
+// serveWaiting takes the results and reads that are ready, which a stream of polls must not starve.
+func (p *poller) serveWaiting(ctx context.Context) {
+	for {
 		select {
-		case <-h.taken:
+		case then := <-p.results:
+			then()
+		case read := <-p.reviewer.reads:
+			p.startRead(ctx, read)
 		default:
 			return
 		}
 	}
-	part, taken := h.found, make(chan struct{})
-	h.found, h.taken = nil, taken
-	h.workers.Go(func() {
-		defer close(taken)
-		h.post(ctx, func() {
-			if ctx.Err() == nil { // else the settings changed since
-				h.planner.Found(part)
-			}
-		})
-	})
 }
 
-// end waits until the planner has the candidates that were given to it, because the result of the whole poll must come
-// after them.
-func (h *handover) end() {
-	if h.taken != nil {
-		<-h.taken
-	}
-}
-
-// shared returns the failure that all environments of a branch have in common, such as a pack that does not arrive. It
-// counts as a failure of the poll, and is reported once.
-func shared(candidates []*Candidate) (code, text string) {
-	for _, c := range candidates {
-		if c.Code == "" || c.Code == codeFormat || c.Code != candidates[0].Code {
-			return "", ""
+// poll asks for the head, and moves the environments to it. expected means that a new commit is likely.
+func (p *poller) poll(ctx context.Context, poll *Poll, expected bool) ([]*Candidate, error) {
+	if p.repository == nil { // it is tried at each poll: a full disk or an unreachable place may recover
+		opened, err := p.Open(p.watcher.settings, p.watcher.branch)
+		if err != nil {
+			return nil, err
 		}
-		code, text = c.Code, candidates[0].Err
+		p.repository = opened
 	}
-	return code, text
+	if r, ok := p.repository.(preparer); ok && expected {
+		r.Prepare()
+	}
+	p.Logger.DebugContext(ctx, sprintf(msgPolling, poll.Branch))
+	p.begun = time.Now()
+	head, tag, err := resolve(ctx, p.repository)
+	p.answered = time.Now()
+	if err != nil {
+		return nil, err
+	}
+	p.watcher.tag = tag
+	if err := p.sight(ctx, head); err != nil {
+		return nil, err
+	}
+	poll.Head, poll.Tag = head, tag
+	p.announceHead(ctx, head)
+	p.early = &handover{poller: p}
+	defer p.endHandover()
+	return p.pipelines.Advance(ctx, poll), nil
 }
 
-func (p *poller) announceFinding(ctx context.Context, found Finding) {
-	c := found.Candidate
-	switch {
-	case found.Reading != nil:
-		p.announceReading(ctx, c, found.Reading)
-	case found.Err != nil && c.Code == "":
-		p.Logger.ErrorContext(ctx, msgChecksFailed, "environment", c.Environment, "commit", c.Commit, "error", found.Err)
-	case found.Err != nil:
-		p.Logger.WarnContext(ctx, msgReadFailed, "environment", c.Environment, "commit", c.Commit, "error", found.Err)
+// sight tells the planner of a head before its files are read, which can take long.
+func (p *poller) sight(ctx context.Context, head string) error {
+	sightings, err := p.watcher.Sight(p.Store.State(), head, func(tags []string) (map[string]string, error) { return p.lookUpTags(ctx, tags) })
+	if err != nil {
+		return err
 	}
+	p.tell(ctx, func() {
+		p.planner.Seen(sightings)
+		p.planner.fetching[p.watcher.branch] = head
+	})
+	return nil
+}
+
+func (p *poller) lookUpTags(ctx context.Context, tags []string) (map[string]string, error) {
+	return lookUpTags(ctx, p.repository, tags)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -11,7 +12,9 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Review is a question about something on record whose answer takes too long for Plan, because bundles or the repository
@@ -82,7 +85,17 @@ func manifestCommands(state *fsm.State, environment, digest string) (commands []
 
 // onBranch reports whether the head on record descends from the commit of a deployment.
 func (w *BranchWatcher) onBranch(state *fsm.State, env *fsm.Environment, d *fsm.Deployment, read readFunc) (bool, error) {
-	reading, err := read(w.request(state, env.Name, env.KnownHead(), d.Commit))
+	return w.descends(state, env.Name, env.KnownHead(), d.Commit, read)
+}
+
+// descends reports whether a head descends from a commit. It downloads no data files.
+func (w *BranchWatcher) descends(state *fsm.State, environment, head, commit string, read readFunc) (bool, error) {
+	history := func(commit, deployed string) (*gitsync.Reading, error) {
+		request := w.request(state, environment, commit, deployed)
+		request.Defer = true
+		return read(request)
+	}
+	reading, err := history(head, commit)
 	if err == nil {
 		return reading.Relation != gitsync.Rewritten, nil
 	}
@@ -90,7 +103,7 @@ func (w *BranchWatcher) onBranch(state *fsm.State, env *fsm.Environment, d *fsm.
 		return false, err
 	}
 	// The files of the head are refused, but its history is there. An ancestor has no commit that the head lacks.
-	reading, err = read(w.request(state, env.Name, d.Commit, env.KnownHead()))
+	reading, err = history(commit, head)
 	if errors.Is(err, gitsync.ErrCommitNotFound) {
 		return false, nil
 	}
@@ -104,25 +117,25 @@ func (w *BranchWatcher) fork() *BranchWatcher {
 	return &forked
 }
 
-// reviewer answers reviews beside a poller. Only the reads are done by the poller's goroutine, which owns the repository.
+// reviewer answers reviews beside a poller. The poller starts the reads, because it owns the repository.
 type reviewer struct {
 	// template is never changed.
 	template *BranchWatcher
-	reads    chan func(Repository)
+	reads    chan func(context.Context, Repository)
 	// stopped is closed when the poller ends.
 	stopped <-chan struct{}
 }
 
 var errPollerStopped = errors.New("the settings changed, or the term ended")
 
-func (r *reviewer) read(ctx context.Context, request gitsync.Request) (reading *gitsync.Reading, err error) {
+func (r *reviewer) read(request gitsync.Request) (reading *gitsync.Reading, err error) {
 	done := make(chan struct{})
 	err = fmt.Errorf("%w: the repository is not open", gitsync.ErrUnavailable)
 	select {
-	case r.reads <- func(repository Repository) {
+	case r.reads <- func(ctx context.Context, repository Repository) {
 		defer close(done)
 		if repository != nil {
-			repository.ReadEach(ctx, []gitsync.Request{request}, func(_ int, found *gitsync.Reading, failure error) { reading, err = found, failure })
+			reading, err = readOne(ctx, repository, request)
 		}
 	}:
 		<-done
@@ -134,11 +147,14 @@ func (r *reviewer) read(ctx context.Context, request gitsync.Request) (reading *
 
 // review answers a review, and proposes the answer.
 func (t *tenure) review(ctx context.Context, by *reviewer, r Review) func() {
-	commands, err := by.template.fork().Review(t.Store.State(), r, func(request gitsync.Request) (*gitsync.Reading, error) {
-		return by.read(ctx, request)
-	})
+	watcher := by.template.fork()
+	watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
+		ctx := scheduler.WithRequester(ctx, scheduler.Requester{Environment: r.environment, Priority: scheduler.Plan})
+		return t.compare(ctx, before, after, open, func(string) {})
+	}
+	commands, err := watcher.Review(t.Store.State(), r, by.read)
 	select {
-	case <-by.stopped: // a comparison may have been cut short
+	case <-by.stopped: // a read or a comparison may have been cut short
 		return nil
 	default:
 	}

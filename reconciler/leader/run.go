@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 )
 
 // Pauses of the loop.
@@ -45,6 +46,7 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 		begun:       l.config.Now(),
 		planner:     NewPlanner(),
 		transferred: &l.transferred,
+		jobs:        l.jobs,
 		events:      make(chan func()),
 		pollers:     map[string]*poller{},
 		watched:     map[string]context.CancelFunc{},
@@ -85,6 +87,7 @@ type tenure struct {
 	uploadSlot chan struct{}
 	// transferred is that of the Leader, which outlasts terms.
 	transferred *sync.Map
+	jobs        *scheduler.Scheduler
 }
 
 func (t *tenure) run(ctx context.Context) {

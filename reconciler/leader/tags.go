@@ -75,14 +75,6 @@ func lookUpTags(ctx context.Context, repository Repository, tags []string) (map[
 	return nil, fmt.Errorf("%w: the repository cannot look up tags", gitsync.ErrConfig)
 }
 
-// foundTag notes the tag of the head. Candidates carry their tag, so those of another one are made again.
-func (w *BranchWatcher) foundTag(tag string) {
-	if tag != w.tag {
-		w.tag = tag
-		clear(w.known)
-	}
-}
-
 // refuseTag returns a candidate that deploys nothing if the tag must not be followed now, and otherwise nil. A tag that
 // is missing in an answer of Git never downgrades an environment (I17).
 func (w *BranchWatcher) refuseTag(state *fsm.State, env *fsm.Environment, head string) *Candidate {

@@ -10,7 +10,6 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -49,15 +48,15 @@ func (t *tenure) askSpan(ctx context.Context, state *fsm.State, q Question) (con
 }
 
 // traceReading sends spans for the poll, the read and the check of a commit.
-func (p *poller) traceReading(ctx context.Context, request gitsync.Request, begun, ended time.Time, found Finding) {
+func (p *poller) traceReading(ctx context.Context, begun, ended time.Time, found Finding) {
 	past := func(name string, begun, ended time.Time, err error, more ...attribute.KeyValue) {
-		subject := p.subject(request.Environment, request.Commit)
+		subject := p.subject(found.Candidate.Environment, found.Candidate.Commit)
 		_, span := p.Tracer.Start(subject.Context(ctx), name, trace.WithTimestamp(begun), subject.Attributes(more...))
 		tracing.End(span, err, trace.WithTimestamp(ended))
 	}
 	past(spanPoll, p.begun, p.answered, nil)
 	past(spanRead, begun, ended, found.Err)
-	if c := found.Candidate; found.Reading != nil && c != nil {
+	if c := found.Candidate; found.Reading != nil {
 		past(spanCheck, ended, time.Now(), nil, attribute.String("honua.digest", c.Digest), attribute.StringSlice("honua.problems", bounded(c.Problems)))
 	}
 }

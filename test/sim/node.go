@@ -65,6 +65,8 @@ type node struct {
 	replicating, replicateAgain bool
 	// fullUntil is the time until which its disk has no room for data files.
 	fullUntil int64
+	// throttled is its newest slow import.
+	throttled throttledImport
 }
 
 // waiter is something that waits until the node is ready for it.

@@ -78,7 +78,8 @@ func (t *transition) broken(promise, format string, args ...any) {
 // fences checks that a leader's decision is executed only in its own term and
 // at the sequence that it expects (I10).
 func (t *transition) fences() {
-	if t.header.RequestID != "" || t.result.Refusal != nil || t.payload.GetRecordData() != nil { // a node's report is no decision
+	nodeReport := t.payload.GetRecordData() != nil || t.payload.GetRecordProgress() != nil // that is no decision
+	if t.header.RequestID != "" || t.result.Refusal != nil || nodeReport {
 		return
 	}
 	if t.header.Term != t.entry.term {

@@ -205,6 +205,8 @@ func (t *transition) everyoneStaged(op *fsm.Operation) {
 		case p.Staged == fsm.AnswerYes && slices.Contains(voters, p.NodeID):
 			staged++
 		case p.Abstained && (t.b.w.node(p.NodeID).fullUntil > 0 || t.b.w.disturbed):
+		case p.Lagging && t.b.w.node(p.NodeID).throttled.operation >= op.ID:
+			t.b.w.count("lagging nodes skipped")
 		case n != nil && n.Available && n.Incarnation == p.Incarnation && slices.Contains(voters, p.NodeID):
 			t.broken("staging", "%s is available and has not staged it", p.NodeID)
 		}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -10,10 +11,18 @@ import (
 
 // poller lets the product's watcher watch one branch on simulated time.
 type poller struct {
-	t       *tenure
-	branch  string
-	backoff gitsync.Backoff
-	watcher *leader.BranchWatcher
+	t         *tenure
+	branch    string
+	backoff   gitsync.Backoff
+	watcher   *leader.BranchWatcher
+	pipelines *leader.Pipelines
+	// ctx ends the background work when the poller stops.
+	ctx    context.Context
+	cancel context.CancelFunc
+	// large says for each content that was read whether it still needs a download.
+	large map[string]bool
+	// busy is set while a task calls the pipelines.
+	busy    bool
 	stopped bool
 	waiting bool
 	kicked  bool
@@ -30,8 +39,7 @@ func (t *tenure) follow() {
 	t.settings = settings
 	t.planner.SettingsChanged()
 	for _, branch := range t.branches {
-		t.pollers[branch].stopped = true
-		t.pollers[branch].watcher.Close()
+		t.pollers[branch].stop()
 	}
 	clear(t.pollers)
 	t.branches = leader.Branches(settings)
@@ -41,6 +49,8 @@ func (t *tenure) follow() {
 			backoff: gitsync.Backoff{Interval: time.Duration(settings.PollInterval) * time.Millisecond},
 		}
 		p.watcher.Blobs = t.n.half.Data().Blobs()
+		p.ctx, p.cancel = context.WithCancel(t.n.w.ctx)
+		p.pipelines, p.large = leader.NewPipelines(p.watcher, p), map[string]bool{}
 		t.pollers[branch] = p
 		p.after(1, p.begin)
 	}
@@ -54,13 +64,37 @@ func (p *poller) after(ms int64, run func()) {
 	})
 }
 
-func (p *poller) state() *fsm.State { return p.t.n.state }
+func (p *poller) stop() {
+	p.stopped = true
+	p.cancel()
+	p.pipelines.Close()
+}
+
+// exclusively calls the pipelines in a task, once no other one does.
+func (p *poller) exclusively(call func()) {
+	if p.busy {
+		p.after(5, func() { p.exclusively(call) })
+		return
+	}
+	p.busy = true
+	p.t.n.run(func() {
+		call()
+		p.busy = false
+		if !p.stopped {
+			p.stateChanged() // it ignored changes meanwhile
+		}
+	})
+}
 
 // begin starts a poll by asking for the head of the branch.
 func (p *poller) begin() {
 	p.waiting, p.kicked = false, false
 	p.wakes++
-	poll := p.watcher.Begin(p.state())
+	p.exclusively(p.poll)
+}
+
+func (p *poller) poll() {
+	poll := p.watcher.Begin(p.State())
 	head, err := p.t.n.w.git.askHead(p.branch)
 	if err != nil {
 		poll.Code, poll.Err = gitsync.Code(err), err.Error()
@@ -68,34 +102,11 @@ func (p *poller) begin() {
 		return
 	}
 	poll.Head = head
-	sightings, _ := p.watcher.Sight(p.state(), head, nil) // only the lookup of tags can fail, and no branch here has any
+	sightings, _ := p.watcher.Sight(p.State(), head, nil) // only the lookup of tags can fail, and no branch here has any
 	p.t.planner.Seen(sightings)
 	p.t.kick(2)
-	p.readNext(poll, p.watcher.Watched(p.state()), nil)
-}
-
-// readNext reads the head for the remaining environments, one after another.
-// Each reading takes simulated time.
-func (p *poller) readNext(poll leader.Poll, left []*fsm.Environment, found []*leader.Candidate) {
-	if len(left) == 0 {
-		p.finish(poll, found)
-		return
-	}
-	w := p.t.n.w
-	delay := w.between(1, 10)
-	if w.harm(0.05, "slow reading") {
-		delay = w.between(500, 5000)
-	}
-	read := func() {
-		finding := p.watcher.Find(p.state(), left[0], poll.Head, func(request gitsync.Request) (*gitsync.Reading, error) {
-			return w.read(p.branch, request)
-		})
-		if finding.Candidate != nil {
-			found = append(found, finding.Candidate)
-		}
-		p.readNext(poll, left[1:], found)
-	}
-	p.after(delay, func() { p.t.n.run(read) }) // it writes data files
+	found := p.pipelines.Advance(p.ctx, &poll)
+	p.finish(poll, found)
 }
 
 // read reads a commit from the repository, which may fail or return something
@@ -118,17 +129,19 @@ func (w *world) read(branch string, request gitsync.Request) (*gitsync.Reading, 
 
 // finish hands the poll to the planner and plans the next one.
 func (p *poller) finish(poll leader.Poll, found []*leader.Candidate) {
+	if p.stopped {
+		return
+	}
 	w := p.t.n.w
 	wait := p.backoff.Next(p.watcher.Failures(poll, found), w.random.Float64()).Milliseconds()
 	poll.NextPoll = p.t.n.clock() + wait
-	p.after(w.between(1, 3), func() {
-		p.t.planner.Polled(poll, found)
-		p.t.kick(2)
-	})
+	p.t.planner.Pin(p.branch, p.pipelines.Pinned())
+	p.t.planner.Polled(poll, found)
+	p.t.kick(2)
 	p.waiting = true
 	mine := p.wakes
 	p.after(wait, func() { p.resume(mine) })
-	if p.kicked || p.watcher.Hinted(p.state()) {
+	if p.kicked || p.watcher.Hinted(p.State()) {
 		p.after(3, func() { p.resume(mine) })
 	}
 }
@@ -148,7 +161,7 @@ func (p *poller) kick() {
 }
 
 func (p *poller) stateChanged() {
-	if mine := p.wakes; p.waiting && p.watcher.Hinted(p.state()) {
+	if mine := p.wakes; p.waiting && !p.busy && (p.watcher.Hinted(p.State()) || p.pipelines.Unpin(p.State())) {
 		p.after(1, func() { p.resume(mine) })
 	}
 }

@@ -81,7 +81,7 @@ func (n *node) time() int64 {
 func (t *tenure) end() {
 	t.over = true
 	for _, branch := range t.branches {
-		t.pollers[branch].watcher.Close()
+		t.pollers[branch].stop()
 	}
 	if t.n.tenure == t {
 		t.n.tenure = nil
@@ -367,7 +367,7 @@ func (t *tenure) ask(q leader.Question, done finish) {
 func (t *tenure) deliver(n *node, question leader.Ask, q leader.Question, done finish) {
 	w, incarnation := t.n.w, n.incarnation
 	n.after(w.between(1, 5), func() {
-		if n.incarnation != incarnation {
+		if n.incarnation != incarnation || (question.Stage != nil && n.stillImports(question.Stage)) {
 			return
 		}
 		n.hear(ask{question, t.n.applied}, func(staged *pb.StageResponse, verified *pb.VerifyResponse) {

@@ -1,0 +1,225 @@
+package leader
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/gitsync"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+// pipelineRig is an Executor whose background jobs run only when the test says so, with a planner and a real state machine.
+// A commit gives each environment some data files by their names. Those that start with "large" are deferred until they are
+// downloaded, and those that end with "broken" are no GeoJSON.
+type pipelineRig struct {
+	*rig
+	pipelines *Pipelines
+	planner   *Planner
+	uptime    time.Duration
+	polls     uint64
+
+	commits map[string]map[string][]string
+	// branch has the commits that lead to the head.
+	branch []string
+	stored map[string]bool
+	// forgets are files that the store does not keep, and failure is the result of downloads.
+	forgets map[string]bool
+	failure error
+
+	jobs []func() func()
+	// log has what the jobs did.
+	log []string
+}
+
+func newPipelineRig(t *testing.T, format uint32, environments ...*pb.EnvironmentValue) *pipelineRig {
+	r := &pipelineRig{rig: newRig(t), planner: NewPlanner(), commits: map[string]map[string][]string{}, stored: map[string]bool{}}
+	for _, id := range r.in.Voters {
+		r.says(id, format)
+	}
+	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format}}})
+	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{
+		Reason: "test", Settings: &pb.SettingsValue{PollIntervalMs: 30_000, Environments: environments},
+	}}})
+	r.pipelines = NewPipelines(NewBranchWatcher(r.State().Settings(), "main"), r)
+	r.pipelines.compare, r.pipelines.planned = r.compare, func(context.Context, *Candidate) {}
+	r.pipelines.watcher.Compare = func(_, _ *catalog.Model, _ func(string) io.WriterTo) []catalog.LayerData { return nil }
+	return r
+}
+
+// environment returns the settings of an environment, which is behind a gate if after is given.
+func environment(name string, after ...string) *pb.EnvironmentValue {
+	e := &pb.EnvironmentValue{Name: name, Branch: "main", Policy: &pb.PolicyValue{RequiresApproval: true}}
+	for _, source := range after {
+		e.Policy.After = &pb.GateValue{Environment: source}
+	}
+	return e
+}
+
+func (r *pipelineRig) State() *fsm.State { return r.store.State() }
+
+func (r *pipelineRig) Found(_ context.Context, c *Candidate) { r.planner.Found([]*Candidate{c}) }
+
+func (r *pipelineRig) Go(work func() func()) { r.jobs = append(r.jobs, work) }
+
+func (r *pipelineRig) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
+	for i, request := range requests {
+		each(i, r.read(request), nil)
+	}
+}
+
+func (r *pipelineRig) Download(ctx context.Context, request gitsync.Request) (*gitsync.Reading, error) {
+	if ctx.Err() != nil {
+		r.log = append(r.log, "cancelled download "+request.Fetch)
+		return nil, ctx.Err()
+	}
+	r.log = append(r.log, "download "+request.Fetch)
+	if r.failure != nil {
+		return nil, r.failure
+	}
+	for name := range strings.FieldsSeq(request.Fetch) {
+		r.stored[name] = !r.forgets[name]
+	}
+	return r.read(request), nil
+}
+
+func (r *pipelineRig) compare(ctx context.Context, before, after *catalog.Model, open func(string) io.WriterTo, opening func(string)) []catalog.LayerData {
+	for _, file := range after.DataFiles() {
+		opening(file.SHA256)
+		name := strings.TrimSuffix(file.Path[strings.LastIndex(file.Path, "/")+1:], ".geojson")
+		if ctx.Err() != nil {
+			r.log = append(r.log, "cancelled import "+name)
+			return nil
+		}
+		r.log = append(r.log, "import "+name)
+	}
+	return new(compare.Comparer).Models(ctx, before, after, open)
+}
+
+func (r *pipelineRig) read(request gitsync.Request) *gitsync.Reading {
+	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: request.Commit}, Relation: gitsync.FastForward}
+	if request.Deployed != "" && !slices.Contains(r.branch, request.Deployed) {
+		reading.Relation = gitsync.Rewritten
+	}
+	folder := "environments/" + request.Environment + "/"
+	var sources, layers []string
+	for _, name := range r.commits[request.Commit][request.Environment] {
+		sources = append(sources, fmt.Sprintf(`{"id": %[1]q, "type": "GeoJSON", "path": "data/%[1]s.geojson"}`, name))
+		layers = append(layers, fmt.Sprintf(`{"id": %[1]q, "title": "T", "datasource": %[1]q, "geometryType": "Point", "srid": 4326}`, name))
+		if strings.HasPrefix(name, "large") && !r.stored[name] && !slices.Contains(strings.Fields(request.Fetch), name) {
+			reading.Deferred = append(reading.Deferred, name)
+			continue
+		}
+		data := fmt.Appendf(nil, `{"type":"FeatureCollection","features":[{"type":"Feature","geometry":{"type":"Point","coordinates":[7,47]},"properties":{"name":%q}}]}`, name)
+		if strings.HasSuffix(name, "broken") {
+			data = data[:60]
+		}
+		reading.Files = append(reading.Files, gitsync.File{Path: folder + "data/" + name + ".geojson", Content: data, SHA256: bundle.Digest(data), Size: int64(len(data))})
+	}
+	reading.Files = append(reading.Files,
+		gitsync.File{Path: folder + "datasources.json", Content: []byte(`{"datasources": [` + strings.Join(sources, ",") + `]}`)},
+		gitsync.File{Path: folder + "metadata.json", Content: []byte(`{"services": [{"id": "s", "title": "S", "layers": [` + strings.Join(layers, ",") + `]}]}`)})
+	return reading
+}
+
+// push adds a commit, given as "environment: file file", and polls.
+func (r *pipelineRig) push(commit string, contents ...string) {
+	r.commits[commit], r.branch = map[string][]string{}, append(r.branch, commit)
+	for _, content := range contents {
+		name, files, _ := strings.Cut(content, ":")
+		r.commits[commit][name] = strings.Fields(files)
+	}
+	r.poll()
+}
+
+func (r *pipelineRig) poll() {
+	r.polls++
+	poll := Poll{Branch: "main", Head: r.branch[len(r.branch)-1], Generation: r.polls, NextPoll: int64(r.polls)}
+	sightings, _ := r.pipelines.watcher.Sight(r.State(), poll.Head, nil) // no tags are followed
+	r.planner.Seen(sightings)
+	candidates := r.pipelines.Advance(r.t.Context(), &poll)
+	r.planner.Pin("main", r.pipelines.Pinned())
+	r.planner.Polled(poll, candidates)
+	r.settle()
+}
+
+// run lets the oldest jobs run to their ends.
+func (r *pipelineRig) run(count int) {
+	for range count {
+		job := r.jobs[0]
+		r.jobs = r.jobs[1:]
+		job()()
+		r.settle()
+	}
+}
+
+func (r *pipelineRig) runAll() {
+	for steps := 0; len(r.jobs) > 0; steps++ {
+		if steps > 100 {
+			r.t.Fatalf("the jobs do not end: %v", r.log)
+		}
+		r.run(1)
+	}
+}
+
+// settle carries out the planner's proposals and uploads. Nobody approves, so deployments keep waiting.
+func (r *pipelineRig) settle() {
+	for range 50 {
+		r.uptime += time.Second
+		r.in.Now += 1000
+		actions := r.planner.Look(Observation{
+			State: r.State(), Now: r.in.Now, Uptime: r.uptime, Voters: r.in.Voters, Members: r.in.Members,
+			Silence: func(string) time.Duration { return 0 },
+		})
+		for _, action := range actions.Begin {
+			r.carryOutAction(action)
+		}
+	}
+}
+
+func (r *pipelineRig) carryOutAction(action Action) {
+	switch {
+	case action.Upload != nil:
+		for _, file := range action.Upload.Data {
+			if !isStored(r.State(), file) {
+				r.apply(DataPart(action.Upload, file, 0, bundle.Compress))
+			}
+		}
+		r.upload(action.Upload)
+	case action.Proposal != nil:
+		r.apply(action.Proposal)
+		r.planner.Executed(action.Proposal)
+	}
+	r.planner.Finish(action.Key, r.uptime, true)
+}
+
+// expectLog checks what the jobs did since the last call.
+func (r *pipelineRig) expectLog(want ...string) {
+	r.t.Helper()
+	if !slices.Equal(r.log, want) {
+		r.t.Fatalf("the jobs did %q, want %q", r.log, want)
+	}
+	r.log = nil
+}
+
+// expectRecorded checks the commits that polls have recorded, given as "environment commit".
+func (r *pipelineRig) expectRecorded(want ...string) {
+	r.t.Helper()
+	var got []string
+	for env := range r.State().Environments() {
+		if env.LatestCommit != "" {
+			got = append(got, env.Name+" "+env.LatestCommit)
+		}
+	}
+	if !slices.Equal(got, want) {
+		r.t.Fatalf("recorded: %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,110 @@
+package leader
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+const (
+	// planningDelay is how long work on a commit lasts before it is recorded, so that quick commits cost no entry of the log.
+	planningDelay = 500 * time.Millisecond
+	// planningInterval is the least time between two records of the same step.
+	planningInterval = 2 * time.Second
+	// maxPlanningReports is the number of environments in one command.
+	maxPlanningReports = 500
+)
+
+// meter has the newest progress of background work. It is safe for concurrent use.
+type meter struct {
+	latest atomic.Pointer[scheduler.Progress]
+}
+
+func (m *meter) report(p scheduler.Progress) { m.latest.Store(&p) }
+
+// Fetched implements gitsync.ProgressReporter.
+func (m *meter) Fetched(done, total int64) {
+	m.report(scheduler.Progress{Step: scheduler.StepFetch, Done: done, Total: total})
+}
+
+// attach returns a context whose jobs are scheduled for an environment's plan, and report to the meter.
+func (m *meter) attach(ctx context.Context, environment string) context.Context {
+	return scheduler.WithRequester(ctx, scheduler.Requester{Environment: environment, Priority: scheduler.Plan, OnProgress: m.report})
+}
+
+// progress returns how far the background work for a candidate has come. Several downloads have no common total.
+func (c *Candidate) progress() scheduler.Progress {
+	if len(c.meters) == 1 {
+		return *c.meters[0].latest.Load()
+	}
+	sum := scheduler.Progress{Step: scheduler.StepFetch}
+	for _, m := range c.meters {
+		sum.Done += m.latest.Load().Done
+	}
+	return sum
+}
+
+// planningOf returns what the leader is doing for an environment. Its commit is empty if that is nothing.
+func (p *Planner) planningOf(in *Inputs, env *fsm.Environment) fsm.Planning {
+	c := in.Candidates[env.Name]
+	head := p.fetching[env.Branch]
+	switch {
+	case c != nil && c.isBusy(in, env) && c.inProgress():
+		progress := c.progress()
+		return fsm.Planning{Commit: c.Commit, Step: progress.Step, Done: progress.Done, Total: progress.Total}
+	case c != nil && c.isBusy(in, env):
+		return fsm.Planning{Commit: c.Commit, Step: fsm.StepTransfer}
+	case head != "" && head != env.LatestCommit:
+		return fsm.Planning{Commit: head, Step: scheduler.StepFetch}
+	}
+	return fsm.Planning{}
+}
+
+// recordPlanning proposes the progress that the state lacks, so that every node can show it.
+func (p *Planner) recordPlanning(in *Inputs, uptime time.Duration, actions *Actions) {
+	const key = "planning"
+	if !in.State.FormatEnabled(fsm.FifthFormat) {
+		return
+	}
+	var reports []*pb.PlanningValue
+	for env := range in.State.Environments() {
+		if env.Retired {
+			continue
+		}
+		now := p.planningOf(in, env)
+		if now.Commit != "" {
+			actions.Wake = min(actions.Wake, planningDelay)
+		}
+		if p.planningIsDue(env, now, uptime) {
+			reports = append(reports, &pb.PlanningValue{Environment: env.Name, Commit: now.Commit, Step: now.Step, Done: now.Done, Total: now.Total})
+		}
+	}
+	if len(reports) > 0 && !p.inflight[key] {
+		p.planningRecorded = uptime
+		command := &pb.RecordPlanning{Environments: reports[:min(len(reports), maxPlanningReports)]}
+		p.begin(actions, uptime, Action{Key: key, Proposal: &pb.Payload{Command: &pb.Payload_RecordPlanning{RecordPlanning: command}}})
+	}
+}
+
+func (p *Planner) planningIsDue(env *fsm.Environment, now fsm.Planning, uptime time.Duration) bool {
+	recorded := env.Planning
+	if now.Commit == "" {
+		delete(p.busySince, env.Name)
+		return recorded != nil
+	}
+	if _, known := p.busySince[env.Name]; !known {
+		p.busySince[env.Name] = uptime
+	}
+	switch {
+	case recorded == nil:
+		return uptime-p.busySince[env.Name] >= planningDelay
+	case recorded.Commit != now.Commit || recorded.Step != now.Step:
+		return uptime-p.planningRecorded >= planningDelay
+	default:
+		return recorded.Done != now.Done && uptime-p.planningRecorded >= planningInterval
+	}
+}

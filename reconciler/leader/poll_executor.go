@@ -1,0 +1,110 @@
+package leader
+
+import (
+	"context"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
+)
+
+// downloadMemory is about what the child of a download needs, in bytes. It streams the files.
+const downloadMemory = 64 << 20
+
+// State implements Executor.
+func (p *poller) State() *fsm.State { return p.Store.State() }
+
+// ReadEach implements Executor.
+func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
+	p.repository.ReadEach(ctx, requests, each)
+}
+
+// Download implements Executor.
+func (p *poller) Download(ctx context.Context, request gitsync.Request) (reading *gitsync.Reading, err error) {
+	job := &scheduler.Job{Class: scheduler.Download, Memory: downloadMemory}
+	err = p.jobs.Run(ctx, job, func(ctx context.Context) (err error) {
+		request.Progress.Fetched(0, 0) // it is no longer queued
+		reading, err = readOne(ctx, p.repository, request)
+		return err
+	})
+	return reading, err
+}
+
+// Go implements Executor.
+func (p *poller) Go(work func() (then func())) {
+	p.background.Go(func() {
+		then := work()
+		select {
+		case p.results <- then:
+		case <-p.stopped:
+		}
+	})
+}
+
+// Found implements Executor.
+func (p *poller) Found(ctx context.Context, c *Candidate) {
+	if p.early != nil {
+		p.early.add(ctx, c)
+		return
+	}
+	p.tell(ctx, func() { p.planner.Found([]*Candidate{c}) })
+}
+
+// judged logs and traces the result of a read.
+func (p *poller) judged(ctx context.Context, found Finding, begun, ended time.Time) {
+	if ctx.Err() == nil {
+		p.announceFinding(ctx, found)
+	}
+	p.traceReading(ctx, begun, ended, found)
+}
+
+// startRead reads for a review in the background.
+func (p *poller) startRead(ctx context.Context, read func(context.Context, Repository)) {
+	repository := p.repository
+	p.background.Go(func() { read(ctx, repository) })
+}
+
+// reader is a Repository or an Executor.
+type reader interface {
+	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Reading, err error))
+}
+
+func readOne(ctx context.Context, from reader, request gitsync.Request) (reading *gitsync.Reading, err error) {
+	from.ReadEach(ctx, []gitsync.Request{request}, func(_ int, found *gitsync.Reading, failure error) { reading, err = found, failure })
+	return reading, err
+}
+
+// handover gives candidates to the planner while their poll goes on. It does not wait for the planner.
+type handover struct {
+	*poller
+	found []*Candidate
+	// taken is closed when the planner has the newest candidates that were given to it. It is nil before the first ones.
+	taken chan struct{}
+}
+
+func (h *handover) add(ctx context.Context, c *Candidate) {
+	h.found = append(h.found, c)
+	if h.taken != nil {
+		select {
+		case <-h.taken:
+		default:
+			return
+		}
+	}
+	part, taken := h.found, make(chan struct{})
+	h.found, h.taken = nil, taken
+	h.workers.Go(func() {
+		defer close(taken)
+		h.tell(ctx, func() { h.planner.Found(part) })
+	})
+}
+
+// endHandover waits until the planner has the candidates that were given to it, because the result of the whole poll must
+// come after them.
+func (p *poller) endHandover() {
+	if p.early.taken != nil {
+		<-p.early.taken
+	}
+	p.early = nil
+}

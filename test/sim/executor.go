@@ -1,0 +1,93 @@
+package sim
+
+import (
+	"context"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/reconciler/leader"
+)
+
+// State implements leader.Executor.
+func (p *poller) State() *fsm.State { return p.t.n.state }
+
+// ReadEach implements leader.Executor. Each read takes simulated time, and some contents turn out to need a download.
+func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
+	w := p.t.n.w
+	for i, request := range requests {
+		delay := w.between(1, 10)
+		if w.harm(0.05, "slow reading") {
+			delay = w.between(500, 5000)
+		}
+		w.sleep(delay)
+		if ctx.Err() != nil {
+			each(i, nil, ctx.Err())
+			continue
+		}
+		reading, err := w.read(p.branch, request)
+		if id := p.contentID(request); err == nil && p.isLarge(id) {
+			reading.Files, reading.Deferred = nil, []string{id}
+		}
+		each(i, reading, err)
+	}
+}
+
+// contentID stands for the Git id of an environment's data. Environments with the same variant share a download.
+func (p *poller) contentID(request gitsync.Request) string {
+	g := p.t.n.w.git
+	if v := g.commits[g.bySHA[request.Commit]].content[request.Environment]; v != nil {
+		return strings.ReplaceAll(v.name, " ", "-")
+	}
+	return ""
+}
+
+// isLarge decides once for each content whether it needs a download. In a quarter of the runs nearly all do, so that the
+// branch moves faster than its downloads.
+func (p *poller) isLarge(id string) bool {
+	w := p.t.n.w
+	if _, decided := p.large[id]; !decided && id != "" {
+		share := 0.1
+		if w.config.Seed%4 == 1 {
+			share = 0.9
+		}
+		p.large[id] = w.harm(share, "downloads")
+	}
+	return p.large[id]
+}
+
+// Download implements leader.Executor. It is slow, and may be cancelled or killed.
+func (p *poller) Download(ctx context.Context, request gitsync.Request) (*gitsync.Reading, error) {
+	w := p.t.n.w
+	for range w.between(1, 40) {
+		w.sleep(250)
+		switch {
+		case ctx.Err() != nil:
+			w.count("downloads cancelled")
+			return nil, ctx.Err()
+		case w.harm(0.005, "downloads killed"):
+			return nil, gitsync.ErrWorker
+		}
+	}
+	p.large[request.Fetch] = false
+	if len(p.pipelines.Pinned()) > 0 {
+		w.count("downloads finished while pinned")
+	}
+	return w.read(p.branch, request)
+}
+
+// Go implements leader.Executor.
+func (p *poller) Go(work func() func()) {
+	p.after(1, func() {
+		p.t.n.run(func() {
+			then := work()
+			p.after(1, func() { p.exclusively(then) })
+		})
+	})
+}
+
+// Found implements leader.Executor.
+func (p *poller) Found(_ context.Context, c *leader.Candidate) {
+	p.t.planner.Found([]*leader.Candidate{c})
+	p.t.kick(2)
+}
