@@ -114,7 +114,10 @@ func (g localGit) objects(commit string) objectStore {
 		}
 		store, err := openObjects(layout, "", nil)
 		if err == nil && partial {
-			store.fetchBlobs = g.fetchBlobs
+			store.fetchBlobs = func(ctx context.Context, names []string) error {
+				defer store.Pin()
+				return g.fetchBlobs(ctx, names)
+			}
 		}
 		return store, err
 	}

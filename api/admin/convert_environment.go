@@ -2,6 +2,7 @@ package admin
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/attention"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -21,6 +22,7 @@ func environmentMessage(state *fsm.State, e *fsm.Environment) *pb.Environment {
 	m.Transfer, m.DataWarnings = transferMessage(state, e.Name), findingTexts(dataProblems(state, e))
 	if p := e.Planning; p != nil {
 		m.Planning = &pb.Planning{Commit: p.Commit, Step: p.Step, DoneBytes: p.Done, TotalBytes: p.Total, Since: timestamp(p.Since)}
+		m.Planning.Description = attention.DescribePlanning(m.GetPlanning())
 	}
 	if a := e.Active; a != nil {
 		m.DeployedCommit, m.ActiveDigest = a.Commit, a.Digest

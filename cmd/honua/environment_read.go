@@ -139,6 +139,9 @@ func (s *session) environmentDetails(w io.Writer, e view.Environment) error {
 	pair(w, "Branch", e.Branch)
 	pair(w, "Deployed", view.Short(e.DeployedCommit))
 	pair(w, "Latest", view.Short(e.LatestCommit))
+	if e.Planning != nil {
+		pair(w, "In progress", e.Planning.Description)
+	}
 	pair(w, "Digest", e.ActiveDigest)
 	pair(w, "Deployment", e.ActiveDeploymentID)
 	pair(w, "Polled", utc(e.LastUpdated))

@@ -33,6 +33,8 @@ const (
 func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 	current, latest := e.GetCurrentDeployment(), e.GetLatestCommit()
 	switch {
+	case polled < asked && e.GetPlanning() != nil:
+		return syncRunning, e.GetPlanning().GetDescription()
 	case polled < asked:
 		return syncRunning, "polling " + e.GetBranch()
 	case e.GetPollError() != "":

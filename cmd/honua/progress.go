@@ -139,6 +139,8 @@ func nodeStep(n view.Progress, activation uint64) string {
 		return "active"
 	case n.Staged:
 		return "staged"
+	case n.Lagging:
+		return "skipped, catching up"
 	case n.Abstained:
 		return "abstains: " + clip(strings.Join(n.Problems, "; "), 100)
 	case n.Data != nil:

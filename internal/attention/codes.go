@@ -41,5 +41,6 @@ const (
 	CodeOnHold             = "on_hold"
 	CodeRollbackFailed     = "rollback_failed"
 	CodeRollbackTargetLost = "rollback_target_lost"
+	CodePlanning           = "planning"
 	CodeRollbackAvailable  = "rollback_available"
 )

@@ -33,7 +33,7 @@ type environmentRule func(Environment) []Finding
 func environmentRules() []environmentRule {
 	return []environmentRule{
 		failedRollback, dataProblems, pollError, health, keptPrivate, unlistedChanges,
-		paused, failedDeployment, closedGates, onHold, waitingRevert,
+		paused, failedDeployment, closedGates, onHold, waitingRevert, planning,
 	}
 }
 

@@ -74,7 +74,7 @@ func behind(_ Cluster, n Node) []Finding {
 	}
 	return []Finding{{
 		Code:    CodeNodeBehind,
-		Message: "does not serve the active version of " + enumerate(n.Behind, "environments") + " yet",
+		Message: "is catching up: it does not serve the active version of " + enumerate(n.Behind, "environments") + " yet",
 		Remedy:  "if that lasts: honua environment drift " + n.Behind[0],
 	}}
 }

@@ -33,22 +33,28 @@ func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each 
 	}
 }
 
+// fastBranch reports whether each commit needs a download and is polled at once, so that the branch outruns the downloads.
+func (w *world) fastBranch() bool { return w.config.Seed%8 == 1 && !w.calm }
+
 // contentID stands for the Git id of an environment's data. Environments with the same variant share a download.
 func (p *poller) contentID(request gitsync.Request) string {
-	g := p.t.n.w.git
-	if v := g.commits[g.bySHA[request.Commit]].content[request.Environment]; v != nil {
-		return strings.ReplaceAll(v.name, " ", "-")
+	w := p.t.n.w
+	v := w.git.commits[w.git.bySHA[request.Commit]].content[request.Environment]
+	switch {
+	case v == nil:
+		return ""
+	case w.fastBranch():
+		return request.Environment + "@" + request.Commit
 	}
-	return ""
+	return strings.ReplaceAll(v.name, " ", "-")
 }
 
-// isLarge decides once for each content whether it needs a download. In a quarter of the runs nearly all do, so that the
-// branch moves faster than its downloads.
+// isLarge decides once for each content whether it needs a download.
 func (p *poller) isLarge(id string) bool {
 	w := p.t.n.w
 	if _, decided := p.large[id]; !decided && id != "" {
 		share := 0.1
-		if w.config.Seed%4 == 1 {
+		if w.fastBranch() {
 			share = 0.9
 		}
 		p.large[id] = w.harm(share, "downloads")
@@ -59,13 +65,13 @@ func (p *poller) isLarge(id string) bool {
 // Download implements leader.Executor. It is slow, and may be cancelled or killed.
 func (p *poller) Download(ctx context.Context, request gitsync.Request) (*gitsync.Reading, error) {
 	w := p.t.n.w
-	for range w.between(1, 40) {
-		w.sleep(250)
+	for range w.between(1, 12) {
+		w.sleep(w.between(500, 1500))
 		switch {
 		case ctx.Err() != nil:
 			w.count("downloads cancelled")
 			return nil, ctx.Err()
-		case w.harm(0.005, "downloads killed"):
+		case w.harm(0.01, "downloads killed"):
 			return nil, gitsync.ErrWorker
 		}
 	}

@@ -134,6 +134,9 @@ func (p *poller) finish(poll leader.Poll, found []*leader.Candidate) {
 	}
 	w := p.t.n.w
 	wait := p.backoff.Next(p.watcher.Failures(poll, found), w.random.Float64()).Milliseconds()
+	if w.fastBranch() {
+		wait = min(wait, 700)
+	}
 	poll.NextPoll = p.t.n.clock() + wait
 	p.t.planner.Pin(p.branch, p.pipelines.Pinned())
 	p.t.planner.Polled(poll, found)

@@ -30,7 +30,7 @@ func (w *world) chaos() {
 	if w.withData() {
 		end *= 3 // transfers take many steps
 	}
-	if w.alwaysGated {
+	if w.alwaysGated || w.fastBranch() {
 		end += 1000
 	}
 	if w.config.steps > 0 {
@@ -63,6 +63,7 @@ func (w *world) settle() {
 				w.broken("liveness", "nothing happens any more")
 			}
 		}
+		w.finishBurst()
 		restless := w.restless()
 		if restless == "" {
 			break
@@ -73,6 +74,18 @@ func (w *world) settle() {
 		}
 	}
 	w.verdict()
+}
+
+// finishBurst takes the steps that are due within a moment. Most steps of a cluster at rest belong to a poll, in the middle
+// of which it does not look so.
+func (w *world) finishBurst() {
+	const momentMs = 20
+	for range quietEvery {
+		if len(w.queue.events) == 0 || w.queue.events[0].at > w.now+momentMs {
+			return
+		}
+		w.step()
+	}
 }
 
 // openGates lets an admin end the pauses, in most runs.

@@ -26,3 +26,12 @@ export function transferText(transfer) {
   const nodes = (transfer.nodes ?? []).map((node) => ` ${node.nodeId} ${progressText(node)}.`);
   return `The data of commit ${(transfer.commit ?? '').slice(0, 7)} are on their way to the nodes.${nodes.join('')}`;
 }
+
+/**
+ * Turns the description of the leader's work on a commit into a sentence.
+ * @param {{description?: string}} planning
+ * @returns {string}
+ */
+export function planningText(planning) {
+  return `The newer ${planning.description}.`;
+}

@@ -2,7 +2,7 @@
 
 import { h } from './dom.js';
 import { call } from './api.js';
-import { transferText } from './dataprogress.js';
+import { planningText, transferText } from './dataprogress.js';
 import { changed, live } from './live.js';
 import { cause, commit, deploymentLink, plainly, stamp, title, waits, when } from './parts.js';
 import { count, healthOf, short, stateOf } from './text.js';
@@ -48,6 +48,7 @@ export function nothingNewer(e, waiting = onItsWay(e.name)) {
   const held = refused(e);
   if (next) return [deploymentLink(next), ` ${waits(next)}.`];
   if (e.transfer) return [transferText(e.transfer)];
+  if (e.planning) return [planningText(e.planning)];
   if (e.pause) return [`${e.name} is paused by ${e.pause.actor}: ${e.pause.reason}.`, e.pause.until && [' The pause ends ', when(e.pause.until), '.']];
   if (e.pollError) return [`Git cannot be read: ${e.pollError}`, e.lastUpdated && [' The last time was ', when(e.lastUpdated), '.']];
   if (held) {

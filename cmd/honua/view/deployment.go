@@ -133,7 +133,9 @@ type Progress struct {
 	Unavailable bool     `json:"unavailable"`
 	ServedIndex uint64   `json:"servedIndex"`
 	Problems    []string `json:"problems"`
-	// Abstained means that the node has no room for the data files.
+	// Lagging means that the node was skipped, because it was still transferring or importing at the deadline.
+	Lagging bool `json:"lagging,omitempty"`
+	// Abstained means that the node has no room for the data files, or that its imports are killed.
 	Abstained bool          `json:"abstained,omitempty"`
 	Data      *DataProgress `json:"data,omitempty"`
 }
@@ -208,6 +210,6 @@ func newProgress(n *pb.NodeProgress) Progress {
 	return Progress{
 		NodeID: n.GetNodeId(), Participant: n.GetParticipant(), Staged: n.GetStaged(), Rejected: n.GetRejected(),
 		Verified: n.GetVerified(), Unavailable: n.GetUnavailable(), ServedIndex: n.GetServedIndex(),
-		Problems: texts(n.GetProblems()), Abstained: n.GetAbstained(), Data: NewDataProgress(n.GetData()),
+		Problems: texts(n.GetProblems()), Abstained: n.GetAbstained(), Lagging: n.GetLagging(), Data: NewDataProgress(n.GetData()),
 	}
 }

@@ -18,29 +18,6 @@ import (
 // ErrNoHolder means that a node lacks a file, and knows of no other node that has it.
 var ErrNoHolder = errors.New("no node has it")
 
-// FetchReserved deletes what nothing needs, and gets the files for which a commit or a restore waits. An ephemeral
-// replica leaves those to the voters.
-func (r *Replicator) FetchReserved(ctx context.Context) error {
-	failed := r.Prune()
-	if r.config.Ephemeral {
-		return failed
-	}
-	for reservation := range r.config.Store.State().Reservations() {
-		var missing []string
-		for _, f := range reservation.Files {
-			if !r.blobs.Has(f.SHA256) {
-				missing = append(missing, f.SHA256)
-			}
-		}
-		if reservation.Granted() && len(missing) > 0 {
-			task := r.Track(reservation.Environment, 0)
-			failed = cmp.Or(failed, exceptNoHolder(r.Ensure(ctx, missing, task)))
-			task.End()
-		}
-	}
-	return failed
-}
-
 // FetchRetained gets the files of all versions that the cluster keeps, or the working set of an ephemeral replica. From
 // format 4 on that includes those in the state, so that they can leave it.
 func (r *Replicator) FetchRetained(ctx context.Context) error {

@@ -126,7 +126,7 @@ func (r *Replicator) Run(ctx context.Context) {
 	var loops sync.WaitGroup
 	defer loops.Wait()
 	loops.Go(func() { r.repeat(ctx, r.Report, r.diskChanged) })
-	loops.Go(func() { r.repeat(ctx, r.FetchReserved, nil) })
+	loops.Go(func() { r.followReservations(ctx) })
 	loops.Go(func() { r.repeat(ctx, r.FetchRetained, nil) }) // apart, so that no commit waits for old versions
 	loops.Go(func() { r.reportProgress(ctx) })
 	r.scrub(ctx)

@@ -62,7 +62,7 @@ func inLab(t *testing.T, test func(l *lab)) {
 					if id == "b" && l.full.Load() {
 						return 0
 					}
-					return 1 << 20
+					return 1 << 30
 				},
 			})
 			l.must(err)

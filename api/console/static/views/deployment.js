@@ -209,5 +209,5 @@ function nodes(d) {
   const active = (n) => Number(d.activationIndex) > 0 && Number(n.servedIndex) >= Number(d.activationIndex);
   return h('div', { 'data-key': 'nodes' }, table(['Node', 'Staged', 'Activated', 'Verified', 'Notes'], list.map((n) => [
     h('strong', n.nodeId), n.rejected ? badge('rejected', 'bad') : mark(n.staged), mark(active(n)), mark(n.verified),
-    n.unavailable ? 'not available' : n.rejected ? '' : n.data ? progressText(n.data) : (n.problems || []).join('; ') || (stateOf(d) === 'Applying' && !n.verified ? phaseOf(d).toLowerCase() : '')]), '', { kind: 'even' }));
+    n.unavailable ? 'not available' : n.lagging && !active(n) ? 'skipped, catching up' : n.rejected ? '' : n.data ? progressText(n.data) : (n.problems || []).join('; ') || (stateOf(d) === 'Applying' && !n.verified ? phaseOf(d).toLowerCase() : '')]), '', { kind: 'even' }));
 }

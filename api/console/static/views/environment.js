@@ -1,5 +1,5 @@
 import { h } from '../dom.js';
-import { transferText } from '../dataprogress.js';
+import { planningText, transferText } from '../dataprogress.js';
 import { call } from '../api.js';
 import { live, may } from '../live.js';
 import { action, badge, commit, deploymentLink, facts, failed, healthBadge, paused, section, stateBadge, table, title, waits, when } from '../parts.js';
@@ -63,6 +63,7 @@ function notices(e) {
     e.pause && h('p.notice.tone-wait', { 'data-key': 'pause' }, paused(e)),
     e.pollError && h('p.notice.tone-bad', { 'data-key': 'poll' }, e.pollError),
     e.transfer && h('p.notice.tone-wait', { 'data-key': 'transfer' }, transferText(e.transfer)),
+    e.planning && !e.transfer && h('p.notice.tone-wait', { 'data-key': 'planning' }, planningText(e.planning)),
     e.dataWarnings?.length > 0 && h('div.notice.tone-wait', { 'data-key': 'data' }, e.dataWarnings.map((text) => h('p', text))),
     e.feedsNotice && h('p.notice.tone-wait', { 'data-key': 'feeds' }, e.feedsNotice),
     list('corrected', 'Needs a new commit:', corrected),

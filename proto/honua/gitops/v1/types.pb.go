@@ -1897,7 +1897,9 @@ type Planning struct {
 	DoneBytes  int64 `protobuf:"varint,3,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"`
 	TotalBytes int64 `protobuf:"varint,4,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
 	// When the work on this commit was first reported.
-	Since         *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
+	Since *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
+	// The same in words, such as "commit 1a2b3c4 is being imported: 12.0 of 400.0 MB".
+	Description   string `protobuf:"bytes,6,opt,name=description,proto3" json:"description,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1965,6 +1967,13 @@ func (x *Planning) GetSince() *timestamppb.Timestamp {
 		return x.Since
 	}
 	return nil
+}
+
+func (x *Planning) GetDescription() string {
+	if x != nil {
+		return x.Description
+	}
+	return ""
 }
 
 // Operation is one content on its way onto the nodes.
@@ -3877,7 +3886,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\ffeeds_notice\x18\x1c \x01(\tR\vfeedsNotice\x129\n" +
 	"\btransfer\x18\x1d \x01(\v2\x1d.honua.gitops.v1.DataTransferR\btransfer\x12#\n" +
 	"\rdata_warnings\x18\x1e \x03(\tR\fdataWarnings\x125\n" +
-	"\bplanning\x18( \x01(\v2\x19.honua.gitops.v1.PlanningR\bplanning\"\xa8\x01\n" +
+	"\bplanning\x18( \x01(\v2\x19.honua.gitops.v1.PlanningR\bplanning\"\xca\x01\n" +
 	"\bPlanning\x12\x16\n" +
 	"\x06commit\x18\x01 \x01(\tR\x06commit\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12\x1d\n" +
@@ -3885,7 +3894,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"done_bytes\x18\x03 \x01(\x03R\tdoneBytes\x12\x1f\n" +
 	"\vtotal_bytes\x18\x04 \x01(\x03R\n" +
 	"totalBytes\x120\n" +
-	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\xca\x03\n" +
+	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12 \n" +
+	"\vdescription\x18\x06 \x01(\tR\vdescription\"\xca\x03\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12#\n" +

@@ -1,0 +1,40 @@
+package attention
+
+import (
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/internal/scheduler"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// DescribePlanning says what the leader is doing with a commit, and how far it has come.
+func DescribePlanning(p *pb.Planning) string {
+	text := "commit " + short(p.GetCommit()) + " "
+	switch p.GetStep() {
+	case scheduler.StepQueued:
+		text += "is queued behind other work"
+	case scheduler.StepFetch:
+		text += "is being fetched"
+	case scheduler.StepImport:
+		text += "is being imported"
+	case scheduler.StepCompare:
+		text += "is being compared with the active version"
+	default:
+		text += "is being transferred to the nodes"
+	}
+	done, total := float64(p.GetDoneBytes())/1e6, float64(p.GetTotalBytes())/1e6
+	switch {
+	case total > 0:
+		return fmt.Sprintf("%s: %.1f of %.1f MB", text, done, total)
+	case done > 0:
+		return fmt.Sprintf("%s: %.1f MB so far", text, done)
+	}
+	return text
+}
+
+func planning(e Environment) []Finding {
+	if e.GetPlanning() == nil {
+		return nil
+	}
+	return []Finding{{Code: CodePlanning, Message: DescribePlanning(e.GetPlanning()), Informational: true}}
+}

@@ -1,0 +1,25 @@
+package attention
+
+import (
+	"testing"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func TestWorkInProgressNamesCommitStepAndProgress(t *testing.T) {
+	for want, p := range map[string]*pb.Planning{
+		"is queued behind other work":               {Step: "queued"},
+		"is being fetched":                          {Step: "fetch"},
+		"is being fetched: 2.5 MB so far":           {Step: "fetch", DoneBytes: 2_500_000},
+		"is being imported: 0.0 of 400.0 MB":        {Step: "import", TotalBytes: 400_000_000},
+		"is being compared with the active version": {Step: "compare"},
+		"is being transferred to the nodes":         {Step: "transfer"},
+	} {
+		p.Commit = "1a2b3c4d5e"
+		c := running(Environment{Environment: &pb.Environment{Name: "dev", Planning: p}})
+		wantEntries(t, c, "planning|dev|commit 1a2b3c4 "+want+"|$")
+		if !Entries(c)[0].GetInformational() {
+			t.Errorf("%s needs action", want)
+		}
+	}
+}
