@@ -5,7 +5,7 @@ import pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 // Planning is the leader's work on a commit that has no deployment yet. It is only for display: no decision depends on it.
 type Planning struct {
 	Commit string
-	// Step is queued, fetch, import, compare or transfer.
+	// Step is queued, fetch, import, compare, transfer or gate.
 	Step string
 	// Done and Total are bytes, and 0 if they are unknown.
 	Done, Total int64

@@ -61,7 +61,9 @@ func newDrift(e view.Environment, nodes []view.NodeDrift) driftView {
 		Environment: e.Name, DeployedCommit: e.DeployedCommit, LatestCommit: e.LatestCommit,
 		SyncStatus: e.SyncStatus, Health: e.Health, Findings: []string{}, Corrected: []string{}, Nodes: nodes,
 	}
-	if e.SyncStatus == "OutOfSync" {
+	if p := e.Planning; p != nil {
+		d.found("Git asks for %s, deployed is %s: %s", view.Short(p.Commit), orNothing(view.Short(e.DeployedCommit)), p.Description)
+	} else if e.SyncStatus == "OutOfSync" {
 		d.found("Git asks for %s, deployed is %s%s", view.Short(e.LatestCommit), orNothing(view.Short(e.DeployedCommit)), whyOutOfSync(e))
 	}
 	for _, n := range nodes {

@@ -8,12 +8,13 @@ import (
 
 func TestWorkInProgressNamesCommitStepAndProgress(t *testing.T) {
 	for want, p := range map[string]*pb.Planning{
-		"is queued behind other work":               {Step: "queued"},
-		"is being fetched":                          {Step: "fetch"},
-		"is being fetched: 2.5 MB so far":           {Step: "fetch", DoneBytes: 2_500_000},
-		"is being imported: 0.0 of 400.0 MB":        {Step: "import", TotalBytes: 400_000_000},
-		"is being compared with the active version": {Step: "compare"},
-		"is being transferred to the nodes":         {Step: "transfer"},
+		"is queued behind other work":                      {Step: "queued"},
+		"is being fetched":                                 {Step: "fetch"},
+		"is being fetched: 2.5 MB so far":                  {Step: "fetch", DoneBytes: 2_500_000},
+		"is being imported: 0.0 of 400.0 MB":               {Step: "import", TotalBytes: 400_000_000},
+		"is being compared with the active version":        {Step: "compare"},
+		"waits until the environment before it has a plan": {Step: "gate"},
+		"is being transferred to the nodes":                {Step: "transfer"},
 	} {
 		p.Commit = "1a2b3c4d5e"
 		c := running(Environment{Environment: &pb.Environment{Name: "dev", Planning: p}})

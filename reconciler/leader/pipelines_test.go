@@ -49,6 +49,9 @@ func TestGatedEnvironmentIsRecordedAfterItsSource(t *testing.T) {
 	r := newPipelineRig(t, fsm.FifthFormat, environment("lab"), environment("prod", "stage"), environment("stage"))
 	r.push("c1", "stage: large1")
 	r.expectRecorded("lab c1")
+	if p := r.State().Environment("prod").Planning; p == nil || p.Step != "gate" {
+		t.Errorf("prod shows %+v", p)
+	}
 	r.runAll()
 	r.push("c2", "stage: large1", "prod: large2")
 	r.run(2) // the download of prod, and the comparison of stage

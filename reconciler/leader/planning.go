@@ -48,20 +48,34 @@ func (c *Candidate) progress() scheduler.Progress {
 	return sum
 }
 
-// planningOf returns what the leader is doing for an environment. Its commit is empty if that is nothing.
-func (p *Planner) planningOf(in *Inputs, env *fsm.Environment) fsm.Planning {
-	c := in.Candidates[env.Name]
-	head := p.fetching[env.Branch]
-	switch {
-	case c != nil && c.isBusy(in, env) && c.inProgress():
-		progress := c.progress()
-		return fsm.Planning{Commit: c.Commit, Step: progress.Step, Done: progress.Done, Total: progress.Total}
-	case c != nil && c.isBusy(in, env):
-		return fsm.Planning{Commit: c.Commit, Step: fsm.StepTransfer}
-	case head != "" && head != env.LatestCommit:
-		return fsm.Planning{Commit: head, Step: scheduler.StepFetch}
+// stepGate is the step of an environment whose poll waits for the source of its gate.
+const stepGate = "gate"
+
+// workInProgress returns what the leader is doing for each environment that is not idle.
+func (p *Planner) workInProgress(in *Inputs) map[string]fsm.Planning {
+	work, busy := map[string]fsm.Planning{}, map[string]bool{}
+	for env := range in.State.Environments() {
+		c, head := in.Candidates[env.Name], p.fetching[env.Branch]
+		if c != nil && c.isBusy(in, env) {
+			busy[env.Name] = true
+		}
+		switch {
+		case busy[env.Name] && c.inProgress():
+			progress := c.progress()
+			work[env.Name] = fsm.Planning{Commit: c.Commit, Step: progress.Step, Done: progress.Done, Total: progress.Total}
+		case busy[env.Name]:
+			work[env.Name] = fsm.Planning{Commit: c.Commit, Step: fsm.StepTransfer}
+		case head != "" && head != env.LatestCommit:
+			work[env.Name] = fsm.Planning{Commit: head, Step: scheduler.StepFetch}
+		}
 	}
-	return fsm.Planning{}
+	addGated(in.State, busy)
+	for name := range busy {
+		if c := in.Candidates[name]; work[name].Commit == "" && c != nil && c.Commit != in.State.Environment(name).LatestCommit {
+			work[name] = fsm.Planning{Commit: c.Commit, Step: stepGate}
+		}
+	}
+	return work
 }
 
 // recordPlanning proposes the progress that the state lacks, so that every node can show it.
@@ -70,12 +84,13 @@ func (p *Planner) recordPlanning(in *Inputs, uptime time.Duration, actions *Acti
 	if !in.State.FormatEnabled(fsm.FifthFormat) {
 		return
 	}
+	work := p.workInProgress(in)
 	var reports []*pb.PlanningValue
 	for env := range in.State.Environments() {
 		if env.Retired {
 			continue
 		}
-		now := p.planningOf(in, env)
+		now := work[env.Name]
 		if now.Commit != "" {
 			actions.Wake = min(actions.Wake, planningDelay)
 		}

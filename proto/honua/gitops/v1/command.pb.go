@@ -2350,7 +2350,7 @@ type PlanningValue struct {
 	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	// Empty if the work has ended.
 	Commit string `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
-	// queued, fetch, import, compare or transfer.
+	// queued, fetch, import, compare, transfer or gate.
 	Step string `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`
 	// In bytes; 0 if unknown.
 	Done          int64 `protobuf:"varint,4,opt,name=done,proto3" json:"done,omitempty"`

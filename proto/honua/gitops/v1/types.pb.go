@@ -1891,7 +1891,7 @@ func (x *Environment) GetPlanning() *Planning {
 type Planning struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Commit string                 `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
-	// queued, fetch, import, compare or transfer.
+	// queued, fetch, import, compare, transfer or gate.
 	Step string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
 	// The progress of the step in bytes; 0 if unknown.
 	DoneBytes  int64 `protobuf:"varint,3,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"`
