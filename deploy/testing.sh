@@ -12,7 +12,7 @@ documented() {
     line == "```" mark { inside = 1; next }
     line ~ /^```/ { inside = going = 0 }
     inside && (going || sub(/^\$ /, "", line)) { print line; going = line ~ /\\$/ }
-  ' docs/*.md | grep . || { echo "no page has a block marked console $1" >&2; return 1; }
+  ' docs/*/*.md | grep . || { echo "no page has a block marked console $1" >&2; return 1; }
 }
 
 # signed_in TERMINAL FILE: the token that FILE has on a line of its own signs an admin in to the console, through the

@@ -208,18 +208,18 @@ var (
 
 // The troubleshooting guide explains every code that the program can show, and no others.
 func TestEveryCodeIsExplained(t *testing.T) {
-	guide := source(t, "../docs/troubleshooting.md")
+	guide := source(t, "../docs/operations/troubleshooting.md")
 	found := codesOf(t, signatures, "fsm", "gitsync/internal/failure", "reconciler/leader", "api/admin", "api/web")
 	for _, code := range slices.Sorted(maps.Keys(found)) {
 		if !strings.Contains(guide, "`"+code+"`") {
-			t.Errorf("docs/troubleshooting.md says nothing about %s (%s)", code, found[code])
+			t.Errorf("docs/operations/troubleshooting.md says nothing about %s (%s)", code, found[code])
 		}
 	}
 	for _, table := range codeTables.FindAllStringSubmatch(guide, -1) {
 		for row := range strings.Lines(table[1]) {
 			for _, code := range quotedCode.FindAllStringSubmatch(strings.Split(row, "|")[1], -1) {
 				if found[code[1]] == "" {
-					t.Errorf("docs/troubleshooting.md explains %s, which the program does not have", code[1])
+					t.Errorf("docs/operations/troubleshooting.md explains %s, which the program does not have", code[1])
 				}
 			}
 		}

@@ -37,7 +37,7 @@ func onPort(t *testing.T, alter func(*Config)) string {
 	return listener.Addr().String()
 }
 
-// The limits are the same as in docs/security.md.
+// The limits are the same as in docs/operations/security.md.
 func TestDefaultLimits(t *testing.T) {
 	want := Limits{
 		MaxMessageBytes: 4 << 20, MaxStreams: 1024, KeepaliveMin: 5 * time.Second, Handshake: 10 * time.Second,

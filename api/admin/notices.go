@@ -40,7 +40,7 @@ func (v serverView) problems() (found []attention.Finding, reachable bool) {
 		found = append(found, attention.Finding{Code: code, Message: message, Remedy: remedy})
 	}
 	if v.member.ID == v.status.NodeID && v.status.Halted != nil {
-		report(attention.CodeNodeHalted, fmt.Sprintf("halted, it applies nothing any more: %v", v.status.Halted), "see docs/troubleshooting.md")
+		report(attention.CodeNodeHalted, fmt.Sprintf("halted, it applies nothing any more: %v", v.status.Halted), "see docs/operations/troubleshooting.md")
 	}
 	if absence, absent := v.absence(); absent {
 		return append(found, absence), false

@@ -10,10 +10,10 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// docs/api.md names every method of the admin API and every code with which a call can fail, and says for each code
+// docs/reference/api.md names every method of the admin API and every code with which a call can fail, and says for each code
 // whether it means that nothing was executed.
 func TestThePageOfTheAPIIsComplete(t *testing.T) {
-	content, err := os.ReadFile("../../docs/api.md")
+	content, err := os.ReadFile("../../docs/reference/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,7 +64,7 @@ func say(t *testing.T, address, text string) int {
 	return answer.StatusCode
 }
 
-// The limits are the same as in docs/security.md.
+// The limits are the same as in docs/operations/security.md.
 func TestLimits(t *testing.T) {
 	node, _ := serving(t)
 	server, _ := newTestServer(t, node, after(0))

@@ -44,7 +44,7 @@ func TestMetricsPage(t *testing.T) {
 		t.Fatalf("only %d metrics", len(rows))
 	}
 	slices.SortFunc(rows, cmp.Compare)
-	const page, begin, end = "../../docs/monitoring.md", "<!-- metrics -->\n", "<!-- end of metrics -->"
+	const page, begin, end = "../../docs/operations/monitoring.md", "<!-- metrics -->\n", "<!-- end of metrics -->"
 	content, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)

@@ -112,7 +112,7 @@ func (d documentedCommand) understand(root *cobra.Command) error {
 
 // The program understands every one of its command lines in the documentation.
 func TestDocumentedCommandsAreUnderstood(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/*.md")
+	pages, err := filepath.Glob("../../docs/*/*.md")
 	if err != nil || len(pages) == 0 {
 		t.Fatal(pages, err)
 	}

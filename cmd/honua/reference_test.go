@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-const commandsPage = "../../docs/commands.md"
+const commandsPage = "../../docs/reference/commands.md"
 
 // The page of the commands is what the code says. go test ./cmd/honua -run TestCommandsPage -update rewrites it.
 func TestCommandsPage(t *testing.T) {

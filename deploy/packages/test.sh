@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the packages, checks that a second build gives the same bytes, and installs the .deb on three fresh Debian
 # hosts with systemd. There, an ordinary user runs honua dev, three configured nodes form a cluster, and an upgrade, a
-# removal and a purge do what docs/upgrade.md says. The .rpm is installed, upgraded and removed as well. Needs root,
+# removal and a purge do what docs/operations/upgrade.md says. The .rpm is installed, upgraded and removed as well. Needs root,
 # debootstrap and rpm. The root of the hosts is kept in the user's cache. SUITE and MIRROR are the same as for
 # deploy/systemd/testing/root.sh.
 set -euo pipefail

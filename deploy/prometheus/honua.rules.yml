@@ -1,4 +1,4 @@
-# Alerts of Honua GitOps. docs/monitoring.md says what each means and what to do.
+# Alerts of Honua GitOps. docs/operations/monitoring.md says what each means and what to do.
 #
 # The counts of deployments are replicated: every node exports the same value, so rules take the maximum of the
 # nodes and never their sum. `job` tells clusters apart; each is scraped as a job of its own.
@@ -104,7 +104,7 @@ groups:
         annotations:
           summary: "The cluster {{ $labels.job }} has no quorum"
           description: "Nothing can be deployed or decided; the nodes serve what they have"
-          remedy: "start nodes until a majority of the voters reach each other; see docs/troubleshooting.md, no-leader"
+          remedy: "start nodes until a majority of the voters reach each other; see docs/operations/troubleshooting.md, no-leader"
 
       - alert: HonuaNoLeader
         expr: honua_raft_has_leader == 0
@@ -134,7 +134,7 @@ groups:
         annotations:
           summary: "Honua node {{ $labels.instance }} applies nothing any more"
           description: "It met an entry or a file that it must not go on with, and still serves what it served"
-          remedy: "its log messages and /health/ready name the cause; see docs/troubleshooting.md, halted"
+          remedy: "its log messages and /health/ready name the cause; see docs/operations/troubleshooting.md, halted"
 
       - alert: HonuaNodeBehind
         expr: |-
@@ -204,7 +204,7 @@ groups:
         annotations:
           summary: "Reading branch {{ $labels.branch }} fails: {{ $labels.code }}"
           description: "{{ $value }} failures in 15 minutes; the nodes serve what they have"
-          remedy: "docs/troubleshooting.md has an entry for {{ $labels.code }}"
+          remedy: "docs/operations/troubleshooting.md has an entry for {{ $labels.code }}"
 
   - name: honua-machine
     rules:

@@ -163,7 +163,7 @@ for name in "${nodes[@]}"; do admin_key | as admin "$name" 'mkdir -m 700 ~/.ssh;
 admin_key | as git git 'mkdir -m 700 ~/.ssh; cat >~/.ssh/authorized_keys; git init -q --bare -b main ~/your-org/honua-config.git'
 as admin operator 'ssh-keyscan github.com node1 node2 node3 10.0.0.1 10.0.0.2 10.0.0.3 >~/.ssh/known_hosts 2>/dev/null'
 
-say 'three nodes, in the order of docs/install-linux.md'
+say 'three nodes, in the order of docs/operations/install-linux.md'
 # This machine has Go, and builds the program for the reader.
 documented 'systemd build' | grep '^make' | bash -euo pipefail
 tar -c bin/honua | docker exec -i -u admin "$project-operator" tar -xC /home/admin/honua-gitops
@@ -187,7 +187,7 @@ run operator 'systemd approve'
 grep -q '"type": *"Feature"' "$work/said" || fail "no node serves the example: $(<"$work/said")"
 run operator 'systemd console' '/^ssh/s|$| >/dev/null 2>\&1|' # the tunnel would keep the output open
 eventually 'the reader is signed in to the console' signed_in operator "$work/said"
-in_order docs/install-linux.md
+in_order docs/operations/install-linux.md
 
 say 'more commits'
 for name in "${nodes[@]}"; do root "$name" 'echo GitOps__Watcher__PollIntervalSeconds=2 >>/etc/honua/honua.env; systemctl restart honua'; done
@@ -312,7 +312,7 @@ for name in "${nodes[@]}"; do
   others=$(root "$name" 'find /var/honua -not -user honua')
   [[ -z $others ]] || fail "$name: not the node's any more: $others"
 done
-grep -oh '^ *```console systemd.*' docs/*.md | sed 's/.*console //' | sort -u | while read -r mark; do
+grep -oh '^ *```console systemd.*' docs/*/*.md | sed 's/.*console //' | sort -u | while read -r mark; do
   grep -qx "$mark" "$work/ran" || fail "nothing here runs the blocks marked console $mark"
 done
 say "done: $checks checks, ${SECONDS}s"

@@ -34,7 +34,7 @@ func leadership(c Cluster) []*pb.AttentionEntry {
 	case status.GetLeaderId() == "" || !status.GetHasQuorum():
 		return clusterEntry(Finding{
 			Code: CodeNoLeader, Message: "no leader, so nothing can be changed",
-			Remedy: fmt.Sprintf("start nodes until %d voters reach each other; if too many are lost for good, see docs/disaster-recovery.md", status.GetQuorum()),
+			Remedy: fmt.Sprintf("start nodes until %d voters reach each other; if too many are lost for good, see docs/operations/disaster-recovery.md", status.GetQuorum()),
 		})
 	}
 	return nil

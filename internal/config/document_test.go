@@ -10,11 +10,11 @@ import (
 	"testing"
 )
 
-// update rewrites the table in docs/configuration.md.
+// update rewrites the table in docs/reference/configuration.md.
 var update = goflag.Bool("update", false, "rewrite the generated documentation")
 
 const (
-	documentPath = "../../docs/configuration.md"
+	documentPath = "../../docs/reference/configuration.md"
 	beginOfKeys  = "<!-- keys -->\n"
 	endOfKeys    = "<!-- end of keys -->"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/pages"
 )
 
-// buildProgramOfTheManual builds the Go program of docs/api.md in a module of its own.
+// buildProgramOfTheManual builds the Go program of docs/reference/api.md in a module of its own.
 func buildProgramOfTheManual(t *testing.T) string {
 	const module = "github.com/honua-io/honua-gitops"
 	root, dir := pages.Root(t), t.TempDir()
@@ -28,7 +28,7 @@ func buildProgramOfTheManual(t *testing.T) string {
 		}
 		return string(content)
 	}
-	_, source, _ := strings.Cut(read("docs/api.md"), "```go\n")
+	_, source, _ := strings.Cut(read("docs/reference/api.md"), "```go\n")
 	source, _, _ = strings.Cut(source, "```")
 	if lines := strings.Count(source, "\n"); lines > 50 {
 		t.Errorf("the program has %d lines", lines)

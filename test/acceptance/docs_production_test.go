@@ -61,7 +61,7 @@ func (g *guarded) importable() {
 	}
 }
 
-// role returns the lowest role that may run a command, according to docs/security.md.
+// role returns the lowest role that may run a command, according to docs/operations/security.md.
 func role(command string) string {
 	does := func(parts ...string) bool {
 		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(command, part) })

@@ -47,7 +47,7 @@ func TestDocumentedStaging(t *testing.T) {
 	run("honua deployment approve " + awaitState(t, c, production, run("git rev-parse HEAD"), "AwaitingApproval").ID)
 
 	files := map[string]string{"json staging": "environments/staging/appsettings.json", "yaml after": ".gitops/deployment-policy.yaml"}
-	for _, block := range pages.Of(t, "docs/staging.md") {
+	for _, block := range pages.Of(t, "docs/guides/staging.md") {
 		if file := files[block.Info]; file != "" {
 			check(os.WriteFile(filepath.Join(clone, file), []byte(block.Text), 0o600))
 		} else if block.Info == "json sections" {

@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-const reference = "../../docs/approvals-and-policies.md"
+const reference = "../../docs/guides/approvals-and-policies.md"
 
 // The tables in the documentation match the code. UPDATE_GOLDEN=1 rewrites
 // them.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs Honua on a real Kubernetes with three nodes, exactly as docs/install-kubernetes.md says. Then it scales the read replicas
+# Installs Honua on a real Kubernetes with three nodes, exactly as docs/operations/install-kubernetes.md says. Then it scales the read replicas
 # during a data commit, restarts the voters under writes, upgrades them while one hangs, installs again with Secrets from elsewhere,
 # and removes everything. Kubernetes is built from the Go module proxy. Needs root, Docker, Go, git, and the Debian packages that the
 # message below names.
@@ -10,7 +10,7 @@ exec </dev/null
 project=honua-kubernetes-$$
 work=$(mktemp -d)
 programs=${XDG_CACHE_HOME:-$HOME/.cache}/honua-kubernetes
-here=$PWD/test/kubernetes page=docs/install-kubernetes.md
+here=$PWD/test/kubernetes page=docs/operations/install-kubernetes.md
 
 source deploy/testing.sh
 for part in network control node githost remove; do source "$here/$part.sh"; done

@@ -5,6 +5,7 @@ package pages
 import (
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -67,26 +68,27 @@ func Root(t testing.TB) string {
 	}
 }
 
-// Names returns the paths of all pages, relative to the root of the module and in order.
+// Names returns the paths of all pages, relative to the root of the module, and sorted by file name.
 func Names(t testing.TB) (names []string) {
 	t.Helper()
 	root := Root(t)
-	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(file string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case entry.IsDir() && path != root && (strings.HasPrefix(entry.Name(), ".") || entry.Name() == "dist"):
+		case entry.IsDir() && file != root && (strings.HasPrefix(entry.Name(), ".") || entry.Name() == "dist"):
 			return filepath.SkipDir
 		case strings.HasSuffix(entry.Name(), ".md"):
-			name, err := filepath.Rel(root, path)
+			name, err := filepath.Rel(root, file)
 			names = append(names, filepath.ToSlash(name))
 			return err
 		}
 		return nil
 	})
-	if err != nil || !slices.Contains(names, "docs/runbook.md") {
+	if err != nil || !slices.Contains(names, "docs/operations/runbook.md") {
 		t.Fatalf("the pages: %v, %v", names, err)
 	}
+	slices.SortStableFunc(names, func(a, b string) int { return strings.Compare(path.Base(a), path.Base(b)) })
 	return names
 }
 

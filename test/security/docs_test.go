@@ -18,9 +18,9 @@ import (
 	"github.com/honua-io/honua-gitops/test/pages"
 )
 
-const securityPage = "docs/security.md"
+const securityPage = "docs/operations/security.md"
 
-// Marks of the blocks in docs/install-linux.md that make the certificates, and that set the addresses of the cluster.
+// Marks of the blocks in docs/operations/install-linux.md that make the certificates, and that set the addresses of the cluster.
 const (
 	certificates = "console systemd certificates"
 	operator     = "console systemd operator"
@@ -29,7 +29,7 @@ const (
 // consoleSecret is the variable that the documented settings name.
 const consoleSecret = "CONSOLE_SECRET=one of the issuer"
 
-// guide follows docs/security.md and the installation in docs/install-linux.md on this machine, with other addresses and
+// guide follows docs/operations/security.md and the installation in docs/operations/install-linux.md on this machine, with other addresses and
 // folders than those pages name.
 type guide struct {
 	t      *testing.T
@@ -63,7 +63,7 @@ func (g *guide) block(kind string) string {
 	return text
 }
 
-// settings returns the settings of a node: those of the runbook, with the additions of docs/security.md.
+// settings returns the settings of a node: those of the runbook, with the additions of docs/operations/security.md.
 func (g *guide) settings(node int) []byte {
 	g.t.Helper()
 	settings := harness.Section{}
@@ -136,7 +136,7 @@ func (g *guide) run(kind string, node int, before string, env ...string) string 
 	return string(out)
 }
 
-// Following docs/security.md leads to a working cluster of three nodes with TLS on every port.
+// Following docs/operations/security.md leads to a working cluster of three nodes with TLS on every port.
 func TestDocumentedCluster(t *testing.T) {
 	t.Parallel()
 	g := openGuide(t)

@@ -1,4 +1,4 @@
-// Package security checks from outside what docs/security.md promises about identities and encryption. It uses real
+// Package security checks from outside what docs/operations/security.md promises about identities and encryption. It uses real
 // processes with TLS on every port, and looks at what they refuse.
 package security
 

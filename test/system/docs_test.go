@@ -38,7 +38,7 @@ func TestTutorial(t *testing.T) {
 	h := newHost(t, t.TempDir())
 	servers, terminal := h.shell(), h.shell()
 	shell, said := servers, ""
-	for _, block := range pages.Of(t, "docs/tutorial.md") {
+	for _, block := range pages.Of(t, "docs/guides/tutorial.md") {
 		if _, console := block.Console(); !console {
 			if !strings.Contains(said, block.Text) {
 				t.Errorf("%s: the commands before do not print this, but\n%s", block.Place(), said)
@@ -58,7 +58,7 @@ func TestDocumentedDatabase(t *testing.T) {
 	newHost(t, t.TempDir()).typeAll(pages.Marked(t, "postgis"))
 }
 
-// site is a cluster of three hosts as in docs/install-linux.md, with the settings that other pages add.
+// site is a cluster of three hosts as in docs/operations/install-linux.md, with the settings that other pages add.
 type site struct {
 	t     *testing.T
 	hosts []*host
@@ -71,8 +71,8 @@ type site struct {
 }
 
 const (
-	installPage = "docs/install-linux.md"
-	runbookPage = "docs/runbook.md"
+	installPage = "docs/operations/install-linux.md"
+	runbookPage = "docs/operations/runbook.md"
 )
 
 // The documentation leads from the source to three hosts with TLS, signed commits, backups and a webhook. All
@@ -181,7 +181,7 @@ func (s *site) configure() {
 		pages.Translate(settings, of...)
 		settings["Cluster"].(map[string]any)["Join"] = join
 		for _, block := range pages.All(s.t) {
-			if block.Info == "json settings" && block.Page != "docs/security.md" {
+			if block.Info == "json settings" && block.Page != "docs/operations/security.md" {
 				pages.Merge(settings, pages.Settings(s.t, block))
 			}
 		}

@@ -246,7 +246,7 @@ tests:
             exp_annotations:
               summary: 'The cluster honua has no quorum'
               description: 'Nothing can be deployed or decided; the nodes serve what they have'
-              remedy: 'start nodes until a majority of the voters reach each other; see docs/troubleshooting.md, no-leader'
+              remedy: 'start nodes until a majority of the voters reach each other; see docs/operations/troubleshooting.md, no-leader'
 
   - name: HonuaQuorumLost does not fire, one node that is cut off
     interval: 1m
@@ -322,7 +322,7 @@ tests:
             exp_annotations:
               summary: 'Honua node node1:5000 applies nothing any more'
               description: 'It met an entry or a file that it must not go on with, and still serves what it served'
-              remedy: 'its log messages and /health/ready name the cause; see docs/troubleshooting.md, halted'
+              remedy: 'its log messages and /health/ready name the cause; see docs/operations/troubleshooting.md, halted'
 
   - name: HonuaNodeHalted does not fire
     interval: 1m
@@ -501,7 +501,7 @@ tests:
             exp_annotations:
               summary: 'Reading branch main fails: git_auth'
               description: '15 failures in 15 minutes; the nodes serve what they have'
-              remedy: 'docs/troubleshooting.md has an entry for git_auth'
+              remedy: 'docs/operations/troubleshooting.md has an entry for git_auth'
 
   - name: HonuaGitErrors does not fire, two failures that pass
     interval: 1m

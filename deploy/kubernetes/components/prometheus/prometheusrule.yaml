@@ -103,7 +103,7 @@ spec:
       annotations:
         description: Nothing can be deployed or decided; the nodes serve what they
           have
-        remedy: start nodes until a majority of the voters reach each other; see docs/troubleshooting.md,
+        remedy: start nodes until a majority of the voters reach each other; see docs/operations/troubleshooting.md,
           no-leader
         summary: The cluster {{ $labels.job }} has no quorum
       expr: max by (job) (honua_raft_has_quorum) == 0
@@ -134,7 +134,7 @@ spec:
       annotations:
         description: It met an entry or a file that it must not go on with, and still
           serves what it served
-        remedy: its log messages and /health/ready name the cause; see docs/troubleshooting.md,
+        remedy: its log messages and /health/ready name the cause; see docs/operations/troubleshooting.md,
           halted
         summary: Honua node {{ $labels.instance }} applies nothing any more
       expr: honua_raft_halted == 1
@@ -209,7 +209,7 @@ spec:
       annotations:
         description: '{{ $value }} failures in 15 minutes; the nodes serve what they
           have'
-        remedy: docs/troubleshooting.md has an entry for {{ $labels.code }}
+        remedy: docs/operations/troubleshooting.md has an entry for {{ $labels.code }}
         summary: 'Reading branch {{ $labels.branch }} fails: {{ $labels.code }}'
       expr: sum by (job, branch, code) (increase(honua_git_errors_total[15m])) > 3
       for: 5m
@@ -370,7 +370,7 @@ spec:
       annotations:
         description: '{{ $value | humanizePercentage }} of the requests of the last
           hour took more than 500 ms'
-        remedy: 'the data sources, or too few nodes: see docs/monitoring.md'
+        remedy: 'the data sources, or too few nodes: see docs/operations/monitoring.md'
         summary: '{{ $labels.job }}: requests are slow, the month''s budget is gone
           in two days'
       expr: job:honua_ogc_slow:ratio_rate1h > 14.4 * 0.01 and job:honua_ogc_slow:ratio_rate5m
@@ -382,7 +382,7 @@ spec:
       annotations:
         description: '{{ $value | humanizePercentage }} of the requests of the last
           six hours took more than 500 ms'
-        remedy: 'the data sources, or too few nodes: see docs/monitoring.md'
+        remedy: 'the data sources, or too few nodes: see docs/operations/monitoring.md'
         summary: '{{ $labels.job }}: requests are slow, the month''s budget is gone
           in five days'
       expr: job:honua_ogc_slow:ratio_rate6h > 6 * 0.01 and job:honua_ogc_slow:ratio_rate30m

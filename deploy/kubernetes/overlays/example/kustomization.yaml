@@ -1,6 +1,6 @@
 # An overlay of your own. Copy this folder, name your repository, and put the files of the Secrets beside this one. Keep them
 # out of Git. Or leave secretGenerator out, and make Secrets with these names and keys by other means, such as External
-# Secrets, Sealed Secrets, or cert-manager for honua-tls. The names of the files' contents are in docs/install-kubernetes.md.
+# Secrets, Sealed Secrets, or cert-manager for honua-tls. The names of the files' contents are in docs/operations/install-kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: honua
