@@ -46,15 +46,25 @@ const (
 
 func hashOf(text string) string { return bundle.Digest([]byte(text)) }
 
+// newLab returns a cluster without nodes.
+func newLab(t *testing.T) *lab {
+	l := &lab{t: t, store: fsm.NewStore(fsm.New()), nodes: map[string]*Replicator{}}
+	l.apply(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: &pb.SettingsValue{
+		Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}},
+	}}}})
+	l.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
+	return l
+}
+
+func (l *lab) register(id string) {
+	l.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: id, Incarnation: id, Voter: true}}})
+}
+
 func inLab(t *testing.T, test func(l *lab)) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &lab{t: t, store: fsm.NewStore(fsm.New()), nodes: map[string]*Replicator{}}
-		l.apply(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: &pb.SettingsValue{
-			Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}},
-		}}}})
-		l.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
+		l := newLab(t)
 		for _, id := range []string{"a", "b"} {
-			l.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: id, Incarnation: id, Voter: true}}})
+			l.register(id)
 			r, err := Open(Config{
 				NodeID: id, Incarnation: id, Directory: filepath.Join(t.TempDir(), "data"), Store: l.store, Cluster: l, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 				Served: func() map[string]bool { return map[string]bool{hashOf(served): true} },
