@@ -1,0 +1,52 @@
+package storage
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/test/seed"
+)
+
+// The log grows, is compacted at its beginning, and loses its end to a new leader. The model adds up its entries anew.
+func TestSizesAgainstModel(t *testing.T) {
+	seed.Run(t, 50, func(t *testing.T, random *rand.Rand) {
+		var s sizes
+		first, model := uint64(1), []int64(nil) // the sizes of the entries from first on
+		for range 60 {
+			next, count := first+uint64(len(model)), 1+random.IntN(max(1, len(model)))
+			dice := random.IntN(8)
+			switch {
+			case dice > 1 || len(model) == 0:
+				entry := &raft.Log{Index: next, Data: make([]byte, random.IntN(4)), Extensions: make([]byte, random.IntN(2))}
+				s.add(entry)
+				model = append(model, int64(len(entry.Data)+len(entry.Extensions)))
+			case dice == 0:
+				s.remove(first, first+uint64(count)-1)
+				first, model = first+uint64(count), model[count:]
+			default:
+				s.remove(next-uint64(count), next-1)
+				model = model[:len(model)-count]
+			}
+			after, last, limit := random.Uint64N(next+1), random.Uint64N(next+1), random.Int64N(12)
+			var between, fromEnd int64
+			var newest uint64
+			for i := len(model) - 1; i >= 0; i-- {
+				if index := first + uint64(i); after < index && index <= last {
+					between += model[i]
+				}
+				fromEnd += model[i]
+				if fromEnd <= limit {
+					newest++
+				}
+			}
+			if got := s.between(after, last); got != between {
+				t.Fatalf("%v from %d: (%d, %d] has %d bytes, want %d", model, first, after, last, got, between)
+			}
+			if got := s.newest(limit); got != newest {
+				t.Fatalf("%v: the newest %d entries fit into %d bytes, want %d", model, got, limit, newest)
+			}
+		}
+	})
+}
