@@ -61,7 +61,7 @@ func TestGatesInStatus(t *testing.T) {
 	for code, want := range map[string]struct {
 		heading, begins string
 	}{
-		"gate":        {"Begins by itself", "begins as soon as it can: waits for staging"},
+		"gate":        {"Starts automatically", "begins as soon as it can: waits for staging"},
 		"gate_closed": {"Stopped at the gate", "does not begin before somebody acts: waits for staging"},
 	} {
 		d := view.Deployment{ID: "production-1", State: "Pending", WaitingCode: code, WaitingFor: "waits for staging"}

@@ -14,7 +14,7 @@ import (
 )
 
 func newAuditCommand(s *session) *cobra.Command {
-	return newGroup("audit", "Read the record of every change", newAuditListCommand(s), newAuditExportCommand(s), newAuditVerifyCommand(s))
+	return newGroup("audit", "Read the audit log", newAuditListCommand(s), newAuditExportCommand(s), newAuditVerifyCommand(s))
 }
 
 func newAuditListCommand(s *session) *cobra.Command {
@@ -37,7 +37,7 @@ func newAuditListCommand(s *session) *cobra.Command {
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "only what concerns this environment")
-	command.Flags().Uint32Var(&limit, "limit", 50, "the largest number of rows; 0 shows all")
+	command.Flags().Uint32Var(&limit, "limit", 50, "maximum number of rows; 0 shows all")
 	command.Flags().BoolVar(&ascending, "ascending", false, "the oldest first")
 	read.register(command.Flags())
 	return command
@@ -80,7 +80,7 @@ func (s *session) auditTable(w io.Writer, records []view.AuditRecord) error {
 func newAuditVerifyCommand(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "verify",
-		Short:   "Check that no record was changed, removed or inserted",
+		Short:   "Verify that no audit record was changed, removed or inserted",
 		Example: "  honua audit verify",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -18,9 +18,9 @@ func newAuditExportCommand(s *session) *cobra.Command {
 	var after uint64
 	command := &cobra.Command{
 		Use:   "export",
-		Short: "Write the record of every change as JSON lines, the oldest first",
-		Long: `Write the record of every change as JSON lines, the oldest first. With --after the export continues
-after the sequence of the last line of an earlier one. It fails if the cluster no longer keeps the records in between.`,
+		Short: "Export the audit log as JSON Lines, oldest first",
+		Long: `Export the audit log as JSON Lines, oldest first. To continue an earlier export, pass the sequence number of its last
+line as --after. The command fails if the records in between are no longer retained.`,
 		Example: "  honua audit export > audit.jsonl\n  honua audit export --after 4711 >> audit.jsonl",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

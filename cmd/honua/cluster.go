@@ -189,7 +189,7 @@ func (s *session) members(ctx context.Context) (list view.MemberList, err error)
 func newClusterTransferCommand(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "transfer-leader [NODE]",
-		Short:   "Hand leadership to a node, or to the most up-to-date one",
+		Short:   "Transfer leadership to a node, or to the most up-to-date one",
 		Example: "  honua cluster transfer-leader node2",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

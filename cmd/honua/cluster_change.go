@@ -25,9 +25,9 @@ func newClusterJoinCommand(s *session) *cobra.Command {
 	var write writeFlags
 	command := &cobra.Command{
 		Use:   "join ADDRESS",
-		Short: "Add a running node to the cluster; ADDRESS is its gossip address",
-		Long: `Add a running node to the cluster; ADDRESS is its gossip address. Usually a node joins by itself,
-because its Cluster.Join names a member. Use this command for a node without such a setting.`,
+		Short: "Add a running node to the cluster; ADDRESS is its gossip host:port",
+		Long: `Add a running node to the cluster. ADDRESS is its gossip host:port. A node normally joins automatically through
+Cluster.Join; use this command for a node without that setting.`,
 		Example: "  honua cluster join 10.0.0.4:7702",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -48,8 +48,8 @@ func newClusterRemoveCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "remove NODE",
 		Short: "Remove a node from the cluster",
-		Long: `Remove a node from the cluster, for good: it has to join again with an empty data directory.
-Removing a voter changes how many nodes may fail, so it asks first.`,
+		Long: `Remove a node from the cluster permanently. It can rejoin only with an empty data directory. Removing a voter changes
+how many failures the cluster tolerates, so the command asks for confirmation.`,
 		Example: "  honua cluster remove node3\n  honua cluster remove node3 --yes",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -38,18 +38,19 @@ func newClusterRecoverCommand(s *session) *cobra.Command {
 	var yes, force bool
 	command := &cobra.Command{
 		Use:   "recover --config FILE",
-		Short: "Continue with this one node after a majority of the voters is lost for good; needs no cluster",
-		Long: `Make a stopped node the only member of its cluster, with everything that its Raft log has. Use this if a majority of
-the voters never comes back. You lose changes that only the lost nodes had, and changes that were still in progress may
-take effect. Choose the node with the highest last index: run the command on each node without --yes, and compare. Then
-start this node, and the others while it runs. They join it, without the changes that only they had.
+		Short: "Recover from the permanent loss of a majority of the voters; needs no cluster",
+		Long: `Recover from the permanent loss of a majority of the voters. The command turns a stopped node into the only member of
+its cluster, with everything in its Raft log. Changes that only the lost nodes had are lost, and changes that were
+still in progress may take effect.
 
-The command refuses if a leader answers, or if it is enough to start this node. --force continues nevertheless.
+Choose the node with the highest last index: run the command on each node without --yes, and compare. Then start that
+node first, and the others after it. They join it, and discard the changes that only they had.
 
-If you run it as root, it writes its files as the user of the node.
+The command refuses to run if a leader responds, or if starting this node would be enough. --force overrides that. If
+you run it as root, it writes its files as the node's user.
 
-With --skip INDEX:SHA256, the command does something else: it makes the node skip an entry that halts every node. The
-messages of a halted node name this entry. Do this on every node, then start them.`,
+--skip INDEX:SHA256 is a separate mode: it makes the node skip a log entry that halts every node. A halted node logs
+the value to pass. Run it on every node, then start them.`,
 		Example: `  honua cluster recover --config /etc/honua/appsettings.Production.json
   honua cluster recover --config /etc/honua/appsettings.Production.json --skip 4711:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08`,
 		Args: cobra.NoArgs,
@@ -180,7 +181,7 @@ data directories that they have, they set their logs aside and join %[1]s.
 			fmt.Fprintln(w, " ", terminal.Sanitize(file))
 		}
 		_, err := fmt.Fprintf(w, "%[1]s is the only member now, at index %[2]d.\n"+
-			"Next: start it, then the others, on empty data directories or on those that they have: they join as learners and vote after about ten seconds.\n"+
+			"Next: start it, then the others, on empty data directories or on those that they have: they join as non-voters and vote after about ten seconds.\n"+
 			"Never start the others while %[1]s does not run.\n", id, done.AppliedIndex)
 		return err
 	})

@@ -22,12 +22,10 @@ func newClusterRejoinCommand(s *session) *cobra.Command {
 	var yes bool
 	command := &cobra.Command{
 		Use:   "rejoin --config FILE",
-		Short: "Put this node's Raft log aside, so that it joins the cluster again after a recovery; needs no cluster",
-		Long: `Put the Raft log of a stopped node aside, so that the node joins its cluster again when it is started. Use this for a node
-from before a recovery, or if there are two clusters after a recovery and the other one is to continue. The log is not
-deleted: it stays in a folder of Cluster.DataDirectory.
-
-If you run it as root, it writes its files as the user of the node.`,
+		Short: "Move this node's Raft log aside, so that it rejoins after a recovery; needs no cluster",
+		Long: `Move the Raft log of a stopped node aside, so that the node rejoins its cluster at the next start. Use this for a node
+that predates a recovery, or if a recovery left two clusters and the other one is to continue. The log is not deleted:
+it stays in a folder of Cluster.DataDirectory.`,
 		Example: "  honua cluster rejoin --config /etc/honua/appsettings.Production.json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -56,7 +54,7 @@ func (s *session) rejoin(settings *config.Config, yes bool) error {
 		return err
 	}
 	if !yes {
-		if err := s.confirm(fmt.Sprintf("Put the Raft log of %s aside? Changes that only this cluster has are not in force any more.", settings.Cluster.NodeID)); err != nil {
+		if err := s.confirm(fmt.Sprintf("Put the Raft log of %s aside? Changes that only this cluster has no longer apply.", settings.Cluster.NodeID)); err != nil {
 			return err
 		}
 	}
@@ -69,7 +67,7 @@ func (s *session) rejoin(settings *config.Config, yes bool) error {
 		return err
 	}
 	return s.print(map[string]string{"nodeId": settings.Cluster.NodeID, "setAside": aside}, func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "The log is in %s now.\nNext: start the node: it joins as a learner and votes after about ten seconds.\n", aside)
+		_, err := fmt.Fprintf(w, "The log is in %s now.\nNext: start the node: it joins as a non-voter and votes after about ten seconds.\n", aside)
 		return err
 	})
 }

@@ -42,12 +42,12 @@ func newSnapshotRestoreCommand(s *session) *cobra.Command {
 	var yes, force bool
 	command := &cobra.Command{
 		Use:   "restore FILE --reason WHY",
-		Short: "Replace the state of the cluster by that of a snapshot, and serve its layers again",
-		Long: `Replace the state of a running cluster by that of a snapshot. The cluster has to be new, or the one that made the
-snapshot; --force allows another one. You lose everything since the snapshot, also deployments, approvals and audit records.
-Every environment then serves again what it served at the time of the snapshot. The nodes of the cluster stay as they are.
+		Short: "Restore a snapshot, and serve its layers",
+		Long: `Restore a snapshot into a running cluster. The cluster must be new, or the one that took the snapshot; --force allows
+any other. Everything since the snapshot is lost, including deployments, approvals and audit records. Each environment
+then serves what it served when the snapshot was taken. Cluster membership does not change.
 
-After that, the newest commit in Git is deployed as usual. To prevent this, run honua environment pause --all before.`,
+Afterwards, the newest commit in Git is deployed as usual. To prevent that, first run honua environment pause --all.`,
 		Example: `  honua cluster snapshot restore backup.snap --reason "the disks were lost"`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -21,14 +21,14 @@ import (
 // rollingPoll is the time between two looks at the cluster.
 const rollingPoll = 250 * time.Millisecond
 
-const rollingLong = `Restart the nodes one after another, the leader last. The command is given to a shell once for each node, with its
-id in HONUA_NODE and its host in HONUA_HOST; it has to return when the node's process was restarted.
+const rollingLong = `Restart the nodes one at a time, the leader last. --command runs in a shell once for each node, with the node's id in
+HONUA_NODE and its host in HONUA_HOST. It must return once the node's process has been restarted.
 
-Before each node, every node has to be healthy. After it, the node has to run as a new process, be healthy and have applied
-what the cluster had applied, and the cluster has to have its quorum, within --within; otherwise nothing more is restarted,
-and the command says which node, why, and what is left to do.
+All nodes must be healthy before each restart. Afterwards, within the time of --within, the node must be running as a
+new process, be healthy and have caught up, and the cluster must have a quorum. Otherwise the command stops, and
+reports the node, the reason and the remaining steps.
 
-A read replica that does not respond blocks nothing, and is only restarted if you name it.`
+An unresponsive read replica blocks nothing, and is restarted only if you name it.`
 
 // rolling is one rolling restart.
 type rolling struct {
@@ -41,7 +41,7 @@ type rolling struct {
 func newRollingRestartCommand(s *session) *cobra.Command {
 	r := &rolling{session: s}
 	command := &cobra.Command{
-		Use: "rolling-restart [NODE…] --command COMMAND", Short: "Restart all nodes, or some, one after another", Long: rollingLong,
+		Use: "rolling-restart [NODE…] --command COMMAND", Short: "Restart nodes one at a time", Long: rollingLong,
 		Example: "  honua cluster rolling-restart --command 'ssh \"$HONUA_HOST\" sudo systemctl restart honua'\n" +
 			"  honua cluster rolling-restart node2 --within 5m --command './restart.sh \"$HONUA_NODE\"'",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -50,7 +50,7 @@ func newRollingRestartCommand(s *session) *cobra.Command {
 		},
 	}
 	command.Flags().StringVar(&r.command, "command", "", "command for sh that restarts a node; HONUA_NODE and HONUA_HOST name the node")
-	command.Flags().DurationVar(&r.within, "within", 2*time.Minute, "longest time until a restarted node is healthy again")
+	command.Flags().DurationVar(&r.within, "within", 2*time.Minute, "timeout for a restarted node to become healthy")
 	_ = command.MarkFlagRequired("command") // the flag was defined two lines before
 	return command
 }

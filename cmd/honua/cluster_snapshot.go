@@ -47,9 +47,9 @@ func newSnapshotSaveCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "save FILE",
 		Short: "Save the whole state to a file",
-		Long: `Save the whole state to a file: settings, history, approvals, audit, and the versions of the files that the cluster
-keeps. The file gets its name when it is complete and checked. It has no secrets of the nodes, but the whole configuration:
-protect it as you protect the repository.`,
+		Long: `Back up the whole state to a file: settings, history, approvals, the audit log and the retained versions. The file
+appears under its name only once it is complete and verified. It contains none of the nodes' secrets, but the whole
+configuration, so protect it like the repository.`,
 		Example: "  honua cluster snapshot save backup.snap",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -17,9 +17,9 @@ func newFinishUpgradeCommand(s *session) *cobra.Command {
 	var write writeFlags
 	command := &cobra.Command{
 		Use:   "finish-upgrade",
-		Short: "Switch on what is new in a version, when every node runs it",
-		Long: `Switch on what is new in a version, when every node runs it. Until then you can install the earlier
-version again, afterwards not. Without this command, it happens by itself when every node has run the new version for a day.`,
+		Short: "Enable a new version's features once every node runs it",
+		Long: `Enable the features of a new version once every node runs it. Until then you can downgrade; afterwards you cannot.
+Without this command, the upgrade finishes automatically once every node has run the new version for a day.`,
 		Example: "  honua cluster finish-upgrade",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -44,7 +44,7 @@ version again, afterwards not. Without this command, it happens by itself when e
 				AppliedIndex uint64 `json:"appliedIndex"`
 			}{answer.GetFormat(), answer.GetAppliedIndex()}
 			return s.print(shown, func(w io.Writer) error {
-				_, err := fmt.Fprintf(w, "Format %d is in force: versions that do not know it can't run in this cluster any more\n", shown.Format)
+				_, err := fmt.Fprintf(w, "Format %d is enabled: releases that do not support it can no longer run in this cluster\n", shown.Format)
 				return err
 			})
 		},

@@ -15,7 +15,7 @@ func TestFinishUpgradeThroughAnOldNode(t *testing.T) {
 		code    int
 		want    string
 	}{
-		"only the CLI is new":       {[]uint32{4, 4, 4}, exitDone, "Format 4 is in force"},
+		"only the CLI is new":       {[]uint32{4, 4, 4}, exitDone, "Format 4 is enabled"},
 		"the leader is old":         {[]uint32{5, 4, 5}, exitError, "format 4 instead of 5; upgrade node2, and"},
 		"two nodes are old":         {[]uint32{4, 4, 5}, exitError, "upgrade node1, node2, and"},
 		"it was upgraded meanwhile": {[]uint32{5, 5, 5}, exitError, "5; run this command again"},

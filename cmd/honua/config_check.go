@@ -23,14 +23,14 @@ func newConfigCheckCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "check FILE",
 		Short: "Check a node's appsettings.json, together with the environment variables",
-		Long: `Show all mistakes in an appsettings.json. Environment variables of this shell override the file, as on a node. The command
-also finds weak places on this machine, such as files that others may read, certificates that expire soon, unknown hosts,
-or clocks that differ, and names a remedy for each. The exit code is 1 if the node could not work.
+		Long: `Validate an appsettings.json, and report all errors. As on a node, this shell's environment variables override the
+file. The command also checks this machine for problems such as world-readable files, certificates that expire soon,
+unknown hosts and clock skew, and suggests a fix for each. It exits with 1 if the node could not run.
 
-With --git, the command also asks the Git server for the branches, with the credentials of the node.
+With --git, it also lists the branches on the Git server, using the node's credentials.
 
-With --migrate, it looks at an installation of Honua.Server instead, or at a copy of one, and shows what a node would make
-of its settings, its history and its configuration. It changes nothing.`,
+With --migrate, it inspects an installation of Honua.Server, or a copy of one, and shows how a node would interpret
+its settings, history and configuration. It changes nothing.`,
 		Example: "  honua config check /etc/honua/appsettings.Production.json\n  honua config check --migrate /etc/honua",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if installation != "" {

@@ -15,7 +15,7 @@ import (
 )
 
 func newContextCommand(s *session) *cobra.Command {
-	return newGroup("context", "Name clusters, and switch between them",
+	return newGroup("context", "Manage named connections to clusters",
 		newContextListCommand(s), newContextUseCommand(s), newContextAddCommand(s), newContextRemoveCommand(s))
 }
 
@@ -57,7 +57,7 @@ func (s *session) contextName(all *connection.Contexts) string {
 
 func newContextUseCommand(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "use NAME", Short: "Make a context the current one", Example: "  honua context use production", Args: cobra.ExactArgs(1),
+		Use: "use NAME", Short: "Switch to a context", Example: "  honua context use production", Args: cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			err := connection.NewStore(s.env).Update(func(all *connection.Contexts) error {
 				all.Current = args[0]
@@ -84,9 +84,9 @@ func (s *session) announceCurrent(name string) {
 
 func newContextAddCommand(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "add NAME [ADDRESS]", Short: "Save addresses and a certificate or token under a name",
-		Long: `Save what --address, --ca, --cert, --key and --token or their variables say under a name.
-The first context becomes the current one.`,
+		Use: "add NAME [ADDRESS]", Short: "Save a cluster's endpoints and credentials as a context",
+		Long: `Save --address, --ca, --cert, --key and --token, or their environment variables, as a named context. The first context
+becomes the current one.`,
 		Example: "  honua context add production node1,node2,node3 --ca ca.pem --cert admin.pem --key admin.key\n  honua context add dev 127.0.0.1:7700",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -160,7 +160,7 @@ func makeAbsolute(paths ...*string) (err error) {
 
 func newContextRemoveCommand(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME", Short: "Sign out of a context, and forget it", Example: "  honua context remove staging", Args: cobra.ExactArgs(1),
+		Use: "remove NAME", Short: "Sign out of a context, and delete it", Example: "  honua context remove staging", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var removed *connection.Context
 			err := connection.NewStore(s.env).Update(func(all *connection.Contexts) (err error) {

@@ -64,7 +64,7 @@ func newDataCommand(s *session) *cobra.Command {
 func newDataListCommand(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List the data files that the cluster keeps", Args: cobra.NoArgs,
-		Long:    "List the data files of the repository that the cluster keeps, each once, and those that were removed.",
+		Long:    "List the data files of the repository that the cluster retains, without duplicates, and those that were removed.",
 		Example: "  honua data list\n  honua data list -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.checkFormat(); err != nil {

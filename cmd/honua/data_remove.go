@@ -36,8 +36,8 @@ func newDataRemoveCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use: "remove SHA256 --reason REASON", Short: "Take a data file out of the cluster, and refuse it from then on", Args: cobra.ExactArgs(1),
 		Long: `Delete a data file that was committed by mistake from every node: from the state, the Raft log, the
-snapshots, the folders and the clones, with all old copies. A node that is switched off deletes it when it
-runs again. The command waits until every node is done, and says where the file still is.
+snapshots, the folders and the clones, with all old copies. A node that is offline deletes it when it
+restarts. The command waits until every node is done, and says where the file still is.
 
 A commit that brings the same file again is refused. A file that is served, deployed or waiting has to be
 replaced first. Deployments that had the file cannot be rolled back to any more.
@@ -62,7 +62,7 @@ replaced first. Deployments that had the file cannot be rolled back to any more.
 		},
 	}
 	command.Flags().StringVar(&write.reason, "reason", "", "why the file is removed (required)")
-	command.Flags().StringVar(&write.requestID, "request-id", "", "request id of a removal whose outcome was unknown, to repeat it")
+	command.Flags().StringVar(&write.requestID, "request-id", "", "request id for retrying a removal whose outcome was unknown")
 	command.Flags().BoolVar(&write.async, "async", false, "return as soon as the file is refused, do not wait for the nodes")
 	required(command, "reason")
 	return command

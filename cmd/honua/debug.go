@@ -18,19 +18,17 @@ import (
 )
 
 func newDebugCommand(s *session) *cobra.Command {
-	return newGroup("debug", "Collect information about a problem", newDebugBundleCommand(s))
+	return newGroup("debug", "Collect diagnostics", newDebugBundleCommand(s))
 }
 
-const debugBundleLong = `Collect information about a problem in one file, a gzipped tar. Every node that answers adds its version, settings,
-health, metrics, newest log messages, stacks, the names of its files, its state files and its journal. You need the role
-admin; with another role, the file has less.
+const debugBundleLong = `Write a support bundle, a gzipped tar file. Each responding node adds its version, settings, health, metrics, recent
+logs, goroutine stacks, file listing, state files and journal. A complete bundle needs the admin role.
 
-The file contains no secrets, but names, addresses, paths, commit messages and the last audit records. Look into it before
-you give it away.
+The bundle contains no secrets, but it does contain names, IP addresses, URLs, paths, commit messages and recent audit
+records. Review it before you share it.
 
-If a node does not run, run the command on its machine: --config names its settings file, and --log a file with its log
-messages (- reads them from standard input). With --duration, metrics and stacks are collected several times, to see what
-grows.`
+For a node that is not running, run the command on its machine: --config names its settings file, and --log its log
+file (- for standard input). With --duration, metrics and stacks are sampled repeatedly, to show what grows.`
 
 func newDebugBundleCommand(s *session) *cobra.Command {
 	var f support.CollectorConfig

@@ -20,8 +20,9 @@ func newDeploymentApproveCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "approve ID | -e ENVIRONMENT",
 		Short: "Approve a deployment, and wait until it is done",
-		Long: `Approve a deployment, and wait until it is done. With -e, it prints the plan of the deployment that waits there, and asks.
-Without a terminal, -e needs --commit or --plan, so that nobody approves what arrived a second ago.`,
+		Long: `Approve a deployment, and wait for its outcome. With -e, the command prints the plan of the deployment that awaits
+approval in that environment, and asks for confirmation. Without a terminal, -e needs --commit or --plan, so that a
+script cannot approve a commit that arrived a second ago.`,
 		Example: `  honua deployment approve -e production
   honua deployment approve production-20261121-143022
   honua deployment approve production-20261121-143022 --override --reason "fixes the outage"`,
@@ -50,7 +51,7 @@ Without a terminal, -e needs --commit or --plan, so that nobody approves what ar
 	command.Flags().StringVar(&choice.commit, "commit", "", "approve only if the deployment is of this commit (40 digits; with -e, 7 are enough)")
 	command.Flags().StringVar(&choice.plan, "plan", "", "approve only if this is still its plan (planId in JSON)")
 	choice.register(command)
-	command.Flags().BoolVar(&override, "override", false, "start in spite of missing approvals, window and pause (for admins; audited)")
+	command.Flags().BoolVar(&override, "override", false, "start despite missing approvals, a gate, the deployment window or a pause (for admins; audited)")
 	command.Flags().StringVar(&write.reason, "reason", "", "why; required with --override")
 	write.register(command.Flags())
 	write.waits(command.Flags())
@@ -98,7 +99,7 @@ func newDeploymentRetryCommand(s *session) *cobra.Command {
 	var override bool
 	command := &cobra.Command{
 		Use:     "retry ID",
-		Short:   "Begin a failed or rolled back deployment again, and wait until it is done",
+		Short:   "Retry a failed or rolled-back deployment, and wait for its outcome",
 		Example: "  honua deployment retry production-20261121-143022",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -114,7 +115,7 @@ func newDeploymentRetryCommand(s *session) *cobra.Command {
 			})
 		},
 	}
-	command.Flags().BoolVar(&override, "override", false, "start in spite of missing approvals, window and pause (for admins; audited)")
+	command.Flags().BoolVar(&override, "override", false, "start despite missing approvals, a gate, the deployment window or a pause (for admins; audited)")
 	command.Flags().StringVar(&write.reason, "reason", "", "why; required with --override")
 	write.register(command.Flags())
 	write.waits(command.Flags())

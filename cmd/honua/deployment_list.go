@@ -32,7 +32,7 @@ func newDeploymentListCommand(s *session) *cobra.Command {
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "only this environment's")
-	command.Flags().Uint32Var(&limit, "limit", 50, "the largest number of rows; 0 shows all")
+	command.Flags().Uint32Var(&limit, "limit", 50, "maximum number of rows; 0 shows all")
 	read.register(command.Flags())
 	return command
 }
@@ -64,7 +64,7 @@ func newDeploymentHistoryCommand(s *session) *cobra.Command {
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (required)")
-	command.Flags().Uint32Var(&limit, "limit", 10, "the largest number of rows; 0 shows all")
+	command.Flags().Uint32Var(&limit, "limit", 10, "maximum number of rows; 0 shows all")
 	required(command, "environment")
 	read.register(command.Flags())
 	return command

@@ -21,10 +21,10 @@ func newDeploymentRollbackCommand(s *session) *cobra.Command {
 	var dryRun bool
 	command := &cobra.Command{
 		Use:   "rollback -e ENVIRONMENT --reason WHY",
-		Short: "Activate an earlier completed deployment again, and wait until it is served",
-		Long: `Activate an earlier completed deployment again, and wait until it is served. Without --to, this is
-the newest earlier deployment that was not rolled back itself. The files of the present deployment are then on hold: they are not
-deployed again until somebody retries the deployment, or uses --lift-hold.`,
+		Short: "Roll back to an earlier deployment, and wait until it is served",
+		Long: `Roll back to an earlier completed deployment, and wait until it is served. Without --to, the target is the newest
+earlier deployment that was not itself rolled back. The current deployment's files are then on hold: they are not
+deployed again until someone retries that deployment or syncs with --lift-hold.`,
 		Example: `  honua deployment rollback -e production --dry-run
   honua deployment rollback -e production --reason "tiles are empty"
   honua deployment rollback -e production --to production-20261120-091500 --reason "tiles are empty"`,

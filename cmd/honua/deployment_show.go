@@ -105,7 +105,7 @@ func (s *session) deploymentDetails(w io.Writer, d view.Deployment) {
 	}
 	pair(w, "Waits for", terminal.Sanitize(strings.TrimPrefix(d.WaitingFor, "waits for ")))
 	if d.BeginsByItself() && !d.AtClosedGate() {
-		pair(w, "Begins", cmp.Or(utc(d.MayBeginAt), "as soon as it can")+" by itself; to stop it: honua deployment cancel "+d.ID+" --reason WHY")
+		pair(w, "Starts", cmp.Or(utc(d.MayBeginAt), "as soon as it can")+"; to stop it: honua deployment cancel "+d.ID+" --reason WHY")
 	}
 	pair(w, "Superseded by", d.SupersededBy)
 	pair(w, "Rolled back to", d.RolledBackTo)

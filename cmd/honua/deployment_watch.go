@@ -20,7 +20,7 @@ func newDeploymentWatchCommand(s *session) *cobra.Command {
 	var after uint64
 	command := &cobra.Command{
 		Use:   "watch [ID]",
-		Short: "Show the progress of one deployment to its end, or of all deployments until Ctrl-C",
+		Short: "Follow one deployment until it finishes, or all until Ctrl-C",
 		Long: `Follow one deployment until it is Completed, Failed, RolledBack or Superseded, or all of them until Ctrl-C.
 If the node stops, the command continues at another one, without a gap. With -o json each event is one line.`,
 		Example: "  honua deployment watch production-20261121-143022\n  honua deployment watch -e production -o json",
@@ -38,7 +38,7 @@ If the node stops, the command continues at another one, without a gap. With -o 
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "only this environment's")
-	command.Flags().Uint64Var(&after, "after", 0, "begin after this index, such as that of the last event that you saw")
+	command.Flags().Uint64Var(&after, "after", 0, "resume after this index, such as that of the last event that you saw")
 	return command
 }
 

@@ -27,9 +27,9 @@ func newDevCommand(s *session) *cobra.Command {
 	var environments environmentList
 	command := &cobra.Command{
 		Use:   "dev",
-		Short: "Run a whole cluster on this machine, from nothing",
-		Long: `Run a whole cluster on this machine, from nothing: a configuration repository with an example,
-sample data, and nodes as separate processes. It prints the addresses, what to try next, and then a line
+		Short: "Run a local development cluster",
+		Long: `Run a local development cluster: a configuration repository with an example,
+sample data, and nodes as separate processes. It prints the URLs, what to try next, and then a line
 that begins with "ready". Ctrl-C stops it. Run the command again in the same directory to continue.
 
 The directory has config/, an ordinary Git working tree that the cluster follows, data/ with the
@@ -60,13 +60,13 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 	}
 	flags := command.Flags()
 	flags.IntVar(&o.Nodes, "nodes", devcluster.DefaultNodes, "how many nodes, 1 to 9")
-	flags.StringVar(&o.Dir, "dir", devcluster.DefaultDir, "where everything is kept")
-	flags.StringVar(&o.Repo, "repo", "", "follow the branch that is checked out in this Git working tree, instead of making one")
+	flags.StringVar(&o.Dir, "dir", devcluster.DefaultDir, "directory for the repository and the nodes' data")
+	flags.StringVar(&o.Repo, "repo", "", "follow the branch that is checked out in this Git working tree, instead of creating one")
 	flags.VarP(&environments, "environment", "e", "the environment to serve, or several with commas; the first is at /ogc")
 	flags.IntVar(&o.BaseHTTP, "base-http", devcluster.DefaultBaseHTTP, "HTTP port of the first node; the others follow")
 	flags.IntVar(&o.BasePort, "base-port", devcluster.DefaultBasePort, "gRPC port of the first node; its Raft and gossip ports come next, and each further node is ten higher")
-	flags.BoolVar(&o.PostGIS, "postgis", false, "make an example whose cities are in PostGIS, in $DB_CONNECTION_STRING or the database of 'make dev-postgis'")
-	flags.BoolVar(&noRestart, "no-restart", false, "do not start a node again that has died")
+	flags.BoolVar(&o.PostGIS, "postgis", false, "create an example whose cities are in PostGIS, in $DB_CONNECTION_STRING or the database of 'make dev-postgis'")
+	flags.BoolVar(&noRestart, "no-restart", false, "do not restart nodes that exit")
 	return command
 }
 

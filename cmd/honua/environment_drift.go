@@ -32,9 +32,9 @@ func newEnvironmentDriftCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "drift ENVIRONMENT",
 		Short: "Compare what each node serves with what was deployed, and with Git",
-		Long: `Have every node compare what it serves, its files and its data sources with what was deployed, and compare the data
-files of the nodes with each other. The command shows the differences, such as a commit that is not deployed, a node
-that serves something else, or a layer whose table was dropped. A node restores its own files. Nothing is rolled back.`,
+		Long: `Detect drift. Each node compares what it serves, its files and its data sources with what was deployed, and the nodes'
+data files are compared with each other. The command reports differences such as an undeployed commit, a node that
+serves another version, or a layer whose table was dropped. Nodes repair their own files. Nothing is rolled back.`,
 		Example: "  honua environment drift production\n  honua environment drift production --exit-code -o json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -44,11 +44,11 @@ func newEnvironmentImportCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "import FILE",
 		Short: "Add the deployments of a state file to the history",
-		Long: `Add the deployments of a state file to the history of an environment: of a file {environment}.json that another server
-wrote, of a backup, or of one made by hand. They are marked as imported, and are older than all others. Deployments that
-the cluster knows already stay as they are. Nothing that is served changes.
+		Long: `Import deployment history from a state file: an {environment}.json written by another server, from a backup, or by
+hand. The deployments are marked as imported, and sort before all others. Known deployments are left unchanged, and so
+is what the cluster serves.
 
-If the file says that another commit is deployed than the one that the cluster serves, the command says what to do.`,
+If the file names another deployed commit than the one that the cluster serves, the command says what to do.`,
 		Example: "  honua environment import /var/honua/backups/deployments/production-20251023.json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -44,7 +44,7 @@ func newEnvironmentPauseCommand(s *session) *cobra.Command {
 		},
 	}
 	command.Flags().BoolVar(&all, "all", false, "every environment, present and future")
-	command.Flags().StringVar(&until, "until", "", "end of the pause: a time (RFC 3339) or a duration such as 2h")
+	command.Flags().StringVar(&until, "until", "", "when the pause expires: a time (RFC 3339) or a duration such as 2h")
 	command.Flags().StringVar(&write.reason, "reason", "", "why (required)")
 	required(command, "reason")
 	write.register(command.Flags())
@@ -56,7 +56,7 @@ func newEnvironmentResumeCommand(s *session) *cobra.Command {
 	var all bool
 	command := &cobra.Command{
 		Use:     "resume ENVIRONMENT|--all",
-		Short:   "End a pause",
+		Short:   "Resume deployments after a pause",
 		Example: "  honua environment resume production\n  honua environment resume --all",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -73,7 +73,7 @@ func newEnvironmentResumeCommand(s *session) *cobra.Command {
 			})
 		},
 	}
-	command.Flags().BoolVar(&all, "all", false, "end the pause of every environment")
+	command.Flags().BoolVar(&all, "all", false, "resume all environments")
 	command.Flags().StringVar(&write.reason, "reason", "", "why")
 	write.register(command.Flags())
 	return command

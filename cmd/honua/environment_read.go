@@ -79,9 +79,9 @@ func newEnvironmentShowCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "show ENVIRONMENT",
 		Short: "Show one environment: what it serves, on which nodes, and what newer commits wait for",
-		Long: `Show one environment: what it serves, on which nodes, and what newer commits wait for. With -o json or yaml it also
-shows the configuration in force: each server setting and data source with the file and the line that set
-it, and the value that it overrides. The table leaves out defaults.`,
+		Long: `Show what an environment serves, on which nodes, and what newer commits are waiting for. With -o json or yaml, it also
+shows the effective configuration: each server setting and data source, with the file and line that set it and the
+value that it overrides. The table omits defaults.`,
 		Example: "  honua environment show production\n  honua environment show production -o json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -194,7 +194,7 @@ func newEnvironmentHistoryCommand(s *session) *cobra.Command {
 			})
 		},
 	}
-	command.Flags().Uint32Var(&limit, "limit", 50, "the largest number of rows; 0 shows all")
+	command.Flags().Uint32Var(&limit, "limit", 50, "maximum number of rows; 0 shows all")
 	read.register(command.Flags())
 	return command
 }

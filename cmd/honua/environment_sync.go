@@ -20,10 +20,9 @@ func newEnvironmentSyncCommand(s *session) *cobra.Command {
 	var liftHold bool
 	command := &cobra.Command{
 		Use:   "sync ENVIRONMENT",
-		Short: "Look for a new commit now, and wait for the result",
-		Long: `Look for a new commit now, and wait for the result. It returns when the environment serves
-the newest commit, or when that commit awaits approval, failed or is on hold. With --lift-hold, it also deploys what
-is on hold.`,
+		Short: "Poll Git now, and wait for the result",
+		Long: `Poll Git now, and wait for the result. The command returns when the environment serves the newest commit, or when that
+commit awaits approval, has failed or is on hold. With --lift-hold, it also deploys a commit that is on hold.`,
 		Example: "  honua environment sync development\n  honua environment sync production --lift-hold",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -148,7 +147,7 @@ func (s *session) syncFailed(end syncEnd, shown syncView) error {
 	}
 	switch end.result {
 	case syncFailed, syncHeld:
-		fmt.Fprintf(s.err, "It is not tried again by itself: fix it with a new commit, or honua environment sync %s --lift-hold\n", end.environment.GetName())
+		fmt.Fprintf(s.err, "It is not retried automatically: fix it with a new commit, or honua environment sync %s --lift-hold\n", end.environment.GetName())
 	case syncUnread:
 		fmt.Fprintln(s.err, "What is served stays as it is; polling continues.")
 	}

@@ -23,9 +23,9 @@ func newEnvironmentWaitCommand(s *session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "wait ENVIRONMENT --commit SHA",
 		Short: "Wait until an environment serves the files of a commit",
-		Long: `Wait until an environment serves the files of a commit: the commit is deployed, its files are the same as
-those that are deployed, or a later commit has brought its change. It also waits for every read replica that is ready.
-The exit code is 1 if the deployment fails or was rolled back, and 3 if --timeout is over before.`,
+		Long: `Block until a commit is live, for example in a CI job. The command exits with 0 once the environment serves that
+commit, a commit with the same files, or a later one that contains its change. It also waits for every ready read
+replica. It exits with 1 if the deployment fails or is rolled back, and with 3 after --timeout.`,
 		Example: "  honua environment wait production --commit $(git rev-parse HEAD) --timeout 2m",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -38,7 +38,7 @@ The exit code is 1 if the deployment fails or was rolled back, and 3 if --timeou
 			return s.waitFor(cmd.Context(), args[0], commit)
 		},
 	}
-	command.Flags().StringVar(&commit, "commit", "", "the commit, or the beginning of its name (required)")
+	command.Flags().StringVar(&commit, "commit", "", "the commit's hash, or a prefix of it (required)")
 	required(command, "commit")
 	return command
 }

@@ -19,11 +19,11 @@ type globalFlags struct {
 
 func (g *globalFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&g.Context, "context", "", "the cluster, by its name in honua context list ($"+connection.EnvContext+")")
-	flags.StringVar(&g.Address, "address", "", "gRPC addresses of nodes, host:port[,host:port…] ($"+connection.EnvAddress+", or else the context's)")
+	flags.StringVar(&g.Address, "address", "", "gRPC endpoints of nodes, host:port[,host:port…] ($"+connection.EnvAddress+", or else the context's)")
 	flags.Lookup("address").DefValue = connection.DefaultAddress // only for the help: the value stays empty, so that a context can win
-	flags.StringVar(&g.CA, "ca", "", "file with the authorities to trust, PEM ($"+connection.EnvCA+")")
-	flags.StringVar(&g.Cert, "cert", "", "file with the client's certificate, PEM ($"+connection.EnvCert+")")
-	flags.StringVar(&g.Key, "key", "", "file with the certificate's private key, PEM ($"+connection.EnvKey+")")
+	flags.StringVar(&g.CA, "ca", "", "CA certificates to trust, a PEM file ($"+connection.EnvCA+")")
+	flags.StringVar(&g.Cert, "cert", "", "client certificate, a PEM file ($"+connection.EnvCert+")")
+	flags.StringVar(&g.Key, "key", "", "private key of the client certificate, a PEM file ($"+connection.EnvKey+")")
 	flags.StringVar(&g.Token, "token", "", "access token ($"+connection.EnvToken+", which ps does not show)")
 	flags.StringVarP(&g.output, "output", "o", formatTable, "output format: table, wide, json or yaml")
 	flags.DurationVar(&g.timeout, "timeout", 0, "give up after this time (default 10s for a call, 5m for an outcome)")
@@ -55,7 +55,7 @@ func (g *globalFlags) forOutcome() time.Duration {
 type readFlags struct{ stale bool }
 
 func (r *readFlags) register(flags *pflag.FlagSet) {
-	flags.BoolVar(&r.stale, "stale", false, "answer with what the node knows, without asking the leader")
+	flags.BoolVar(&r.stale, "stale", false, "read the node's local state, which may be stale, without asking the leader")
 }
 
 func (r readFlags) consistency() pb.Consistency {
@@ -76,7 +76,7 @@ type writeFlags struct {
 
 // register adds the flags that every change has.
 func (w *writeFlags) register(flags *pflag.FlagSet) {
-	flags.StringVar(&w.requestID, "request-id", "", "request id of a change whose outcome was unknown, to repeat it")
+	flags.StringVar(&w.requestID, "request-id", "", "request id for retrying a change whose outcome was unknown")
 	flags.StringVar(&w.approver, "approver", "", "your name, for the audit; only needed without authentication")
 }
 

@@ -19,14 +19,14 @@ import (
 )
 
 func newGossipKeyCommand(s *session) *cobra.Command {
-	group := newGroup("gossip-key", "Change the key that encrypts gossip, while the cluster runs", newGossipKeyListCommand(s),
+	group := newGroup("gossip-key", "Rotate the gossip encryption key", newGossipKeyListCommand(s),
 		newGossipKeyStepCommand(s, "install", "Add a new key on every node",
-			"Add a new key on every node. Without KEY, the command makes one and shows it once; - reads the key from standard input."),
+			"Add a new key on every node. Without KEY, the command generates one and shows it once; - reads the key from standard input."),
 		newGossipKeyStepCommand(s, "use", "Encrypt with an installed key from now on, on every node", "Encrypt with a key from now on, on every node. All nodes must have the key already."),
 		newGossipKeyStepCommand(s, "remove", "Delete a key that is no longer used, on every node", "Delete a key on every node. No node may encrypt with it any more."))
-	group.Long = `Change the key that encrypts gossip, while the cluster runs: install the new key, use it, remove the old
-one. Each step may be repeated. Nodes keep the keys in their data directories; put the new one into
-Cluster.GossipKey too, which new nodes begin with.`
+	group.Long = `Rotate the gossip encryption key without downtime: install the new key, use it, then remove the old one. Each step is
+idempotent. Nodes store the keys in their data directories. Also put the new key into Cluster.GossipKey, which new
+nodes start with.`
 	group.Example = "  honua cluster gossip-key install\n  honua cluster gossip-key use 8d969eef6ecad3c2\n  honua cluster gossip-key remove 2c26b46b68ffc68f"
 	return group
 }

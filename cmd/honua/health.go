@@ -16,9 +16,10 @@ import (
 func newHealthCommand(s *session) *cobra.Command {
 	var address string
 	command := &cobra.Command{
-		Use:       "health [live|ready|gitops]",
-		Short:     "Ask the local node whether it is well; for container health checks",
-		Long:      "Ask the local node over HTTP whether it is well. Exits with 0 if it is, with 1 if it is not or does not answer.",
+		Use:   "health [live|ready|gitops]",
+		Short: "Check the local node's health, for container health checks",
+		Long: `Check the health of the local node over HTTP. Exits with 0 if it is healthy, and with 1 if it is unhealthy or does not
+respond.`,
 		Example:   "  honua health ready\n  honua health gitops --http-address 127.0.0.1:5001 -o json\n  honua health --ca ca.pem",
 		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: []string{"live", "ready", "gitops"},
@@ -30,7 +31,7 @@ func newHealthCommand(s *session) *cobra.Command {
 			return s.health(cmd.Context(), address, check)
 		},
 	}
-	command.Flags().StringVar(&address, "http-address", "127.0.0.1:5000", "the node's HTTP address")
+	command.Flags().StringVar(&address, "http-address", "127.0.0.1:5000", "the node's HTTP host:port")
 	return command
 }
 

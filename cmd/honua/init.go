@@ -28,13 +28,12 @@ type initView struct {
 func newInitCommand(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "init DIR",
-		Short: "Add a configuration to a repository, or make one with an example",
-		Long: `Write the environments development, staging and production, and a policy.
+		Short: "Add a configuration to a repository, or create an example repository",
+		Long: `Create the environments development, staging and production, and a deployment policy.
 
-In a Git working tree with files, that is all: nothing is overwritten or committed.
-
-A folder that is empty or does not exist becomes a repository with an example layer, a README, and a
-first commit on the branch main. GIT_AUTHOR_NAME and GIT_AUTHOR_EMAIL set its author.`,
+In a Git working tree that already has files, nothing is overwritten or committed. An empty or missing folder becomes
+a new repository with an example layer, a README and a first commit on main. GIT_AUTHOR_NAME and GIT_AUTHOR_EMAIL set
+the author.`,
 		Example: "  honua init .\n  honua init my-config\n  honua dev --repo my-config",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -40,7 +40,7 @@ func newLayerAddCommand(s *session) *cobra.Command {
 file, or for a table of PostGIS. All files of a pattern in quotes are one layer. The files stay where
 they are, nothing is committed, and no cluster is needed. What no flag says is detected.
 
-The layer lists its columns, so that a new one is not published by itself. When the data have changed,
+The layer lists its columns, so that a new one is not published automatically. When the data have changed,
 --update removes columns that are gone, corrects types, and adds those that you name with --column. It
 detects the delimiter, coordinates, encoding and srid again if the old ones no longer work. Any other flag
 changes that setting, an empty value removes it, and a FILE replaces the layer's data.`,
@@ -71,13 +71,13 @@ changes that setting, an empty value removes it, and a FILE replaces the layer's
 	flags.StringVar(&o.Title, "title", "", "the title of the layer")
 	flags.StringVar(&o.Service, "service", "", `the id of its service (default "data")`)
 	flags.BoolVar(&o.Private, "private", false, "serve it only to readers who sign in")
-	flags.StringVar(&o.License, "license", "", "an SPDX id, or the address of a licence")
+	flags.StringVar(&o.License, "license", "", "an SPDX id, or the URL of a licence")
 	flags.StringVar(&o.Attribution, "attribution", "", "who has to be credited")
 	flags.StringVar(&o.DataSource, "datasource", "", "the id of the database that has --table")
 	flags.StringVar(&o.Table, "table", "", "the table of a database or GeoPackage, or the Shapefile in an archive")
 	flags.StringVar(&o.GeometryColumn, "geometry-column", "", "the column with the geometries, if a table has several")
 	flags.StringVar(&o.IDColumn, "id-column", "", "the column with the ids")
-	flags.IntVar(&o.SRID, "srid", 0, "the EPSG code of data that do not name their reference system")
+	flags.IntVar(&o.SRID, "srid", 0, "the EPSG code of data that do not declare their CRS")
 	flags.StringVar(&o.Type, "type", "", "GeoJSON, CSV, Shapefile or GeoPackage")
 	flags.StringVar(&o.X, "x", "", "CSV: the column with the longitude or easting")
 	flags.StringVar(&o.Y, "y", "", "CSV: the column with the latitude or northing")

@@ -30,8 +30,9 @@ func newLoginCommand(s *session) *cobra.Command {
 	var flags loginFlags
 	command := &cobra.Command{
 		Use: "login [ADDRESS]", Short: "Sign in with your organisation, and make the cluster the current context",
-		Long: `Sign in at the cluster's OpenID Connect issuer, and save the cluster as the current context. Commands renew the
-sign-in for as long as the issuer allows. Without ADDRESS, sign in to the current context again.`,
+		Long: `Sign in with the cluster's OpenID Connect provider, and save the cluster as the current context. Later commands
+refresh the session for as long as the provider allows. Without ADDRESS (a node's host:port), sign in to the current
+context again.`,
 		Example: "  honua login node1,node2,node3 --ca ca.pem --name production\n  honua login --device",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -46,10 +47,10 @@ sign-in for as long as the issuer allows. Without ADDRESS, sign in to the curren
 			return s.login(ctx, flags)
 		},
 	}
-	command.Flags().StringVar(&flags.name, "name", "", "name of the context (default: the first address)")
+	command.Flags().StringVar(&flags.name, "name", "", "name of the context (default: the first ADDRESS)")
 	command.Flags().BoolVar(&flags.device, "device", false, "sign in with a code on another device, such as over SSH")
 	command.Flags().Uint16Var(&flags.port, "callback-port", 0, "port of http://127.0.0.1/callback (default: the cluster's Auth.Oidc.CliCallbackPort, or any)")
-	command.Flags().StringVar(&flags.issuerCA, "issuer-ca", "", "file with the issuer's authority, if the system does not trust it, PEM")
+	command.Flags().StringVar(&flags.issuerCA, "issuer-ca", "", "the issuer's CA certificate, a PEM file, if the system does not trust it")
 	return command
 }
 
@@ -177,7 +178,7 @@ func (s *session) openBrowser(ctx context.Context, page string) {
 
 func newLogoutCommand(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "logout", Short: "Forget the credentials of the context, and end its sign-in", Example: "  honua logout\n  honua logout --context staging", Args: cobra.NoArgs,
+		Use: "logout", Short: "Sign out, and delete the context's credentials", Example: "  honua logout\n  honua logout --context staging", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var name string
 			var before *connection.Context

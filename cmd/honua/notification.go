@@ -16,7 +16,7 @@ import (
 )
 
 func newNotificationCommand(s *session) *cobra.Command {
-	return newGroup("notification", "See whether messages arrive, and try them again",
+	return newGroup("notification", "Inspect, test and retry notifications",
 		newNotificationListCommand(s), newNotificationTestCommand(s), newNotificationRetryCommand(s), newNotificationSkipCommand(s))
 }
 
@@ -84,9 +84,9 @@ type notificationTested struct {
 func newNotificationTestCommand(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use: "test NAME", Short: "Send a test message, and say why it does not arrive", Args: cobra.ExactArgs(1),
-		Long: `Send a test message. The node that you ask sends it, but later the leader sends all messages, and any node can become the
-leader. So ask each node with --address, to see whether it has the secrets. For commit-status, the node only asks the Git
-host for the repository, and sets no status.`,
+		Long: `Send a test notification from the node that you call. Real notifications are sent by the leader, and any voter can
+become the leader, so test each node with --address to confirm that it has the secrets. For commit-status, the node
+only looks up the repository on the Git host, and sets no status.`,
 		Example: "  honua notification test chat\n  honua notification test chat --address 10.0.0.2:7700",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.checkFormat(); err != nil {

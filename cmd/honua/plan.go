@@ -30,7 +30,7 @@ func newPlanCommand(s *session) *cobra.Command {
 		Short: "Show what a commit would change; needs no cluster",
 		Long: `Show what changes between two revisions of a configuration repository: layers, services, data
 sources and settings, what breaks clients, and the risk. For pull requests: -o markdown.
-Revisions are what git understands: branches, tags, HEAD~2, commits.
+Revisions are anything that Git accepts: branches, tags, HEAD~2, commit hashes.
 Without --from, compare the working tree with HEAD. DIR defaults to the current directory.
 Without -e, plan every environment; -o json then prints {"environments": [PLAN...], "failed": [NAME...]}.
 

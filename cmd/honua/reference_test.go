@@ -18,7 +18,7 @@ func TestCommandsPage(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(`# Commands
 
-This page lists every command of the program. ` + "`honua COMMAND --help`" + ` has the details and examples.
+This page lists every command of the CLI. ` + "`honua COMMAND --help`" + ` has the details and examples.
 
 `)
 	_, codes, _ := strings.Cut(root.Long, "Exit codes: ")

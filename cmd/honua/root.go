@@ -7,13 +7,13 @@ import (
 const rootLong = `Honua GitOps deploys map layers from Git to a Raft cluster, and serves them over OGC API Features.
 Each commit is checked, planned and published on all nodes together, or on none.
 
-Begin on this machine:    honua dev
+Try it on this machine:   honua dev
 Look at a cluster:        honua status
-Make a repository:        honua init my-config
+Create a repository:      honua init my-config
 Publish a file:           honua layer add FILE
 
 Exit codes: 0 done, 1 error, 2 changes, approval or attention needed (with --exit-code), 3 timed out,
-4 denied, 5 no leader, 6 outcome unknown (the error names the request id to repeat it with).`
+4 denied, 5 no leader, 6 outcome unknown (the error names the request id to retry with).`
 
 // newRootCommand returns the root command with all others.
 func newRootCommand(s *session) *cobra.Command {

@@ -37,9 +37,9 @@ func newSchemaCommand(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "schema " + strings.Join(names, "|"),
 		Short: "Print the JSON Schema of a file, for editors",
-		Long: `Print the JSON Schema of a file: metadata and datasources of an environment, policy for
-.gitops/deployment-policy.yaml, appsettings for a node's settings and for those of an environment. Editors
-complete names with it and mark mistakes. honua validate checks everything.`,
+		Long: `Print the JSON Schema of a configuration file, for completion and validation in editors: metadata and datasources for
+an environment's files, policy for .gitops/deployment-policy.yaml, and appsettings for the settings of a node or an
+environment. A schema cannot express every rule; honua validate checks them all.`,
 		Example:   "  honua schema metadata > metadata.schema.json",
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: names,

@@ -35,13 +35,13 @@ func newSettingsApplyCommand(s *session) *cobra.Command {
 	var dryRun bool
 	command := &cobra.Command{
 		Use:   "apply FILE",
-		Short: "Put the shared settings of an appsettings.json in force, on all nodes at once",
-		Long: `Put the shared settings of an appsettings.json in force on all nodes at once: everything under GitOps except paths and
-credentials, and Notifications. Environment variables of this shell override the file, as on a node. The command shows
-each key that changes. Environments that the file does not name get no more deployments, and their history stays.
+		Short: "Apply the shared settings of an appsettings.json to all nodes at once",
+		Long: `Apply the shared settings of an appsettings.json to all nodes at once: Notifications, and everything under GitOps
+except paths and credentials. As on a node, this shell's environment variables override the file. The command shows
+each key that changes. Environments that the file omits get no more deployments, but keep their history.
 
-Write the change into the files of all nodes, too. Otherwise it is lost when a majority of the nodes starts with other
-new settings.`,
+Update the settings files on all nodes too. Otherwise the change is lost as soon as a majority of the nodes restarts
+with other changed settings.`,
 		Example: "  honua settings apply /etc/honua/appsettings.Production.json --dry-run --exit-code\n" +
 			"  honua settings apply /etc/honua/appsettings.Production.json --reason 'poll every minute'",
 		Args: cobra.ExactArgs(1),
@@ -152,7 +152,7 @@ func (s *session) applySettings(ctx context.Context, request *pb.ApplySettingsRe
 
 func settingsText(w io.Writer, shown settingsApplied) error {
 	if len(shown.Changes) == 0 {
-		_, err := fmt.Fprintln(w, "nothing changes: these settings are in force")
+		_, err := fmt.Fprintln(w, "nothing changes: these settings are in effect")
 		return err
 	}
 	t := newTable(w, "KEY", "IN FORCE", "IN THE FILE")
@@ -164,7 +164,7 @@ func settingsText(w io.Writer, shown settingsApplied) error {
 	}
 	verdict := "nothing was changed: --dry-run"
 	if shown.Applied {
-		verdict = fmt.Sprintf("the settings are in force at index %d", shown.AppliedIndex)
+		verdict = fmt.Sprintf("the settings are in effect at index %d", shown.AppliedIndex)
 	}
 	_, err := fmt.Fprintln(w, verdict)
 	return err

@@ -19,9 +19,9 @@ func newSettingsCommand(s *session) *cobra.Command {
 func newSettingsShowCommand(s *session) *cobra.Command {
 	var read readFlags
 	command := &cobra.Command{
-		Use: "show", Short: "Show the shared settings in force", Args: cobra.NoArgs,
-		Long: `Show the settings that are replicated: the repository, environments, policies and limits, under the
-keys that they have in a node's appsettings.json. Policies in the repository take precedence over these.`,
+		Use: "show", Short: "Show the shared settings in effect", Args: cobra.NoArgs,
+		Long: `Show the replicated settings: the repository, environments, policies and limits, under their keys in appsettings.json.
+Policies in the repository take precedence over these.`,
 		Example: "  honua settings show\n  honua settings show -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.checkFormat(); err != nil {

@@ -22,7 +22,7 @@ func newStatusCommand(s *session) *cobra.Command {
 	var withExitCode bool
 	command := &cobra.Command{
 		Use:     "status",
-		Short:   "One screen: leader, nodes, environments, what awaits approval, what is wrong and what to do",
+		Short:   "Show the leader, nodes, environments, pending approvals and problems",
 		Example: "  honua status\n  honua status --address node1:7700,node2:7700,node3:7700 -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -161,7 +161,7 @@ func printPending(w io.Writer, deployments []view.Deployment) {
 			decisionNotes(w, d)
 		}
 	}
-	section("Begins by itself", false)
+	section("Starts automatically", false)
 	section("Stopped at the gate", true)
 }
 

@@ -30,7 +30,7 @@ type tlsFlags struct {
 }
 
 func (f *tlsFlags) register(command *cobra.Command, valid time.Duration) {
-	command.Flags().StringVar(&f.dir, "dir", ".", "folder of the authority and its certificates")
+	command.Flags().StringVar(&f.dir, "dir", ".", "folder of the CA and its certificates")
 	command.Flags().StringVar(&f.cluster, "cluster", "honua", "the cluster's name, Cluster.Name")
 	command.Flags().DurationVar(&f.valid, "valid", valid, "how long the certificate is valid")
 }
@@ -51,10 +51,10 @@ const (
 )
 
 func newTLSCommand(s *session) *cobra.Command {
-	group := newGroup("tls", "Make the certificates of a cluster", newTLSAuthorityCommand(s), newTLSServerCommand(s), newTLSClientCommand(s))
-	group.Long = `Make the certificates of a cluster: one for its authority, one for each node, and one for each person or
-program that uses it. Keys are ECDSA P-256, in files that only their owner can read. Existing files are never
-overwritten. Do not copy ca.key to a node: whoever has this file can act as any node.`
+	group := newGroup("tls", "Create a cluster's certificates", newTLSAuthorityCommand(s), newTLSServerCommand(s), newTLSClientCommand(s))
+	group.Long = `Create a cluster's certificates for mTLS: a CA, a certificate for each node, and one for each user or API client. Keys
+are ECDSA P-256, in files that only their owner can read. Existing files are never overwritten. Do not copy ca.key to
+a node: anyone who has it can impersonate any node.`
 	group.Example = `  honua tls ca --cluster gis
   honua tls server --cluster gis --name node1 --dns node1.example.org --ip 10.0.0.1
   honua tls client --cluster gis --name alice --role admin`
@@ -73,7 +73,7 @@ type certificateView struct {
 func newTLSAuthorityCommand(s *session) *cobra.Command {
 	var f tlsFlags
 	command := &cobra.Command{
-		Use: "ca", Short: "Make the certificate authority of a cluster", Args: cobra.NoArgs,
+		Use: "ca", Short: "Create a cluster's CA", Args: cobra.NoArgs,
 		Example: "  honua tls ca --cluster gis --dir /root/gis-ca",
 		RunE: func(*cobra.Command, []string) error {
 			if err := errors.Join(s.checkFormat(), f.check(30*365*day)); err != nil {
@@ -96,9 +96,9 @@ func newTLSServerCommand(s *session) *cobra.Command {
 	var name string
 	var dns, ips []string
 	command := &cobra.Command{
-		Use: "server", Short: "Make a node's certificate", Args: cobra.NoArgs,
-		Long: `Make the certificate of a node. It has the name server.<cluster>.honua, by which the nodes of this cluster recognise each
-other, the names and addresses that you give, and localhost.`,
+		Use: "server", Short: "Issue a node's certificate", Args: cobra.NoArgs,
+		Long: `Issue a node's certificate. It is valid for server.<cluster>.honua, by which the cluster's nodes authenticate each
+other (mTLS), for localhost, and for the DNS names and IP addresses that you pass.`,
 		Example: "  honua tls server --cluster gis --name node1 --dns node1.example.org --ip 10.0.0.1",
 		RunE: func(*cobra.Command, []string) error {
 			if err := errors.Join(s.checkFormat(), f.check(5*365*day), checkCertificateName(name)); err != nil {
@@ -122,8 +122,8 @@ other, the names and addresses that you give, and localhost.`,
 	}
 	f.register(command, 365*day)
 	command.Flags().StringVar(&name, "name", "server", "name of the files")
-	command.Flags().StringArrayVar(&dns, "dns", nil, "a name by which clients reach the node; may be repeated")
-	command.Flags().StringArrayVar(&ips, "ip", nil, "an address by which clients reach the node; may be repeated")
+	command.Flags().StringArrayVar(&dns, "dns", nil, "a DNS name by which clients reach the node; may be repeated")
+	command.Flags().StringArrayVar(&ips, "ip", nil, "an IP address by which clients reach the node; may be repeated")
 	return command
 }
 
@@ -132,9 +132,10 @@ func newTLSClientCommand(s *session) *cobra.Command {
 	var name string
 	var roles, environments []string
 	command := &cobra.Command{
-		Use: "client", Short: "Make the certificate of a person or a program", Args: cobra.NoArgs,
-		Long: `Make the certificate of a person or a program. --name is the name that approvals and audit records have. The roles are
-valid in this cluster until the certificate expires. Auth.Identities in the settings of the nodes can replace them.`,
+		Use: "client", Short: "Issue a client certificate", Args: cobra.NoArgs,
+		Long: `Issue a client certificate for a user or an API client. --name is the identity in approvals and audit records. The
+roles are valid in this cluster until the certificate expires, unless Auth.Identities in the nodes' settings overrides
+them.`,
 		Example: "  honua tls client --cluster gis --name alice --role admin\n" +
 			"  honua tls client --cluster gis --name ci --role deployer --environment staging --valid 720h",
 		RunE: func(*cobra.Command, []string) error {
@@ -170,7 +171,7 @@ valid in this cluster until the certificate expires. Auth.Identities in the sett
 
 // roleFlags adds the flags for roles.
 func roleFlags(command *cobra.Command, roles, environments *[]string) {
-	command.Flags().StringArrayVar(roles, "role", nil, "viewer, deployer, approver or admin; may be repeated, and name its environment: approver@production")
+	command.Flags().StringArrayVar(roles, "role", nil, "viewer, deployer, approver or admin, optionally for one environment, as in approver@production; may be repeated")
 	command.Flags().StringArrayVarP(environments, "environment", "e", nil, "environment for the roles that name none (default: all environments); may be repeated")
 }
 
@@ -207,7 +208,7 @@ func checkCertificateName(name string) error {
 		return fmt.Errorf("--name %q: letters, digits and . _ @ + -, from 1 to 64", name)
 	}
 	if name+".key" == authorityKey {
-		return errors.New("--name ca is the authority's")
+		return errors.New("--name ca is reserved for the CA")
 	}
 	return nil
 }
@@ -217,7 +218,7 @@ func openAuthority(f tlsFlags, now time.Time) (*tlsfiles.Authority, error) {
 	key, keyErr := os.ReadFile(filepath.Join(f.dir, authorityKey))
 	if err := errors.Join(certErr, keyErr); err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%w\nMake the authority first: honua tls ca --dir %s", err, f.dir)
+			return nil, fmt.Errorf("%w\nCreate the CA first: honua tls ca --dir %s", err, f.dir)
 		}
 		return nil, err
 	}

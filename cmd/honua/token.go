@@ -20,7 +20,7 @@ import (
 )
 
 func newTokenCommand(s *session) *cobra.Command {
-	return newGroup("token", "Make and revoke tokens for programs and people",
+	return newGroup("token", "Create and revoke access tokens",
 		newTokenCreateCommand(s), newTokenListCommand(s), newTokenRevokeCommand(s))
 }
 
@@ -35,10 +35,10 @@ func newTokenCreateCommand(s *session) *cobra.Command {
 	var roles, environments []string
 	var life time.Duration
 	command := &cobra.Command{
-		Use: "create", Short: "Make a token, which is shown once", Args: cobra.NoArgs,
-		Long: `Make a token, and show it once. The cluster stores only its hash. Whoever uses the token acts as --identity, or as you.
+		Use: "create", Short: "Create a token, and print it once", Args: cobra.NoArgs,
+		Long: `Create an access token, and print it once. The cluster stores only its hash. The token acts as --identity, or as you.
 
-The role reader reads private layers and nothing else. It can be limited to one service: reader@production/staff.`,
+The reader role can only read private layers. You can limit it to one service: reader@production/staff.`,
 		Example: "  honua token create --role approver --environment production --ttl 720h\n" +
 			"  honua token create --identity ci --role deployer@staging --role viewer -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -64,6 +64,7 @@ The role reader reads private layers and nothing else. It can be limited to one 
 	command.Flags().StringVar(&request.Description, "description", "", "what the token is for")
 	command.Flags().DurationVar(&life, "ttl", tokenLife, "how long the token is valid")
 	roleFlags(command, &roles, &environments)
+	command.Flag("role").Usage = "reader, " + command.Flag("role").Usage
 	return command
 }
 
@@ -149,7 +150,7 @@ type revokedView struct {
 func newTokenRevokeCommand(s *session) *cobra.Command {
 	var requestID, reason string
 	command := &cobra.Command{
-		Use: "revoke ID", Short: "End a token, on every node", Args: cobra.ExactArgs(1),
+		Use: "revoke ID", Short: "Revoke a token on every node", Args: cobra.ExactArgs(1),
 		Example: "  honua token revoke 4f1d2a9c0b7e8831 --reason 'left the team'",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.checkFormat(); err != nil {
@@ -172,7 +173,7 @@ func newTokenRevokeCommand(s *session) *cobra.Command {
 			})
 		},
 	}
-	command.Flags().StringVar(&requestID, "request-id", "", "request id of a change whose outcome was unknown, to repeat it")
+	command.Flags().StringVar(&requestID, "request-id", "", "request id for retrying a change whose outcome was unknown")
 	command.Flags().StringVar(&reason, "reason", "", "why, for the record")
 	return command
 }

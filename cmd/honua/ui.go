@@ -22,7 +22,7 @@ type consoleAddress struct {
 
 func newUICommand(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "ui", Short: "Print the address of the web console", Args: cobra.NoArgs,
+		Use: "ui", Short: "Print the URL of the web console", Args: cobra.NoArgs,
 		Example: "  honua ui\n  xdg-open \"$(honua ui)\"",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.checkFormat(); err != nil {

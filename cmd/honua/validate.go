@@ -51,8 +51,8 @@ func newValidateCommand(s *session) *cobra.Command {
 	var environment, revision, data string
 	command := &cobra.Command{
 		Use:   "validate [DIR] [-e ENVIRONMENT]",
-		Short: "Show all mistakes in the configuration; needs no cluster",
-		Long: `Show all mistakes in the configuration, one on each line, as file:line:column: field: message. The exit code is
+		Short: "Validate the configuration; needs no cluster",
+		Long: `Validate the configuration. Each problem is reported on one line, as file:line:column: field: message. The exit code is
 1 if there is an error, and 0 if there are only warnings. Without --revision, the command reads the files as they are on
 disk, committed or not.
 

@@ -12,7 +12,7 @@ import (
 func newVersionCommand(s *session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
-		Short:   "Print the version of the program",
+		Short:   "Print the version",
 		Example: "  honua version -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {

@@ -16,7 +16,7 @@ import (
 
 func newWhoamiCommand(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use: "whoami", Short: "Show who you are for the cluster, and your roles", Example: "  honua whoami", Args: cobra.NoArgs,
+		Use: "whoami", Short: "Show your identity and roles", Example: "  honua whoami", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.checkFormat(); err != nil {
 				return err

@@ -67,13 +67,13 @@ func unfinishedUpgrade(c Cluster) []*pb.AttentionEntry {
 	if len(outdated) > 0 {
 		return clusterEntry(Finding{
 			Code:    CodeUpgradeUnfinished,
-			Message: fmt.Sprintf("format %d is in force; what format %d brings stays off until every node knows it", enabled, newest),
+			Message: fmt.Sprintf("format %d is enabled; the features of format %d stay off until every node supports it", enabled, newest),
 			Remedy:  "upgrade " + strings.Join(outdated, ", "),
 		})
 	}
 	return clusterEntry(Finding{
 		Code:    CodeUpgradeUnfinished,
-		Message: fmt.Sprintf("format %d is in force, and every node knows format %d", enabled, newest),
+		Message: fmt.Sprintf("format %d is enabled, and every node supports format %d", enabled, newest),
 		Remedy:  "honua cluster finish-upgrade enables it, or it is enabled automatically once all nodes have run for a day; until then each node can be downgraded",
 	})
 }

@@ -26,22 +26,22 @@ type API struct {
 }
 
 func (a *API) describe(t *table) {
-	one(t, "GrpcAddress", address(), &a.GRPCAddress, defaultsTo(":7700"), "Address of the admin API.")
-	one(t, "HttpAddress", address(), &a.HTTPAddress, defaultsTo(":5000"), "Address of OGC API Features, health and webhooks.")
-	one(t, "MetricsAddress", address(), &a.MetricsAddress, derived("Api.HttpAddress"), "Address of /metrics.")
-	one(t, "PublicUrl", webAddress(), &a.PublicURL, derived("the address in each request"),
-		"The address at which clients reach the layers and the console through a proxy, with the path that the proxy adds, such as https://gis.example.org/geo. All links begin with it.")
-	one(t, "DefaultEnvironment", plain(), &a.DefaultEnvironment, derived("the first by name when the cluster began"),
+	one(t, "GrpcAddress", address(), &a.GRPCAddress, defaultsTo(":7700"), "Where the gRPC admin API listens.")
+	one(t, "HttpAddress", address(), &a.HTTPAddress, defaultsTo(":5000"), "Where OGC API Features, health checks and webhooks listen.")
+	one(t, "MetricsAddress", address(), &a.MetricsAddress, derived("Api.HttpAddress"), "Where /metrics listens.")
+	one(t, "PublicUrl", webAddress(), &a.PublicURL, derived("the URL of each request"),
+		"The URL at which clients reach the layers and the console through a proxy, with the path that the proxy adds, such as https://gis.example.org/geo. All links start with it.")
+	one(t, "DefaultEnvironment", plain(), &a.DefaultEnvironment, derived("the first by name when the cluster was created"),
 		"The environment whose layers are at /ogc. All are at /environments/<name>/ogc.")
 	list(t, "TrustedProxies", network(), &a.TrustedProxies,
-		"Addresses and networks of proxies. Their headers Forwarded and X-Forwarded-Proto, -Host, -Prefix and -For say "+
+		"IP addresses and CIDR ranges of trusted proxies. Their headers Forwarded and X-Forwarded-Proto, -Host, -Prefix and -For say "+
 			"how clients reach a node that has several names. Default: loopback addresses.")
 	t.section("Tls", func(t *table) { a.TLS.describe(t, "Without it the gRPC port uses Cluster.Tls, and HTTP has no TLS.") })
 }
 
 // webAddress is an address of web pages, with or without a path.
 func webAddress() kind[string] {
-	return kind[string]{name: "text", example: `"https://gis.example.org/geo"`, parse: func(s string) (string, error) {
+	return kind[string]{name: "string", example: `"https://gis.example.org/geo"`, parse: func(s string) (string, error) {
 		if _, ok := origin.Parse(s); !ok && s != "" {
 			return "", parseError("is not an address of web pages; write https://gis.example.org, or https://gis.example.org/geo if the proxy adds a path")
 		}

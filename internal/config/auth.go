@@ -67,11 +67,11 @@ func (a *Auth) configured() bool {
 func (a *Auth) describe(t *table) {
 	optional(t, "Enabled", flag(), &a.Enabled, "Callers need credentials. Default: true if TLS or anything under Auth is configured.")
 	one(t, "AdminToken", secret(), &a.AdminToken, derived("none"),
-		"A token with every role, for the beginning and for emergencies, with 20 characters or more. ${NAME} and ${file:PATH} are expanded at each use.")
+		"A token with every role, for bootstrapping and emergencies; at least 20 characters. ${NAME} and ${file:PATH} are expanded at each use.")
 	one(t, "ReadersWithoutLeader", span(), &a.ReadersWithoutLeader, defaultsTo("1.00:00:00"),
 		"How long a node without a leader lets the tokens that it knows read private layers.")
 	one(t, "ReadersOnly", flag(), &a.ReadersOnly, defaultsTo("false"),
-		"For honua dev: tokens read private layers although Auth.Enabled is false. Everybody can then make one.")
+		"For honua dev: tokens read private layers although Auth.Enabled is false. Anyone can then create one.")
 	each(t, "Identities", "<identity>", &a.Identities, (*Access).ofIdentity)
 	t.section("Oidc", a.OIDC.describe)
 	each(t, "Workloads", "<name>", &a.Workloads, (*Workload).describe)
@@ -89,19 +89,19 @@ func (a *Access) ofGroup(t *table) {
 
 func (o *OIDC) describe(t *table) {
 	one(t, "Issuer", plain(), &o.Issuer, derived("off"), "URL of an OpenID Connect provider whose tokens are accepted, spelled as in the tokens.")
-	one(t, "Audience", plain(), &o.Audience, derived("ClientId"), "The audience of programs' tokens. Tokens for ClientId are accepted too.")
+	one(t, "Audience", plain(), &o.Audience, derived("ClientId"), "The audience of API clients' tokens. Tokens for ClientId are accepted too.")
 	list(t, "Algorithms", oneOf("RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512", "EdDSA"), &o.Algorithms,
 		"Accepted algorithms of signatures. Default: RS256 and ES256.")
 	one(t, "IdentityClaim", plain(), &o.IdentityClaim, defaultsTo("email"), "The claim that names the caller. An email that the issuer calls unverified is refused.")
-	one(t, "GroupsClaim", plain(), &o.GroupsClaim, defaultsTo("groups"), "The claim with the caller's groups, a text or a list.")
-	one(t, "CaFile", plain(), &o.CAFile, derived("the system's authorities"), "Authorities to trust when the issuer is asked for its keys, PEM.")
+	one(t, "GroupsClaim", plain(), &o.GroupsClaim, defaultsTo("groups"), "The claim with the caller's groups, a string or a list.")
+	one(t, "CaFile", plain(), &o.CAFile, derived("the system's CAs"), "CA certificates to trust when fetching the issuer's keys, PEM.")
 	one(t, "ClientId", plain(), &o.ClientID, derived("people need a token"), "The id of the console at the issuer. Register <Ui.PublicUrl>/ui/login/callback there.")
 	one(t, "ClientSecret", secret(), &o.ClientSecret, derived("none"), "The secret for ClientId, if the issuer gave one. ${NAME} and ${file:PATH} are expanded at each use.")
 	one(t, "CliClientId", plain(), &o.CLIClientID, derived("no honua login"), "The id of a public client. Register http://127.0.0.1/callback there.")
 	one(t, "CliCallbackPort", count(65535), &o.CLICallbackPort, derived("any free port"),
 		"The port in the redirect URI of honua login, for issuers such as Okta that compare it.")
 	one(t, "CliClientSecret", plain(), &o.CLIClientSecret, derived("none"), "Only for issuers such as Google. Nodes give it to everybody.")
-	list(t, "Scopes", plain(), &o.Scopes, "What a sign-in asks for. Default: email, profile, groups and offline_access, if the issuer lists them.")
+	list(t, "Scopes", plain(), &o.Scopes, "The OAuth scopes that a sign-in requests. Default: email, profile, groups and offline_access, if the issuer lists them.")
 	each(t, "Groups", "<group>", &o.Groups, (*Access).ofGroup)
 }
 
@@ -164,7 +164,7 @@ func (c *Config) sameName(names []string) (problems Problems) {
 	slices.Sort(names)
 	for _, name := range names {
 		if other, twice := seen[strings.ToLower(name)]; twice {
-			problems = append(problems, c.problem("Auth.Identities."+name, "is the same identity as %q (capital letters do not matter); keep one", other))
+			problems = append(problems, c.problem("Auth.Identities."+name, "is the same identity as %q (keys are case-insensitive); keep one", other))
 		}
 		seen[strings.ToLower(name)] = name
 	}

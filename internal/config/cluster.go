@@ -65,13 +65,13 @@ func (c *Cluster) DecodeGossipKey() ([]byte, error) {
 
 func (c *Cluster) describe(t *table) {
 	one(t, "NodeId", plain(), &c.NodeID, derived("the host's name"), "Unique name of this node.")
-	one(t, "DataDirectory", plain(), &c.DataDirectory, derived("required"), "Folder for everything that the node must keep.")
-	one(t, "RaftAddress", address(), &c.RaftAddress, defaultsTo(":7701"), "Address for replication between nodes.")
-	one(t, "GossipAddress", address(), &c.GossipAddress, defaultsTo(":7702"), "Address for finding nodes.")
-	one(t, "AdvertiseHost", plain(), &c.AdvertiseHost, derived("the host of RaftAddress"), "Name or address by which other nodes reach this one.")
+	one(t, "DataDirectory", plain(), &c.DataDirectory, derived("required"), "Folder for the node's persistent state.")
+	one(t, "RaftAddress", address(), &c.RaftAddress, defaultsTo(":7701"), "Where the node listens for Raft replication.")
+	one(t, "GossipAddress", address(), &c.GossipAddress, defaultsTo(":7702"), "Where the node listens for gossip, by which nodes discover each other.")
+	one(t, "AdvertiseHost", plain(), &c.AdvertiseHost, derived("the host of RaftAddress"), "Host name or IP address by which other nodes reach this one.")
 	one(t, "BootstrapExpect", count(9), &c.BootstrapExpect, defaultsTo("1"),
 		"The number of nodes that create a new cluster together. With 1 and a Join list, the node never creates a cluster.")
-	list(t, "Join", remote(), &c.Join, "Gossip addresses of other nodes.")
+	list(t, "Join", remote(), &c.Join, "The gossip host:port of other nodes.")
 	one(t, "GossipKey", secret(), &c.GossipKey, preset{},
 		"Key that encrypts gossip: 16, 24 or 32 bytes in base64. Required if other machines reach the node, unless Cluster.Insecure is true. ${NAME} and ${file:PATH} are expanded.")
 	one(t, "RaftMultiplier", count(20), &c.RaftMultiplier, defaultsTo("1"), "Multiplies the election timeouts, for slow networks.")
@@ -86,7 +86,7 @@ func (c *Cluster) describe(t *table) {
 }
 
 func (t *TLS) describe(in *table, when string) {
-	one(in, "CaFile", plain(), &t.CAFile, preset{}, "Certificates of the authorities to trust, PEM. "+when)
+	one(in, "CaFile", plain(), &t.CAFile, preset{}, "CA certificates to trust, PEM. "+when)
 	one(in, "CertFile", plain(), &t.CertFile, preset{}, "This node's certificate, PEM. "+when)
 	one(in, "KeyFile", plain(), &t.KeyFile, preset{}, "Its private key, PEM, mode 0600. "+when)
 }

@@ -144,8 +144,8 @@ func (g *GitOps) describe(t *table) {
 	t.section("DeploymentPolicy", g.DeploymentPolicy.describe)
 	each(t, "DeploymentPolicies", "<environment>", &g.DeploymentPolicies, (*DeploymentPolicy).describe)
 	eachOne(t, "Identities", "<name or email in Git>", plain(), &g.Identities,
-		"The identity of this person's credential, so that ForbidAuthorApproval knows who committed. Compared regardless of case.")
-	one(t, "HistoryLimit", count(1_000_000), &g.HistoryLimit, defaultsTo("200"), "Deployment records kept for each environment.")
+		"The identity of this person's credential, so that ForbidAuthorApproval knows who committed. Case-insensitive.")
+	one(t, "HistoryLimit", count(1_000_000), &g.HistoryLimit, defaultsTo("200"), "Deployment records retained for each environment.")
 	one(t, "StartPaused", flag(), &g.StartPaused, defaultsTo("false"), "A new cluster deploys nothing until it is restored or resumed. Set it on all nodes.")
 	one(t, "DryRun", flag(), &g.DryRun, defaultsTo("false"), "Deployments are planned and staged, and never activated.")
 	one(t, "EnableMetrics", flag(), &g.EnableMetrics, defaultsTo("true"), "Serve Prometheus metrics.")
@@ -157,23 +157,23 @@ func (g *GitOps) describe(t *table) {
 }
 
 func (c *Credentials) describe(t *table) {
-	one(t, "Username", secret(), &c.Username, derived("the user in the address, or else the one for tokens"), "User for https. ${NAME} and ${file:PATH} are expanded at each use.")
+	one(t, "Username", secret(), &c.Username, derived("the user in the URL, or else the host's user name for tokens"), "User for https. ${NAME} and ${file:PATH} are expanded at each use.")
 	one(t, "Password", secret(), &c.Password, preset{}, "Password or token for https, or the passphrase of the key file. ${NAME} and ${file:PATH} are expanded at each use.")
 	one(t, "SshKeyFile", plain(), &c.SSHKeyFile, derived("the agent, then ~/.ssh"), "Private key for ssh. ~/ is the home of the user that runs the node.")
 	one(t, "SshKnownHostsFile", plain(), &c.SSHKnownHostsFile, derived("~/.ssh/known_hosts"), "Host keys to trust; unknown ones are refused.")
-	one(t, "CaFile", plain(), &c.CAFile, derived("the system's authorities"), "Authorities to trust for https, PEM; read at each use.")
+	one(t, "CaFile", plain(), &c.CAFile, derived("the system's CAs"), "CA certificates to trust for HTTPS, PEM; read at each use.")
 }
 
 func (w *Watcher) describe(t *table) {
 	one(t, "Branch", plain(), &w.Branch, defaultsTo("main"), "The branch to follow.")
 	one(t, "Environment", plain(), &w.Environment, derived("required, unless GitOps.Environments is set"), "The environment to deploy.")
 	one(t, "PollIntervalSeconds", count(86400), &w.PollIntervalSeconds, defaultsTo("30"),
-		"Seconds between polls, up to a tenth more or less. After errors the pauses get longer, up to 5 minutes.")
+		"Seconds between polls, with up to 10% jitter. After errors, polling backs off to at most 5 minutes.")
 }
 
 func (e *Environment) describe(t *table) {
 	one(t, "Branch", plain(), &e.Branch, derived("GitOps.Watcher.Branch"), "The branch that this environment follows.")
-	one(t, "Tag", plain(), &e.Tag, preset{}, "Instead of Branch: the name of a tag, or a range of versions such as 1.x.")
+	one(t, "Tag", plain(), &e.Tag, preset{}, "Instead of Branch: the name of a tag, or a semver range such as 1.x.")
 }
 
 func (w *Webhook) describe(t *table) {
@@ -183,15 +183,15 @@ func (w *Webhook) describe(t *table) {
 }
 
 func (l *Limits) describe(t *table) {
-	one(t, "MaxFileBytes", whole(1, maxBytes), &l.MaxFileBytes, preset{"16777216", "16777216 (16 MiB)"}, "Largest file of an environment that is no data file, in bytes.")
-	one(t, "MaxBundleBytes", whole(1, maxBytes), &l.MaxBundleBytes, preset{"67108864", "67108864 (64 MiB)"}, "All these files of an environment together, in bytes.")
+	one(t, "MaxFileBytes", whole(1, maxBytes), &l.MaxFileBytes, preset{"16777216", "16777216 (16 MiB)"}, "Maximum size of a configuration file, in bytes.")
+	one(t, "MaxBundleBytes", whole(1, maxBytes), &l.MaxBundleBytes, preset{"67108864", "67108864 (64 MiB)"}, "Maximum total size of an environment's configuration files, in bytes.")
 	one(t, "MaxDataBytes", whole(1, maxBytes), &l.MaxDataBytes, derived("4 GiB; 512 MiB in upgraded clusters"),
-		"All data files of the repository that the cluster keeps, each once, in bytes.")
-	one(t, "MaxFiles", count(1_000_000), &l.MaxFiles, defaultsTo("10000"), "Number of files of an environment.")
-	one(t, "FetchTimeout", span(), &l.FetchTimeout, defaultsTo("00:01:00"), "Longest time without progress in a fetch. With progress it may take 30 times as long.")
+		"Maximum total size of the retained data files, without duplicates, in bytes.")
+	one(t, "MaxFiles", count(1_000_000), &l.MaxFiles, defaultsTo("10000"), "Maximum number of files in an environment.")
+	one(t, "FetchTimeout", span(), &l.FetchTimeout, defaultsTo("00:01:00"), "Timeout for a fetch that makes no progress. One that does is limited to 30 times as long.")
 	one(t, "FetchMemoryBytes", whole(16*mib, maxBytes), &l.FetchMemoryBytes, preset{"536870912", "536870912 (512 MiB)"},
-		"Memory of the process that fetches, in bytes.")
-	one(t, "MaxDataFileBytes", whole(1, maxBytes), &l.MaxDataFileBytes, derived("536870912 (512 MiB), or a changed MaxFileBytes"), "Largest data file, in bytes.")
-	one(t, "MaxMirrorBytes", whole(1, maxBytes), &l.MaxMirrorBytes, derived("4294967296 (4 GiB)"), "The clone of one branch on disk, in bytes.")
-	one(t, "MaxHistoryBytes", whole(1, maxBytes), &l.MaxHistoryBytes, derived("34359738368 (32 GiB)"), "What one fetch unpacks to, in bytes.")
+		"Memory limit of the fetch process, in bytes.")
+	one(t, "MaxDataFileBytes", whole(1, maxBytes), &l.MaxDataFileBytes, derived("536870912 (512 MiB), or a changed MaxFileBytes"), "Maximum size of a data file, in bytes.")
+	one(t, "MaxMirrorBytes", whole(1, maxBytes), &l.MaxMirrorBytes, derived("4294967296 (4 GiB)"), "Maximum disk space for the clone of one branch, in bytes.")
+	one(t, "MaxHistoryBytes", whole(1, maxBytes), &l.MaxHistoryBytes, derived("34359738368 (32 GiB)"), "Maximum unpacked size of one fetch, in bytes.")
 }

@@ -12,7 +12,7 @@ import (
 // kind describes how values of one type are written. parse gets the text of a
 // JSON string, of a number, or of an environment variable.
 type kind[T any] struct {
-	name    string // for the reference, such as "whole number"
+	name    string // for the reference, such as "integer"
 	example string // a correct value, for error messages
 	parse   func(string) (T, error)
 	quiet   bool // values are secret and must not be repeated in messages
@@ -24,11 +24,11 @@ type parseError string
 func (e parseError) Error() string { return string(e) }
 
 func plain() kind[string] {
-	return kind[string]{name: "text", example: `"…"`, parse: func(s string) (string, error) { return s, nil }}
+	return kind[string]{name: "string", example: `"…"`, parse: func(s string) (string, error) { return s, nil }}
 }
 
 func secret() kind[Secret] {
-	return kind[Secret]{name: "secret text", example: `"…"`, quiet: true, parse: func(s string) (Secret, error) { return Secret(s), nil }}
+	return kind[Secret]{name: "secret string", example: `"…"`, quiet: true, parse: func(s string) (Secret, error) { return Secret(s), nil }}
 }
 
 func flag() kind[bool] {
@@ -43,16 +43,16 @@ func flag() kind[bool] {
 	}}
 }
 
-const wholeNumber = "whole number"
+const integerName = "integer"
 
-// whole is a whole number from low to high, both included.
+// whole is an integer from low to high, both included.
 func whole(low, high int64) kind[int64] {
 	return kind[int64]{
-		name: wholeNumber, example: strconv.FormatInt(low, 10),
+		name: integerName, example: strconv.FormatInt(low, 10),
 		parse: func(s string) (int64, error) {
 			n, err := strconv.ParseInt(s, 10, 64)
 			if err != nil {
-				return 0, parseError("is not a whole number")
+				return 0, parseError("is not an integer")
 			}
 			if n < low || n > high {
 				return 0, parseError(fmt.Sprintf("must be from %d to %d", low, high))
@@ -62,7 +62,7 @@ func whole(low, high int64) kind[int64] {
 	}
 }
 
-// count is a whole number from 1 to high, for fields of type int.
+// count is an integer from 1 to high, for fields of type int.
 func count(high int) kind[int] {
 	inner := whole(1, int64(high))
 	return kind[int]{name: inner.name, example: inner.example, parse: func(s string) (int, error) {

@@ -44,13 +44,13 @@ func reference() kind[Secret] {
 
 func (n *Notification) describe(t *table) {
 	one(t, "Type", oneOf(notifyWebhook, notifySlack, notifyTeams, notifyMail, notifyCommitStatus), &n.Type, derived("required"), "What kind of target it is.")
-	one(t, "Url", reference(), &n.URL, preset{}, "The address of the hook. For commit-status and a Slack token: that of the API, if it is not the usual one.")
+	one(t, "Url", reference(), &n.URL, preset{}, "The webhook URL. For commit-status and a Slack token: the API's URL, if it is not the default.")
 	one(t, "Secret", reference(), &n.Secret, preset{}, "The key that signs webhooks (Standard Webhooks), or the password for mail.")
 	one(t, "Token", reference(), &n.Token, preset{}, "The bot token of Slack, or the token that may set statuses of commits.")
 	one(t, "Channel", plain(), &n.Channel, preset{}, "The channel of a Slack token, best by its id.")
 	one(t, "Provider", oneOf("github", "gitlab", "gitea", "forgejo"), &n.Provider, derived("by the name of the host"), "The Git host whose commits get a status.")
 	one(t, "Server", plain(), &n.Server, preset{}, "The mail server with its port, such as smtp.example.org:587.")
-	one(t, "Username", plain(), &n.Username, derived("the address in From"), "The user name at the mail server.")
+	one(t, "Username", plain(), &n.Username, derived("the e-mail address in From"), "The user name at the mail server.")
 	one(t, "From", plain(), &n.From, preset{}, "The sender of mails.")
 	list(t, "To", plain(), &n.To, "The recipients of mails.")
 	list(t, "Environments", plain(), &n.Environments, "The environments whose events it gets. Default: all.")

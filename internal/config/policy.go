@@ -62,14 +62,14 @@ func (p *DeploymentPolicy) describe(t *table) {
 	rule(t, "ApprovalTimeout", span(), p,
 		"A deployment that nobody approves fails after this time. Default: 24 h for production, 4 h for staging, 1 h for development.")
 	var days []string
-	list(t, "AllowedDays", oneOf(weekdays()...), &days, "Days on which deployments may begin. Default: all.")
+	list(t, "AllowedDays", oneOf(weekdays()...), &days, "Days on which deployments may start. Default: all.")
 	if days != nil {
 		p.set(policyDays, days)
 	}
 	t.section("AllowedHours", func(t *table) {
 		var hours DeploymentPolicy
-		rule(t, "Start", clock(), &hours, "Deployments may begin from this time of day.")
-		rule(t, "End", clock(), &hours, "Deployments may begin until this time of day.")
+		rule(t, "Start", clock(), &hours, "Deployments may start from this time of day.")
+		rule(t, "End", clock(), &hours, "Deployments may start until this time of day.")
 		if hours != nil {
 			p.set(policyHours, hours)
 		}
@@ -82,8 +82,8 @@ func (p *DeploymentPolicy) describe(t *table) {
 	rule(t, "ForcePush", oneOf("approve", "allow"), p, "Whether a rewritten branch needs approval. Default: allow for development, else approve.")
 	rule(t, "MinimumRiskLevelForApproval", oneOf("Low", "Medium", "High", "Critical"), p,
 		"Deployments of at least this risk wait for approval. Default: Medium for production, High for staging, Critical for development.")
-	rule(t, "HealthCheckTimeout", span(), p, "Longest time for verification. Default: 1 minute.")
-	rule(t, "StagingTimeout", span(), p, "Longest time for staging on all nodes. Default: 1 minute.")
+	rule(t, "HealthCheckTimeout", span(), p, "Timeout for verification. Default: 1 minute.")
+	rule(t, "StagingTimeout", span(), p, "Timeout for staging. Progress with data files extends it. Default: 1 minute.")
 	t.section("After", func(t *table) {
 		var gate DeploymentPolicy
 		rule(t, "Environment", plain(), &gate, "Deployments wait until this environment has served the same commit.")

@@ -96,7 +96,7 @@ func (r *reader) addMember(n *node, member hujson.ObjectMember, prefix string) {
 		r.problems = append(r.problems, Problem{
 			Source:  r.source(member.Name.StartOffset),
 			Key:     key,
-			Message: "the key is there twice (capital letters do not matter); keep one",
+			Message: "the key is there twice (keys are case-insensitive); keep one",
 		})
 	}
 }

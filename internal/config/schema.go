@@ -52,7 +52,7 @@ func schemaOf(kind string) map[string]any {
 		return map[string]any{"enum": strings.Split(words, ", ")}
 	}
 	switch kind {
-	case wholeNumber:
+	case integerName:
 		return map[string]any{"type": []string{"integer", "string"}}
 	case flag().name:
 		return map[string]any{"type": []string{"boolean", "string"}}

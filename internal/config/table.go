@@ -88,7 +88,7 @@ func one[T any](t *table, name string, k kind[T], dst *T, def preset, help strin
 			t.problem(&node{}, name, "default %q %v", def.value, err)
 		}
 		*dst = value
-		if k.name == wholeNumber {
+		if k.name == integerName {
 			k.example = def.value
 		}
 	}
@@ -134,8 +134,11 @@ func read[T any](t *table, name string, n *node, k kind[T], dst *T) bool {
 }
 
 func article(name string) string {
-	if strings.HasPrefix(name, "one of") || strings.HasPrefix(name, "true") || strings.HasSuffix(name, "text") {
+	if strings.HasPrefix(name, "one of") || strings.HasPrefix(name, "true") {
 		return name
+	}
+	if name == integerName {
+		return "an " + name
 	}
 	return "a " + name
 }

@@ -24,14 +24,14 @@ type BaseMap struct{ URL, Attribution string }
 func (u *UI) describe(t *table) {
 	optional(t, "Enabled", flag(), &u.Enabled, "Serve the web console at /ui/. Default: true if Ui.Address is set or Api.HttpAddress is a loopback address; "+
 		"false if Api.PublicUrl or Api.TrustedProxies makes that public and nobody has to sign in.")
-	one(t, "Address", address(), &u.Address, derived("Api.HttpAddress"), "Address of the console, if it has one of its own.")
+	one(t, "Address", address(), &u.Address, derived("Api.HttpAddress"), "Where the console listens, if it has a port of its own.")
 	one(t, "PublicUrl", plain(), &u.PublicURL, derived("Api.PublicUrl"),
-		"The address at which people reach the console, such as https://honua.example.org. Links in notifications begin with it.")
+		"The URL at which users reach the console, such as https://honua.example.org. Links in notifications start with it.")
 	one(t, "Preview", oneOf("off", "approvers", "viewers"), &u.Preview, defaultsTo("approvers"),
 		"Who may look at the layers of a deployment that waits, before they are active. Data sources that nothing uses yet stay closed until an approver opens them.")
 	t.section("BaseMap", func(t *table) {
 		one(t, "Url", plain(), &u.BaseMap.URL, derived("none"),
-			"Address of raster tiles in Web Mercator for the background of maps, with {z}, {x} and {y}. Without it, browsers load nothing from elsewhere.")
+			"URL template of raster tiles in Web Mercator for the background of maps, with {z}, {x} and {y}. Without it, browsers load nothing from elsewhere.")
 		one(t, "Attribution", plain(), &u.BaseMap.Attribution, derived("none"), "The credit for the tiles that maps show.")
 	})
 }

@@ -20,9 +20,9 @@ type Workload struct {
 func (w *Workload) describe(t *table) {
 	one(t, "Issuer", plain(), &w.Issuer, derived("required"), "URL of the platform that gives jobs their tokens.")
 	one(t, "Audience", plain(), &w.Audience, derived("required"), "The audience that jobs ask for. Give each cluster its own.")
-	eachOne(t, "Claims", "<claim>", plain(), &w.Claims, "All have to match. * stands for any text.")
+	eachOne(t, "Claims", "<claim>", plain(), &w.Claims, "All have to match. * matches any string.")
 	list(t, "Roles", grant(), &w.Roles, "The roles of these jobs.")
-	one(t, "CaFile", plain(), &w.CAFile, derived("the system's authorities"), "The issuer's authorities, PEM.")
+	one(t, "CaFile", plain(), &w.CAFile, derived("the system's CAs"), "The issuer's CA certificates, PEM.")
 	one(t, "KeysFile", plain(), &w.KeysFile, derived("fetched from the issuer"), "The issuer's public keys as a JSON Web Key Set, if nodes cannot fetch them anonymously.")
 }
 

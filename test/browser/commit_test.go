@@ -21,7 +21,7 @@ func TestACommitIsRejectedInOneEnvironment(t *testing.T) {
 	p.fill("Reason", "not in the north")
 	p.press("Reject")
 	p.await("the rejection", `/north.*Rejected/s.test(document.querySelector('.states li').innerText)`)
-	p.shows("Waits for approval in 1 environment.")
+	p.shows("Awaiting approval in 1 environment.")
 	evaluate[any](p, `document.querySelector('[aria-label="Decide for production"]').click()`)
 	p.press("Approve in 1 environment")
 	c.AwaitServed("production", c.Repo.Commits()[0])

@@ -89,7 +89,7 @@ func TestDecideInTheBrowser(t *testing.T) {
 	p.press("Roll back")
 	p.fill("Reason", "the rivers are wrong")
 	p.press("Roll back")
-	p.shows("The rollback begins.")
+	p.shows("The rollback has started.")
 	p.await("what was served before", "document.querySelectorAll('.timeline li').length >= 3")
 	p.await("what was served at a time", `(() => {
 		const field = document.querySelector('input[type=datetime-local]');
@@ -212,7 +212,7 @@ func TestKeyboardIsEnough(t *testing.T) {
 	p.shows("The leader looks at Git now.")
 	enter("Roll back")
 	because("the lakes are wrong")
-	p.shows("The rollback begins.")
+	p.shows("The rollback has started.")
 	p.shows("a rollback by")
 }
 

@@ -92,7 +92,7 @@ func TestADeploymentIsNamedAfterWhatItChanges(t *testing.T) {
 	p.await("a plan for each environment", "document.querySelectorAll('main > .section').length === 2")
 }
 
-// What begins by itself is on its page, on that of its environment and on that of a newer commit, with the time and the way
+// What starts automatically is on its page, on that of its environment and on that of a newer commit, with the time and the way
 // to stop it.
 func TestWhatBeginsByItselfIsShown(t *testing.T) {
 	policy := harness.Section{"RequiresApproval": true, "MinimumApprovers": 1, "ForbidAuthorApproval": false}
@@ -114,13 +114,13 @@ func TestWhatBeginsByItselfIsShown(t *testing.T) {
 	stop := "honua deployment cancel " + faulty
 	for _, path := range []string{"deployments/" + faulty, "environments/production", "deployments/" + corrected} {
 		p.open(address(c.Nodes[0]) + "/ui/" + path)
-		p.shows("It begins by itself in 1 hour") // and almost another one
+		p.shows("It starts automatically in 1 hour") // and almost another one
 		p.shows(stop)
 	}
-	p.shows("Begins by itself before this one")
+	p.shows("Starts automatically before this one")
 	p.await("a button that stops the earlier one", "document.querySelector('button[aria-label=\"Cancel deployment "+faulty+"\"]')")
 	c.CLI("deployment", "cancel", faulty, "--reason", "it is faulty").Expect(t, 0)
-	p.await("a page without the earlier one", "!document.body.innerText.includes('Begins by itself')")
+	p.await("a page without the earlier one", "!document.body.innerText.includes('Starts automatically')")
 }
 
 // The first deployment of a new cluster waits at the gate that only the nodes' settings name. Its page says for what, and leads
@@ -164,7 +164,7 @@ func TestOutagesFirstAndOneEntryForACommit(t *testing.T) {
 	p.open(address(c.Nodes[0]) + "/ui/commits/" + c.Repo.Commits()[0])
 	p.press("Approve in 3 environments")
 	c.AwaitReady()
-	p.shows("Nothing of this commit waits for approval.")
+	p.shows("No deployment of this commit is awaiting approval.")
 
 	c.Repo.Write("environments/common/notes.txt", "For everybody.\n")
 	note := c.Repo.Commit("A note for everybody")

@@ -67,7 +67,7 @@ func TestNotificationsOfTheBrowser(t *testing.T) {
 	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{"production"}, Policies: approved, Unready: true})
 	p := openBrowser(t)
 	p.open(address(c.Nodes[0]) + "/ui/")
-	p.shows("Waits for approval")
+	p.shows("Awaiting approval")
 	// The test cannot see the system's notifications, and a browser without windows never hides a page.
 	evaluate[any](p, `(() => {
 		window.told = [];

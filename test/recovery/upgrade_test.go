@@ -183,7 +183,7 @@ func checkMixed(t *testing.T, c *harness.Cluster, format uint32) {
 		}
 	}
 	out := c.CLI("cluster", "status").Expect(t, 0).Out
-	if !strings.Contains(out, "stays off until every node knows it: upgrade node") || !strings.Contains(out, "node3") {
+	if !strings.Contains(out, "stays off until every node supports it: upgrade node") || !strings.Contains(out, "node3") {
 		t.Errorf("the status does not name who is to be upgraded:\n%s", out)
 	}
 }

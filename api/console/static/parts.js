@@ -212,7 +212,7 @@ export function ask({ label, submit = label, reason, confirm, fields = [], opene
 }
 
 // paused says who paused an environment, why and until when.
-export const paused = ({ pause }) => [`Paused by ${pause.actor}: ${pause.reason}`, pause.until && ['. It ends ', when(pause.until), '.']];
+export const paused = ({ pause }) => [`Paused by ${pause.actor}: ${pause.reason}`, pause.until && ['. The pause expires ', when(pause.until), '.']];
 
 // productionFirst orders the names of environments. Most questions are about production.
 const alphabet = new Intl.Collator();
@@ -229,7 +229,7 @@ export function waits(d) {
       const needed = d.requiredApprovers || 1;
       return `waits for approval: ${given} of ${needed} given`;
     }
-    case 'Pending': return !d.waitingFor ? 'is about to begin' : d.waitingCode === 'paused' ? 'waits for the end of the pause' : `${d.waitingFor.startsWith('waits for ') ? '' : 'waits: '}${inClock(d.waitingFor)}`;
+    case 'Pending': return !d.waitingFor ? 'is about to start' : d.waitingCode === 'paused' ? 'waits until the environment is resumed' : `${d.waitingFor.startsWith('waits for ') ? '' : 'waits: '}${inClock(d.waitingFor)}`;
     case 'Applying': return `is being applied: ${word(d.phase, 'DEPLOYMENT_PHASE').toLowerCase()}`;
     case 'Failed': return `failed: ${causeText(d.errorMessage) || d.reasonCode || ''}`;
     default: return '';

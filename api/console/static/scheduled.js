@@ -15,8 +15,8 @@ export const stopped = (d) => d.waitingCode === 'gate_closed';
 export const earlier = (d) => (['AwaitingApproval', 'Pending'].includes(stateOf(d)) ? onItsWay(d.environment).filter((one) => one.id !== d.id && scheduled(one) && one.stateHistory?.[0]?.at < d.stateHistory?.[0]?.at) : []);
 
 // begins says when a deployment begins, and how to stop it without this page.
-export const begins = (d) => [d.mayBeginAt ? ['It begins by itself ', when(d.mayBeginAt), '. ']
-  : stopped(d) ? 'It does not begin before somebody acts. ' : 'It begins by itself as soon as nothing is in its way. ',
+export const begins = (d) => [d.mayBeginAt ? ['It starts automatically ', when(d.mayBeginAt), '. ']
+  : stopped(d) ? 'It does not start until someone acts. ' : 'It starts automatically as soon as nothing blocks it. ',
   'To stop it, cancel it here or with ', h('code', `honua deployment cancel ${d.id} --reason WHY`), '.'];
 
 // cancel returns the button that stops a deployment.

@@ -49,7 +49,7 @@ export function nothingNewer(e, waiting = onItsWay(e.name)) {
   if (next) return [deploymentLink(next), ` ${waits(next)}.`];
   if (e.transfer) return [transferText(e.transfer)];
   if (e.planning) return [planningText(e.planning)];
-  if (e.pause) return [`${e.name} is paused by ${e.pause.actor}: ${e.pause.reason}.`, e.pause.until && [' The pause ends ', when(e.pause.until), '.']];
+  if (e.pause) return [`${e.name} is paused by ${e.pause.actor}: ${e.pause.reason}.`, e.pause.until && [' The pause expires ', when(e.pause.until), '.']];
   if (e.pollError) return [`Git cannot be read: ${e.pollError}`, e.lastUpdated && [' The last time was ', when(e.lastUpdated), '.']];
   if (held) {
     return ['The newer commit ', held.deployment ? h('a', { href: `/ui/deployments/${encodeURIComponent(held.deployment.id)}` }, short(held.commit)) : short(held.commit), ` ${held.what} `, when(held.since),
@@ -57,7 +57,7 @@ export function nothingNewer(e, waiting = onItsWay(e.name)) {
   }
   if (!e.latestCommit) return ['Git was not read yet.'];
   if (!e.deployedCommit) return [`The branch ${e.branch} has no files for it: commit `, h('code', `environments/${e.name}/metadata.json`), '.'];
-  if (e.syncStatus === 'SYNC_STATUS_OUT_OF_SYNC') return [`Git is ahead, at ${short(e.latestCommit)}, which is not deployed yet.`];
+  if (e.syncStatus === 'SYNC_STATUS_OUT_OF_SYNC') return [`Out of sync: the newest commit, ${short(e.latestCommit)}, is not deployed yet.`];
   return ['Nothing newer is in Git', e.lastUpdated && [', which was read ', when(e.lastUpdated)], '.'];
 }
 

@@ -14,8 +14,7 @@ export const riskOf = (value) => word(value, 'RISK_LEVEL');
 
 // plain has the words that people read for a state. The command line and JSON spell it as word returns it.
 const plain = {
-  AwaitingApproval: 'Waits for approval', Pending: 'Waits', Applying: 'Is being deployed', RolledBack: 'Rolled back', Superseded: 'Replaced',
-  OutOfSync: 'Git is ahead', Synced: 'Up to date', Syncing: 'Is being deployed',
+  AwaitingApproval: 'Awaiting approval', RolledBack: 'Rolled back', OutOfSync: 'Out of sync',
 };
 export const inWords = (state) => plain[state] || state;
 

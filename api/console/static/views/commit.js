@@ -50,7 +50,7 @@ export function page([id], redraw) {
       return [
         h('div.top', { 'data-key': 'top' }, h('div.heading', h('h1', title(planned[0] || all[0]))), h('p.soft', commit(id), all[0].author && ` by ${all[0].author}`, `, in ${count(all.length, 'environment')}.`)),
         h('section.gates', { 'data-key': 'gates', class: waiting.length ? 'tone-wait' : 'tone-good', 'aria-label': 'Progress' },
-          h('p.gate-title', { role: 'status' }, waiting.length ? `Waits for approval in ${count(waiting.length, 'environment')}.` : 'Nothing of this commit waits for approval.'),
+          h('p.gate-title', { role: 'status' }, waiting.length ? `Awaiting approval in ${count(waiting.length, 'environment')}.` : 'No deployment of this commit is awaiting approval.'),
           h('ul.states', all.map((d) => h('li', { 'data-key': d.id }, tick(d), ' ', h('a', { href: `/ui/deployments/${encodeURIComponent(d.id)}` }, d.environment), ' ', stateBadge(d), ' ', riskBadge(riskOf(d.risk)), results?.get(d.id) && h('small', ` ${results.get(d.id)}`)))),
           mine.length > 0 && plans.value && [remarks(), h('div.buttons', { 'data-key': 'buttons' },
             h('button.primary', { type: 'button', disabled, onclick: (event) => approveAll(event.currentTarget, chosen) }, `Approve in ${count(chosen.length, 'environment')}`),

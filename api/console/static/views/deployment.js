@@ -54,11 +54,11 @@ export function page([id], redraw) {
       return [
         head(now, first.value),
         progress({ ...now, planId: first.value?.deployment?.planId, warnings: first.value?.plan?.warnings }, first.value), // an approval names the plan that is shown
-        before.length > 0 && section(before.some(stopped) ? 'Waits before this one' : 'Begins by itself before this one', before.map(entry)),
+        before.length > 0 && section(before.some(stopped) ? 'Pending before this one' : 'Starts automatically before this one', before.map(entry)),
         first.value?.plan && now.risk ? whatChanges(first.value, { active: active && first.value.replaces?.digest === active.activeDigest, map: maps.draw(now, first.value), others: promotions(now) }) : maps.draw(now, first.value),
         details(now),
         section('Audit', table(['Time', 'Who', 'What', 'Reason'], records.map((r) => [stamp(r.at), by(r.actor), h('code', r.action), told(r)]),
-          audit.value ? 'The records of this time are not kept any more.' : 'Reading …', { kind: 'log' })),
+          audit.value ? 'The audit records of this period are no longer retained.' : 'Reading …', { kind: 'log' })),
       ];
     },
   };
@@ -79,9 +79,9 @@ function details(d) {
   const begun = d.stateHistory?.findLast((t) => t.to === 'DEPLOYMENT_STATE_APPLYING' && t.from !== t.to)?.at;
   const completed = d.stateHistory?.findLast((t) => t.to === 'DEPLOYMENT_STATE_COMPLETED' && t.from !== t.to)?.at;
   return section('Details', facts([
-    ['State', h('code', stateOf(d))], ['Commit', commit(d.commit)], ['Tag', d.tag], ['Begun', begun && stamp(begun)], ['Deployed in', completed && begun <= completed && duration(begun, completed)],
+    ['State', h('code', stateOf(d))], ['Commit', commit(d.commit)], ['Tag', d.tag], ['Started', begun && stamp(begun)], ['Deployed in', completed && begun <= completed && duration(begun, completed)],
     ['Served for', completed && last('ROLLED_BACK') > completed && duration(completed, last('ROLLED_BACK'))],
-    ['Found by', by(d.initiatedBy)], ['Id', h('code', d.id)], ['Replaced by', d.supersededBy && link(d.supersededBy)], ['Rolled back to', d.rolledBackTo && link(d.rolledBackTo)],
+    ['Found by', by(d.initiatedBy)], ['Id', h('code', d.id)], ['Superseded by', d.supersededBy && link(d.supersededBy)], ['Rolled back to', d.rolledBackTo && link(d.rolledBackTo)],
   ]));
 }
 
@@ -97,7 +97,7 @@ function sentence(d) {
     }
     case 'Failed': return 'This deployment failed. Nothing of it is served.';
     case 'RolledBack': return 'This was served, and was rolled back.';
-    case 'Superseded': return 'Another deployment took the place of this one before it began.';
+    case 'Superseded': return 'A newer deployment superseded this one before it started.';
     default: return `This deployment ${waits(d)}.`;
   }
 }
@@ -175,10 +175,10 @@ function buttons(d, asked) {
   const all = [
     approve,
     asked && action({ ...common, label: 'Reject', title: `Reject for ${d.environment}`, submit: 'Reject', role: 'approver', reason: 'required', method: 'RejectDeployment', request: ({ reason }) => ({ id: d.id, reason }), done: gated(d) ? 'Rejected. Everything stays as it is.' : 'Rejected. These files are not deployed again unless somebody retries it.' }),
-    ['Failed', 'RolledBack'].includes(state) && !d.imported && !needsCommit(d) && action({ ...common, label: 'Retry', role: 'deployer', method: 'RetryDeployment', request: () => ({ id: d.id }), done: 'The deployment begins again.' }),
+    ['Failed', 'RolledBack'].includes(state) && !d.imported && !needsCommit(d) && action({ ...common, label: 'Retry', role: 'deployer', method: 'RetryDeployment', request: () => ({ id: d.id }), done: 'The deployment is retried.' }),
     state === 'Pending' && d.waitingCode && d.waitingCode !== 'turn' && action({
-      ...common, label: 'Begin now', role: 'admin', reason: 'required', method: 'ApproveDeployment', confirm: 'This passes missing approvals, the window and a pause. The audit shows your name and the reason.',
-      request: ({ reason }) => ({ ...seen(d), override: true, reason }), done: 'It begins now.',
+      ...common, label: 'Start now', role: 'admin', reason: 'required', method: 'ApproveDeployment', confirm: 'This overrides missing approvals, a gate, the deployment window and a pause. The audit log records your name and the reason.',
+      request: ({ reason }) => ({ ...seen(d), override: true, reason }), done: 'The deployment starts now.',
     }),
     newer && h('a.button.primary', { href: `/ui/deployments/${encodeURIComponent(newer.id)}` }, 'Open the newer one'),
     state === 'Completed' && h('a.button', { href: `/ui/environments/${encodeURIComponent(d.environment)}` }, `Go to ${d.environment}`),

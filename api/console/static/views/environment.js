@@ -34,7 +34,7 @@ export function page([name], redraw) {
           standing(e, history.rows[0]),
           buttons(e, history.rows, known)),
         notices(e),
-        open.some((d) => scheduled(d) && !stopped(d)) && section('Begins by itself', open.filter((d) => scheduled(d) && !stopped(d)).map(entry)),
+        open.some((d) => scheduled(d) && !stopped(d)) && section('Starts automatically', open.filter((d) => scheduled(d) && !stopped(d)).map(entry)),
         open.some(stopped) && section('Stopped at the gate', open.filter(stopped).map(entry)),
         open.length > 1 && !open.every(scheduled) && section('On its way', open.filter((d) => !scheduled(d)).map((d) => h('div.next', { 'data-key': d.id }, stateBadge(d), h('p', deploymentLink(d)), h('p.soft', waits(d))))),
         section('Served', served.draw(e, known), history.button()),
@@ -84,7 +84,7 @@ function rollBack(e, activations, known, { label, name, kind, to }) {
     label, name, kind, title: `Roll back ${e.name}`, submit: 'Roll back', environment: e.name, service: 'DeploymentService', role: 'approver', reason: 'required', method: 'RollbackDeployment',
     fields: () => [{ name: 'to', label: 'To what was served', value: proposed, options: [...none, ...targets.map((a) => ({ value: a.deploymentId, label: what(a) }))] }],
     opened: (form) => showRollbackPlan(e.name, form),
-    request: ({ reason, to: toId }) => ({ environment: e.name, toId, reason }), done: 'The rollback begins.',
+    request: ({ reason, to: toId }) => ({ environment: e.name, toId, reason }), done: 'The rollback has started.',
   });
 }
 
@@ -104,7 +104,7 @@ function buttons(e, activations, known) {
       ? action({ ...common, label: 'Resume', role: 'deployer', method: 'ResumeEnvironment', request: () => ({ environment: e.name }), done: 'New commits are deployed again.' })
       : action({
         ...common, label: 'Pause', title: `Pause ${e.name}`, submit: 'Pause', role: 'deployer', reason: 'required', method: 'PauseEnvironment', fields: () => [{ name: 'until', label: 'Until', options: ends() }],
-        request: ({ reason, until }) => ({ environment: e.name, reason, ...(until && { until }) }), done: 'Nothing new is deployed until the pause ends.',
+        request: ({ reason, until }) => ({ environment: e.name, reason, ...(until && { until }) }), done: 'Nothing new is deployed until the environment is resumed.',
       }),
     rollBack(e, activations, known, { label: 'Roll back' }),
     activations.length > 1 && h('a.button', { href: `/ui/environments/${encodeURIComponent(e.name)}/compare` }, 'Compare'),

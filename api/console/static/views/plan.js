@@ -69,7 +69,7 @@ export function whatChanges(answer, { heading = 'Plan', active, map, others } = 
   const { plan, replaces, files = [] } = answer;
   const from = replaces?.commit || plan?.fromCommit;
   const noFiles = !files.length && lines.length > 0 && from && (!replaces || lines.every((c) => c.data)) && h('p.soft', lines.every((c) => c.data)
-    ? 'Only data change, and no other files.' : 'The files cannot be compared: one of the two versions is not kept any more.');
+    ? 'Only data change, and no other files.' : 'The files cannot be compared: one of the two versions is no longer retained.');
   const mapFirst = files.length > 0 && lines.some((c) => c.data);
   return h('div.decision', { 'data-key': 'decision' }, h('div.seen', { 'data-key': 'seen' }, mapFirst && map,
     section(heading,
