@@ -31,7 +31,7 @@ func machine(t *testing.T, c *harness.Cluster, n *harness.Node) (shell *pages.Sh
 	}, programs
 }
 
-// typeAll runs all commands with a mark.
+// typeAll runs all commands with a mark, and checks the output that their blocks show.
 func typeAll(t *testing.T, shell *pages.Shell, mark string) (out string) {
 	t.Helper()
 	for _, block := range pages.Marked(t, mark) {
@@ -40,6 +40,7 @@ func typeAll(t *testing.T, shell *pages.Shell, mark string) (out string) {
 			if err != nil {
 				t.Fatalf("%s: %v", block.Place(), err)
 			}
+			block.CheckOutput(t, command, said)
 			out += said
 		}
 	}

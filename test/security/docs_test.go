@@ -48,21 +48,6 @@ func openGuide(t *testing.T) *guide {
 	return &guide{t: t, blocks: pages.Of(t, securityPage), dir: t.TempDir(), programs: harness.Programs(t), base: harness.TakePorts(t), issuer: newIssuer(t), platform: newIssuer(t)}
 }
 
-// block returns the text of all blocks of commands with this mark, in the order of the pages.
-func (g *guide) block(kind string) string {
-	g.t.Helper()
-	text := ""
-	for _, block := range pages.All(g.t) {
-		if block.Info == kind {
-			text += block.Text
-		}
-	}
-	if text == "" {
-		g.t.Fatalf("no page has a block %q", kind)
-	}
-	return text
-}
-
 // settings returns the settings of a node: those of the runbook, with the additions of docs/operations/security.md.
 func (g *guide) settings(node int) []byte {
 	g.t.Helper()
@@ -112,28 +97,41 @@ func (g *guide) here(text string, node int) string {
 
 func (g *guide) etc(node int) string { return filepath.Join(g.dir, "etc"+strconv.Itoa(node)) }
 
-// run runs the commands of a block as one script, after the commands in before, and returns their output.
-func (g *guide) run(kind string, node int, before string, env ...string) string {
+// shell returns a shell in the guide's directory, with these additional variables.
+func (g *guide) shell(env ...string) *pages.Shell {
+	return &pages.Shell{Dir: g.dir, Env: append(env, "PATH="+g.programs+":"+os.Getenv("PATH"))}
+}
+
+// run types the block with this info for a node, checks the output that the block shows, and returns the output.
+func (g *guide) run(shell *pages.Shell, info string, node int) (out string) {
 	g.t.Helper()
-	var script strings.Builder
-	for line := range strings.Lines(before + g.block(kind)) {
-		command, is := strings.CutPrefix(line, "$ ")
-		if !is {
-			g.t.Fatalf("%s: %q is no command", kind, line)
-		}
-		if strings.HasPrefix(command, "sudo install ") {
-			continue // the program is in PATH
-		}
-		script.WriteString(command)
+	block := pages.One(g.t, info)
+	for _, command := range block.Commands() {
+		out += g.typeOne(shell, block, command, node)
 	}
-	command := exec.CommandContext(g.t.Context(), "bash", "-euo", "pipefail", "-c", g.here(script.String(), node))
-	command.Dir = g.dir
-	command.Env = append(append(os.Environ(), "PATH="+g.programs+":"+os.Getenv("PATH"), "NO_COLOR=1"), env...)
-	out, err := command.CombinedOutput()
+	return out
+}
+
+func (g *guide) typeOne(shell *pages.Shell, block pages.Block, command string, node int) string {
+	g.t.Helper()
+	out, err := shell.Run(g.t, g.here(command, node))
 	if err != nil {
-		g.t.Fatalf("%s of node %d: %v\n%s\n%s", kind, node, err, script.String(), out)
+		g.t.Fatalf("%s on node %d: %v", block.Place(), node, err)
 	}
-	return string(out)
+	block.CheckOutput(g.t, command, strings.ReplaceAll(out, g.etc(node), "/etc/honua"))
+	return out
+}
+
+// signIn returns a shell with the variables that the installation exports.
+func (g *guide) signIn() *pages.Shell {
+	g.t.Helper()
+	shell, block := g.shell(), pages.One(g.t, operator)
+	for _, command := range block.Commands() {
+		if strings.HasPrefix(command, "export ") {
+			g.typeOne(shell, block, command, 1)
+		}
+	}
+	return shell
 }
 
 // Following docs/operations/security.md leads to a working cluster of three nodes with TLS on every port.
@@ -141,17 +139,12 @@ func TestDocumentedCluster(t *testing.T) {
 	t.Parallel()
 	g := openGuide(t)
 	repo := harness.NewRepo(t, filepath.Join(g.dir, "config"), "production")
-	g.run(certificates, 1, "")
+	g.run(g.shell(), certificates, 1)
 	for node := 1; node <= 3; node++ {
 		g.start(node)
 	}
-	client := regexp.MustCompile(`(?m)^\$ export .*\n`).FindAllString(g.block(operator), -1)
-	say := func(line string) (string, error) {
-		command := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", g.here(strings.ReplaceAll(strings.Join(client, ""), "$ ", "")+line, 1))
-		command.Dir, command.Env = g.dir, append(os.Environ(), "PATH="+g.programs+":"+os.Getenv("PATH"))
-		out, err := command.CombinedOutput()
-		return string(out), err
-	}
+	terminal := g.signIn()
+	say := func(line string) (string, error) { return terminal.Run(t, g.here(line, 1)) }
 	waiting := regexp.MustCompile(`production-\d{8}-\d{6}`)
 	harness.Eventually(t, harness.StartWithin, func() error {
 		out, err := say("honua status")
@@ -160,7 +153,7 @@ func TestDocumentedCluster(t *testing.T) {
 		}
 		return err
 	})
-	out := g.run(operator, 1, "")
+	out := g.run(g.shell(), operator, 1)
 	out2, err := say("honua deployment approve " + waiting.FindString(out))
 	if err != nil {
 		t.Fatalf("approve: %v\n%s\n%s", err, out, out2)
@@ -172,7 +165,7 @@ func TestDocumentedCluster(t *testing.T) {
 		t.Errorf("not all are well: %v\n%s", err, out)
 	}
 	g.others(say, repo)
-	g.keys(say, client)
+	g.keys(terminal)
 	for _, node := range g.nodes {
 		if err := node.Stop(syscall.SIGTERM); err != nil {
 			t.Error(err)
@@ -211,7 +204,7 @@ func (g *guide) start(node int) {
 	}
 	g.keep(node)
 	if node == 1 {
-		g.run("console admin-token", node, "")
+		g.run(g.shell(), "console admin-token", node)
 	} else if err := os.Link(filepath.Join(g.etc(1), "admin.token"), filepath.Join(g.etc(node), "admin.token")); err != nil {
 		g.t.Fatal(err) // all nodes have the same token
 	}
@@ -219,7 +212,7 @@ func (g *guide) start(node int) {
 	if err := os.WriteFile(file, g.settings(node), 0o600); err != nil {
 		g.t.Fatal(err)
 	}
-	if out := g.run("console check", node, "", consoleSecret); strings.Contains(out, "warning") || !strings.Contains(out, "is valid") {
+	if out := g.run(g.shell(consoleSecret), "console check", node); strings.Contains(out, "warning") || !strings.Contains(out, "is valid") {
 		g.t.Errorf("the documented configuration is weak: %s", out)
 	}
 	server := exec.Command(harness.Binary(g.t), "server", "--config", file)
@@ -255,38 +248,29 @@ func (g *guide) others(say func(string) (string, error), repo *harness.Repo) {
 }
 
 // keys runs the commands of the guide for tokens and for the gossip key.
-func (g *guide) keys(say func(string) (string, error), client []string) {
+func (g *guide) keys(terminal *pages.Shell) {
 	g.t.Helper()
-	before := strings.Join(client, "")
-	made, err := say("honua token create --role viewer")
-	if err != nil {
-		g.t.Fatal(made)
-	}
 	id := regexp.MustCompile(`\b[0-9a-f]{16}\b`)
-	g.run("console token", 1, before, "ID="+id.FindString(made))
-	listed, err := say("honua cluster gossip-key list")
-	if err != nil {
-		g.t.Fatal(listed)
-	}
-	old := id.FindString(listed)
-	script := strings.SplitAfter(strings.ReplaceAll(g.block("console gossip"), `"`, ""), "\n")
-	out, err := say(strings.TrimPrefix(script[0], "$ "))
-	if err != nil {
-		g.t.Fatal(out)
-	}
-	listed, err = say(strings.TrimPrefix(script[1], "$ "))
-	if err != nil {
-		g.t.Fatal(listed)
-	}
-	fresh := ""
-	for _, key := range id.FindAllString(listed, -1) {
-		if key != old {
-			fresh = key
+	tokens := pages.One(g.t, "console token")
+	for _, command := range tokens.Commands() {
+		out := g.typeOne(terminal, tokens, command, 1)
+		if strings.Contains(command, "token create") {
+			terminal.Env = append(terminal.Env, "ID="+id.FindString(out))
 		}
 	}
-	for _, line := range script[2:] {
-		if out, err := say(strings.NewReplacer("$ ", "", "$NEW", fresh, "$OLD", old).Replace(line)); err != nil {
-			g.t.Fatalf("%s%v\n%s", line, err, out)
+
+	listed, err := terminal.Run(g.t, "honua cluster gossip-key list")
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	old := id.FindString(listed)
+	terminal.Env = append(terminal.Env, "OLD="+old)
+	gossip := pages.One(g.t, "console gossip")
+	for _, command := range gossip.Commands() {
+		for _, key := range id.FindAllString(g.typeOne(terminal, gossip, command, 1), -1) {
+			if key != old {
+				terminal.Env = append(terminal.Env, "NEW="+key)
+			}
 		}
 	}
 }
