@@ -92,7 +92,7 @@ func (w retryAfterWriter) WriteHeader(status int) {
 
 func newDenied() *prometheus.CounterVec {
 	return prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "honua_api_denied_calls_total", Help: "Calls of the admin API that were denied, of callers who proved who they are (known) and others (unknown).",
+		Name: "honua_api_denied_calls_total", Help: "Denied admin API calls, by whether the caller was authenticated (known) or not (unknown).",
 	}, []string{"caller"})
 }
 
@@ -107,7 +107,7 @@ func (m *Metrics) ObserveDenial(known bool) {
 
 func newWebhooks() *prometheus.CounterVec {
 	return prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "honua_webhook_deliveries_total", Help: "Deliveries to /webhooks/git, by the kind of Git host and by result.",
+		Name: "honua_webhook_deliveries_total", Help: "Deliveries to /webhooks/git, by provider and result.",
 	}, []string{"provider", "result"})
 }
 

@@ -16,10 +16,10 @@ func NewBackupCollector(backups func() *Backups) prometheus.Collector {
 	}
 	return &backupCollector{
 		backups:  backups,
-		attempts: d("attempts_total", "Scheduled backups that this node made or failed to make, by result.", "result"),
+		attempts: d("attempts_total", "Scheduled backup attempts on this node, by result.", "result"),
 		newest:   d("last_success_timestamp_seconds", "Unix time of the newest backup in this node's directory; 0 if there is none."),
-		interval: d("interval_seconds", "Configured time between two backups."),
-		size:     d("size_bytes", "Size of the newest backup that this node made since it started; 0 before."),
+		interval: d("interval_seconds", "Configured interval between backups."),
+		size:     d("size_bytes", "Size of the latest backup that this node has taken since it started; 0 if there is none."),
 	}
 }
 

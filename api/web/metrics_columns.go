@@ -24,10 +24,10 @@ func NewColumnCollector(columns func() ColumnIndexes) prometheus.Collector {
 	}
 	return &columnCollector{
 		columns: columns,
-		open:    d("open_files", "Column indexes of data files that queries use."),
-		size:    d("size_bytes", "Size on disk of the column indexes that queries use."),
+		open:    d("open_files", "Column indexes that are open for queries."),
+		size:    d("size_bytes", "Size on disk of the open column indexes."),
 		pending: d("builds_pending", "Column indexes that are queued or being built."),
-		builds:  d("builds_total", "Builds of column indexes, by result: built or failed.", "result"),
+		builds:  d("builds_total", "Column index builds, by result: built or failed.", "result"),
 	}
 }
 

@@ -20,8 +20,8 @@ func newDeliveryCollector(node Node) *deliveryCollector {
 	}
 	return &deliveryCollector{
 		node:     node,
-		leadTime: d("lead_time_seconds", "Seconds from the commit of the newest deployment until it was activated."),
-		restore:  d("restore_time_seconds", "Seconds for which the deployment that was rolled back last had been active."),
+		leadTime: d("lead_time_seconds", "Time from commit to activation for the latest deployment."),
+		restore:  d("restore_time_seconds", "How long the most recently rolled back deployment was active."),
 	}
 }
 

@@ -26,20 +26,20 @@ func newDeploymentCollector(node Node, now func() time.Time) *deploymentCollecto
 	}
 	return &deploymentCollector{
 		node: node, now: now,
-		total:          d("reconciliations_total", "Attempts to reconcile; a successful poll counts, also without a new commit."),
+		total:          d("reconciliations_total", "Reconciliation attempts, including successful polls that find no new commit."),
 		success:        d("reconciliations_success", "Reconciliation attempts that succeeded."),
 		failure:        d("reconciliations_failure", "Reconciliation attempts that failed."),
-		duration:       d("reconciliation_duration", "Seconds from the beginning of a reconciliation to its end.", "status"),
-		pending:        d("deployments_pending", "Deployments that wait for a window, a pause or their turn."),
-		awaiting:       d("deployments_awaiting_approval", "Deployments that wait for approval."),
-		oldestApproval: d("oldest_pending_approval_age_seconds", "How long the oldest deployment that awaits approval has waited; 0 if none does."),
-		expired:        d("approval_timeout", "Deployments that nobody approved in time."),
-		rollbacks:      d("rollbacks_total", "Rollbacks that were completed, automatic ones and others."),
+		duration:       d("reconciliation_duration", "Duration of reconciliations, in seconds.", "status"),
+		pending:        d("deployments_pending", "Deployments waiting for a deployment window, the end of a pause, or another deployment."),
+		awaiting:       d("deployments_awaiting_approval", "Deployments awaiting approval."),
+		oldestApproval: d("oldest_pending_approval_age_seconds", "Longest time that a deployment has been awaiting approval; 0 if none is."),
+		expired:        d("approval_timeout", "Deployments whose approval timed out."),
+		rollbacks:      d("rollbacks_total", "Completed rollbacks, both automatic and manual."),
 		holds:          d("holds", "Versions that are on hold."),
 		paused:         d("paused", "1 while the environment is paused, or all of them are."),
 		lastPoll:       d("last_poll_timestamp_seconds", "Unix time of the last successful poll; 0 if there was none."),
-		outOfSync:      d("out_of_sync", "1 while what is deployed is not the head of the branch."),
-		health:         d("environment_health", "1 for the environment's present health, 0 for the others.", "health"),
+		outOfSync:      d("out_of_sync", "1 while the deployed version is not the head of the branch."),
+		health:         d("environment_health", "1 for the environment's current health status, 0 for the others.", "health"),
 	}
 }
 

@@ -14,9 +14,9 @@ func newDriftCollector(node Node) *driftCollector {
 	}
 	return &driftCollector{
 		node:      node,
-		open:      d("_open", "Differences between what is deployed and what this node has, which it could not correct at its last check."),
-		found:     d("_found_total", "Differences between what is deployed and what this node has; one that remains is counted once."),
-		corrected: d("_corrected_total", "Differences that this node corrected."),
+		open:      d("_open", "Differences from the deployed version that this node could not correct at its last check."),
+		found:     d("_found_total", "Differences from the deployed version that this node detected; a persistent one is counted once."),
+		corrected: d("_corrected_total", "Differences from the deployed version that this node corrected."),
 	}
 }
 

@@ -17,12 +17,12 @@ func newGitMetrics() *gitMetrics {
 		return prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: buckets}, []string{"branch", "result"})
 	}
 	return &gitMetrics{
-		poll: histogram("honua_git_poll_duration_seconds", "Seconds that asking for the head of a branch took.",
+		poll: histogram("honua_git_poll_duration_seconds", "Time taken to poll the head of a branch.",
 			[]float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}),
-		fetch: histogram("honua_git_fetch_duration_seconds", "Seconds that fetching and reading a commit took.",
+		fetch: histogram("honua_git_fetch_duration_seconds", "Time taken to fetch and read a commit.",
 			[]float64{.01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60}),
 		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "honua_git_errors_total", Help: "Polls and fetches that failed, by code.",
+			Name: "honua_git_errors_total", Help: "Failed Git polls and fetches, by error code.",
 		}, []string{"branch", "operation", "code"}),
 	}
 }

@@ -44,14 +44,14 @@ func NewGroupCollector(group func() Group) prometheus.Collector {
 	}
 	return &groupCollector{
 		group:         group,
-		commit:        d("raft_commit_duration_seconds", "Seconds from a proposal at this node, as the leader, until it was committed and applied, or failed."),
-		logWrites:     d("raft_log_write_duration_seconds", "Seconds that writes to this node's Raft log took, each with an fsync."),
-		inFlight:      d("raft_proposals_in_flight", "Proposals of this leader that have not ended."),
-		proposals:     d("raft_proposal_failures_total", "Proposals at this node that were not executed (refused), or whose outcome is not known (unknown).", "outcome"),
-		leaderContact: d("raft_leader_last_contact_seconds", "How long ago this node heard from its leader; 0 on the leader."),
-		peerContact:   d("raft_peer_last_contact_seconds", "How long ago a follower answered this leader.", "peer"),
+		commit:        d("raft_commit_duration_seconds", "Time for a proposal on this node, as the leader, to be committed and applied, or to fail."),
+		logWrites:     d("raft_log_write_duration_seconds", "Duration of writes to this node's Raft log, including the fsync."),
+		inFlight:      d("raft_proposals_in_flight", "Proposals in progress on this leader."),
+		proposals:     d("raft_proposal_failures_total", "Proposals on this node that were not executed (refused) or whose outcome is uncertain (unknown).", "outcome"),
+		leaderContact: d("raft_leader_last_contact_seconds", "Time since this node last heard from the leader; 0 on the leader."),
+		peerContact:   d("raft_peer_last_contact_seconds", "Time since a follower last responded to this leader.", "peer"),
 		fastFailovers: d("raft_fast_failovers_total", "Elections that this node started without a timeout, because the leader's process had exited."),
-		members:       d("gossip_members", "Members that gossip sees, by status.", "status"),
+		members:       d("gossip_members", "Gossip members that this node knows, by status.", "status"),
 	}
 }
 

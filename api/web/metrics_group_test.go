@@ -39,21 +39,21 @@ func testMachine() Machine {
 func TestGroupAndMachine(t *testing.T) {
 	_, metrics := observed(t)
 	want := `
-# HELP honua_disk_free_bytes Free bytes in a directory in which this node stores its data.
+# HELP honua_disk_free_bytes Free space on the file system of each of this node's data directories.
 # TYPE honua_disk_free_bytes gauge
 honua_disk_free_bytes{directory="cluster"} 10
-# HELP honua_gossip_members Members that gossip sees, by status.
+# HELP honua_gossip_members Gossip members that this node knows, by status.
 # TYPE honua_gossip_members gauge
 honua_gossip_members{status="alive"} 2
 honua_gossip_members{status="failed"} 1
-# HELP honua_raft_commit_duration_seconds Seconds from a proposal at this node, as the leader, until it was committed and applied, or failed.
+# HELP honua_raft_commit_duration_seconds Time for a proposal on this node, as the leader, to be committed and applied, or to fail.
 # TYPE honua_raft_commit_duration_seconds histogram
 honua_raft_commit_duration_seconds_bucket{le="0.001"} 1
 honua_raft_commit_duration_seconds_bucket{le="1"} 3
 honua_raft_commit_duration_seconds_bucket{le="+Inf"} 3
 honua_raft_commit_duration_seconds_sum 0.03
 honua_raft_commit_duration_seconds_count 3
-# HELP honua_raft_peer_last_contact_seconds How long ago a follower answered this leader.
+# HELP honua_raft_peer_last_contact_seconds Time since a follower last responded to this leader.
 # TYPE honua_raft_peer_last_contact_seconds gauge
 honua_raft_peer_last_contact_seconds{peer="n2"} 0.02
 # HELP honua_tls_certificate_expiry_timestamp_seconds Unix time at which a certificate in use expires.
@@ -75,7 +75,7 @@ func TestDriftIsThisNodesOwn(t *testing.T) {
 	node, _ := serving(t)
 	node.serving[0].Drift = "layer cities: the file is gone"
 	want := `
-# HELP honua_gitops_drift 1 while something that this node serves is broken, such as a data file that vanished.
+# HELP honua_gitops_drift 1 while something that this node serves is broken, such as a missing data file.
 # TYPE honua_gitops_drift gauge
 honua_gitops_drift{environment="development",node="n1"} 1
 `
@@ -112,10 +112,10 @@ func TestLeadTimeAndRestoreTime(t *testing.T) {
 		t.Errorf("before the first deployment: %v, %v", families, err)
 	}
 	want := `
-# HELP honua_gitops_lead_time_seconds Seconds from the commit of the newest deployment until it was activated.
+# HELP honua_gitops_lead_time_seconds Time from commit to activation for the latest deployment.
 # TYPE honua_gitops_lead_time_seconds gauge
 honua_gitops_lead_time_seconds{environment="development"} 300
-# HELP honua_gitops_restore_time_seconds Seconds for which the deployment that was rolled back last had been active.
+# HELP honua_gitops_restore_time_seconds How long the most recently rolled back deployment was active.
 # TYPE honua_gitops_restore_time_seconds gauge
 honua_gitops_restore_time_seconds{environment="development"} 90
 `

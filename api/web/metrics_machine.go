@@ -31,8 +31,8 @@ type machineCollector struct {
 func NewMachineCollector(machine Machine) prometheus.Collector {
 	return &machineCollector{
 		machine: machine,
-		free:    prometheus.NewDesc("honua_disk_free_bytes", "Free bytes in a directory in which this node stores its data.", []string{"directory"}, nil),
-		size:    prometheus.NewDesc("honua_disk_size_bytes", "Size of the file system that a directory is on.", []string{"directory"}, nil),
+		free:    prometheus.NewDesc("honua_disk_free_bytes", "Free space on the file system of each of this node's data directories.", []string{"directory"}, nil),
+		size:    prometheus.NewDesc("honua_disk_size_bytes", "Size of the file system of each of this node's data directories.", []string{"directory"}, nil),
 		expiry: prometheus.NewDesc("honua_tls_certificate_expiry_timestamp_seconds",
 			"Unix time at which a certificate in use expires.", []string{"file"}, nil),
 	}

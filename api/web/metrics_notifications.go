@@ -18,9 +18,9 @@ func newNotificationCollector(node Node, now func() time.Time) *notificationColl
 	return &notificationCollector{
 		node: node, now: now,
 		total: prometheus.NewDesc("honua_notifications_total",
-			"Messages by target and result: delivered, refused or skipped; and events that were dropped, because too many waited.",
+			"Notifications by target and result: delivered, refused, skipped, or dropped because the queue was full.",
 			[]string{"target", "result"}, nil),
-		lag: prometheus.NewDesc("honua_notification_lag_seconds", "How long the oldest event that a target has not been told of has waited; 0 if there is none.",
+		lag: prometheus.NewDesc("honua_notification_lag_seconds", "Age of the oldest event not yet delivered to a target; 0 if there is none.",
 			[]string{"target"}, nil),
 	}
 }

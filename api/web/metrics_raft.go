@@ -14,14 +14,14 @@ func newRaftCollector(node Node) *raftCollector {
 	}
 	return &raftCollector{
 		node:      node,
-		leader:    d("is_leader", "1 on the node that leads."),
+		leader:    d("is_leader", "1 on the leader, 0 on other nodes."),
 		hasLeader: d("has_leader", "1 while this node knows a leader."),
-		quorum:    d("has_quorum", "1 while a leader is in contact with a majority, as far as this node sees."),
-		term:      d("term", "Raft term; it grows with each election."),
-		applied:   d("applied_index", "Index of the newest entry that this node has applied."),
-		commit:    d("commit_index", "Index of the newest entry that this node knows to be committed."),
-		caughtUp:  d("caught_up", "1 once this node has had everything that was acknowledged since its start."),
-		halted:    d("halted", "1 if this node has halted, because it cannot apply an entry."),
+		quorum:    d("has_quorum", "1 while, from the view of this node, a leader is in contact with a majority of the voters."),
+		term:      d("term", "Current Raft term, which increases with each election."),
+		applied:   d("applied_index", "Index of the latest Raft log entry that this node has applied."),
+		commit:    d("commit_index", "Index of the latest Raft log entry that this node knows to be committed."),
+		caughtUp:  d("caught_up", "1 once this node has caught up with all acknowledged changes after starting."),
+		halted:    d("halted", "1 if this node has halted because it cannot apply a Raft log entry."),
 	}
 }
 

@@ -43,14 +43,14 @@ type requestMetrics struct {
 func newRequestMetrics() *requestMetrics {
 	return &requestMetrics{
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "honua_ogc_request_duration_seconds", Help: "Seconds that a request of the OGC API took.",
+			Name: "honua_ogc_request_duration_seconds", Help: "Duration of OGC API requests.",
 			Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10},
 		}, []string{"environment", "route", "method", "status"}),
 		collection: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "honua_ogc_collection_requests_total", Help: "Requests by collection; beyond the first 500 they are counted together.",
+			Name: "honua_ogc_collection_requests_total", Help: "Requests by collection; collections beyond the first 500 are counted together.",
 		}, []string{"environment", "collection", "status"}),
 		aborted: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "honua_ogc_aborted_responses_total", Help: "Answers that were cut off after their status had been sent.",
+			Name: "honua_ogc_aborted_responses_total", Help: "Responses that were aborted after their status code had been sent.",
 		}, []string{"environment", "route"}),
 		known: map[string]struct{}{},
 	}

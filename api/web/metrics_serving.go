@@ -20,10 +20,10 @@ func newServingCollector(node Node) *servingCollector {
 	return &servingCollector{
 		node:      node,
 		served:    d("served_activation_index", "Activation index that a node is known to serve.", "environment", "node"),
-		digest:    d("served_digest_info", "Always 1; the labels name the version that a node is known to serve.", "environment", "node", "digest"),
-		active:    d("active_activation_index", "Activation index that every node is to serve; 0 before the first.", "environment"),
+		digest:    d("served_digest_info", "Always 1; the labels identify the version that a node is known to serve.", "environment", "node", "digest"),
+		active:    d("active_activation_index", "Activation index that every node should serve; 0 before the first activation.", "environment"),
 		available: d("node_available", "1 while the node takes part in deployments.", "node"),
-		drift:     d("drift", "1 while something that this node serves is broken, such as a data file that vanished.", "environment", "node"),
+		drift:     d("drift", "1 while something that this node serves is broken, such as a missing data file.", "environment", "node"),
 	}
 }
 

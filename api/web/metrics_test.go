@@ -63,10 +63,10 @@ func notified(t *testing.T) *prometheus.Registry {
 
 func TestNotificationMetrics(t *testing.T) {
 	want := `
-# HELP honua_notification_lag_seconds How long the oldest event that a target has not been told of has waited; 0 if there is none.
+# HELP honua_notification_lag_seconds Age of the oldest event not yet delivered to a target; 0 if there is none.
 # TYPE honua_notification_lag_seconds gauge
 honua_notification_lag_seconds{target="chat"} 60
-# HELP honua_notifications_total Messages by target and result: delivered, refused or skipped; and events that were dropped, because too many waited.
+# HELP honua_notifications_total Notifications by target and result: delivered, refused, skipped, or dropped because the queue was full.
 # TYPE honua_notifications_total counter
 honua_notifications_total{result="delivered",target="chat"} 1
 honua_notifications_total{result="dropped",target="chat"} 0
@@ -85,7 +85,7 @@ func testBackups() *Backups {
 // Backups are counted by result, and there is a metric with the time of the newest one.
 func TestBackupMetrics(t *testing.T) {
 	want := `
-# HELP honua_backup_attempts_total Scheduled backups that this node made or failed to make, by result.
+# HELP honua_backup_attempts_total Scheduled backup attempts on this node, by result.
 # TYPE honua_backup_attempts_total counter
 honua_backup_attempts_total{result="failed"} 1
 honua_backup_attempts_total{result="saved"} 3
@@ -158,19 +158,19 @@ func TestCountersKeepTheirNamesForEveryScraper(t *testing.T) {
 func TestValuesOfTheReplicatedState(t *testing.T) {
 	_, metrics := observed(t)
 	want := `
-# HELP honua_gitops_approval_timeout Deployments that nobody approved in time.
+# HELP honua_gitops_approval_timeout Deployments whose approval timed out.
 # TYPE honua_gitops_approval_timeout counter
 honua_gitops_approval_timeout{environment="development"} 0
 honua_gitops_approval_timeout{environment="production"} 0
-# HELP honua_gitops_deployments_awaiting_approval Deployments that wait for approval.
+# HELP honua_gitops_deployments_awaiting_approval Deployments awaiting approval.
 # TYPE honua_gitops_deployments_awaiting_approval gauge
 honua_gitops_deployments_awaiting_approval{environment="development"} 0
 honua_gitops_deployments_awaiting_approval{environment="production"} 1
-# HELP honua_gitops_deployments_pending Deployments that wait for a window, a pause or their turn.
+# HELP honua_gitops_deployments_pending Deployments waiting for a deployment window, the end of a pause, or another deployment.
 # TYPE honua_gitops_deployments_pending gauge
 honua_gitops_deployments_pending{environment="development"} 0
 honua_gitops_deployments_pending{environment="production"} 0
-# HELP honua_gitops_oldest_pending_approval_age_seconds How long the oldest deployment that awaits approval has waited; 0 if none does.
+# HELP honua_gitops_oldest_pending_approval_age_seconds Longest time that a deployment has been awaiting approval; 0 if none is.
 # TYPE honua_gitops_oldest_pending_approval_age_seconds gauge
 honua_gitops_oldest_pending_approval_age_seconds{environment="development"} 0
 honua_gitops_oldest_pending_approval_age_seconds{environment="production"} 58
@@ -181,10 +181,10 @@ honua_gitops_reconciliations_success{environment="production"} 1
 # HELP honua_gitops_served_activation_index Activation index that a node is known to serve.
 # TYPE honua_gitops_served_activation_index gauge
 honua_gitops_served_activation_index{environment="development",node="n1"} 1
-# HELP honua_raft_is_leader 1 on the node that leads.
+# HELP honua_raft_is_leader 1 on the leader, 0 on other nodes.
 # TYPE honua_raft_is_leader gauge
 honua_raft_is_leader 1
-# HELP honua_git_errors_total Polls and fetches that failed, by code.
+# HELP honua_git_errors_total Failed Git polls and fetches, by error code.
 # TYPE honua_git_errors_total counter
 honua_git_errors_total{branch="main",code="repository_unavailable",operation="poll"} 1
 `
