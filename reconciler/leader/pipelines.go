@@ -224,9 +224,13 @@ func (p *Pipelines) accept(ctx context.Context, s step, finding Finding) *Candid
 		return c
 	}
 	p.countReplaced(s, c)
-	s.waitFor(nil)
-	if c != nil && c.unreadable() {
-		s.abandonComparisons() // its files may be needed yet
+	// While Git does not say which files a commit needs, the work on those of its predecessor goes on.
+	unknown := c != nil && c.unreadable()
+	if !unknown || !s.waitsForDownloads() {
+		s.waitFor(nil)
+	}
+	if unknown {
+		s.abandonComparisons()
 	} else {
 		s.supersede(finding.Reading)
 	}

@@ -31,9 +31,9 @@ type pipelineRig struct {
 	// branch has the commits that lead to the head.
 	branch []string
 	stored map[string]bool
-	// forgets are files that the store does not keep, and failure is the result of downloads.
-	forgets map[string]bool
-	failure error
+	// forgets are files that the store does not keep. failure is the result of downloads, and readFailure that of other reads.
+	forgets              map[string]bool
+	failure, readFailure error
 
 	jobs []func() func()
 	// log has what the jobs did.
@@ -72,7 +72,11 @@ func (r *pipelineRig) Go(work func() func()) { r.jobs = append(r.jobs, work) }
 
 func (r *pipelineRig) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
 	for i, request := range requests {
-		each(i, r.read(request), nil)
+		if r.readFailure != nil {
+			each(i, nil, r.readFailure)
+		} else {
+			each(i, r.read(request), nil)
+		}
 	}
 }
 

@@ -222,3 +222,17 @@ func TestI21CommitThatLostItsTagIsNeverFinished(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedReadOfANewerCommitCancelsNothing(t *testing.T) {
+	for file, want := range map[string][]string{"large1": {"download large1", "import large1"}, "small": {"import small", "import small"}} {
+		r := newPipelineRig(t, fsm.FifthFormat, environment("dev"))
+		r.push("c1", "dev: "+file)
+		r.readFailure = gitsync.ErrUnavailable
+		r.push("c2", "dev: "+file)
+		r.readFailure = nil
+		r.poll()
+		r.runAll()
+		r.expectLog(want...)
+		r.expectRecorded("dev c2")
+	}
+}
