@@ -147,9 +147,11 @@ func TestDocumentedNotifications(t *testing.T) {
 	shell := pages.Shell{Dir: c.Dir, Env: append(typist(harness.Programs(t)), "HONUA_ADDRESS="+strings.Join(c.Addresses(), ","))}
 	for _, block := range pages.Marked(t, "notifications") {
 		for _, command := range block.Commands() {
-			if _, err := shell.Run(t, command); err != nil {
+			out, err := shell.Run(t, command)
+			if err != nil {
 				t.Errorf("%s: %v", block.Place(), err)
 			}
+			block.CheckOutput(t, command, out)
 		}
 	}
 	c.CLI("environment", "pause", development, "--reason", "census night").Expect(t, 0)

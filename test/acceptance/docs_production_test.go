@@ -127,16 +127,15 @@ func (g *guarded) shell() *pages.Shell {
 	return &pages.Shell{Dir: g.Dir, Places: []string{"/var/honua", g.Dir}}
 }
 
-// run runs one command, with the lowest role that may do so.
-func (g *guarded) run(shell *pages.Shell, command string) error {
+// run runs one command, with the lowest role that may do so, and returns its output.
+func (g *guarded) run(shell *pages.Shell, command string) (string, error) {
 	g.t.Helper()
 	g.arrange(command)
 	shell.Env = append(slices.Clip(g.env), "HONUA_TOKEN="+g.tokens[role(command)], "ID="+g.acted.ID, "COMMIT="+g.acted.Commit)
 	if command == "honua deployment watch" {
-		return g.watch(shell, command)
+		return "", g.watch(shell, command)
 	}
-	_, err := shell.Run(g.t, command)
-	return err
+	return shell.Run(g.t, command)
 }
 
 // watch runs a command that shows events until it is interrupted, and makes an event happen.
@@ -169,9 +168,13 @@ func TestProductionCommandsOfTheDocs(t *testing.T) {
 		for _, command := range block.Commands() {
 			if need := missing(command); need != "" {
 				t.Logf("%s: not run without %s: %s", block.Place(), need, command)
-			} else if err := g.run(shell, command); err != nil {
+				continue
+			}
+			out, err := g.run(shell, command)
+			if err != nil {
 				t.Errorf("%s, as %s: %v", block.Place(), role(command), err)
 			}
+			block.CheckOutput(t, command, out)
 		}
 	}
 	g.CheckJournals(production)
@@ -204,9 +207,11 @@ func TestRepositoryCommandsOfTheDocs(t *testing.T) {
 			} else if !strings.Contains(command, "--from") {
 				shows = regexp.MustCompile(`-> working tree\nRisk Level: Low`) // the policy is committed
 			}
-			if out, err := shell.Run(t, command); err != nil || !shows.MatchString(out) {
+			out, err := shell.Run(t, command)
+			if err != nil || !shows.MatchString(out) {
 				t.Errorf("%s: %v\n%s", block.Place(), err, out)
 			}
+			block.CheckOutput(t, command, out)
 		}
 	}
 }

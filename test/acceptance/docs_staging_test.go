@@ -57,7 +57,7 @@ func TestDocumentedStaging(t *testing.T) {
 			check(os.WriteFile(node.SettingsFile(), text, 0o600))
 		}
 		for _, command := range block.Commands() {
-			run(command)
+			block.CheckOutput(t, command, run(command))
 		}
 	}
 

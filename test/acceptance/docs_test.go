@@ -47,9 +47,13 @@ func TestCommandsOfTheDocs(t *testing.T) {
 		for _, command := range block.Commands() {
 			if need := missing(command); need != "" {
 				t.Logf("%s: not run without %s: %s", block.Place(), need, command)
-			} else if _, err := shell.Run(t, command); err != nil {
+				continue
+			}
+			out, err := shell.Run(t, command)
+			if err != nil {
 				t.Errorf("%s: %v", block.Place(), err)
 			}
+			block.CheckOutput(t, command, out)
 		}
 	}
 }

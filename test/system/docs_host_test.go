@@ -130,6 +130,7 @@ func (h *host) typed(block pages.Block, shell *pages.Shell, line string) string 
 	if err != nil || (strings.HasPrefix(line, "curl") && (strings.TrimSpace(out) == "" || strings.Contains(out, "null\n"))) {
 		h.t.Errorf("%s: %s: %v\n%s", block.Place(), line, err, out)
 	}
+	block.CheckOutput(h.t, line, out)
 	return out
 }
 

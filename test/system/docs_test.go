@@ -32,22 +32,13 @@ func TestDocumentedOwnFile(t *testing.T) {
 	h.run("curl -fsS localhost:5000/ogc/collections/stations/items | grep Harbour")
 }
 
-// A reader of the tutorial uses two terminals. The first one runs the servers. A block of text shows a part of what the commands
-// before it print.
+// A reader of the tutorial uses two terminals. The first one runs the servers.
 func TestTutorial(t *testing.T) {
 	h := newHost(t, t.TempDir())
-	servers, terminal := h.shell(), h.shell()
-	shell, said := servers, ""
-	for _, block := range pages.Of(t, "docs/guides/tutorial.md") {
-		if _, console := block.Console(); !console {
-			if !strings.Contains(said, block.Text) {
-				t.Errorf("%s: the commands before do not print this, but\n%s", block.Place(), said)
-			}
-			continue
-		}
-		said = ""
+	shell, terminal := h.shell(), h.shell()
+	for _, block := range pages.Marked(t, "tutorial") {
 		for _, line := range block.Commands() {
-			said += h.typed(block, shell, line)
+			h.typed(block, shell, line)
 		}
 		shell = terminal
 	}

@@ -14,14 +14,16 @@ import (
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
 
-// typeIn returns a function that runs a command in a folder, and expects a part of its output.
-func typeIn(t *testing.T, dir string, env ...string) func(command, want string) {
+// typeIn returns a function that runs a command in a folder, expects a part of its output, and returns all of it.
+func typeIn(t *testing.T, dir string, env ...string) func(command, want string) string {
 	shell := pages.Shell{Dir: dir, Env: append(env, "PATH="+harness.Programs(t)+":"+os.Getenv("PATH"))}
-	return func(command, want string) {
+	return func(command, want string) string {
 		t.Helper()
-		if out, err := shell.Run(t, command); err != nil || !strings.Contains(out, want) {
+		out, err := shell.Run(t, command)
+		if err != nil || !strings.Contains(out, want) {
 			t.Fatalf("%s: %v; want %q in\n%s", command, err, want, out)
 		}
+		return out
 	}
 }
 
@@ -40,7 +42,7 @@ ogr2ogr -oo X_POSSIBLE_NAMES=lon -oo Y_POSSIBLE_NAMES=lat -s_srs EPSG:4326 -t_sr
 	for _, block := range pages.Marked(t, "publish") {
 		for _, command := range block.Commands() {
 			if !strings.Contains(command, "honua dev --repo .") { // the cluster of this test follows the repository
-				run(command, "")
+				block.CheckOutput(t, command, run(command, ""))
 			}
 		}
 	}
@@ -80,7 +82,9 @@ CREATE ROLE honua LOGIN PASSWORD '`+readerPassword+`'; GRANT SELECT (code, geom,
 	run("git init -q && honua init .", "")
 	sources := regexp.MustCompile(`Host=[^"]*`).ReplaceAllLiteralString(pages.One(t, "json datasources").Text, "${DB}")
 	must(t, os.WriteFile(filepath.Join(dir, "environments/production/datasources.json"), []byte(sources), 0o600))
-	run(pages.Marked(t, "table")[0].Commands()[0], " code, lanes, note\n")
+	block := pages.One(t, "console table")
+	command := block.Commands()[0]
+	block.CheckOutput(t, command, run(command, " code, lanes, note\n"))
 	const add = "honua layer add -e production --datasource gis 2>&1 --table "
 	run("! "+add+"road", `did you mean "public.roads"`)
 	run("! "+add+"ends", "--geometry-column")
