@@ -81,7 +81,7 @@ func role(command string) string {
 func (g *guarded) arrange(command string) {
 	g.t.Helper()
 	switch {
-	case strings.Contains(command, "deployment approve"), strings.Contains(command, "deployment reject"):
+	case strings.Contains(command, "deployment approve"), strings.Contains(command, "deployment reject"), strings.Contains(command, "deployment plan"):
 		g.waiting()
 	case strings.Contains(command, "deployment retry"), strings.Contains(command, "--lift-hold"):
 		g.rejected()
