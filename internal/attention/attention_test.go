@@ -70,8 +70,10 @@ func TestBackupsAndOverruledSettings(t *testing.T) {
 	wantEntries(t, c)
 	c.Now = time.UnixMilli(3001)
 	wantEntries(t, c, `backup_overdue|n1|.*/b.*1970-01-01 00:00:01Z`)
-	c.Nodes[0].Backup.LastSuccessMs = 0
+	c.Nodes[0].Backup.LastSuccessMs, c.Nodes[0].Backup.Kept, c.Nodes[0].Backup.Keep = 0, 5, 28
 	wantEntries(t, c)
+	c.Nodes[0].Backup.LimitedByDisk = true
+	wantEntries(t, c, `backup_space|n1|only 5 of 28 backups are kept in /b.*Backup.Keep`)
 	c.Nodes[0].Backup.Error, c.Nodes[0].OverruledKeys = "no space", []string{"a", "b"}
 	wantEntries(t, c, `backup_failed|n1|.*no space; there is none yet`, `settings_overruled|n1|.* in a, b|`)
 }

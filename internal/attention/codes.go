@@ -24,6 +24,7 @@ const (
 	CodeSettingsOverruled = "settings_overruled"
 	CodeBackupFailed      = "backup_failed"
 	CodeBackupOverdue     = "backup_overdue"
+	CodeBackupSpace       = "backup_space"
 )
 
 // Codes of entries about environments.

@@ -100,6 +100,12 @@ func backup(c Cluster, n Node) []Finding {
 			Code: CodeBackupOverdue, Message: fmt.Sprintf("no backup to %s for two intervals, %s", b.GetDirectory(), newest),
 			Remedy: "its log messages say why",
 		}}
+	case b.GetLimitedByDisk():
+		return []Finding{{
+			Code:    CodeBackupSpace,
+			Message: fmt.Sprintf("only %d of %d backups are kept in %s, because the disk has no room for more", b.GetKept(), b.GetKeep(), b.GetDirectory()),
+			Remedy:  "free or add disk space, move Backup.Directory to another disk, or lower Backup.Keep",
+		}}
 	}
 	return nil
 }
