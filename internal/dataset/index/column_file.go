@@ -69,7 +69,7 @@ func (x *Index) WriteColumn(ctx context.Context, c Column, to io.Writer) error {
 	meta := columnMetadata{Version: columnVersion, Column: c, Checksum: x.checksum()}
 	ranks, starts := make([]uint32, x.Len()), make([]uint32, 1, x.Len()+2)
 	s := sorter{data: x, ended: endedFunc(ctx)}
-	s.sort(entries, &sortKey{Column: c}, func(equal []sortEntry) {
+	s.sort(entries, positions{0, len(entries)}, &sortKey{Column: c}, func(equal []sortEntry, _ positions) {
 		for _, e := range equal {
 			ranks[e.feature] = uint32(meta.Values)
 		}

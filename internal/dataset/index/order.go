@@ -117,11 +117,13 @@ func (o *ordering) beyond(feature int, b *boundary) bool {
 	return (feature < b.feature) == o.backwards
 }
 
-// first returns the first count features beyond the cursor, in the direction of reading. It holds about twice as many in
-// memory: when its buffer is full, it keeps the better half, and from then on takes only features that beat the last of these.
-func (o *ordering) first(features iter.Seq[int], count int) []sortEntry {
+// first returns the first page.to features beyond the cursor, in the direction of reading, out of at most total features.
+// Those before page.from are in any order. It holds about twice as many in memory: when its buffer is full, it keeps the
+// better half, and from then on takes only features that beat the last of these.
+func (o *ordering) first(features iter.Seq[int], total int, page positions) []sortEntry {
 	const minBuffer = 64
-	var best []sortEntry
+	full, last := max(2*page.to, minBuffer), page.to-1
+	best := make([]sortEntry, 0, min(full, total))
 	var cutoff *boundary
 	for batch := range batches(features) {
 		if o.ended() {
@@ -134,22 +136,24 @@ func (o *ordering) first(features iter.Seq[int], count int) []sortEntry {
 				continue
 			}
 			best = append(best, sortEntry{feature: uint32(feature)})
-			if len(best) == max(2*count, minBuffer) {
-				best = o.truncate(best, count)
-				cutoff = o.boundaryOf(int(best[count-1].feature))
+			if len(best) == full {
+				best = o.truncate(best, positions{last, page.to})
+				cutoff = o.boundaryOf(int(best[last].feature))
 			}
 		}
 	}
-	return o.truncate(best, count)
+	return o.truncate(best, page)
 }
 
-// truncate sorts entries in the direction of reading, and returns the first count of them.
-func (o *ordering) truncate(entries []sortEntry, count int) []sortEntry {
-	o.sortByAll(entries, o.keys)
+// truncate sorts the wanted positions in the direction of reading, and drops the entries after them.
+func (o *ordering) truncate(entries []sortEntry, wanted positions) []sortEntry {
 	if o.backwards {
+		o.sortByAll(entries, positions{len(entries) - wanted.to, len(entries) - wanted.from}, o.keys)
 		slices.Reverse(entries)
+	} else {
+		o.sortByAll(entries, wanted, o.keys)
 	}
-	return entries[:min(count, len(entries))]
+	return entries[:min(wanted.to, len(entries))]
 }
 
 func featuresOf(entries []sortEntry) iter.Seq[int] {

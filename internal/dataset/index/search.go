@@ -37,8 +37,8 @@ type search struct {
 	// recheck is the whole filter, if it hides rows and column indexes answer it.
 	recheck *selection
 
-	offset int
-	want   int // the offset, the page, and one more feature, which shows that the page is not the last
+	// page has the positions of the page among the matches, and one more, which shows that the page is not the last.
+	page positions
 
 	matched  int
 	countKey *countKey   // nil if the count is not worth remembering
@@ -67,9 +67,9 @@ func (x *Index) newSearch(ctx context.Context, layer *catalog.Layer, q geo.Query
 		s.order.cursor, s.order.backwards = cursor, q.From.Before
 	}
 	if !s.order.backwards {
-		s.offset = min(q.Offset, x.Len())
+		s.page.from = min(q.Offset, x.Len())
 	}
-	s.want = s.offset + min(q.Limit, x.Len()) + 1
+	s.page.to = s.page.from + min(q.Limit, x.Len()) + 1
 	return s, nil
 }
 
@@ -138,41 +138,40 @@ func (s *search) rememberCount() {
 }
 
 // run sets matched. It returns the matches beyond the cursor in the direction of reading, at least as many as are wanted, and
-// how many of them precede the page. If the context has ended, the results are meaningless.
+// how many of them precede the page. Those may be in any order. If the context has ended, the results are meaningless.
 func (s *search) run() (matches iter.Seq[int], skip int) {
 	o := &s.order
 	if len(s.terms) == 0 && o.canWalk() {
 		s.matched = s.data.Len()
 		w := s.newWalk(func(int) bool { return true }, math.MaxInt)
-		skip = w.skip(s.offset)
-		w.want -= s.offset - skip
-		return w.features, skip
+		w.seek()
+		return w.features, w.page.from
 	}
 	count, known := s.knownCount()
 	if known {
 		s.matched = count
 		if page, ok := s.tryWalk(s.terms.holds, s.candidates); ok {
-			return page, s.offset
+			return page, s.page.from
 		}
 	}
 	s.collect()
 	switch {
 	case len(o.keys) == 0 && o.backwards:
-		return s.matches.before(o.cursor.feature), s.offset
+		return s.matches.before(o.cursor.feature), s.page.from
 	case len(o.keys) == 0:
-		return s.matches.from(o.window(nil).From), s.offset
-	case o.canWalk() && min(s.want, s.matched) > maxBuffered:
-		return s.newWalk(s.matches.has, math.MaxInt).features, s.offset
+		return s.matches.from(o.window(nil).From), s.page.from
+	case o.canWalk() && min(s.page.to, s.matched) > maxBuffered:
+		return s.newWalk(s.matches.has, math.MaxInt).features, s.page.from
 	}
 	if page, ok := s.tryWalk(s.matches.has, s.matched); ok {
-		return page, s.offset
+		return page, s.page.from
 	}
 	// In a file that is sorted the other way round, each feature would beat all before it.
-	return featuresOf(o.first(s.matches.shuffled(), s.want)), s.offset
+	return featuresOf(o.first(s.matches.shuffled(), s.matched, s.page)), s.page.from
 }
 
 func (s *search) newWalk(keep func(int) bool, budget int) *walk {
-	return &walk{ordering: &s.order, window: s.order.window(s.terms), keep: keep, want: s.want, budget: budget}
+	return &walk{ordering: &s.order, window: s.order.window(s.terms), keep: keep, page: s.page, budget: budget}
 }
 
 // tryWalk looks for the page in the order of the query, if matches are so frequent that this promises to take far fewer
@@ -181,18 +180,18 @@ func (s *search) tryWalk(keep func(int) bool, budget int) (matches iter.Seq[int]
 	if s.matched == 0 {
 		return featuresOf(nil), true
 	}
-	if !s.order.canWalk() || s.want > maxBuffered {
+	if !s.order.canWalk() || s.page.to > maxBuffered {
 		return nil, false
 	}
 	w := s.newWalk(keep, budget)
-	expected := float64(s.want) * float64(w.len()) / float64(s.matched)
+	expected := float64(s.page.to) * float64(w.len()) / float64(s.matched)
 	if 2*expected > float64(budget) {
 		return nil, false
 	}
-	found := make([]int, 0, s.want)
+	found := make([]int, 0, s.page.to)
 	for feature := range w.features {
 		found = append(found, feature)
-		if len(found) == s.want {
+		if len(found) == s.page.to {
 			break
 		}
 	}

@@ -416,6 +416,22 @@ func TestSortsEndWithTheirContext(t *testing.T) {
 	}
 }
 
+// A sort checks its context each time it reads a value, so the checks count its work.
+func TestDeepPagesSortOnlyThemselves(t *testing.T) {
+	for _, rows := range []int{1000, 4000} {
+		s := newSample(rand.New(rand.NewPCG(5, 0)), rows)
+		q := geo.Query{Limit: 10, Offset: rows / 2, Sort: []geo.Sort{{Property: "serial"}, {Property: "name"}, {Property: "amount"}}}
+		ctx := &countdown{Context: t.Context(), left: math.MaxInt}
+		got, err := ask(ctx, indexOf(t, reader.Schema{}, s.features...), s.layer, q)
+		if want := s.expected(q)[q.Offset:][:q.Limit]; err != nil || !slices.Equal(got.ids, want) {
+			t.Errorf("%v, %v, want %v", got.ids, err, want)
+		}
+		if reads := math.MaxInt - ctx.left; 2*reads > 3*rows {
+			t.Errorf("%d values read for a page among %d rows", reads, rows)
+		}
+	}
+}
+
 func TestQueriesHoldNoLock(t *testing.T) {
 	s := newSample(rand.New(rand.NewPCG(6, 0)), minIndexedFeatures)
 	x := indexOf(t, reader.Schema{}, s.features...)

@@ -14,7 +14,8 @@ type walk struct {
 	// window has the ranks of the first key, or else the features, outside which nothing is wanted.
 	window cql.Range
 	keep   func(feature int) bool
-	want   int // features; no more are read
+	// page has the positions that are wanted among the features still to come. Those before it may come in any order.
+	page   positions
 	budget int // tests; the walk gives up when it is negative
 }
 
@@ -66,16 +67,17 @@ func (w *walk) len() int {
 	return w.keys[0].before(w.window.To) - w.keys[0].before(w.window.From)
 }
 
-// skip shortens the window by up to count features, and returns how many are left to skip. It is for queries without conditions.
-func (w *walk) skip(count int) int {
-	if len(w.keys) == 0 || count == 0 {
-		w.window.From += count
-		return 0
+// seek moves the start of the window as close to the page as possible. It is for queries without conditions.
+func (w *walk) seek() {
+	if len(w.keys) == 0 || w.page.from == 0 {
+		w.window.From += w.page.from
+		w.page = w.page.after(w.page.from)
+		return
 	}
 	key, from := &w.keys[0], w.window.From
-	target := key.before(from) + count
+	target := key.before(from) + w.page.from
 	w.window.From += sort.Search(w.window.To-from, func(i int) bool { return key.before(from+i+1) > target })
-	return target - key.before(w.window.From)
+	w.page = w.page.after(key.before(w.window.From) - key.before(from))
 }
 
 // features yields the features that pass the test.
@@ -84,12 +86,16 @@ func (w *walk) features(yield func(int) bool) {
 		w.test(w.len(), func(i int) int { return w.window.From + i }, yield)
 		return
 	}
+	advance := func(feature int) bool {
+		w.page = w.page.after(1)
+		return yield(feature)
+	}
 	for i := range w.window.To - w.window.From {
 		rank := w.window.From + i
 		if w.backwards {
 			rank = w.window.To - 1 - i
 		}
-		if !w.group(w.keys[0].group(rank), yield) {
+		if !w.group(w.keys[0].group(rank), advance) {
 			return
 		}
 	}
@@ -121,7 +127,7 @@ func (w *walk) sortGroup(group []uint32, yield func(int) bool) bool {
 	complete := false
 	best := w.first(func(yield func(int) bool) {
 		complete = w.test(len(group), func(i int) int { return int(group[i]) }, yield)
-	}, w.want)
+	}, len(group), w.page)
 	if !complete {
 		return false
 	}
