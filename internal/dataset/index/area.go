@@ -20,8 +20,19 @@ type areaCondition struct {
 	ended   func() bool
 }
 
+func isArea(c condition) bool {
+	_, is := c.(*areaCondition)
+	return is
+}
+
 func (c *areaCondition) holds(feature int) bool {
-	return c.implied || c.data.entry(feature).geometry == 0 || (!c.ended() && c.data.meets(feature, c.where))
+	if c.implied {
+		return true
+	}
+	if meets, certain := c.data.locator().meets(feature, c.where); certain {
+		return meets
+	}
+	return c.data.entry(feature).geometry == 0 || (!c.ended() && c.data.meets(feature, c.where))
 }
 
 func (c *areaCondition) estimate(limit int) int {

@@ -44,6 +44,7 @@ type Index struct {
 	ids     idCache
 	visible visible
 	indexed columnSet
+	locator func() *locator
 	counts  *lru.Cache[countKey, int]
 	sets    sync.Pool // of *featureSet
 }
@@ -95,6 +96,7 @@ func assemble(m *mapping, meta *metadata) (*Index, error) {
 		x.beyond, x.wraps = meta.Extent.IsBeyond(), meta.Extent.Wraps()
 	}
 	x.visible.byFilter = map[string]func() *summary{}
+	x.locator = sync.OnceValue(func() *locator { return newLocator(&x.tree, x.Len()) })
 	x.counts = lru.New[countKey, int](keptCounts, keptCounts)
 	return x, nil
 }

@@ -216,9 +216,9 @@ func (s *search) collect() {
 // retain removes the matches for which one of the terms does not hold. It reads only those that the column indexes let pass.
 func (s *search) retain(terms allOf) {
 	ranges, others := terms.split()
-	prefetch := s.data.prefetchEntries
-	if slices.ContainsFunc(others, isScan) {
-		prefetch = s.data.prefetchRecords
+	prefetch := s.data.prefetchRecords
+	if slices.ContainsFunc(others, isArea) && !slices.ContainsFunc(others, isScan) {
+		prefetch = s.data.locator().prefetch
 	}
 	for batch := range batches(s.matches.from(0)) {
 		if s.order.ended() {
