@@ -39,13 +39,19 @@ const (
 type join struct {
 	*matcher
 	rule
-	keys  []uint64 // by entry
-	chain []int32  // the next entry with the same key, or none
-	slots []int32  // the first entry of each key, with open addressing
-	limit int      // of the candidates for one feature
+	chain []int32 // by entry: the next one with the same key, or none
+	slots []slot  // with open addressing
+	limit int     // of the candidates for one feature
 	found []int32
 	// crowded is set if a feature had more candidates than the limit.
 	crowded bool
+}
+
+// slot has a key and its first entry, or none if it is free. A lookup waits for main memory, so both lie together, and the
+// key is split to avoid padding.
+type slot struct {
+	key   [2]uint32
+	first int32
 }
 
 // pairBy pairs what a rule allows. It reports whether some features had too many candidates to try them all.
@@ -76,7 +82,7 @@ func (m *matcher) pairBy(ctx context.Context, r rule) (crowded bool) {
 func newJoin(m *matcher, r rule) *join {
 	n := len(m.next.unpaired)
 	x := &join{
-		matcher: m, rule: r, keys: make([]uint64, n), chain: make([]int32, n), slots: slices.Repeat([]int32{none}, 1<<bits.Len(uint(n+n/2))),
+		matcher: m, rule: r, chain: make([]int32, n), slots: slices.Repeat([]slot{{first: none}}, 1<<bits.Len(uint(n+n/2))),
 		limit: max(minCandidates, joinBudget/len(m.old.unpaired)),
 	}
 	for entry, j := range slices.Backward(m.next.unpaired) {
@@ -88,7 +94,8 @@ func newJoin(m *matcher, r rule) *join {
 			key = cellKey(key, x.cell(m.next.centres[j][0]), x.cell(m.next.centres[j][1]))
 		}
 		slot := x.slot(key)
-		x.keys[entry], x.chain[entry], *slot = key, *slot, int32(entry)
+		x.chain[entry] = slot.first
+		slot.key, slot.first = halves(key), int32(entry)
 	}
 	return x
 }
@@ -112,9 +119,11 @@ func cellKey(key uint64, column, row int64) uint64 {
 	return rawjson.MixHashes(rawjson.MixHashes(key, uint64(column)), uint64(row))
 }
 
-func (x *join) slot(key uint64) *int32 {
+func halves(key uint64) [2]uint32 { return [2]uint32{uint32(key), uint32(key >> 32)} }
+
+func (x *join) slot(key uint64) *slot {
 	for at := key; ; at++ {
-		if slot := &x.slots[at&uint64(len(x.slots)-1)]; *slot == none || x.keys[*slot] == key {
+		if slot := &x.slots[at&uint64(len(x.slots)-1)]; slot.first == none || slot.key == halves(key) {
 			return slot
 		}
 	}
@@ -123,7 +132,7 @@ func (x *join) slot(key uint64) *int32 {
 // compete lets each feature choose a partner, and gives each partner to the one that fits best. Otherwise a removed feature
 // could take the partner of its neighbour. It returns those that lost.
 func (x *join) compete(features []int32) (losers []int32) {
-	winners, costs := slices.Repeat([]int32{none}, len(x.keys)), make([]float64, len(x.keys))
+	winners, costs := slices.Repeat([]int32{none}, len(x.chain)), make([]float64, len(x.chain))
 	for _, i := range features {
 		entry, cost := x.best(i)
 		if entry == none {
@@ -191,13 +200,13 @@ func (x *join) search(i int32) (complete bool) {
 // collect adds the candidates with one key. It unlinks entries that have a partner, so that nobody passes them again.
 func (x *join) collect(i int32, key uint64) (complete bool) {
 	previous, seen := int32(none), 0
-	for entry := *x.slot(key); entry != none; entry = x.chain[entry] {
+	for entry := x.slot(key).first; entry != none; entry = x.chain[entry] {
 		j := x.next.unpaired[entry]
 		switch {
 		case x.next.partner[j] != none && previous != none:
 			x.chain[previous] = x.chain[entry]
 			continue
-		case x.next.partner[j] != none: // the first entry stays, because the slot is known by its key
+		case x.next.partner[j] != none: // the first entry stays, because a slot without one counts as free
 		case len(x.found) == x.limit || seen > x.limit+maxPassed:
 			return false
 		case x.radius == 0 || within(x.old.centres[i], x.next.centres[j], x.radius):

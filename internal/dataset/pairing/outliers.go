@@ -26,7 +26,9 @@ func (r *Result) outliers(t *tally) string {
 	extent, known := extentOf(m.old.Side, (*shape).atOrigin)
 	limit := max(outlierDiagonals*diagonal(extent), oneDegree)
 	atOrigin, outside, farthest := 0, 0, 0.0
-	for _, j := range slices.Concat(t.moved, m.next.unpaired) {
+	features := slices.Concat(t.moved, m.next.unpaired)
+	slices.Sort(features) // they are read much faster in file order
+	for _, j := range features {
 		g := m.next.geometry(j)
 		if g.empty() {
 			continue

@@ -9,13 +9,14 @@ import (
 // record holds the values of one feature at a time. A null and a missing value are the same. Its cost grows with the values
 // that the feature has, because some files have thousands of columns that are nearly empty.
 type record struct {
-	columns map[string]int // those that are read
+	names   []string       // of the columns that are read
+	columns map[string]int // by name
 	values  [][]byte       // by column
 	filled  []int          // the columns that have a value
 }
 
 func newRecord(names []string) *record {
-	r := &record{columns: make(map[string]int, len(names)), values: make([][]byte, len(names))}
+	r := &record{names: names, columns: make(map[string]int, len(names)), values: make([][]byte, len(names))}
 	for column, name := range names {
 		r.columns[name] = column
 	}
@@ -27,13 +28,23 @@ func (r *record) read(properties []byte) {
 		r.values[column] = nil
 	}
 	r.filled = r.filled[:0]
+	next := 0 // most features have their properties in the order of the columns
 	for name, value := range rawjson.Members(properties) {
-		if column, found := r.columns[string(name)]; found && !rawjson.IsNull(value) {
-			if r.values[column] == nil {
-				r.filled = append(r.filled, column)
-			}
-			r.values[column] = value
+		column, found := next, next < len(r.names) && r.names[next] == string(name)
+		if !found {
+			column, found = r.columns[string(name)]
 		}
+		if !found {
+			continue
+		}
+		next = column + 1
+		if rawjson.IsNull(value) {
+			continue
+		}
+		if r.values[column] == nil {
+			r.filled = append(r.filled, column)
+		}
+		r.values[column] = value
 	}
 }
 
