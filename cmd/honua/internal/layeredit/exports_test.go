@@ -107,9 +107,7 @@ func (s *sheet) expect(t *testing.T, served []map[string]any, texts [][]string) 
 			got, text := served[i][name], texts[i][j]
 			number, isNumber := got.(float64)
 			verbatim := isNumber && strconv.FormatFloat(number, 'f', -1, 64) == text && row[name] == text
-			// Where the decimal mark is a comma, nothing tells the routes 101,102 from a number.
-			decimalComma := text == "101,102" && number == 101.102
-			if got != text && got != row[name] && !verbatim && !decimalComma {
+			if got != text && got != row[name] && !verbatim {
 				t.Errorf("%s: %q stands for %#v, and is served as %#v", name, text, row[name], got)
 			}
 		}

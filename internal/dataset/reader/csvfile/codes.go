@@ -28,6 +28,10 @@ func (t *table) protectCodes(ctx context.Context, properties []*column) error {
 	}
 	for _, c := range numeric {
 		line := cmp.Or(c.doubtfulLine(t.mark, t.delimiter), collisions[c])
+		stated := c.declared != "" || t.in.Types[c.name] != ""
+		if line == 0 && !stated && c.mayHaveLists() {
+			line = c.ambiguousLine
+		}
 		switch {
 		case line == 0:
 		case c.declared != "":
@@ -87,6 +91,12 @@ func (c *column) doubtfulLine(fileMark, delimiter byte) int {
 		return c.point.failedLine
 	}
 	return 0
+}
+
+// mayHaveLists reports whether a column with decimal commas has only integers and values like 101,102, which can be two bus
+// routes. One value like 2,5 shows that its commas are decimal, and so does a fixed number of decimals.
+func (c *column) mayHaveLists() bool {
+	return c.mark == ',' && c.hasInteger && c.point.fits()
 }
 
 // fractions sums up the decimals of a column's numbers.

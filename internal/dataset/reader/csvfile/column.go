@@ -18,7 +18,7 @@ type column struct {
 	declared  string // the type in the .csvt, or empty
 	fractions fractions
 
-	filled                           bool
+	filled, hasInteger               bool
 	notBoolean, notDate, notDateTime bool
 	point, comma                     reading
 	ambiguousLine                    int // the first line with a value like 1,234, which each mark reads differently
@@ -61,7 +61,9 @@ func (c *column) observe(text []byte, line int) {
 		var scratch [40]byte
 		_, withPoint := cell.AppendNumber(scratch[:0], text, '.')
 		withComma := withPoint
-		if withPoint != cell.Valid|cell.Whole {
+		if withPoint == cell.Valid|cell.Whole {
+			c.hasInteger = true
+		} else {
 			_, withComma = cell.AppendNumber(scratch[:0], text, ',')
 		}
 		c.point.add(withPoint, line)

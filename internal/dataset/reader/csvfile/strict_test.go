@@ -87,6 +87,23 @@ func TestNumbersNeverChangeAValue(t *testing.T) {
 	}
 }
 
+func TestListAmongIntegersInAFileWithDecimalCommas(t *testing.T) {
+	for _, test := range []struct{ values, listed, want, says string }{
+		{"950|101,102", "", `"950" "101,102"`, `line 3: column "v" is read as text`},
+		{"950|101,102", "number", "950 101.102", ""},
+		{"950|101,102|2,5", "", "950 101.102 2.5", ""},
+		{"9,500|101,102", "", "9.5 101.102", ""},
+	} {
+		const position = ";48,1;11,5\n"
+		text := "v;lat;lon\n" + strings.ReplaceAll(test.values, "|", position) + position
+		got := readStrictly(t, text, "", reader.Options{Types: map[string]string{"v": test.listed}})
+		got.Says(test.says)
+		if valuesOf(got) != test.want {
+			t.Errorf("%s as %q: got %s, want %s", test.values, test.listed, valuesOf(got), test.want)
+		}
+	}
+}
+
 func TestOrdinaryLayouts(t *testing.T) {
 	const rows = "18,48.5,2.25\n16,-3.5,120.75\n"
 	for name, test := range map[string]struct{ text, says, csvt string }{
