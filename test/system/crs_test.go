@@ -14,8 +14,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
@@ -25,7 +28,7 @@ import (
 
 var (
 	crsStep  = flag.Int("crs-step", 100, "TestEveryProjectedCRS takes every n-th CRS; 1 takes all")
-	crsCodes = flag.String("crs-codes", "2048,2065,2263,3078,3375,5169,5513,5514,22287,26704,27572,29873,31300,32161,21420,2383,27200", "and these difficult ones")
+	crsCodes = flag.String("crs-codes", "2048,2065,2263,3078,3375,5169,5513,5514,22287,26704,27572,29873,31300,32161,21420,2383,27200,22032,26591,27038,28403,31276", "and these difficult ones")
 )
 
 //go:embed testdata/write_points.py
@@ -35,14 +38,14 @@ var writePoints string
 type crsSample struct {
 	Code          int
 	Datum, Method string // as in GDAL's WKT
-	Deprecated    bool
 	Points        []samplePoint
 }
 
 // samplePoint is the centre or a corner of an area of use.
 type samplePoint struct {
-	Files map[string][]string // by type of data source
-	Table string              // in the GeoPackage
+	Centre bool
+	Files  map[string][]string // by type of data source
+	Table  string              // in the GeoPackage
 	// Expected is where PROJ puts the point. There are several places if it has equally accurate transformations, and
 	// none if it only has a ballpark one.
 	Expected [][2]float64
@@ -58,35 +61,51 @@ type samplePoint struct {
 // GeoPackage. Each is served within ten metres of PROJ, or refused with the true cause.
 func TestEveryProjectedCRS(t *testing.T) {
 	t.Parallel()
+	var total crsTally
+	var running sync.WaitGroup
+	parts := runtime.GOMAXPROCS(0)
+	for part := range parts {
+		running.Go(func() {
+			t.Run(strconv.Itoa(part), func(t *testing.T) { checkCRSs(t, part, parts, &total) })
+		})
+	}
+	running.Wait()
+	known := total.known.Load()
+	share := float64(total.centres.Load()) / float64(2*known)
+	t.Logf("%d files of %d CRSs, of which %d are known; %.2f %% of their centres are served", total.files.Load(), total.all.Load(), known, 100*share)
+	if known < 40 || (*crsStep == 1 && share < 0.97) || share < 0.9 {
+		t.Error("too few centres are served")
+	}
+}
+
+// crsTally counts CRSs and files. centres counts the served centres of known CRSs, once for each of the two formats.
+type crsTally struct{ all, known, files, centres atomic.Int64 }
+
+// checkCRSs checks one of several equal parts of the CRSs, deprecated ones included.
+func checkCRSs(t *testing.T, part, parts int, total *crsTally) {
+	t.Helper()
 	dir := t.TempDir()
-	script := exec.CommandContext(t.Context(), "/usr/bin/python3", "-c", writePoints, dir, strconv.Itoa(*crsStep), *crsCodes)
+	script := exec.CommandContext(t.Context(), "/usr/bin/python3", "-c", writePoints, dir, strconv.Itoa(*crsStep), *crsCodes, strconv.Itoa(part), strconv.Itoa(parts))
 	script.Stderr = os.Stderr
 	out, err := script.Output()
 	must(t, err)
-	var all, known, served, points int
 	for line := range bytes.Lines(out) {
 		var sample crsSample
 		must(t, json.Unmarshal(line, &sample))
-		centres := 0
-		for i, point := range sample.Points {
+		var centres int64
+		for _, point := range sample.Points {
 			for sourceType := range point.Files {
-				points++
-				if checkPoint(t, dir, sample, point, sourceType) && i == 0 {
+				total.files.Add(1)
+				if checkPoint(t, dir, sample, point, sourceType) && point.Centre {
 					centres++
 				}
 			}
 		}
-		all++
-		// EPSG has withdrawn the transformations of many deprecated CRSs. Their points are checked, but need not be served.
-		if _, err := projection.RulesOf(catalog.NewestDialect).ByCode(sample.Code); err == nil && !sample.Deprecated {
-			known++
-			served += centres
+		total.all.Add(1)
+		if _, err := projection.RulesOf(catalog.NewestDialect).ByCode(sample.Code); err == nil {
+			total.known.Add(1)
+			total.centres.Add(centres)
 		}
-	}
-	share := float64(served) / float64(2*known)
-	t.Logf("%d files of %d CRSs, of which %d are known and current; %.2f %% of their centres are served", points, all, known, 100*share)
-	if known < 40 || (*crsStep == 1 && share < 0.97) || share < 0.9 {
-		t.Error("too few centres are served")
 	}
 }
 

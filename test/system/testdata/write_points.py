@@ -1,6 +1,7 @@
-"""write_points.py DIRECTORY STEP CODES writes points in projected CRSs with GDAL, and prints where PROJ puts them.
+"""write_points.py DIRECTORY STEP CODES PART PARTS writes points in projected CRSs with GDAL, and prints where PROJ puts them.
 
-It takes every STEP-th CRS of the EPSG dataset, and the CODES. The output has one crsSample of crs_test.go on each line.
+It takes every STEP-th CRS of the EPSG dataset, and the CODES. Of these it writes the part PART of PARTS, counted from 0.
+The output has one crsSample of crs_test.go on each line.
 """
 
 import ctypes
@@ -81,6 +82,20 @@ def as_in_prj(system):
         return system.ExportToWkt(["FORMAT=WKT2"])
 
 
+@functools.cache
+def successors(geographic):
+    """Returns the geographic CRSs of the replacements for deprecated CRSs on a geographic one. GDAL uses them by default."""
+    found = registry.execute(
+        """SELECT DISTINCT new.geodetic_crs_code FROM deprecation
+        JOIN projected_crs old ON old.auth_name = 'EPSG' AND old.code = deprecated_code
+        JOIN projected_crs new ON new.auth_name = 'EPSG' AND new.code = replacement_code
+        WHERE table_name = 'projected_crs' AND old.conversion_code = new.conversion_code
+        AND old.geodetic_crs_code = ? AND new.geodetic_crs_code != old.geodetic_crs_code""",
+        (geographic,),
+    )
+    return [code for (code,) in found]
+
+
 def covers(area, lon, lat):
     west, south, east, north = area
     width = east - west + (360 if east < west else 0)
@@ -131,7 +146,8 @@ def sample(code):
             others = operations(f"EPSG:{code}", True) + operations(as_in_prj(system))
             expected = [convert(operation, -1, *axes)[::-1] for _, area, operation in others if covers(area, lon, lat) for axes in ((x, y), (y, x))]
             # PROJ leaves out a transformation whose area only touches that of the CRS.
-            others = operations(f"EPSG:{flat.GetAuthorityCode(None)}")
+            base = flat.GetAuthorityCode(None)
+            others = [one for geographic in (base, *successors(base)) for one in operations(f"EPSG:{geographic}")]
             expected += [convert(operation, -1, lat / unit, (lon - meridian) / unit)[::-1] for _, area, operation in others if covers(area, lon, lat)]
         if not math.isfinite(x + y):
             continue
@@ -144,18 +160,17 @@ def sample(code):
         # The modern datums on GRS 80 and WGS 84 are geocentric, and within a few metres of each other.
         same = abs(system.GetSemiMajor() - 6378137) < 1
         expected = [one for one in expected if math.isfinite(sum(one))]
-        points.append({"Files": files, "Table": name, "Expected": expected, "Helmert": helmert, "Unshifted": (lon, lat), "SameDatum": same})
+        points.append({"Centre": i == 0, "Files": files, "Table": name, "Expected": expected, "Helmert": helmert, "Unshifted": (lon, lat), "SameDatum": same})
     package.CommitTransaction()
     return {"Datum": system.GetAttrValue("DATUM"), "Method": system.GetAttrValue("PROJECTION"), "Points": points}
 
 
-directory, step, chosen = sys.argv[1:]
+directory, step, chosen, part, parts = sys.argv[1:]
 os.chdir(directory)
 registry = sqlite3.connect("file:/usr/share/proj/proj.db?mode=ro", uri=True)
-deprecated = dict(registry.execute("SELECT CAST(code AS INTEGER), deprecated FROM projected_crs WHERE auth_name = 'EPSG'"))
-codes = sorted(deprecated)
-for code in sorted({*codes[:: int(step)], *map(int, chosen.split(","))}):
-    known = {"Code": code, "Deprecated": bool(deprecated[code])}
+codes = [code for (code,) in registry.execute("SELECT CAST(code AS INTEGER) FROM projected_crs WHERE auth_name = 'EPSG' ORDER BY 1")]
+for code in sorted({*codes[:: int(step)], *map(int, chosen.split(","))})[int(part) :: int(parts)]:
+    known = {"Code": code}
     try:
         print(json.dumps(known | sample(code)))
     except (RuntimeError, TypeError) as error:  # GDAL has no WKT 1 for the CRS, or PROJ lacks its projection

@@ -62,12 +62,14 @@ def helmert(pipeline, greenwich):
     return tuple(total)
 
 
-def transformations(code, greenwich):
+def transformations(code, greenwich, indirect=False):
     """Returns (area, parameters, accuracy) for each operation that PROJ offers for a CRS, without ballpark ones and grids."""
     factory = call("proj_create_operation_factory_context", POINTER, None)
     call("proj_operation_factory_context_set_spatial_criterion", None, factory, 1)  # partial intersection
     call("proj_operation_factory_context_set_grid_availability_use", None, factory, 1)  # discard if missing
     call("proj_operation_factory_context_set_allow_ballpark_transformations", None, factory, 0)
+    if indirect:  # through other datums too, also where a direct transformation exists for another area
+        call("proj_operation_factory_context_set_allow_use_intermediate_crs", None, factory, 0)
     operations = call("proj_create_operations", POINTER, crs(code), crs(4326), factory)
     found = []
     for i in range(proj.proj_list_get_count(operations)):
@@ -90,6 +92,13 @@ def contains(outer, inner):
     return outer[0] <= inner[0] and inner[1] <= outer[1] and (inner[2] - outer[2]) % 360 + width(inner) <= width(outer) + 1e-9
 
 
+def centre(area):
+    """Returns the centre of an area as an area without extent."""
+    south, north, west, east = area
+    lat, lon = (south + north) / 2, math.remainder((west + east + (360 if east < west else 0)) / 2, 360)
+    return lat, lat, lon, lon
+
+
 def offsets_from_itrs(geographic):
     """Returns the lengths in metres of the translations between a CRS's datum and the realizations of the ITRS."""
     translations = registry.execute(
@@ -103,6 +112,27 @@ def offsets_from_itrs(geographic):
         (geographic,),
     )
     return [math.hypot(*translation) for translation in translations]
+
+
+def successors(geographic):
+    """Returns the CRSs that replace deprecated ones on a geographic CRS, and differ from them only in their datum's name.
+
+    EPSG does this when it gives a region's part of a datum an entry of its own, as for MGI in the Balkans. The
+    transformations for the region move to the new datum, and existing files keep the old name.
+    """
+    return registry.execute(
+        """SELECT DISTINCT new.code FROM deprecation
+        JOIN projected_crs old ON old.auth_name = 'EPSG' AND old.code = deprecated_code
+        JOIN projected_crs new ON new.auth_name = 'EPSG' AND new.code = replacement_code
+        JOIN geodetic_crs old_base ON old_base.auth_name = 'EPSG' AND old_base.code = old.geodetic_crs_code
+        JOIN geodetic_crs new_base ON new_base.auth_name = 'EPSG' AND new_base.code = new.geodetic_crs_code
+        JOIN geodetic_datum old_datum ON old_datum.auth_name = 'EPSG' AND old_datum.code = old_base.datum_code
+        JOIN geodetic_datum new_datum ON new_datum.auth_name = 'EPSG' AND new_datum.code = new_base.datum_code
+        WHERE table_name = 'projected_crs' AND old_base.code = ? AND old.conversion_code = new.conversion_code
+        AND old_datum.code != new_datum.code AND old_datum.ellipsoid_code = new_datum.ellipsoid_code
+        AND old_datum.prime_meridian_code = new_datum.prime_meridian_code ORDER BY 1""",
+        (geographic,),
+    ).fetchall()
 
 
 def shifts_of(geographic, axis, greenwich):
@@ -125,6 +155,12 @@ def shifts_of(geographic, axis, greenwich):
     if offsets and max(offsets) < 10 and abs(axis - 6378137) < 1:
         found = [shift for shift in found if shift[2] < 9]  # the others are detours through a local datum
         found.append((WORLD, (0,) * 7, 4))
+    elif found:  # where the centre of a CRS is left uncovered, try detours and the successors of the datum
+        centres = [(code, centre(area)) for code, *area in areas]
+        gaps = [(code, point) for code, point in centres if not any(contains(shift[0], point) for shift in found)]
+        others = [shift for code, _ in gaps for shift in transformations(code, greenwich, indirect=True)]
+        others += [shift for (code,) in successors(geographic) for shift in transformations(code, greenwich)]
+        found += sorted((shift for shift in others if any(contains(shift[0], point) for _, point in gaps)), key=lambda shift: shift[2])
     kept = []
     for shift in found:
         if not any(contains(better[0], shift[0]) for better in kept):
