@@ -124,7 +124,7 @@ const lfsPointer = "version https://git-lfs.github.com/spec/"
 // checkContent refuses a pointer of Git LFS, because the file itself is not in the repository.
 func checkContent(path string, content []byte) error {
 	if bytes.HasPrefix(content, []byte(lfsPointer)) {
-		return reject(path, "is a Git LFS pointer; store the file itself: `git lfs untrack` its pattern, then `git add --renormalize .`; "+
+		return reject(path, "is a Git LFS pointer; store the file itself: run `git lfs pull`, `git lfs untrack` with its pattern, then `git add --renormalize .`; "+
 			"GitHub refuses files above 100 MiB, so split a larger one")
 	}
 	return nil

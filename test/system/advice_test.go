@@ -22,15 +22,37 @@ type adviceCase struct {
 	setup string
 	add   string // the arguments of honua layer add; empty if setup added the layer
 	// follow is the beginning of the suggested command that the user runs, or the flag that the message names, with its value.
+	// Commands of a sequence are separated by " && ". After " + " come arguments that the message describes in words.
 	follow string
 	then   string // the file that is published after the command; empty for the same
 }
+
+const town = `{"type":"FeatureCollection","features":[{"type":"Feature","properties":{"name":"Beijing"},"geometry":{"type":"Point","coordinates":[116.4,39.9]}}]}`
+
+// storeInRAR moves a.csv into a.rar, uncompressed and in the format of RAR 4. Debian has no program that writes RAR.
+const storeInRAR = `python3 -c 'import struct, zlib
+def block(b): return struct.pack("<H", zlib.crc32(b) & 0xffff) + b
+data = open("a.csv", "rb").read()
+archive = block(struct.pack("<BHH6x", 0x73, 0, 13))
+member = block(struct.pack("<BHHIIBIIBBHI", 0x74, 0x8000, 37, len(data), len(data), 3, zlib.crc32(data), 0x210000, 20, 0x30, 5, 0o100644) + b"a.csv")
+open("a.rar", "wb").write(b"Rar!\x1a\x07\x00" + archive + member + data)'; rm a.csv`
 
 func adviceCases() []adviceCase {
 	const (
 		table = `printf 'name,lat,lon\nBeijing,39.9,116.4\n' > a.csv; `
 		xian  = "ogr2ogr -a_srs EPSG:4610 "
 		next  = "honua layer add --update"
+		// lfs leaves a clone in which the file is a pointer of Git LFS.
+		lfs = `git init -q origin; cp town.geojson origin/a.geojson
+			(cd origin; git lfs install --local; git lfs track '*.geojson'; git add -A; git -c user.name=a -c user.email=a@example.org commit -qm Add)
+			git init -q; git lfs install --local; git remote add origin "file://$PWD/origin"; GIT_LFS_SKIP_SMUDGE=1 git pull -q origin HEAD`
+		shapefile = "ogr2ogr b.shp town.geojson; "
+		xls       = `/usr/bin/python3 -c 'import xlwt; b = xlwt.Workbook(); s = b.add_sheet("a")
+for i, v in enumerate(["name", "lat", "lon", "Beijing", 39.9, 116.4]): s.write(i // 3, i % 3, v)
+b.save("a.xls")'`
+		topology = `echo '{"type":"Topology","arcs":[],"objects":{"a":{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[116.4,39.9]}]}}}' > a.json`
+		esri     = `echo '{"geometryType":"esriGeometryPoint","spatialReference":{"wkid":4326},"fields":[{"name":"name","type":"esriFieldTypeString"}],
+			"features":[{"attributes":{"name":"Beijing"},"geometry":{"x":116.4,"y":39.9}}]}' > a.json`
 	)
 	return []adviceCase{
 		{"datum-shp", xian + "a.shp town.geojson", "a.shp", "ogr2ogr", "a-converted.gpkg"},
@@ -62,6 +84,29 @@ func adviceCases() []adviceCase {
 		{"sqlite", "ogr2ogr a.sqlite town.geojson", "a.sqlite", "ogr2ogr", "a.gpkg"},
 		{"spreadsheet", table + "ogr2ogr a.xlsx a.csv; rm a.csv", "a.xlsx", "ogr2ogr", "a.csv"},
 		{"zip", table + "python3 -m zipfile -c a.zip a.csv; rm a.csv", "a.zip", "unzip", "a.csv"},
+		{"kmz", "ogr2ogr -f LIBKML a.kmz town.geojson", "a.kmz", "ogr2ogr", "a.gpkg"},
+		{"gpx", "ogr2ogr a.gpx town.geojson", "a.gpx", "ogr2ogr", "a.gpkg --table waypoints"},
+		{"gml", "ogr2ogr a.gml town.geojson", "a.gml", "ogr2ogr", "a.gpkg"},
+		{"topojson", topology, "a.json", "ogr2ogr", "a.gpkg"},
+		{"esri", esri, "a.json", "ogr2ogr", "a.gpkg"},
+		{"tab", "ogr2ogr a.tab town.geojson", "a.tab", "ogr2ogr", "a.gpkg"},
+		{"mif", "ogr2ogr a.mif town.geojson", "a.mif", "ogr2ogr", "a.gpkg"},
+		{"dxf", "ogr2ogr a.dxf town.geojson", "a.dxf", "ogr2ogr", "a.gpkg --srid 4326"},
+		{"osm", "echo 'n1 v1 Tname=Beijing x116.4 y39.9' | osmium cat -F opl -o a.osm.pbf", "a.osm.pbf", "ogr2ogr", "a.osm.gpkg --table points"},
+		{"ods", table + "ogr2ogr a.ods a.csv; rm a.csv", "a.ods", "ogr2ogr", "a.csv"},
+		{"xls", xls, "a.xls", "ogr2ogr", "a.csv"},
+		{"7z", table + "7z a -sdel a.7z a.csv", "a.7z", "7z x", "a.csv"},
+		{"rar", table + storeInRAR, "a.rar", "7z x", "a.csv"},
+		{"unpack", shapefile + "7z a -sdel -mm=LZMA a.zip b.*", "a.zip", "7z x", "b.shp"},
+		{"repack", shapefile + "zip -m -Z bzip2 a.zip b.*", "a.zip", "7z x && zip + -m c.zip b.*", "c.zip"},
+		{"shx", shapefile + `printf '\0\0\0\2' | dd of=b.shp bs=1 seek=104 conv=notrunc`, "b.shp", "ogr2ogr", "b-converted.gpkg"},
+		{"lfs", lfs, "a.geojson", "git lfs pull && git lfs untrack + '*.geojson' && git add --renormalize", ""},
+		{"wkt", `printf 'name,from,to\nBeijing,POINT (1 2),POINT (116.4 39.9)\n' > a.csv`, "a.csv", "--wkt to", ""},
+		{"metres", `printf 'name,x,y\nBeijing,448709,4416831\n' > a.csv`, "a.csv", "--srid 32650", ""},
+		{"members", shapefile + "ogr2ogr c.shp town.geojson; zip -m a.zip b.* c.*", "a.zip", "--table c", ""},
+		{"new-csvt", `printf 'zip,lat,lon\n10115,39.9,116.4\n' > a.csv; $ADD a.csv; echo String,Real,Real > a.csvt`, "", next, ""},
+		{"new-columns", `printf 'name,a,b\nBeijing,39.9,116.4\n' > a.csv; $ADD a.csv --x b --y a; sed -i s/a,b/lat,lon/ a.csv`, "", next, ""},
+		{"new-unit", `printf 'name,x,y\nBeijing,448709,4416831\n' > a.csv; $ADD a.csv --srid 32650; sed -i s/448709,4416831/116.4,39.9/ a.csv`, "", next, ""},
 		{"new-type", `printf 'zip,lat,lon\n10115,39.9,116.4\n' > a.csv; $ADD a.csv; sed -i s/10115/01067/ a.csv`, "", next, ""},
 		{"new-delimiter", table + `$ADD a.csv; sed -i 's/,/;/g; s/\./,/g' a.csv`, "", next, ""},
 		{"new-crs", "ogr2ogr a.shp town.geojson; $ADD a.shp; ogr2ogr -overwrite -t_srs EPSG:32650 a.shp town.geojson", "", next, ""},
@@ -77,15 +122,72 @@ func TestAdviceLeadsToAServedLayer(t *testing.T) {
 	c.Repo.Git("rm", "-rq", ".")
 	typeIn(t, c.Repo.Dir)("honua init .", "")
 	for _, one := range adviceCases() {
-		followAdvice(t, one, c.Repo.Dir)
+		t.Run(one.id, func(t *testing.T) { followAdvice(t, one, c.Repo.Dir) })
+	}
+	if t.Failed() {
+		return
 	}
 	commit := c.Repo.Commit("Publish")
 	c.Nodes[0].Start()
 	c.AwaitServed("development", commit)
-	run := typeIn(t, c.Repo.Dir, "OGC=http://"+c.Nodes[0].HTTP+"/ogc/collections")
 	for _, one := range adviceCases() {
-		for _, query := range []string{"", "?bbox=116.39,39.89,116.41,39.91"} {
-			run(`curl -fsS "$OGC/`+one.id+`/items`+query+`"`, `"numberMatched":1,`)
+		expectTown(t, c, one.id)
+	}
+}
+
+// The messages about files in a node's data directory call the file in.geojson or in.gpkg, and the result out.
+func TestAdviceForFilesOfANodeLeadsToAServedLayer(t *testing.T) {
+	t.Parallel()
+	c := harness.Start(t, harness.Options{Nodes: 1, Idle: true})
+	c.Repo.Git("rm", "-rq", ".")
+	c.Repo.Write("environments/development/metadata.json", `{"include": ["layers/*.yaml"], "services": []}`)
+	cases := []struct {
+		id, sourceType, ending, options string
+		srid                            int
+	}{
+		{"crs", "GeoJSON", ".geojson", "-a_srs EPSG:4610", 4326},
+		{"kml", "GeoJSON", ".geojson", "-f KML", 4326},
+		{"gml", "GeoJSON", ".geojson", "-f GML", 4326},
+		{"sqlite", "GeoJSON", ".geojson", "-f GPKG", 4326},
+		{"datum", "GeoPackage", ".gpkg", "-a_srs EPSG:4610", 4610},
+	}
+	shell := pages.Shell{Dir: c.Repo.Dir, Env: []string{"PATH=" + harness.Programs(t) + ":" + os.Getenv("PATH")}}
+	for _, one := range cases {
+		dir := filepath.Join(c.DataDirectory(), one.id)
+		must(t, os.MkdirAll(dir, 0o700))
+		must(t, os.WriteFile(filepath.Join(dir, "town.geojson"), []byte(town), 0o600))
+		run := typeIn(t, dir)
+		run("ogr2ogr -nln town "+one.options+" in"+one.ending+" town.geojson", "")
+		publish := func(name string, srid int) {
+			c.Repo.Write("environments/common/layers/"+one.id+".yaml", fmt.Sprintf(`datasources: [{id: %[1]s, type: %s, connectionString: %[1]s/%[3]s}]
+services: [{id: %[1]s, layers: [{id: %[1]s, title: Town, datasource: %[1]s, table: town, geometryColumn: geom, geometryType: Point, srid: %[4]d}]}]
+`, one.id, one.sourceType, name+one.ending, srid))
+		}
+		publish("in", one.srid)
+		refusal, err := shell.Run(t, "honua validate . --data "+c.DataDirectory())
+		suggested := suggestedCommands(refusal, "ogr2ogr")
+		if err == nil || suggested == "" {
+			t.Fatalf("%s is not refused with advice: %s", one.id, refusal)
+		}
+		run(suggested, "")
+		publish("out", 4326)
+	}
+	commit := c.Repo.Commit("Publish")
+	c.Nodes[0].Start()
+	c.AwaitServed("development", commit)
+	for _, one := range cases {
+		expectTown(t, c, one.id)
+	}
+}
+
+// expectTown checks that a layer has one feature, in the right place.
+func expectTown(t *testing.T, c *harness.Cluster, layer string) {
+	t.Helper()
+	for _, query := range []string{"", "?bbox=116.39,39.89,116.41,39.91"} {
+		r, err := c.Nodes[0].Get(t.Context(), "/ogc/collections/"+layer+"/items"+query)
+		must(t, err)
+		if !strings.Contains(string(r.Body), `"numberMatched":1,`) {
+			t.Errorf("%s%s: %s", layer, query, r.Body)
 		}
 	}
 }
@@ -94,7 +196,6 @@ func TestAdviceLeadsToAServedLayer(t *testing.T) {
 // configuration, and then moves the layer into the repository.
 func followAdvice(t *testing.T, one adviceCase, repository string) {
 	t.Helper()
-	const town = `{"type":"FeatureCollection","features":[{"type":"Feature","properties":{"name":"Beijing"},"geometry":{"type":"Point","coordinates":[116.4,39.9]}}]}`
 	dir, add := t.TempDir(), "honua layer add --id "+one.id
 	must(t, os.MkdirAll(filepath.Join(dir, "environments/development"), 0o700))
 	must(t, os.WriteFile(filepath.Join(dir, "environments/development/metadata.json"), []byte(`{"services": []}`), 0o600))
@@ -107,24 +208,39 @@ func followAdvice(t *testing.T, one adviceCase, repository string) {
 		first = "honua validate . -e development"
 	}
 	refusal, err := shell.Run(t, first+" 2>&1")
-	suggested := regexp.MustCompile("`(" + one.follow + " [^`]*)`").FindStringSubmatch(refusal)
+	suggested := suggestedCommands(refusal, one.follow)
 	flag, _, _ := strings.Cut(one.follow, " ")
 	switch {
 	case err == nil:
 		t.Fatalf("%s is not refused: %s", one.id, refusal)
 	case strings.HasPrefix(flag, "--") && strings.Contains(refusal, flag):
 		run(first+" "+one.follow, "Added")
-	case suggested == nil:
+	case suggested == "":
 		t.Fatalf("%s: no advice with %s in: %s", one.id, one.follow, refusal)
 	case one.add == "":
-		run(strings.Replace(suggested[1], "LAYER", one.id, 1), "Updated")
+		run(strings.Replace(suggested, "LAYER", one.id, 1), "Updated")
 	default:
-		run(suggested[1], "")
+		run(suggested, "")
 		run(add+" "+cmp.Or(one.then, one.add), "Added")
 	}
 	run(fmt.Sprintf(`id=%s repository=%q
 mkdir -p "$repository/$id" "$repository/environments/common/layers"
 sed -E "s|(path: \"?)/|\1/$id/|" environments/common/layers/$id.yaml > "$repository/environments/common/layers/$id.yaml"
 cp environments/development/metadata.json "$repository/environments/development/"
+if [ -d .git ]; then git checkout-index -af; rm -rf .git origin; fi # publish what the user would commit
 rm -r environments && cp -r . "$repository/$id"`, one.id, repository), "")
+}
+
+// suggestedCommands returns the commands of a message that adviceCase.follow selects, or "" if one of them is missing.
+func suggestedCommands(message, follow string) string {
+	var commands []string
+	for step := range strings.SplitSeq(follow, " && ") {
+		beginning, arguments, _ := strings.Cut(step, " + ")
+		found := regexp.MustCompile("`(" + regexp.QuoteMeta(beginning) + "[^`]*)`").FindStringSubmatch(message)
+		if found == nil {
+			return ""
+		}
+		commands = append(commands, found[1]+" "+arguments)
+	}
+	return strings.Join(commands, "\n")
 }

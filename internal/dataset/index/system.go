@@ -102,7 +102,7 @@ func (s *system) findings(dropped bool) []geo.Finding {
 	switch {
 	case s.unknown:
 		return refuse("%sthe file is in %s, which cannot be converted here; expected longitude and latitude in WGS 84 "+
-			"(ogr2ogr -t_srs EPSG:%d out.geojson in.geojson writes such a file)", s.file, s.name, geo.WGS84)
+			"(`ogr2ogr -t_srs EPSG:%d out.geojson in.geojson` writes such a file)", s.file, s.name, geo.WGS84)
 	case dropped && s.misplaced > s.placed:
 		advice := "the file names the wrong system"
 		if s.assumed {

@@ -43,7 +43,7 @@ func Identify(f File) (sourceType, advice string) {
 	case magic("fgb\x03"):
 		return "", convert(f, "FlatGeobuf")
 	case magic("PAR1\x15"):
-		return "", convert(f, "Parquet")
+		return "", convert(f, "Parquet") + ", which needs a GDAL with the Parquet driver"
 	case magic("II*\x00"), magic("MM\x00*"), magic("\x89PNG"), magic("\xff\xd8\xff"), magic("%PDF"):
 		return "", "it is an image or a document, and has no features"
 	case begins("<!doctype html"), begins("<html"):

@@ -64,7 +64,7 @@ func (t *table) checkGeometry(layer *catalog.Layer) []geo.Finding {
 	}
 	if t.system == nil {
 		findings = append(findings, geo.Finding{Field: "srid", Code: geo.CodeSRID, Message: fmt.Sprintf(
-			"found %d, which cannot be converted here: %s; ogr2ogr -t_srs EPSG:%d out.gpkg in.gpkg converts the file", t.srid, t.problem, geo.WGS84)})
+			"found %d, which cannot be converted here: %s; `ogr2ogr -t_srs EPSG:%d out.gpkg in.gpkg` converts the file", t.srid, t.problem, geo.WGS84)})
 	}
 	if t.assumed {
 		findings = append(findings, geo.Finding{Field: "srid", Code: geo.CodeSRID, Warning: true, Message: fmt.Sprintf(

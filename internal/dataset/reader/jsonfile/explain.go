@@ -16,14 +16,15 @@ import (
 func foreign(content []byte) string {
 	start := bytes.TrimSpace(content)
 	lower := bytes.ToLower(start)
+	const convert = "`ogr2ogr -f GeoJSON out.geojson in.geojson`"
 	for _, known := range []struct{ begin, what string }{
 		{"\x1f\x8b", "it is compressed with gzip; store the file itself"},
 		{"PK\x03\x04", "it is a ZIP archive; store the file that is in it, as GeoJSON"},
-		{"SQLite format 3\x00", "it is a GeoPackage or another SQLite database; convert the table, for example with: ogr2ogr -f GeoJSON"},
+		{"SQLite format 3\x00", "it is a GeoPackage or another SQLite database; convert the table, for example with " + convert},
 		{"<!doctype html", "it is a web page, such as a page to sign in that was saved instead of the data"},
 		{"<html", "it is a web page, such as a page to sign in that was saved instead of the data"},
-		{"<?xml", "it is XML, such as KML or GML; convert it, for example with: ogr2ogr -f GeoJSON"},
-		{"<kml", "it is KML; convert it, for example with: ogr2ogr -f GeoJSON"},
+		{"<?xml", "it is XML, such as KML or GML; convert it, for example with " + convert},
+		{"<kml", "it is KML; convert it, for example with " + convert},
 	} {
 		if begin := []byte(known.begin); bytes.HasPrefix(start, begin) || bytes.HasPrefix(lower, begin) {
 			return known.what

@@ -117,7 +117,8 @@ func archiveParts(in reader.Input) (parts, error) {
 		case member.Flags&1 != 0:
 			return nil, errors.New("the archive has a password; pack it without one")
 		case member.Method != zip.Store && member.Method != zip.Deflate:
-			return nil, errors.New("the archive is not compressed with Deflate; pack it again with `zip`, or commit the files that are in it")
+			return nil, fmt.Errorf("the archive is not compressed with Deflate; unpack it with `7z x %s`, and commit the files, or pack them again with `zip`",
+				reader.ShellPath(in.Path))
 		case member.UncompressedSize64 > room:
 			return nil, fmt.Errorf("the archive unpacks to more than %d MiB, the limit for its size; commit the files that are in it", limit>>20)
 		}
