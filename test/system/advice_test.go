@@ -5,6 +5,7 @@ package system
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -121,14 +122,26 @@ func TestAdviceLeadsToAServedLayer(t *testing.T) {
 	c := harness.Start(t, harness.Options{Nodes: 1, Idle: true})
 	c.Repo.Git("rm", "-rq", ".")
 	typeIn(t, c.Repo.Dir)("honua init .", "")
-	for _, one := range adviceCases() {
-		t.Run(one.id, func(t *testing.T) { followAdvice(t, one, c.Repo.Dir) })
-	}
+	t.Run("follow", func(t *testing.T) {
+		for _, one := range adviceCases() {
+			t.Run(one.id, func(t *testing.T) {
+				t.Parallel()
+				followAdvice(t, one, c.Repo.Dir)
+			})
+		}
+	})
 	if t.Failed() {
 		return
 	}
 	commit := c.Repo.Commit("Publish")
 	c.Nodes[0].Start()
+	harness.Eventually(t, 5*harness.DeployWithin, func() error { // each layer has an import of its own
+		r, err := c.Nodes[0].Get(t.Context(), "/ogc/collections/"+adviceCases()[0].id)
+		if err == nil && r.Code != http.StatusOK {
+			return fmt.Errorf("status %d: %s", r.Code, r.Body)
+		}
+		return err
+	})
 	c.AwaitServed("development", commit)
 	for _, one := range adviceCases() {
 		expectTown(t, c, one.id)

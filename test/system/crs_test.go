@@ -105,6 +105,9 @@ func checkCRSs(t *testing.T, part, parts int, total *crsTally) {
 		if _, err := projection.RulesOf(catalog.NewestDialect).ByCode(sample.Code); err == nil {
 			total.known.Add(1)
 			total.centres.Add(centres)
+			if centres < 2 {
+				t.Logf("the centre of EPSG:%d is served in %d of 2 formats", sample.Code, centres)
+			}
 		}
 	}
 }
