@@ -28,7 +28,7 @@ import (
 
 var (
 	crsStep  = flag.Int("crs-step", 100, "TestEveryProjectedCRS takes every n-th CRS; 1 takes all")
-	crsCodes = flag.String("crs-codes", "2048,2065,2263,3078,3375,5169,5513,5514,22287,26704,27572,29873,31300,32161,21420,2383,27200,22032,26591,27038,28403,31276", "and these difficult ones")
+	crsCodes = flag.String("crs-codes", "2048,2065,2263,3078,3375,5169,5513,5514,22287,26704,27572,29873,31300,32161,21420,2383,27200,22032,22610,26591,27038,28403,31276", "and these difficult ones")
 )
 
 //go:embed testdata/write_points.py

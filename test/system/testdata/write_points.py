@@ -133,6 +133,8 @@ def sample(code):
     points = []
     for i, (lon, lat) in enumerate(places(system)):
         covering = [candidate for candidate in candidates if covers(candidate[1], lon, lat)]
+        # PROJ also offers operations that it cannot compute, as for NAD83(CSRS)v6.
+        covering = [candidate for candidate in covering if math.isfinite(sum(convert(candidate[2], 1, lat, lon)))]
         best = [operation for accuracy, _, operation in covering if accuracy == min(one[0] for one in covering)]
         helmert = False
         if best:
