@@ -1,6 +1,7 @@
 package gitserver
 
 import (
+	"bytes"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -36,6 +37,30 @@ func Stall(after int) Behaviour {
 		case <-closing:
 		}
 	})
+}
+
+// HoldObject delays each request that asks for an object by name, as a client of a server with filters does for a file, until
+// release is closed. It calls held for each of them. Other requests are answered at once.
+func HoldObject(name string, held func(), release <-chan struct{}) Behaviour {
+	return func(w http.ResponseWriter, r *http.Request, normal http.Handler, closing <-chan struct{}) {
+		request, err := io.ReadAll(r.Body)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		if bytes.Contains(request, []byte("want "+name)) {
+			held()
+			select {
+			case <-release:
+			case <-r.Context().Done():
+				return
+			case <-closing:
+				return
+			}
+		}
+		r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(request)), int64(len(request))
+		normal.ServeHTTP(w, r)
+	}
 }
 
 // Prefix sends a text before the answer of another behaviour.

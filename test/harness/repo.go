@@ -1,7 +1,9 @@
 package harness
 
 import (
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -135,6 +137,28 @@ func (r *Repo) WriteSources(environment, file string) {
 	r.writeJSON("environments/"+environment+"/datasources.json", map[string]any{
 		"datasources": []map[string]string{{"id": "files", "type": "GeoJSON", "connectionString": file}},
 	})
+}
+
+// WriteCities writes a data file for an environment's layers, and the data source that reads it, without committing. The
+// city with the id 1 has the given name; each of the others takes about 130 bytes. It returns the file's SHA-256.
+func (r *Repo) WriteCities(environment, name string, count int) string {
+	r.t.Helper()
+	const city = `{"type":"Feature","id":%d,"properties":{"name":%q,"population":%d},"geometry":{"type":"Point","coordinates":[%d.%03d,45.7]}}`
+	content := fmt.Appendf([]byte(`{"type":"FeatureCollection","features":[`), city, 1, name, 7, 7, 0)
+	for id := 2; id <= count; id++ {
+		content = fmt.Appendf(content, ",\n"+city, id, "Another city", id%9973, id%170, id%997)
+	}
+	content = append(content, "]}\n"...)
+	r.Write(CitiesPath(environment), string(content))
+	r.writeJSON("environments/"+environment+"/datasources.json", map[string]any{
+		"datasources": []map[string]string{{"id": "files", "type": "GeoJSON", "path": "data/cities.geojson"}},
+	})
+	return fmt.Sprintf("%x", sha256.Sum256(content))
+}
+
+// CitiesPath is the path in the repository of the file that WriteCities writes.
+func CitiesPath(environment string) string {
+	return "environments/" + environment + "/data/cities.geojson"
 }
 
 func (r *Repo) writeJSON(path string, value any) {
