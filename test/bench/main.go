@@ -42,6 +42,7 @@ func measurements() []measurement {
 		{"data", "decisions while a data file of 12.5 MB is stored, and the log of 100 commits beside 50 MB of data", 5, data},
 		{"parcels", "ten changed parcels in a file of 95 MB: sync to served beside ogr2ogr, memory, log and elections; GDAL needed", 20, parcels},
 		{"parcels10", "ten such files: memory, restart, and the backup and restore of 2 GB; 20 GB of disk needed", 1, manyParcels},
+		{"isolation", "a rollback and a small commit while another environment deploys 400 MB, beside the same on the idle cluster", 2, isolation},
 		{"compare", "the differences of 1,000,000 features without ids, also on one point", 3, comparison},
 		{"nightly", "a new leader's first deployment after 1,000 versions of 15 MB, beside one version, from a server with filters", 3, nightly},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
@@ -68,6 +69,8 @@ type bench struct {
 	importMegabytes int
 	// parcelMegabytes is the size of a file of parcels.
 	parcelMegabytes int
+	// bulkMegabytes is the size of the file that is deployed beside small changes.
+	bulkMegabytes int
 	// versions is the number of nightly commits.
 	versions int
 	// rows is the number of addresses for attribute queries.
@@ -113,6 +116,7 @@ func measure(ctx context.Context, args []string) error {
 	environments := flags.Int("environments", 500, "history: how many environments, with 200 deployments each")
 	importMegabytes := flags.Int("import-mb", 100, "import: the size of each file")
 	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10: the size of each file")
+	bulkMegabytes := flags.Int("isolation-mb", 400, "isolation: the size of the other environment's file")
 	versions := flags.Int("versions", 1000, "nightly: how many versions of the file")
 	rows := flags.Int("rows", 1_000_000, "attributes: how many rows; at least 20,000")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
@@ -153,6 +157,7 @@ func measure(ctx context.Context, args []string) error {
 		b := &bench{report: report, rounds: m.rounds, environments: *environments, program: *program, scratch: filepath.Join(scratch, m.name)}
 		b.importMegabytes = *importMegabytes
 		b.parcelMegabytes = *parcelMegabytes
+		b.bulkMegabytes = *bulkMegabytes
 		b.versions = *versions
 		b.rows = *rows
 		if *rounds > 0 {

@@ -79,19 +79,24 @@ func (r *parcelRepository) commit(ctx context.Context, files ...int) error {
 
 func (r *parcelRepository) message() string { return fmt.Sprint("Versions ", r.edits) }
 
-// write makes a file of parcels. Its versions differ in ten of them.
+// write writes the current version of a file.
 func (r *parcelRepository) write(file int) error {
-	out, err := os.Create(r.path(fmt.Sprintf("data/%d.geojson", file)))
+	return writeParcels(r.path(fmt.Sprintf("data/%d.geojson", file)), r.bytes, uint64(file), r.edits[file])
+}
+
+// writeParcels writes a file of about this size. Versions with the same seed differ in ten parcels.
+func writeParcels(path string, bytes int, seed uint64, version int) error {
+	out, err := os.Create(path)
 	if err != nil {
 		return err
 	}
 	const parcelBytes = 472
-	w, random, count := bufio.NewWriter(out), rand.New(rand.NewPCG(1, uint64(file))), r.bytes/parcelBytes/10*10
+	w, random, count := bufio.NewWriter(out), rand.New(rand.NewPCG(1, seed)), bytes/parcelBytes/10*10
 	separator := `{"type":"FeatureCollection","features":[`
 	for i := range count {
 		value := random.IntN(1e6)
 		if i%(count/10) == 0 {
-			value += r.edits[file]
+			value += version
 		}
 		fmt.Fprintf(w, "%s\n"+`{"type":"Feature","id":%d,"properties":{"parcel":"P-%07[2]d","street":"Street %d","value":%d,"area":%.2f,"zone":"R%d"},`,
 			separator, i+1, random.IntN(900), value, random.Float64()*1e4, i%7)
