@@ -19,7 +19,7 @@ import (
 // owner. The hidden values depend on the secret; with an odd one, hidden rows have other ids and types too.
 func homesBench(t *testing.T, secret uint64, scheduler dataset.Scheduler) (*bench, *dataset.Cache) {
 	t.Helper()
-	b, cache := newBench(t, nil), dataset.NewCache(dataset.Config{Directory: t.TempDir(), Scheduler: scheduler})
+	b, cache := newBench(t, nil), dataset.NewCache(dataset.Config{Directory: t.TempDir(), ColumnScheduler: scheduler})
 	t.Cleanup(cache.Close)
 	driver, err := geojson.New(geojson.Config{DataDirectory: b.directory, Logger: b.logger, Indexes: cache})
 	if err != nil {

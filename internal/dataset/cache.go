@@ -30,8 +30,8 @@ type Config struct {
 	Logger *slog.Logger
 	// Jobs admits imports. If it is nil, the cache has a scheduler of its own.
 	Jobs *scheduler.Scheduler
-	// Scheduler runs the builds of column indexes, which it is given one at a time. If it is nil, queries always scan.
-	Scheduler Scheduler
+	// ColumnScheduler runs the builds of column indexes, which it is given one at a time. If it is nil, queries always scan.
+	ColumnScheduler Scheduler
 
 	// MaxMemory limits the child process, in bytes. The build of a column index may use half as much. Default DefaultMemory.
 	MaxMemory int64

@@ -88,7 +88,7 @@ func (c *Cache) ColumnStats() ColumnStats {
 // indexColumnsOnDemand lets the queries of an index ask for column indexes. An index in memory gets none: the disk had no
 // room for it.
 func (c *Cache) indexColumnsOnDemand(key string, spec Spec, x *index.Index) {
-	if c.config.Scheduler == nil || x.Path() == "" {
+	if c.config.ColumnScheduler == nil || x.Path() == "" {
 		return
 	}
 	x.OnMissingColumn(func(column index.Column) {
@@ -196,7 +196,7 @@ func (c *Cache) buildColumn(ctx context.Context, b *columnBuild) error {
 	if err := c.checkColumnLimits(b, disk, memory); err != nil {
 		return err
 	}
-	return c.config.Scheduler(ctx, memory, func(ctx context.Context) error {
+	return c.config.ColumnScheduler(ctx, memory, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, c.config.MaxTime)
 		defer cancel()
 		if err := c.writeColumn(ctx, b, disk); err != nil {

@@ -90,7 +90,7 @@ func (g *gate) open(result error) {
 func TestColumnsAreBuiltOnceAndOneAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, g := newLab(t), &gate{pass: make(chan error)}
-		c, spec := l.start(Config{Scheduler: g.schedule}), l.commit(tableFile(0))
+		c, spec := l.start(Config{ColumnScheduler: g.schedule}), l.commit(tableFile(0))
 		x := l.open(c, spec)
 		l.expectColumns(c, ColumnStats{})
 		for _, column := range []string{"a", "b", "a", "b", "unknown"} {
@@ -110,7 +110,7 @@ func TestColumnsAreBuiltOnceAndOneAtATime(t *testing.T) {
 		l.must(c.Prune([]Spec{spec}, nil))
 		l.expectColumns(c, ColumnStats{Open: 2, Built: 2})
 
-		restarted := l.start(Config{Scheduler: RunNow})
+		restarted := l.start(Config{ColumnScheduler: RunNow})
 		l.must(restarted.Prune([]Spec{spec}, nil))
 		x = l.open(restarted, spec)
 		l.sortBy(x, "a")
@@ -134,7 +134,7 @@ func TestDamagedColumnIndexIsRebuilt(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, restart %t", name, restart), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					l := newLab(t)
-					c, spec := l.start(Config{Scheduler: RunNow}), l.commit(tableFile(0))
+					c, spec := l.start(Config{ColumnScheduler: RunNow}), l.commit(tableFile(0))
 					x := l.open(c, spec)
 					l.sortBy(x, "a")
 					path := c.columnFiles(spec.Key())[0]
@@ -142,7 +142,7 @@ func TestDamagedColumnIndexIsRebuilt(t *testing.T) {
 					l.must(errors.Join(err, harm(path, slices.Clone(content))))
 					want := ColumnStats{Open: 1, Built: 2}
 					if restart {
-						c, want.Built = l.start(Config{Scheduler: RunNow}), 1
+						c, want.Built = l.start(Config{ColumnScheduler: RunNow}), 1
 						x = l.open(c, spec)
 						l.must(os.WriteFile(filepath.Join(l.indexes, spec.Key()+".1"+temporaryEnding), content[:100], 0o600))
 						l.must(c.Prune([]Spec{spec}, nil))
@@ -162,7 +162,7 @@ func TestDamagedColumnIndexIsRebuilt(t *testing.T) {
 func TestFullDiskOnlyDelaysAColumnIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
-		c := l.start(Config{Scheduler: RunNow, ReserveBytes: 1000})
+		c := l.start(Config{ColumnScheduler: RunNow, ReserveBytes: 1000})
 		x := l.open(c, l.commit(tableFile(0)))
 		free := uint64(1000 + 12*tableRows - 1)
 		c.statfs = func(string) (diskspace.Space, error) { return diskspace.Space{Size: 1 << 30, Free: free}, nil }
@@ -185,8 +185,8 @@ func TestLimitsOfColumnIndexes(t *testing.T) {
 			want   ColumnStats
 		}{
 			{Config{}, ColumnStats{}},
-			{Config{Scheduler: RunNow, MaxMemory: 2*24*tableRows - 1}, ColumnStats{Failed: 1}},
-			{Config{Scheduler: RunNow, MaxMemory: 2 * 24 * tableRows}, ColumnStats{Open: 1, Built: 1}},
+			{Config{ColumnScheduler: RunNow, MaxMemory: 2*24*tableRows - 1}, ColumnStats{Failed: 1}},
+			{Config{ColumnScheduler: RunNow, MaxMemory: 2 * 24 * tableRows}, ColumnStats{Open: 1, Built: 1}},
 		} {
 			l := newLab(t)
 			c := l.start(test.config)
@@ -195,7 +195,7 @@ func TestLimitsOfColumnIndexes(t *testing.T) {
 		}
 		const sparse = 30
 		l := newLab(t)
-		c := l.start(Config{Scheduler: RunNow})
+		c := l.start(Config{ColumnScheduler: RunNow})
 		x := l.open(c, l.commit(tableFile(sparse)))
 		for i := range sparse {
 			l.sortBy(x, fmt.Sprint("c", i+1))
@@ -218,7 +218,7 @@ func TestColumnIndexesEndWithTheirData(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l, g := newLab(t), &gate{pass: make(chan error)}
-				c, spec := l.start(Config{Scheduler: g.schedule}), l.commit(tableFile(1))
+				c, spec := l.start(Config{ColumnScheduler: g.schedule}), l.commit(tableFile(1))
 				x := l.open(c, spec)
 				for _, column := range []string{"a", "b", "c1"} {
 					l.sortBy(x, column)
@@ -236,7 +236,7 @@ func TestColumnIndexesEndWithTheirData(t *testing.T) {
 func TestCloseEndsAColumnBuild(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, g := newLab(t), &gate{pass: make(chan error)}
-		c, spec := l.start(Config{Scheduler: g.schedule}), l.commit(tableFile(0))
+		c, spec := l.start(Config{ColumnScheduler: g.schedule}), l.commit(tableFile(0))
 		x := l.open(c, spec)
 		l.sortBy(x, "a")
 		c.Close()

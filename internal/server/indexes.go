@@ -27,7 +27,7 @@ func (srv *Server) newIndexes() *dataset.Cache {
 		// The child counts for the node's cgroup, and has to end before the kernel ends them both.
 		MaxMemory: importMemory(cgroupMemory(os.DirFS("/"))), ReserveBytes: indexReserve,
 		Jobs: srv.jobs,
-		Scheduler: func(ctx context.Context, memory int64, work func(context.Context) error) error {
+		ColumnScheduler: func(ctx context.Context, memory int64, work func(context.Context) error) error {
 			return srv.jobs.Run(ctx, &scheduler.Job{Memory: memory}, work)
 		},
 	})
