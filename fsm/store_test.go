@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 func TestEveryChangeWakesThoseWhoWait(t *testing.T) {
@@ -18,6 +19,6 @@ func TestEveryChangeWakesThoseWhoWait(t *testing.T) {
 		if _, err := store.Apply(e); err != nil {
 			t.Fatal(err)
 		}
-		<-changed
+		wait.Receive(t, changed)
 	}
 }

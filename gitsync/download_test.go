@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // reports records the highest progress of a read, and its largest file.
@@ -122,7 +123,7 @@ func TestDownloadDelaysNoOtherRead(t *testing.T) {
 	commit, content := h.nightly(2)
 	readsContent(t, h.mirror, commit, content)
 	h.release()
-	if err := <-h.result; err != nil || !h.store.Has(sum(h.content)) || len(h.folders()) > 0 {
+	if err := wait.Receive(t, h.result); err != nil || !h.store.Has(sum(h.content)) || len(h.folders()) > 0 {
 		t.Errorf("%v; left: %v", err, h.folders())
 	}
 }
@@ -132,7 +133,7 @@ func TestCancelledDownloadIsSweptByTheNextRead(t *testing.T) {
 	defer cancel()
 	h := holdDownload(ctx, t)
 	cancel()
-	if err := <-h.result; !errors.Is(err, context.Canceled) || len(h.folders()) != 1 {
+	if err := wait.Receive(t, h.result); !errors.Is(err, context.Canceled) || len(h.folders()) != 1 {
 		t.Fatalf("%v; left: %v", err, h.folders())
 	}
 	commit, content := h.nightly(2)
@@ -147,7 +148,7 @@ func TestForgetEndsADownload(t *testing.T) {
 	h := holdDownload(t.Context(), t)
 	must(t, Forget(t.Context(), h.mirror.config.MirrorDir))
 	h.release()
-	if err := <-h.result; !errors.Is(err, ErrUnavailable) || mirrorSize(h.mirror) != 0 {
+	if err := wait.Receive(t, h.result); !errors.Is(err, ErrUnavailable) || mirrorSize(h.mirror) != 0 {
 		t.Errorf("%v; the mirror has %d bytes", err, mirrorSize(h.mirror))
 	}
 }

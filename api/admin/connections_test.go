@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	testwait "github.com/honua-io/honua-gitops/test/wait"
 )
 
 // onPort runs a server on loopback until the test ends.
@@ -30,7 +31,7 @@ func onPort(t *testing.T, alter func(*Config)) string {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		a.server.Drain(ctx)
-		if err := <-served; err != nil {
+		if err := testwait.Receive(t, served); err != nil {
 			t.Error(err)
 		}
 	})

@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/support"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	testwait "github.com/honua-io/honua-gitops/test/wait"
 )
 
 // collected returns the messages that a client gets from CollectDebug.
@@ -94,11 +95,11 @@ func TestCollectDebugRefuses(t *testing.T) {
 		_, err := collected(t, a, false)
 		first <- err
 	}()
-	<-entered
+	testwait.Receive(t, entered)
 	_, err = collected(t, a, false)
 	wantCode(t, err, codes.ResourceExhausted, "OVERLOADED")
 	close(release)
-	if err := <-first; err != nil {
+	if err := testwait.Receive(t, first); err != nil {
 		t.Errorf("the first: %v", err)
 	}
 	denied := serve(t, as(Identity{Name: "eve", Authentication: "token", Roles: map[string]Role{"development": Admin}}))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	testwait "github.com/honua-io/honua-gitops/test/wait"
 )
 
 // A message may have exactly the allowed size, and not one byte more.
@@ -95,7 +96,7 @@ func TestCallsEnd(t *testing.T) {
 		if _, err := a.environments.ListEnvironments(test.ctx, &pb.ListEnvironmentsRequest{}); err != nil {
 			t.Fatal(err)
 		}
-		if got := <-left; got > test.limit {
+		if got := testwait.Receive(t, left); got > test.limit {
 			t.Errorf("%s: %s are left", name, got)
 		}
 	}

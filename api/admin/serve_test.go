@@ -17,6 +17,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	testwait "github.com/honua-io/honua-gitops/test/wait"
 )
 
 // api is a server for the tests' cluster, with clients.
@@ -59,7 +60,7 @@ func serve(t *testing.T, alter ...func(*Config)) *api {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		server.Drain(ctx)
-		if err := <-served; err != nil && !errors.Is(err, grpc.ErrServerStopped) { // a short test may end before the server has begun to serve
+		if err := testwait.Receive(t, served); err != nil && !errors.Is(err, grpc.ErrServerStopped) { // a short test may end before the server has begun to serve
 			t.Error(err)
 		}
 	})

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 func TestStaysWithTheNodeThatAnswers(t *testing.T) {
@@ -216,7 +217,7 @@ func TestCanceledByTheCaller(t *testing.T) {
 	c := newTestClient(t, Config{Addresses: []string{node.address}})
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() {
-		<-entered
+		wait.Receive(t, entered)
 		cancel()
 	}()
 	_, err := c.Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{})

@@ -15,6 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 const year = 365 * 24 * time.Hour
@@ -89,7 +90,7 @@ func serve(t *testing.T, server *grpc.Server) string {
 	}()
 	t.Cleanup(func() {
 		server.Stop()
-		<-served
+		wait.Receive(t, served)
 	})
 	return listener.Addr().String()
 }

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // busyNode refuses the first read as overloaded, and holds transfers and watches until finish is closed.
@@ -100,7 +101,7 @@ func TestRetiredConnectionClosesAfterItsLastCall(t *testing.T) {
 			node, c := startBusyNode(t)
 			conn, result := node.retireDuring(ctx, t, c, func() error { return call(ctx, c) })
 			close(node.finish)
-			if err := <-result; err != nil {
+			if err := wait.Receive(t, result); err != nil {
 				t.Fatalf("the retry of another call broke this one: %v", err)
 			}
 			for state := conn.GetState(); state != connectivity.Shutdown; state = conn.GetState() {
@@ -119,7 +120,7 @@ func TestCloseEndsCallsOnRetiredConnections(t *testing.T) {
 			node, c := startBusyNode(t)
 			_, result := node.retireDuring(ctx, t, c, func() error { return call(ctx, c) })
 			c.Close()
-			if err := <-result; err == nil || ctx.Err() != nil {
+			if err := wait.Receive(t, result); err == nil || ctx.Err() != nil {
 				t.Errorf("the call ended with %v, and its context with %v", err, ctx.Err())
 			}
 		})

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // fakeNode is a gRPC server on loopback whose answers a test chooses.
@@ -50,7 +51,7 @@ func startNode(t *testing.T, node *fakeNode) *fakeNode {
 	}()
 	t.Cleanup(func() {
 		node.server.Stop()
-		<-served
+		wait.Receive(t, served)
 	})
 	return node
 }

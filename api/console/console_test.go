@@ -28,6 +28,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // keeper has the sessions of somebody whose issuer was asked again.
@@ -495,12 +496,12 @@ func TestPreviews(t *testing.T) {
 	slow, leave := context.WithCancel(t.Context())
 	left := make(chan error, 1)
 	go func() { _, err := s.handler.open(slow, b.hangs); left <- err }()
-	<-b.begun
+	wait.Receive(t, b.begun)
 	if status, answer, _ := s.ask("GET", "/ui/preview/"+id, "", "Authorization", ada); status != http.StatusOK {
 		t.Errorf("while another preview waits for its data source: %d %s", status, answer)
 	}
 	leave()
-	if err := <-left; !errors.Is(err, context.Canceled) {
+	if err := wait.Receive(t, left); !errors.Is(err, context.Canceled) {
 		t.Errorf("the person who left gets %v", err)
 	}
 	s.handler.Close()

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/url"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // homesBench serves a file as the layers listed and unlisted, which hide every third row. listed also hides the column
@@ -72,9 +72,7 @@ func TestHiddenRowsAndColumnsAffectNoAnswer(t *testing.T) {
 		if got.StatusCode != http.StatusOK || body != string(want.body) {
 			t.Fatalf("%s: %s\n%.1000s\nwant\n%.1000s", query, got.Status, body, want.body)
 		}
-		for cache.ColumnStats().Pending > 0 && t.Context().Err() == nil {
-			runtime.Gosched()
-		}
+		wait.Until(t, "the column indexes are built", func() bool { return cache.ColumnStats().Pending == 0 })
 	}
 	for _, query := range []string{"owner=7", "sortby=owner", "filter=owner%20IS%20NULL"} {
 		if got := indexed.get("/ogc/collections/listed/items?" + query); got.StatusCode != http.StatusBadRequest {

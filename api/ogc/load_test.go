@@ -14,10 +14,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // generation returns a model whose features, schema, titles and file all contain the number n.
@@ -73,6 +75,9 @@ func TestResponsesAreOfOneDigestUnderSwaps(t *testing.T) {
 			select {
 			case <-answered:
 			case <-failed:
+			case <-time.After(wait.Limit):
+				close(stop)
+				t.Fatal("no request is answered")
 			}
 		}
 		b.activate(fmt.Sprint(n%generations), generation(n%generations))

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // listening runs a server on loopback until the test ends, with its limits altered.
@@ -37,7 +39,7 @@ func listen(t *testing.T, server *Server) string {
 		if err := server.main.Close(); err != nil {
 			t.Error(err)
 		}
-		if err := <-ended; err != nil {
+		if err := wait.Receive(t, ended); err != nil {
 			t.Error(err)
 		}
 	})
@@ -142,7 +144,7 @@ func TestAnswersThatNobodyReadsAreCutOff(t *testing.T) {
 	if got := say(t, address, "GET /health/live HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"); got != http.StatusOK {
 		t.Errorf("another client: %d", got)
 	}
-	if err := <-blocked; !errors.Is(err, os.ErrDeadlineExceeded) {
+	if err := wait.Receive(t, blocked); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("writing ended with %v", err)
 	}
 	if err := conn.SetReadDeadline(time.Now().Add(10 * time.Second)); err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // observed returns a node's server and metrics after one observation of each kind.
@@ -306,7 +307,7 @@ func TestFifthScrapeIsToldToComeBack(t *testing.T) {
 	var scrapes sync.WaitGroup
 	for range 4 {
 		scrapes.Go(func() { scrape(http.StatusOK, "") })
-		<-entered
+		wait.Receive(t, entered)
 	}
 	scrape(http.StatusServiceUnavailable, "2")
 	close(release)

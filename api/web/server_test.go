@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 func TestRoutes(t *testing.T) {
@@ -90,7 +92,7 @@ func TestMetricsOnTheirOwnListener(t *testing.T) {
 	if err := server.Shutdown(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if err := <-ended; err != nil {
+	if err := wait.Receive(t, ended); err != nil {
 		t.Error(err)
 	}
 }
@@ -115,17 +117,17 @@ func TestShutdownIsBounded(t *testing.T) {
 		}
 		answered <- err
 	}()
-	<-entered
+	wait.Receive(t, entered)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
 	if err := server.Shutdown(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("got %v", err)
 	}
-	if err := <-answered; err == nil {
+	if err := wait.Receive(t, answered); err == nil {
 		t.Error("the request was answered")
 	}
 	close(release)
-	if err := <-ended; err != nil {
+	if err := wait.Receive(t, ended); err != nil {
 		t.Error(err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 type sender struct {
@@ -336,12 +337,12 @@ func TestSlowSendersAreBounded(t *testing.T) {
 	request.Body = io.NopCloser(slow)
 	recorder, done := httptest.NewRecorder(), make(chan struct{})
 	go func() { defer close(done); r.handler.deliver(recorder, request) }()
-	<-slow.begun
+	wait.Receive(t, slow.begun)
 	if code, _ := r.send(githubDelivery(pushed)); code != http.StatusTooManyRequests {
 		t.Errorf("while another is read: %d", code)
 	}
 	close(slow.release)
-	<-done
+	wait.Receive(t, done)
 	if code, _ := r.send(githubDelivery(pushed)); code != http.StatusAccepted {
 		t.Errorf("afterwards: %d", code)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // At a terminal, approve -e prints a plan, and approves that very plan, if the answer is yes.
@@ -29,7 +30,7 @@ func TestApproveAsksAtATerminal(t *testing.T) {
 		code := run(t.Context(), s, []string{"deployment", "approve", "-e", "production", "--async", "--address", f.serve(t)})
 		var got []string
 		if len(approved) > 0 {
-			got = append(got, <-approved)
+			got = append(got, wait.Receive(t, approved))
 		}
 		if !slices.Equal(got, want) || (code == 0) != (want != nil) || !strings.Contains(out.String(), "Layer: wells") {
 			t.Errorf("%q: exit code %d, approved %q:\n%s", answer, code, got, out.String())

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // fakeAPI is a node's API whose answers a test chooses.
@@ -62,7 +63,7 @@ func (f *fakeAPI) serve(t *testing.T) string {
 	}()
 	t.Cleanup(func() {
 		server.Stop()
-		<-served
+		wait.Receive(t, served)
 	})
 	return listener.Addr().String()
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // update rewrites the golden files: go test ./cmd/honua -update.
@@ -39,6 +41,8 @@ func honua(t *testing.T, args ...string) outcome {
 
 func honuaWith(ctx context.Context, t *testing.T, input string, args ...string) outcome {
 	t.Helper()
+	ctx, cancel := context.WithTimeout(ctx, wait.Limit) // commands that wait would otherwise hang the test
+	defer cancel()
 	var out, err bytes.Buffer
 	s := newSession(strings.NewReader(input), &out, &err, func(string) string { return "" })
 	code := run(ctx, s, args)

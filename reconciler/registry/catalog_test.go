@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 func TestSwapKeepsRunningRequestsOnTheirCatalog(t *testing.T) {
@@ -28,7 +29,7 @@ func TestSwapKeepsRunningRequestsOnTheirCatalog(t *testing.T) {
 		t.Error("a source was closed under a running request")
 	}
 	release()
-	<-held.Drained()
+	wait.Receive(t, held.Drained())
 	if driver.closedCount() != 1 {
 		t.Error("the source of the drained catalog is still open")
 	}

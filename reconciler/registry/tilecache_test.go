@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // drawing is a source whose tiles show their number.
@@ -153,7 +154,7 @@ func TestOneTileForManyClients(t *testing.T) {
 		}
 	}
 	clients.Go(ask)
-	<-begun
+	wait.Receive(t, begun)
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := layer.Tile(gone, geo.Tile{}); !errors.Is(err, context.Canceled) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // coldDriver reports for which layers its sources are prepared, and when that ends.
@@ -34,11 +35,11 @@ func TestSourcesAreReadiedWhenServed(t *testing.T) {
 		t.Fatal("opened before it is served")
 	}
 	r.Swap("production", c)
-	if got := <-driver.layers; got != "a" || driver.openedCount() != 1 {
+	if got := wait.Receive(t, driver.layers); got != "a" || driver.openedCount() != 1 {
 		t.Errorf("readied for %q, %d opened", got, driver.openedCount())
 	}
 	r.Swap("production", nil)
-	if err := <-driver.ended; !errors.Is(err, context.Canceled) {
+	if err := wait.Receive(t, driver.ended); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 	mustClose(t, r)

@@ -9,6 +9,7 @@ import (
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // tries is how often a leader is killed at a step, until a kill happens exactly between that step and the next.
@@ -112,7 +113,7 @@ func (w way) run(t *testing.T, c *harness.Cluster, k int) []record {
 	if d.GetReasonCode() != w.reason {
 		t.Errorf("%s: reason %q, not %q", d.GetId(), d.GetReasonCode(), w.reason)
 	}
-	if err := <-killed; err != nil {
+	if err := wait.Receive(t, killed); err != nil {
 		t.Fatalf("step %d: %v", k, err)
 	}
 	if times, _ := activated(t, c, d); times != w.activations {

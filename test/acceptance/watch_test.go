@@ -9,6 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // errSeen ends a watch when the expected event has arrived.
@@ -29,7 +30,7 @@ func TestWatchersLoseNoEventWithTheLeader(t *testing.T) {
 		watching.Go(func() { seen[i], errs[i] = follow(t, addresses, first.GetId(), begun) })
 	}
 	for range watchers {
-		<-begun
+		wait.Receive(t, begun)
 	}
 	got := ways()[0].run(t, c, 3)
 	watching.Wait()

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // dialed returns the two ends of a connection from 10.0.0.1 to 10.0.0.2.
@@ -138,7 +140,7 @@ func TestGossipPackets(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if p := <-b.PacketCh(); string(p.Buf) != "kept" || p.From.String() != "10.0.0.1:7702" {
+	if p := wait.Receive(t, b.PacketCh()); string(p.Buf) != "kept" || p.From.String() != "10.0.0.1:7702" {
 		t.Errorf("%q from %s", p.Buf, p.From)
 	}
 	stream, err := a.DialTimeout("10.0.0.2:7702", time.Second)
@@ -146,5 +148,5 @@ func TestGossipPackets(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer stream.Close()
-	defer (<-b.StreamCh()).Close()
+	defer wait.Receive(t, b.StreamCh()).Close()
 }

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 const year = 365 * 24 * time.Hour
@@ -133,7 +135,7 @@ func handshake(t *testing.T, server, client *tls.Config) (leaf *x509.Certificate
 		_, clientErr = io.ReadFull(conn, make([]byte, 1))
 	}
 	clientErr = errors.Join(clientErr, b.Close())
-	return leaf, <-done, clientErr
+	return leaf, wait.Receive(t, done), clientErr
 }
 
 func TestHandshakes(t *testing.T) {

@@ -12,6 +12,8 @@ import (
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	tracev1 "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/grpc"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // receiver is an OTLP server that keeps the spans that it gets.
@@ -44,7 +46,7 @@ func listen(t *testing.T) *receiver {
 	go func() { done <- server.Serve(listener) }()
 	t.Cleanup(func() {
 		server.Stop()
-		if err := <-done; err != nil {
+		if err := wait.Receive(t, done); err != nil {
 			t.Error(err)
 		}
 	})
@@ -76,7 +78,7 @@ func TestSpansOfASubjectAreOneTrace(t *testing.T) {
 	}
 	trace, root := subject.TraceID(), subject.RootID()
 	for range 4 {
-		span := <-r.spans
+		span := wait.Receive(t, r.spans)
 		if string(span.GetTraceId()) != string(trace[:]) {
 			t.Errorf("%s is of trace %x", span.GetName(), span.GetTraceId())
 		}

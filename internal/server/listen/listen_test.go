@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 type lockedBuffer struct {
@@ -62,7 +64,7 @@ func newRig(t *testing.T, c Config) *rig {
 			r.accepted <- conn
 		}
 	}()
-	t.Cleanup(func() { bounded.Close(); <-done })
+	t.Cleanup(func() { bounded.Close(); wait.Receive(t, done) })
 	return r
 }
 
@@ -92,17 +94,17 @@ func (r *rig) refused(conn net.Conn) {
 func TestOneHostCannotTakeAll(t *testing.T) {
 	r := newRig(t, Config{Total: 10, PerHost: 2})
 	r.dial("127.0.0.1")
-	first := <-r.accepted
+	first := wait.Receive(t, r.accepted)
 	r.dial("127.0.0.1")
-	<-r.accepted
+	wait.Receive(t, r.accepted)
 	r.refused(r.dial("127.0.0.1"))
 	r.dial("127.0.0.2")
-	<-r.accepted
+	wait.Receive(t, r.accepted)
 	if err := errors.Join(first.Close(), first.Close()); err != nil && !errors.Is(err, net.ErrClosed) {
 		t.Fatal(err)
 	}
 	r.dial("127.0.0.1")
-	<-r.accepted
+	wait.Receive(t, r.accepted)
 	r.refused(r.dial("127.0.0.1"))
 	if !strings.Contains(r.log.String(), "too many connections") || !strings.Contains(r.log.String(), "from_it=2") {
 		t.Errorf("log: %s", r.log)
@@ -113,7 +115,7 @@ func TestAllHostsTogether(t *testing.T) {
 	r := newRig(t, Config{Total: 3, PerHost: 2})
 	for _, host := range []string{"127.0.0.1", "127.0.0.1", "127.0.0.2"} {
 		r.dial(host)
-		<-r.accepted
+		wait.Receive(t, r.accepted)
 	}
 	r.refused(r.dial("127.0.0.3"))
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // Scripts recognise an unknown outcome by its exit code, and repeat the change. A real cluster cannot be asked to leave
@@ -28,7 +29,7 @@ func TestUnknownOutcomeHasItsExitCode(t *testing.T) {
 	go func() { served <- server.Serve(listener) }()
 	t.Cleanup(func() {
 		server.Stop()
-		if err := <-served; err != nil {
+		if err := wait.Receive(t, served); err != nil {
 			t.Error(err)
 		}
 	})

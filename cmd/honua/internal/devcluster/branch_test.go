@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 func TestDevFollowsTheBranchOfALinkedWorkingTree(t *testing.T) {
@@ -55,7 +56,7 @@ func TestDevAsksForAFirstCommit(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	d := startDev(t, freePorts(t, Options{Nodes: 1, Dir: t.TempDir(), Repo: repo, Environments: []string{"development"}}), RestartPolicy{Never: true})
-	if err := <-d.ended; err == nil || !strings.Contains(err.Error(), "has no commit yet") {
+	if err := wait.Receive(t, d.ended); err == nil || !strings.Contains(err.Error(), "has no commit yet") {
 		t.Error(err)
 	}
 }

@@ -22,6 +22,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/config"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // fakeNodeMain runs a node that is ready at once, until it is stopped.
@@ -137,7 +138,7 @@ func (d *devUnderTest) says(t *testing.T, text string) {
 func (d *devUnderTest) stop(t *testing.T) {
 	t.Helper()
 	d.cancel()
-	if err := <-d.ended; err != nil {
+	if err := wait.Receive(t, d.ended); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -161,7 +162,7 @@ func TestDevFromNothingToTheEnd(t *testing.T) {
 		}
 	}
 	second := startDev(t, o, RestartPolicy{})
-	if err := <-second.ended; err == nil || !strings.Contains(err.Error(), "another 'honua dev' is running") {
+	if err := wait.Receive(t, second.ended); err == nil || !strings.Contains(err.Error(), "another 'honua dev' is running") {
 		t.Errorf("a second cluster in the directory: %v", err)
 	}
 	if err := syscall.Kill(nodes[1].PID, syscall.SIGKILL); err != nil {
@@ -215,7 +216,7 @@ func TestDevShowsWhyANodeDoesNotStart(t *testing.T) {
 	t.Setenv(envFakeNode, "broken")
 	o := freePorts(t, Options{Nodes: 1, Dir: t.TempDir(), Environments: []string{"development"}})
 	d := startDev(t, o, RestartPolicy{After: time.Millisecond})
-	if err := <-d.ended; err == nil || !strings.Contains(err.Error(), "this node cannot start") {
+	if err := wait.Receive(t, d.ended); err == nil || !strings.Contains(err.Error(), "this node cannot start") {
 		t.Errorf("%v", err)
 	}
 }

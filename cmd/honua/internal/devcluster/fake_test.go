@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 const (
@@ -57,7 +58,7 @@ func (f *fakeAPI) serve(t *testing.T) string {
 	}()
 	t.Cleanup(func() {
 		server.Stop()
-		<-served
+		wait.Receive(t, served)
 	})
 	return listener.Addr().String()
 }
