@@ -42,6 +42,7 @@ func recordKinds() []recordKind {
 		kindOf(reservationCodec, &pb.ReservationRecord{}),
 		kindOf(tokenCodec, &pb.TokenRecord{}),
 		kindOf(restrictionsCodec, &pb.RestrictionsRecord{}),
+		kindOf(layerTimesCodec, &pb.LayerTimesRecord{}),
 		kindOf(sessionCodec, &pb.SessionRecord{}),
 		kindOf(eventCodec, &pb.EventRecord{}),
 		kindOf(deliveryCodec, &pb.DeliveryRecord{}),

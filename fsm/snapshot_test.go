@@ -56,6 +56,7 @@ func populated(records int) *State {
 		c.events.put(filled[Event](from))
 		c.deliveries.put(filled[Delivery](from))
 		c.dataFiles.put(filled[DataFile](from))
+		c.layerTimes.put(filled[layerTimes](from))
 	}
 	return c.commit()
 }
@@ -188,7 +189,7 @@ var goldenHashes = map[string]string{
 	"v2.snap": "687652c5a83f65127a3b8ead219084f5881e61a11c78acd969d998c3bdc8f7dc",
 	"v3.snap": "e08884230749ccb98731dd4a86d0b7ac3626ad736201c158ff3490469a5c6e2c",
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
-	"v5.snap": "fe3b2c53d5647b545bfc92fc845d85cc3b4080ed507a871b51bb68589ae21af1",
+	"v5.snap": "b6e7983c154241bdd665a160bb5863ed80f9b8feebcfec54ce78d5147bdafb77",
 }
 
 func TestSnapshotInfo(t *testing.T) {
@@ -206,6 +207,7 @@ func TestSnapshotInfo(t *testing.T) {
 			"meta": 1, "environment": 2, "deployment": 2, "activation": 2, "bundle": 2,
 			"upload": 2, "node": 2, "hold": 2, "request": 2, "audit": 2, "token": 2, "session": 2,
 			"reservation": 2, "outage": 2, "event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
+			"layer_times": 2,
 		},
 		StateHash: s.Hash(), Size: int64(len(data)),
 	}

@@ -20,6 +20,7 @@ type tables struct {
 	sessions     table[SessionRecord]
 	tokens       table[Token]
 	restrictions table[Restrictions]
+	layerTimes   table[layerTimes]
 	manifests    table[Manifest]
 	trials       table[Trial]
 	reservations table[Reservation]
@@ -96,6 +97,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[Restrictions] { return &t.restrictions }, schema[Restrictions]{
 		id: 25, kind: pb.SnapshotKind_SNAPSHOT_KIND_RESTRICTIONS, codec: restrictionsCodec,
 		key: func(r *Restrictions) string { return r.Environment },
+	}),
+	declare(func(t *tables) *table[layerTimes] { return &t.layerTimes }, schema[layerTimes]{
+		id: 26, kind: pb.SnapshotKind_SNAPSHOT_KIND_LAYER_TIMES, codec: layerTimesCodec,
+		key: func(t *layerTimes) string { return t.Environment },
 	}),
 	declare(func(t *tables) *table[Manifest] { return &t.manifests }, schema[Manifest]{
 		id: 30, kind: pb.SnapshotKind_SNAPSHOT_KIND_MANIFEST, codec: manifestCodec,

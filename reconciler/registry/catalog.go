@@ -2,6 +2,7 @@ package registry
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -43,6 +44,13 @@ func (c *Catalog) Layers() []*Layer { return c.layers }
 func (c *Catalog) Layer(id string) (*Layer, bool) {
 	layer, ok := c.byID[id]
 	return layer, ok
+}
+
+// SetUpdated sets what Layer.Updated returns, by the ids of the layers. Call it before the catalog is passed to Swap.
+func (c *Catalog) SetUpdated(times map[string]time.Time) {
+	for _, layer := range c.layers {
+		layer.updated = times[layer.definition.ID]
+	}
 }
 
 // Acquire adds a user. It returns false for a catalog that has drained, because its sources may be closed.

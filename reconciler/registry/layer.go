@@ -20,6 +20,7 @@ type Layer struct {
 	binding    *binding
 	index      layerIndex
 	extent     extent
+	updated    time.Time
 	// unchecked means that the strict checks left it out.
 	unchecked bool
 }
@@ -29,6 +30,13 @@ type layerIndex struct{ service, layer int }
 
 // Definition returns the layer as the configuration defines it. Do not change it.
 func (l *Layer) Definition() *catalog.Layer { return l.definition }
+
+// Updated returns when the layer's definition, or its files in the repository, last changed in this environment. It is zero
+// if that is not known.
+func (l *Layer) Updated() time.Time { return l.updated }
+
+// Committed reports whether the layer's data are files of the repository.
+func (l *Layer) Committed() bool { return isCommitted(&l.binding.spec) }
 
 // InMemory reports whether the node has all features of the layer in an index of its own, so that reading many of them costs little.
 func (l *Layer) InMemory() bool {

@@ -164,6 +164,11 @@ func (s *source) Extent(ctx context.Context, _ *catalog.Layer) (*geo.BBox, error
 	return read(ctx, s, func(now *snapshot) (*geo.BBox, error) { return now.Extent(), nil })
 }
 
+// GeometryType returns the narrowest type that all geometries of the file have.
+func (s *source) GeometryType(ctx context.Context) (string, error) {
+	return read(ctx, s, func(now *snapshot) (string, error) { return now.GeometryType(), nil })
+}
+
 // Check compares a layer with the file that is on disk now.
 func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
 	check, err := s.Inspect(ctx)

@@ -55,6 +55,7 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_SESSION      SnapshotKind = 17
 	SnapshotKind_SNAPSHOT_KIND_TOKEN        SnapshotKind = 20
 	SnapshotKind_SNAPSHOT_KIND_RESTRICTIONS SnapshotKind = 25
+	SnapshotKind_SNAPSHOT_KIND_LAYER_TIMES  SnapshotKind = 26
 	SnapshotKind_SNAPSHOT_KIND_MANIFEST     SnapshotKind = 30
 	SnapshotKind_SNAPSHOT_KIND_TRIAL        SnapshotKind = 31
 	SnapshotKind_SNAPSHOT_KIND_RESERVATION  SnapshotKind = 40
@@ -85,6 +86,7 @@ var (
 		17:  "SNAPSHOT_KIND_SESSION",
 		20:  "SNAPSHOT_KIND_TOKEN",
 		25:  "SNAPSHOT_KIND_RESTRICTIONS",
+		26:  "SNAPSHOT_KIND_LAYER_TIMES",
 		30:  "SNAPSHOT_KIND_MANIFEST",
 		31:  "SNAPSHOT_KIND_TRIAL",
 		40:  "SNAPSHOT_KIND_RESERVATION",
@@ -111,6 +113,7 @@ var (
 		"SNAPSHOT_KIND_SESSION":      17,
 		"SNAPSHOT_KIND_TOKEN":        20,
 		"SNAPSHOT_KIND_RESTRICTIONS": 25,
+		"SNAPSHOT_KIND_LAYER_TIMES":  26,
 		"SNAPSHOT_KIND_MANIFEST":     30,
 		"SNAPSHOT_KIND_TRIAL":        31,
 		"SNAPSHOT_KIND_RESERVATION":  40,
@@ -6323,6 +6326,111 @@ func (x *RestrictionsRecord) GetEntries() []string {
 	return nil
 }
 
+// LayerTimesRecord says when each layer of an environment's active bundle last changed.
+type LayerTimesRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Layers        []*LayerTimeRecord     `protobuf:"bytes,2,rep,name=layers,proto3" json:"layers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerTimesRecord) Reset() {
+	*x = LayerTimesRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerTimesRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerTimesRecord) ProtoMessage() {}
+
+func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerTimesRecord.ProtoReflect.Descriptor instead.
+func (*LayerTimesRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+}
+
+func (x *LayerTimesRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *LayerTimesRecord) GetLayers() []*LayerTimeRecord {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+type LayerTimeRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Fingerprint   uint64                 `protobuf:"varint,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	Updated       int64                  `protobuf:"varint,2,opt,name=updated,proto3" json:"updated,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerTimeRecord) Reset() {
+	*x = LayerTimeRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerTimeRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerTimeRecord) ProtoMessage() {}
+
+func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerTimeRecord.ProtoReflect.Descriptor instead.
+func (*LayerTimeRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *LayerTimeRecord) GetFingerprint() uint64 {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return 0
+}
+
+func (x *LayerTimeRecord) GetUpdated() int64 {
+	if x != nil {
+		return x.Updated
+	}
+	return 0
+}
+
 // DataCopyRecord says that a node has a data file, or has no room for it.
 type DataCopyRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6335,7 +6443,7 @@ type DataCopyRecord struct {
 
 func (x *DataCopyRecord) Reset() {
 	*x = DataCopyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6347,7 +6455,7 @@ func (x *DataCopyRecord) String() string {
 func (*DataCopyRecord) ProtoMessage() {}
 
 func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6360,7 +6468,7 @@ func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
 func (*DataCopyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DataCopyRecord) GetNodeId() string {
@@ -6400,7 +6508,7 @@ type ReservationRecord struct {
 
 func (x *ReservationRecord) Reset() {
 	*x = ReservationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6412,7 +6520,7 @@ func (x *ReservationRecord) String() string {
 func (*ReservationRecord) ProtoMessage() {}
 
 func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6425,7 +6533,7 @@ func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
 func (*ReservationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ReservationRecord) GetEnvironment() string {
@@ -6489,7 +6597,7 @@ type DataReferenceRecord struct {
 
 func (x *DataReferenceRecord) Reset() {
 	*x = DataReferenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6501,7 +6609,7 @@ func (x *DataReferenceRecord) String() string {
 func (*DataReferenceRecord) ProtoMessage() {}
 
 func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6514,7 +6622,7 @@ func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
 func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DataReferenceRecord) GetSha256() string {
@@ -6553,7 +6661,7 @@ type ProgressRecord struct {
 
 func (x *ProgressRecord) Reset() {
 	*x = ProgressRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6565,7 +6673,7 @@ func (x *ProgressRecord) String() string {
 func (*ProgressRecord) ProtoMessage() {}
 
 func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6578,7 +6686,7 @@ func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
 func (*ProgressRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ProgressRecord) GetNodeId() string {
@@ -6637,7 +6745,7 @@ type BackupDataPart struct {
 
 func (x *BackupDataPart) Reset() {
 	*x = BackupDataPart{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6649,7 +6757,7 @@ func (x *BackupDataPart) String() string {
 func (*BackupDataPart) ProtoMessage() {}
 
 func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6662,7 +6770,7 @@ func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
 func (*BackupDataPart) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *BackupDataPart) GetSha256() string {
@@ -7267,7 +7375,13 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x04role\x18\x02 \x01(\x0e2\x1d.honua.gitops.v1.RecordedRoleR\x04role\"P\n" +
 	"\x12RestrictionsRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x18\n" +
-	"\aentries\x18\x02 \x03(\tR\aentries\"d\n" +
+	"\aentries\x18\x02 \x03(\tR\aentries\"n\n" +
+	"\x10LayerTimesRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x128\n" +
+	"\x06layers\x18\x02 \x03(\v2 .honua.gitops.v1.LayerTimeRecordR\x06layers\"M\n" +
+	"\x0fLayerTimeRecord\x12 \n" +
+	"\vfingerprint\x18\x01 \x01(\x04R\vfingerprint\x12\x18\n" +
+	"\aupdated\x18\x02 \x01(\x03R\aupdated\"d\n" +
 	"\x0eDataCopyRecord\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x17\n" +
@@ -7294,7 +7408,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eBackupDataPart\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data*\x9e\x05\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data*\xbd\x05\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -7314,7 +7428,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x17SNAPSHOT_KIND_DATA_FILE\x10\x0e\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_SESSION\x10\x11\x12\x17\n" +
 	"\x13SNAPSHOT_KIND_TOKEN\x10\x14\x12\x1e\n" +
-	"\x1aSNAPSHOT_KIND_RESTRICTIONS\x10\x19\x12\x1a\n" +
+	"\x1aSNAPSHOT_KIND_RESTRICTIONS\x10\x19\x12\x1d\n" +
+	"\x19SNAPSHOT_KIND_LAYER_TIMES\x10\x1a\x12\x1a\n" +
 	"\x16SNAPSHOT_KIND_MANIFEST\x10\x1e\x12\x17\n" +
 	"\x13SNAPSHOT_KIND_TRIAL\x10\x1f\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_RESERVATION\x10(\x12\x1b\n" +
@@ -7398,7 +7513,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -7464,18 +7579,20 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*TokenRecord)(nil),               // 61: honua.gitops.v1.TokenRecord
 	(*GrantRecord)(nil),               // 62: honua.gitops.v1.GrantRecord
 	(*RestrictionsRecord)(nil),        // 63: honua.gitops.v1.RestrictionsRecord
-	(*DataCopyRecord)(nil),            // 64: honua.gitops.v1.DataCopyRecord
-	(*ReservationRecord)(nil),         // 65: honua.gitops.v1.ReservationRecord
-	(*DataReferenceRecord)(nil),       // 66: honua.gitops.v1.DataReferenceRecord
-	(*ProgressRecord)(nil),            // 67: honua.gitops.v1.ProgressRecord
-	(*BackupDataPart)(nil),            // 68: honua.gitops.v1.BackupDataPart
-	nil,                               // 69: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	(*LayerTimesRecord)(nil),          // 64: honua.gitops.v1.LayerTimesRecord
+	(*LayerTimeRecord)(nil),           // 65: honua.gitops.v1.LayerTimeRecord
+	(*DataCopyRecord)(nil),            // 66: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 67: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 68: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 69: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 70: honua.gitops.v1.BackupDataPart
+	nil,                               // 71: honua.gitops.v1.SettingsRecord.IdentitiesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	12, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	24, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	14, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	69, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	71, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	13, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	16, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	15, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -7497,7 +7614,7 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	2,  // 22: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	40, // 23: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
 	26, // 24: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	67, // 25: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	69, // 25: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
 	6,  // 26: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
 	6,  // 27: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
 	5,  // 28: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
@@ -7523,7 +7640,7 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	1,  // 48: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
 	2,  // 49: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	5,  // 50: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	64, // 51: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	66, // 51: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
 	48, // 52: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
 	51, // 53: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
 	52, // 54: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
@@ -7536,13 +7653,14 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	54, // 61: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
 	62, // 62: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
 	8,  // 63: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	66, // 64: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	67, // 65: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	66, // [66:66] is the sub-list for method output_type
-	66, // [66:66] is the sub-list for method input_type
-	66, // [66:66] is the sub-list for extension type_name
-	66, // [66:66] is the sub-list for extension extendee
-	0,  // [0:66] is the sub-list for field type_name
+	65, // 64: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
+	68, // 65: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	69, // 66: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	67, // [67:67] is the sub-list for method output_type
+	67, // [67:67] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -7556,7 +7674,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   61,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,68 @@
+package leader
+
+import (
+	"maps"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+// maxActivationBytes leaves room for the envelope of a command. It holds the fingerprints of about 23,000 layers.
+const maxActivationBytes = 256 << 10
+
+// addLayers adds the layers of an operation's bundle to its activation, so that the state knows when each last changed. If
+// the bundle cannot be read or has too many layers, it is activated without times.
+func addLayers(m *pb.Activate, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
+	if !state.FormatEnabled(fsm.FifthFormat) {
+		return
+	}
+	next, err := planning.Stored(state, env.Name, op.Digest)
+	if err != nil || next.Model == nil {
+		return
+	}
+	sameData := layersWithSameData(state, env, op)
+	for id, fingerprint := range planning.LayerFingerprints(next.Model) {
+		layer := &pb.LayerValue{Fingerprint: fingerprint.Full}
+		if active, ok := sameData[id]; ok && active.Definition == fingerprint.Definition {
+			layer.Equivalent = active.Full
+		}
+		m.Layers = append(m.Layers, layer)
+	}
+	if proto.Size(m) > maxActivationBytes {
+		m.Layers = nil
+	}
+}
+
+// layersWithSameData returns the active layers whose files a deployment replaces without changing any visible feature. A new
+// time would tell readers that hidden rows have changed. A rollback has no comparison of features, so it has no such layers.
+func layersWithSameData(state *fsm.State, env *fsm.Environment, op *fsm.Operation) map[string]planning.LayerFingerprint {
+	d := state.Deployment(op.TargetID)
+	if op.Kind != fsm.Deploy || d == nil || d.Base == nil || d.Base.Digest != activeDigest(env) {
+		return nil
+	}
+	plan, err := content.DecodePlan(d.Plan)
+	if err != nil {
+		return nil
+	}
+	same := map[string]bool{}
+	for _, line := range plan.Modified {
+		if line.Kind == catalog.KindLayer && line.Data != nil && line.Data.Invisible() {
+			same[line.ID] = true
+		}
+	}
+	if len(same) == 0 {
+		return nil
+	}
+	active, err := planning.Stored(state, env.Name, d.Base.Digest)
+	if err != nil || active.Model == nil {
+		return nil
+	}
+	layers := maps.Collect(planning.LayerFingerprints(active.Model))
+	maps.DeleteFunc(layers, func(id string, _ planning.LayerFingerprint) bool { return !same[id] })
+	return layers
+}
