@@ -52,10 +52,10 @@ help: ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | while IFS=$$'\t' read -r t h; do printf '  %-14s %s\n' "$$t" "$$h"; done
 
 .PHONY: run
-run: ## build honua and run a three-node cluster on this machine (DEV_FLAGS=…)
+run: ## build honua and run a three-node cluster on this machine; the first run has a change to approve (DEV_FLAGS=…)
 	@echo "building $(BIN); from nothing this takes a minute or two"
 	@$(MAKE) --no-print-directory --silent build
-	@exec $(BIN) dev $(DEV_FLAGS)
+	@exec $(BIN) dev $(or $(DEV_FLAGS),$(if $(wildcard .honua-dev),,--demo))
 
 .PHONY: dev-postgis
 dev-postgis: ## run PostgreSQL with PostGIS and sample cities on port 15432, for DEV_FLAGS=--postgis; Debian packages needed

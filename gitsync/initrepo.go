@@ -2,6 +2,7 @@ package gitsync
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,7 +13,7 @@ import (
 	"github.com/go-git/go-git/v5/plumbing/object"
 )
 
-// FirstCommit is the commit that InitRepository makes.
+// FirstCommit is the commit that InitRepository makes, or one that AddCommit adds.
 type FirstCommit struct {
 	// Branch is created and checked out, such as "main".
 	Branch string
@@ -53,19 +54,62 @@ func InitRepository(dir string, first FirstCommit) (commit string, err error) {
 	return commitAll(repository, paths, first)
 }
 
+// AddCommit writes files into the working tree in dir, commits them on top of parent, and returns the commit. It fails with
+// ErrConfig, and changes nothing, unless the branch is checked out at parent without any local change.
+func AddCommit(dir, parent string, next FirstCommit) (commit string, err error) {
+	repository, err := git.PlainOpen(dir)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", ErrStorage, err)
+	}
+	head, err := repository.Head()
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", ErrStorage, err)
+	}
+	tree, err := repository.Worktree()
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", ErrStorage, err)
+	}
+	status, err := tree.Status()
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", ErrStorage, err)
+	}
+	if head.Name() != plumbing.NewBranchReferenceName(next.Branch) || head.Hash().String() != parent || !status.IsClean() {
+		return "", fmt.Errorf("%w: %s has changed since commit %s", ErrConfig, dir, parent)
+	}
+	paths, err := localPaths(next.Files)
+	if err != nil {
+		return "", err
+	}
+	for _, path := range paths {
+		if err := writeFile(dir, path, next.Files[path]); err != nil {
+			return "", err
+		}
+	}
+	return commitAll(repository, paths, next)
+}
+
 // freePaths checks all paths before anything is written.
 func freePaths(dir string, files map[string][]byte) ([]string, error) {
-	var paths []string
-	for path := range files {
-		if !filepath.IsLocal(filepath.FromSlash(path)) {
-			return nil, fmt.Errorf("%w: %q is not a path in the repository", ErrConfig, path)
-		}
+	paths, err := localPaths(files)
+	if err != nil {
+		return nil, err
+	}
+	for _, path := range paths {
 		if exists(filepath.Join(dir, filepath.FromSlash(path))) {
 			return nil, fmt.Errorf("%w: %s exists already in %s", ErrConfig, path, dir)
 		}
-		paths = append(paths, path)
 	}
-	slices.Sort(paths)
+	return paths, nil
+}
+
+// localPaths returns the sorted paths of files, and fails if one leaves the repository.
+func localPaths(files map[string][]byte) ([]string, error) {
+	paths := slices.Sorted(maps.Keys(files))
+	for _, path := range paths {
+		if !filepath.IsLocal(filepath.FromSlash(path)) {
+			return nil, fmt.Errorf("%w: %q is not a path in the repository", ErrConfig, path)
+		}
+	}
 	return paths, nil
 }
 

@@ -34,7 +34,7 @@ that begins with "ready". Ctrl-C stops it. Run the command again in the same dir
 
 The directory has config/, an ordinary Git working tree that the cluster follows, data/ with the
 sample data, a folder for each node, and nodes.json, which lists the running processes.`,
-		Example: "  honua dev\n  honua dev --repo . -e staging,production\n  honua dev --nodes 5 --dir /tmp/cluster --base-http 8000 --base-port 8700",
+		Example: "  honua dev\n  honua dev --demo --base-map osm\n  honua dev --repo . -e staging,production\n  honua dev --nodes 5 --dir /tmp/cluster --base-http 8000 --base-port 8700",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := checkRunsNodes(cmd.CommandPath()); err != nil {
@@ -66,6 +66,8 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 	flags.IntVar(&o.BaseHTTP, "base-http", devcluster.DefaultBaseHTTP, "HTTP port of the first node; the others follow")
 	flags.IntVar(&o.BasePort, "base-port", devcluster.DefaultBasePort, "gRPC port of the first node; its Raft and gossip ports come next, and each further node is ten higher")
 	flags.BoolVar(&o.PostGIS, "postgis", false, "create an example whose cities are in PostGIS, in $DB_CONNECTION_STRING or the database of 'make dev-postgis'")
+	flags.BoolVar(&o.Demo, "demo", false, "add the environment production, with a change that awaits approval")
+	flags.StringVar(&o.BaseMap, "base-map", "", "raster tiles for the background of maps: a URL with {z}, {x} and {y}, or osm for OpenStreetMap")
 	flags.BoolVar(&noRestart, "no-restart", false, "do not restart nodes that exit")
 	return command
 }

@@ -252,3 +252,52 @@ func (d *dev) checkCommit() {
 		d.t.Errorf("deployments after one commit: %v", list)
 	}
 }
+
+// The demo is ready with a change that awaits approval, and prints its URL. A later run without the flag still has it.
+func TestDevDemo(t *testing.T) {
+	t.Parallel()
+	d := &dev{t: t, dir: t.TempDir(), output: filepath.Join(t.TempDir(), "output"), ports: harness.TakePorts(t)}
+	d.start("--demo", "--base-http", strconv.Itoa(d.ports.HTTP()), "--base-port", strconv.Itoa(d.ports.Base()))
+	site := "http://" + d.nodes()[0].HTTPAddress
+	cities := func(environment string) int {
+		var page struct{ NumberMatched int }
+		r, err := harness.Get(t.Context(), site+"/environments/"+environment+"/ogc/collections/cities/items")
+		if err != nil || r.Decode(&page) != nil {
+			t.Fatalf("%v: %s", err, r.Body)
+		}
+		return page.NumberMatched
+	}
+	before := d.deployments()
+	at := slices.IndexFunc(before, func(line string) bool { return strings.HasSuffix(line, " AwaitingApproval") })
+	if at < 0 || cities(development) != 60 || cities("production") != 58 {
+		t.Fatalf("%v\n%s", before, d.said())
+	}
+	id, _, _ := strings.Cut(before[at], " ")
+	d.stop()
+
+	d.start()
+	if after := d.deployments(); !slices.Equal(before, after) || strings.Count(d.said(), site+"/ui/deployments/"+id+"\n") != 2 {
+		t.Errorf("deployments %v, after a restart %v\n%s", before, after, d.said())
+	}
+	d.cli("deployment", "approve", id).Expect(t, 0)
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		if n := cities("production"); n != 60 {
+			return fmt.Errorf("production has %d cities", n)
+		}
+		return nil
+	})
+	d.stop()
+
+	repository := filepath.Join(d.dir, ".honua-dev", "config")
+	file := filepath.Join(repository, "environments", "common", "data", "cities.geojson")
+	content, err := os.ReadFile(file)
+	if err == nil {
+		err = os.WriteFile(file, []byte(strings.Replace(string(content), `"Tokyo"`, "null", 1)), 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := d.cli("validate", repository).Expect(t, 1); !strings.Contains(r.Out+r.Err, "Every city has a name") {
+		t.Errorf("the example's check does not fail: %s%s", r.Out, r.Err)
+	}
+}

@@ -8,11 +8,15 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // devIdentity is the identity that approves the commit which `honua dev` made itself.
 const devIdentity = "dev"
+
+// devAuthor returns the author of the commits that this command makes.
+func devAuthor() scaffold.Author { return scaffold.Author{Name: devIdentity, Email: "dev@localhost"} }
 
 // errServing ends the watch for a deployment that has to be approved.
 var errServing = errors.New("the environment serves a commit")
@@ -65,7 +69,7 @@ func (c *Cluster) obstacle(d *pb.Deployment) string {
 
 // mayApprove reports whether a deployment needs an approval and belongs to the commit that this command made.
 func (c *Cluster) mayApprove(d *pb.Deployment) bool {
-	return d.GetCommit() == c.layout.scaffolded && d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL
+	return d.GetCommit() == c.layout.scaffolded && awaitsApproval(d)
 }
 
 func (c *Cluster) approve(ctx context.Context, cluster *client.Client, d *pb.Deployment) error {

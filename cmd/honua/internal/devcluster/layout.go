@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
@@ -27,6 +28,7 @@ type Layout struct {
 	// scaffolded is the commit that this run or an earlier one made. It is empty
 	// if there is none.
 	scaffolded string
+	baseMap    config.BaseMap
 	nodes      []Node
 	record     record
 }
@@ -43,6 +45,9 @@ type record struct {
 	BaseHTTP   int    `json:"baseHttp"`
 	BasePort   int    `json:"basePort"`
 	Scaffolded string `json:"scaffoldedCommit"`
+	// Demo means that the cluster was created with --demo, and DemoStarted that its change has been committed.
+	Demo        bool `json:"demo,omitempty"`
+	DemoStarted bool `json:"demoStarted,omitempty"`
 }
 
 func (l Layout) recordFile() string    { return filepath.Join(l.dir, "dev.json") }
@@ -60,8 +65,11 @@ func (l Layout) Addresses() []string {
 
 // content returns the files of the first commit of a new repository.
 func (l Layout) content() func() ([]scaffold.File, error) {
-	if l.postgis {
+	switch {
+	case l.postgis:
 		return scaffold.PostGISFiles
+	case l.record.Demo:
+		return scaffold.DemoFiles
 	}
 	return scaffold.Files
 }

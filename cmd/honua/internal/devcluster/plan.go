@@ -23,6 +23,10 @@ type Options struct {
 	BaseHTTP, BasePort int
 	// PostGIS makes an example that reads from a database.
 	PostGIS bool
+	// Demo adds an environment with a change that awaits approval. Later runs in the same directory keep that environment.
+	Demo bool
+	// BaseMap is the URL template of raster tiles for the background of maps, "osm" for OpenStreetMap's, or empty.
+	BaseMap string
 }
 
 // The defaults of Options, and how many nodes a cluster can begin with.
@@ -52,6 +56,17 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 		}
 		layout.scaffolded = earlier.Scaffolded
 	}
+	if err := o.checkDemo(found && !earlier.Demo); err != nil {
+		return Layout{}, err
+	}
+	demo := o.Demo || (earlier.Demo && o.Repo == "")
+	if demo {
+		layout.environments = withDemoEnvironment(o.Environments)
+	}
+	layout.baseMap, err = parseBaseMap(o.BaseMap)
+	if err != nil {
+		return Layout{}, err
+	}
 	if o.Repo != "" {
 		layout.repo, layout.directory, err = gitsync.Locate(o.Repo)
 		if err == nil && layout.directory != "" {
@@ -68,6 +83,7 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 		return Layout{}, err
 	}
 	layout.record = record{Nodes: o.Nodes, BaseHTTP: o.BaseHTTP, BasePort: o.BasePort, Scaffolded: layout.scaffolded}
+	layout.record.Demo, layout.record.DemoStarted = demo, earlier.DemoStarted
 	return layout, nil
 }
 

@@ -97,7 +97,7 @@ func (c *Cluster) prepare() error {
 	case !l.ownRepo:
 		return fmt.Errorf("--repo %s is not a Git working tree; 'honua init' makes one", l.repo)
 	default:
-		l.scaffolded, err = scaffold.CreateRepository(l.repo, scaffold.Author{Name: devIdentity, Email: "dev@localhost"}, l.content())
+		l.scaffolded, err = scaffold.CreateRepository(l.repo, devAuthor(), l.content())
 		if err != nil {
 			return err
 		}
@@ -156,7 +156,11 @@ func (c *Cluster) supervise(ctx context.Context) error {
 			}
 		})
 	}
-	if err := c.awaitReady(running); err != nil {
+	err := c.awaitReady(running)
+	if err == nil {
+		err = c.startDemo(running)
+	}
+	if err != nil {
 		if ctx.Err() != nil {
 			return nil
 		}

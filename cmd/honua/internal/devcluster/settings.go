@@ -39,7 +39,7 @@ func (l Layout) settings(node Node) section {
 		}
 		gitOps["Environments"], api["DefaultEnvironment"] = environments, l.environments[0]
 	}
-	return section{
+	settings := section{
 		"GitOps":   gitOps,
 		"Registry": section{"DataDirectory": l.dataDirectory()},
 		"Cluster": section{
@@ -49,6 +49,10 @@ func (l Layout) settings(node Node) section {
 		"Auth": section{"Enabled": false, "ReadersOnly": true, "AdminToken": "${file:" + l.tokenFile() + "}"},
 		"Api":  api,
 	}
+	if l.baseMap.URL != "" {
+		settings["Ui"] = section{"BaseMap": section{"Url": l.baseMap.URL, "Attribution": l.baseMap.Attribution}}
+	}
+	return settings
 }
 
 // writeSettings writes the settings of every node again, so that the present flags apply and not those of an earlier

@@ -52,6 +52,7 @@ func (c *Cluster) welcome(ctx context.Context, took time.Duration) {
 	if c.config.Warning != "" {
 		fmt.Fprintf(&text, "%s\n\n", c.config.Warning)
 	}
+	text.WriteString(c.demoInvitation(ctx))
 	fmt.Fprintf(&text, "ready: %d nodes serve %s after %s; Ctrl-C stops them\n", len(c.layout.nodes), c.served(ctx), seconds(took))
 	c.saying.Lock()
 	defer c.saying.Unlock()

@@ -1,0 +1,85 @@
+package devcluster
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
+)
+
+func planWith(t *testing.T, dir string, change func(*Options)) (Layout, error) {
+	t.Helper()
+	o := Options{Nodes: 1, Dir: dir, Environments: []string{"development"}, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}
+	change(&o)
+	return Plan(o, func(string) bool { return false })
+}
+
+func TestDemoNeedsItsOwnExample(t *testing.T) {
+	plain := t.TempDir()
+	if err := writeFileAtomically(filepath.Join(plain, "dev.json"), record{Nodes: 1, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}); err != nil {
+		t.Fatal(err)
+	}
+	for name, change := range map[string]func(*Options){
+		"--repo":    func(o *Options) { o.Demo, o.Repo = true, "." },
+		"--postgis": func(o *Options) { o.Demo, o.PostGIS = true, true },
+		"--dir":     func(o *Options) { o.Demo, o.Dir = true, plain },
+	} {
+		if _, err := planWith(t, t.TempDir(), change); err == nil || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "--demo") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	layout, err := planWith(t, t.TempDir(), func(o *Options) { o.Demo, o.Environments = true, []string{"production"} })
+	if err != nil || !slices.Equal(layout.environments, []string{"production"}) {
+		t.Errorf("%q, %v", layout.environments, err)
+	}
+}
+
+func TestDemoDoesNotOverwriteEdits(t *testing.T) {
+	dir := t.TempDir()
+	first, err := scaffold.CreateRepository(dir, devAuthor(), scaffold.DemoFiles)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := scaffold.CommitDemoChange(dir, devAuthor(), strings.Repeat("0", len(first))); !errors.Is(err, gitsync.ErrConfig) {
+		t.Errorf("on top of another commit: %v", err)
+	}
+	file := filepath.Join(dir, scaffold.CitiesPath)
+	if err := os.WriteFile(file, []byte("mine"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err = scaffold.CommitDemoChange(dir, devAuthor(), first)
+	if content, _ := os.ReadFile(file); !errors.Is(err, gitsync.ErrConfig) || string(content) != "mine" {
+		t.Errorf("%v, and the file has %.20q", err, content)
+	}
+}
+
+func TestBaseMapReachesTheNodes(t *testing.T) {
+	for value, want := range map[string]config.BaseMap{
+		"":                               {},
+		"osm":                            {URL: "https://tile.openstreetmap.org/{z}/{x}/{y}.png", Attribution: "© OpenStreetMap contributors"},
+		"http://127.0.0.1:1/{z}/{x}/{y}": {URL: "http://127.0.0.1:1/{z}/{x}/{y}"},
+	} {
+		layout, err := planWith(t, t.TempDir(), func(o *Options) { o.BaseMap = value })
+		if err == nil {
+			err = layout.writeSettings()
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		loaded, err := config.Load(layout.nodes[0].configFile(), nil)
+		if err != nil || loaded.UI.BaseMap != want {
+			t.Errorf("%q: %+v, %v", value, loaded, err)
+		}
+	}
+	for _, value := range []string{"OSM", "https://tiles.example.org/{z}/{x}", "tiles.example.org/{z}/{x}/{y}", "ftp://tiles.example.org/{z}/{x}/{y}"} {
+		if _, err := planWith(t, t.TempDir(), func(o *Options) { o.BaseMap = value }); err == nil {
+			t.Errorf("%q is accepted", value)
+		}
+	}
+}
