@@ -568,7 +568,7 @@ func TestLayersAreListedInParts(t *testing.T) {
 		"environment=nothing&layer=layer-007":    {ada, http.StatusNotFound},
 	} {
 		status, answer, _ := s.ask("GET", "/ui/api/usage?"+query, "", "Authorization", want.who)
-		if status != want.status || (status == http.StatusOK) != strings.Contains(answer, "/ogc/collections/layer-007/tiles/WebMercatorQuad/{z}/{y}/{x}") {
+		if status != want.status || (status == http.StatusOK) != strings.Contains(answer, "/ogc/collections/layer-007/tiles/WebMercatorQuad?f=tilejson") {
 			t.Errorf("%s: %d, not %d: %s", query, status, want.status, answer)
 		}
 	}

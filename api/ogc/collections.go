@@ -3,12 +3,20 @@ package ogc
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// collections answers with the list of layers: all of them, or the part that the parameters limit and offset select.
+// searchParameter selects the collections that contain some words. OGC API - Records calls it the same.
+const searchParameter = "q"
+
+// maxSearchWords bounds the work of a search.
+const maxSearchWords = 16
+
+// collections answers with the list of layers: all of them, or the part that the parameters q, limit and offset select.
 func (x *exchange) collections(ctx context.Context) {
 	layers := x.layers()
 	limit, offset, whole := len(layers), 0, true
@@ -24,11 +32,19 @@ func (x *exchange) collections(ctx context.Context) {
 		}
 		*into, whole = number, false
 	}
+	if search, given := x.params.lookup(searchParameter); given {
+		words := strings.Fields(strings.ToLower(search))
+		if len(words) > maxSearchWords {
+			x.problem(http.StatusBadRequest, badParameter(searchParameter, "at most "+strconv.Itoa(maxSearchWords)+" words").Error())
+			return
+		}
+		layers, whole = matching(layers, words), false
+	}
 	if whole {
 		x.located(ctx, func() any { return collectionsDocument(x.base, layers) }, layers...)
 		return
 	}
-	if !x.onlyParams("limit", "offset") {
+	if !x.onlyParams("limit", "offset", searchParameter) {
 		return
 	}
 	chosen, ok := x.chooseFormat(x.h.offers.document)
@@ -38,15 +54,30 @@ func (x *exchange) collections(ctx context.Context) {
 	from := min(offset, len(layers))
 	part := layers[from : from+min(limit, len(layers)-from)]
 	x.documents.catalog.Locate(ctx, part...)
+	x.collectCards(ctx, part...)
 	x.sendRendered(chosen, func() (*page, error) {
 		return x.render(func() any { return x.collectionsPart(part, offset, limit, len(layers)) })
 	})
+}
+
+// matching returns the layers that have each of some lower-case words in their id, title, description or keywords.
+func matching(layers []*registry.Layer, words []string) []*registry.Layer {
+	var found []*registry.Layer
+	for _, layer := range layers {
+		d := layer.Definition()
+		text := strings.ToLower(strings.Join(append([]string{d.ID, d.Title, d.Description}, d.Keywords()...), " "))
+		if !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) }) {
+			found = append(found, layer)
+		}
+	}
+	return found
 }
 
 // collectionsPart returns a part of the list of layers, with links to the parts before and after it.
 func (x *exchange) collectionsPart(part []*registry.Layer, offset, limit, total int) collections {
 	from := min(offset, total)
 	document := collectionsDocument(x.base, part)
+	document.NumberMatched = &total
 	at := func(offset int) string {
 		return string(x.params.without("f").appendWith([]byte(x.base+"/collections"), "offset", strconv.Itoa(offset)))
 	}

@@ -79,7 +79,7 @@ func TestManyCollections(t *testing.T) {
 		t.Errorf("%d pages have %d collections", pages, len(seen))
 	}
 	first := b.get("/ogc/collections", "Accept", "text/html")
-	if text := string(first.body); first.StatusCode != http.StatusOK || strings.Count(text, `class="card"`) != maxPageRows || !strings.Contains(text, `rel="next"`) {
+	if text := string(first.body); first.StatusCode != http.StatusOK || strings.Count(text, `class="card"`) != cardsPerPage || !strings.Contains(text, `rel="next"`) {
 		t.Errorf("a browser gets %s with %d layers", first.Status, strings.Count(text, `class="card"`))
 	}
 	for _, query := range []string{"limit=0", "limit=x", "offset=-1", "limit=1&bbox=1,2,3,4"} {

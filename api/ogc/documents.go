@@ -2,6 +2,7 @@ package ogc
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -20,20 +21,23 @@ type conformance struct {
 type collections struct {
 	Links       []link       `json:"links"`
 	Collections []collection `json:"collections"`
+	// NumberMatched is set if the list is a part of the collections.
+	NumberMatched *int `json:"numberMatched,omitempty"`
 }
 
 type collection struct {
-	ID          string   `json:"id"`
-	Title       string   `json:"title"`
-	Description string   `json:"description,omitempty"`
-	Attribution string   `json:"attribution,omitempty"`
-	License     string   `json:"license,omitempty"`
-	Keywords    []string `json:"keywords,omitempty"`
-	Links       []link   `json:"links"`
-	Extent      *extent  `json:"extent,omitempty"`
-	ItemType    string   `json:"itemType"`
-	CRS         []string `json:"crs"`
-	StorageCRS  string   `json:"storageCrs"`
+	ID          string    `json:"id"`
+	Title       string    `json:"title"`
+	Description string    `json:"description,omitempty"`
+	Attribution string    `json:"attribution,omitempty"`
+	License     string    `json:"license,omitempty"`
+	Keywords    []string  `json:"keywords,omitempty"`
+	Updated     time.Time `json:"updated,omitzero"`
+	Links       []link    `json:"links"`
+	Extent      *extent   `json:"extent,omitempty"`
+	ItemType    string    `json:"itemType"`
+	CRS         []string  `json:"crs"`
+	StorageCRS  string    `json:"storageCrs"`
 }
 
 // gregorian is the temporal reference system of OGC API - Features (OGC 17-069r4, 7.13).
@@ -104,7 +108,7 @@ func collectionDocument(base string, served *registry.Layer) collection {
 	layer := served.Definition()
 	at := collectionURL(base, layer.ID)
 	document := collection{
-		ID: layer.ID, Title: titleOf(layer), Description: layer.Description, Keywords: layer.Keywords(), ItemType: "feature",
+		ID: layer.ID, Title: titleOf(layer), Description: layer.Description, Keywords: layer.Keywords(), ItemType: "feature", Updated: updatedOf(served),
 		CRS: systems(layer), StorageCRS: storageSystem(layer), Attribution: attributionOf(layer.Terms), License: layer.Terms.License.Name,
 		Links: []link{
 			{Href: at, Rel: "self", Type: typeJSON, Title: "This collection"},
@@ -130,6 +134,14 @@ func collectionDocument(base string, served *registry.Layer) collection {
 		document.Links = append(document.Links, link{Href: l.Href, Rel: l.Rel, Type: l.Type, Title: l.Title})
 	}
 	return document
+}
+
+// updatedOf returns when a layer last changed. It is zero for data outside the repository, which change without a deployment.
+func updatedOf(layer *registry.Layer) time.Time {
+	if !layer.Committed() {
+		return time.Time{}
+	}
+	return layer.Updated()
 }
 
 // boxOf returns the extent of a layer: the one in its configuration, otherwise the one that its data source reports,

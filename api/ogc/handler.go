@@ -49,20 +49,22 @@ func New(config Config) (*Handler, error) {
 
 // exchange is one request and its response.
 type exchange struct {
-	h          *Handler
-	w          http.ResponseWriter
-	r          *http.Request
-	at         target
-	base       string // URL of the landing page, without a slash at its end
-	params     params
-	documents  *documentCache
-	view       view
-	collection string
-	title      string          // of the collection
-	columns    map[string]bool // the properties that features have in the response; nil: all
-	status     int
-	aborted    bool
-	release    func() // frees the slot; nil without one
+	h           *Handler
+	w           http.ResponseWriter
+	r           *http.Request
+	at          target
+	base        string // URL of the landing page, without a slash at its end
+	params      params
+	documents   *documentCache
+	view        view
+	collection  string
+	title       string          // of the collection
+	columns     map[string]bool // the properties that features have in the response; nil: all
+	dataVersion string          // of the layer's source, once answeredByValidator has read it
+	cards       []card          // the layers that an HTML page describes
+	status      int
+	aborted     bool
+	release     func() // frees the slot; nil without one
 }
 
 // ServeHTTP answers one request.
@@ -174,6 +176,7 @@ func (x *exchange) dispatch(ctx context.Context) {
 		switch x.at.route {
 		case routeCollection:
 			x.located(ctx, func() any { return collectionDocument(x.base, layer) }, layer)
+			x.collectCards(ctx, layer)
 		case routeQueryables:
 			x.queryables(ctx, layer)
 		case routeSortables:
@@ -193,6 +196,9 @@ func (x *exchange) dispatch(ctx context.Context) {
 		}
 	case routeCollections:
 		x.collections(ctx)
+	case routeLanding:
+		x.sharedPage()
+		x.collectFirstCards(ctx)
 	default:
 		x.sharedPage()
 	}

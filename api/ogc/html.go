@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
@@ -36,17 +37,27 @@ type Pages struct {
 
 const typeHTML = "text/html"
 
+// What the pages call a catalog that has no title or description.
+const (
+	defaultTitle       = "Data portal"
+	defaultDescription = "Explore these layers on a map, download them, or use them in a GIS client or a web map."
+)
+
 // Limits of a page, because it is made in memory. More rows would be too many to read.
 const (
 	maxPageRows      = 200
 	maxDocumentBytes = 16 << 20
 )
 
+// describePatience is how long the page of a layer waits for its columns. After that, it shows those that the layer declares.
+const describePatience = time.Second
+
 //go:embed html
 var htmlFiles embed.FS
 
 var pageTemplates = template.Must(template.New("").Funcs(template.FuncMap{
 	"text": cellText, "link": linkOf, "path": localPath, "segment": url.PathEscape, "number": groupDigits, "property": propertyText,
+	"crs": crsLabel,
 }).ParseFS(htmlFiles, "html/*.html"))
 
 // wantsPage reports whether a request gets an HTML page: it has f=html, or its header Accept prefers HTML to JSON.
@@ -120,6 +131,13 @@ type pageData struct {
 	Crumbs   []crumb
 	Status   int
 	Document map[string]any
+	// Description introduces the landing page.
+	Description string
+	// Cards are the layers of a list, or the one layer of its own page. Search is the text that selects them.
+	Cards  []card
+	Search string
+	// Properties are the columns that the layer publishes.
+	Properties []catalog.Property
 	// Columns are the properties of the features, in the order of the layer.
 	Columns []column
 	// Form adds a condition, and Chips are the conditions of the page.
@@ -178,6 +196,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		Route: at.route, Environment: at.environment, Collection: at.collection, Layer: cmp.Or(x.title, at.collection),
 		Home: prefix + h.config.Mount + at.prefix, Inner: h.config.Mount + at.prefix,
 		Assets: prefix + h.config.Pages.Assets, BaseMap: h.config.Pages.BaseMap, Attribution: h.config.Pages.Attribution,
+		Cards: x.cards, Search: r.URL.Query().Get(searchParameter), Properties: about.properties, Description: cmp.Or(about.description, defaultDescription),
 		Status: answer.status, Self: prefix + withFormat(r.URL, "json"), Filter: filterOf(r.URL.Query()),
 	}
 	if len(data.Chips) > 0 && at.route == routeItems && answer.status == http.StatusOK {
@@ -247,7 +266,7 @@ func (h *Handler) asProgram(r *http.Request) *http.Request {
 		query.Set("limit", strconv.Itoa(maxPageRows))
 	}
 	if at, _ := parseTarget(strings.TrimPrefix(r.URL.EscapedPath(), h.config.Mount), ""); at.route == routeCollections && !query.Has("limit") {
-		query.Set("limit", strconv.Itoa(maxPageRows))
+		query.Set("limit", strconv.Itoa(cardsPerPage))
 	}
 	asked.URL.RawQuery = query.Encode()
 	asked.Method = http.MethodGet
@@ -269,10 +288,13 @@ func (h *Handler) pagePolicy() string {
 
 // complete fills in the title, the breadcrumbs and the columns from the document.
 func (d *pageData) complete(query url.Values, properties []catalog.Property) {
-	d.Crumbs = []crumb{{cmp.Or(d.Catalog, "Honua: "+d.Environment), d.Home}}
+	d.Crumbs = []crumb{{cmp.Or(d.Catalog, defaultTitle), d.Home}}
 	collection := d.Home + "/collections/" + url.PathEscape(d.Collection)
 	switch d.Route {
-	case routeLanding, routeUnknown:
+	case routeLanding:
+		d.Crumbs = nil
+		d.Title = cmp.Or(d.Catalog, defaultTitle)
+	case routeUnknown:
 		d.Crumbs = nil
 		d.Title = cellText(d.Document["title"])
 	case routeConformance:
@@ -342,10 +364,11 @@ func (d *pageData) complete(query url.Values, properties []catalog.Property) {
 
 // layerFacts is what a page says about a layer beside its document.
 type layerFacts struct {
-	properties []catalog.Property // in the order of the layer
-	web        bool               // pages of other sites may read it
-	catalog    string             // the title of all services
-	terms      catalog.Terms
+	properties  []catalog.Property // in the order of the layer
+	web         bool               // pages of other sites may read it
+	catalog     string             // the title of all services
+	description string             // of all services
+	terms       catalog.Terms
 }
 
 // aboutLayer returns the facts about the layer that a request names, if its sender may see it.
@@ -357,7 +380,7 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 	x.resolve(r.Context(), func(ctx context.Context) {
 		facts.web = x.documents.cors.settings.Enabled
 		about := x.documents.catalog.Model().About
-		facts.catalog = about.Title
+		facts.catalog, facts.description = about.Title, about.Description
 		if x.at.route == routeLanding {
 			facts.terms = about.Terms
 		}
@@ -366,8 +389,13 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 			return
 		}
 		facts.properties, facts.terms = layer.Definition().Properties, layer.Definition().Terms
-		if x.at.route != routeItems && x.at.route != routeItem {
+		if x.at.route != routeCollection && x.at.route != routeItems && x.at.route != routeItem {
 			return
+		}
+		if x.at.route == routeCollection { // its page does not wait for a database that hangs
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, describePatience)
+			defer cancel()
 		}
 		if description, err := layer.Describe(ctx); err == nil { // otherwise the document says what is wrong
 			facts.properties = description.Properties
@@ -442,6 +470,7 @@ func (d *pageData) column(name string, query url.Values) column {
 	asked := maps.Clone(query)
 	asked.Set(sortParameter, by)
 	asked.Del(cursorParameter)
+	asked.Del(pageVersionParameter)
 	asked.Del("offset")
 	c.Path = "?" + asked.Encode()
 	return c

@@ -163,7 +163,7 @@ func TestUseThisLayer(t *testing.T) {
 	b := pageBench(t)
 	base := b.server.URL + "/ogc"
 	b.get("/ogc/collections/towns?f=html").shows(t, "Use this layer", "Cors.Enabled",
-		"curl '"+base+"/collections/towns/items?f=json&limit=100'", "ogr2ogr 'towns.gpkg' 'OAPIF:"+base+"' 'towns'", base+"/collections/towns/tiles/WebMercatorQuad/{z}/{y}/{x}")
+		"curl '"+base+"/collections/towns/items?f=json&limit=100'", "ogr2ogr 'towns.gpkg' 'OAPIF:"+base+"' 'towns'", base+"/collections/towns/tiles/WebMercatorQuad?f=tilejson")
 	if got := Usages("http://h/ogc", `a'b"</script>`)[2].Text; got != `ogr2ogr 'a'\''b---script-.gpkg' 'OAPIF:http://h/ogc' 'a'\''b"</script>'` {
 		t.Error(got)
 	}
@@ -248,7 +248,7 @@ func TestTitlesAndCrumbsOfPages(t *testing.T) {
 		route, title, crumbs string
 		status               int
 	}{
-		{routeLanding, "its title", "", 200}, {routeConformance, "Conformance", "GIS", 200}, {routeAPI, "API definition", "GIS", 200}, {routeCollections, "Layers", "GIS", 200},
+		{routeLanding, "GIS", "", 200}, {routeConformance, "Conformance", "GIS", 200}, {routeAPI, "API definition", "GIS", 200}, {routeCollections, "Layers", "GIS", 200},
 		{routeMatrixSets, "Tile matrix sets", "GIS", 200}, {routeMatrixSet, "WebMercatorQuad", "GIS", 200}, {routeCollection, "its title", "GIS Layers", 200},
 		{routeItems, "Roads", "GIS Layers Roads", 400}, {routeItem, "Honua", "GIS Layers Roads Features", 200}, {routeItem, "its title", "GIS Layers Roads Features", 404},
 	} {

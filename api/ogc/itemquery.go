@@ -30,7 +30,7 @@ const cursorParameter = "page-cursor"
 // reserved returns the parameters of items that have their own meaning. A property with one of these names cannot be
 // filtered by a parameter of its name.
 func reserved() []string {
-	return []string{"f", "limit", "offset", cursorParameter, "bbox", "datetime", "crs", "bbox-crs",
+	return []string{"f", "limit", "offset", cursorParameter, pageVersionParameter, "bbox", "datetime", "crs", "bbox-crs",
 		"filter", "filter-lang", "filter-crs", sortParameter, shownParameter}
 }
 

@@ -97,18 +97,27 @@ func (x *exchange) appendPageLinks(out []byte, layer *catalog.Layer, chosen form
 		l.continued(page.Next, "next", chosen.mediaType, "Next page")
 		l.continued(page.Previous, "prev", chosen.mediaType, "Previous page")
 	} else if hasNextOffset(q, page) {
-		end := q.Offset + page.Returned
-		l.add("offset", strconv.Itoa(end), "next", chosen.mediaType, "Next page")
+		l.atOffset(page, q.Offset+page.Returned, "next", chosen.mediaType, "Next page")
 	}
 	if q.Offset > 0 && page.Previous == nil {
-		before := ""
-		if offset := q.Offset - q.Limit; offset > 0 {
-			before = strconv.Itoa(offset)
-		}
-		l.add("offset", before, "prev", chosen.mediaType, "Previous page")
+		l.atOffset(page, q.Offset-q.Limit, "prev", chosen.mediaType, "Previous page")
 	}
 	l.addURL(collection, "collection", typeJSON, titleOf(layer))
 	return l.end()
+}
+
+// atOffset adds a link to the page that begins at an offset, or to the first page if that is not positive.
+func (l *linkList) atOffset(from geo.Page, offset int, rel, mediaType, title string) {
+	p := l.x.params.fromStart()
+	if offset > 0 {
+		p = p.with("offset", strconv.Itoa(offset))
+	}
+	if offset > 0 && !from.Keyed && !l.x.h.config.Upgrading() {
+		if version := l.x.pageVersion(); version != "" {
+			p = p.with(pageVersionParameter, version)
+		}
+	}
+	l.addURL(l.at+p.query(), rel, mediaType, title)
 }
 
 // continued adds a link to the page that begins or ends at a cursor. Without a cursor it adds nothing.
@@ -117,7 +126,7 @@ func (l *linkList) continued(at *geo.Cursor, rel, mediaType, title string) {
 		return
 	}
 	l.open()
-	l.out = l.x.params.without("offset").appendWith(append(l.out, l.at...), cursorParameter, at.String())
+	l.out = l.x.params.fromStart().appendWith(append(l.out, l.at...), cursorParameter, at.String())
 	l.close(rel, mediaType, title)
 }
 

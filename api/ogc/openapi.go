@@ -23,7 +23,7 @@ func apiDocument(base string, c *registry.Catalog, layers []*registry.Layer, pri
 		"/":                           get("landing", "Landing page", references("documentFormat"), reply("The landing page", "landing")),
 		"/conformance":                get("conformance", "Conformance classes", references("documentFormat"), reply("The classes", "conformance")),
 		"/api":                        get("api", "API definition", references("documentFormat"), apiReply()),
-		"/collections":                get("collections", "Collections", references("collectionsLimit", "offset", "documentFormat"), reply("The collections", "collections")),
+		"/collections":                get("collections", "Collections", references(searchParameter, "collectionsLimit", "offset", "documentFormat"), reply("The collections", "collections")),
 		"/collections/{collectionId}": get("collection", "One collection", references("collectionId", "documentFormat"), reply("The collection", "collection")),
 		"/collections/{collectionId}/queryables": get("queryables", "Properties by which features can be selected",
 			references("collectionId", "documentFormat"), schemaReply()),
@@ -138,7 +138,7 @@ func get(id, summary string, parameters []object, answer object) object {
 
 // itemReferences returns references to the parameters that the items of every collection have.
 func itemReferences() []object {
-	return references("limit", "offset", cursorParameter, "bbox", "bbox-crs", "datetime", "filter", "filter-lang", "filter-crs", sortParameter, shownParameter, "crs", "itemsFormat")
+	return references("limit", "offset", cursorParameter, pageVersionParameter, "bbox", "bbox-crs", "datetime", "filter", "filter-lang", "filter-crs", sortParameter, shownParameter, "crs", "itemsFormat")
 }
 
 func references(names ...string) []object {

@@ -21,9 +21,13 @@ func apiParameters(settings catalog.OgcSettings, layers []*registry.Layer) objec
 		"tileFormat":    query("f", "Format of the response.", object{"type": "string", "enum": []string{"mvt"}}),
 		"limit": query("limit", "Most features in a page.", object{
 			"type": "integer", "minimum": 1, "maximum": settings.MaxLimit, "default": settings.DefaultLimit}),
-		"collectionsLimit": query("limit", "The largest number of collections in the list. Without it, the list has all.", object{"type": "integer", "minimum": 1}),
-		"offset":           query("offset", "Number of features or collections to skip.", object{"type": "integer", "minimum": 0, "default": 0}),
-		cursorParameter:    query(cursorParameter, "Where the page continues. The links next and prev have it.", object{"type": "string"}),
+		"collectionsLimit":   query("limit", "The largest number of collections in the list. Without it, the list has all.", object{"type": "integer", "minimum": 1}),
+		"offset":             query("offset", "Number of features or collections to skip.", object{"type": "integer", "minimum": 0, "default": 0}),
+		cursorParameter:      query(cursorParameter, "Where the page continues. The links next and prev have it.", object{"type": "string"}),
+		pageVersionParameter: query(pageVersionParameter, "The file in which offset counts. The links next and prev have it.", object{"type": "string"}),
+		searchParameter: query(searchParameter, "Only collections with all of these words in their id, title, description or keywords; case-insensitive.",
+			object{"type": "string"}),
+		"tileVersion": query(tileVersionParameter, "A version for caches, from the TileJSON. The response is always the active version.", object{"type": "string"}),
 		"bbox": query("bbox", "Only features that meet this box: longitudes and latitudes in WGS 84 unless bbox-crs says otherwise, and heights, which select nothing. "+
 			"A box whose first longitude is greater than its second crosses the antimeridian.", object{
 			"type": "array", "minItems": 4, "maxItems": 6, "items": object{"type": "number"},
@@ -107,9 +111,9 @@ func apiSchemas() object {
 		"exception":   of([]string{"code"}, object{"type": text, "title": text, "status": whole, "detail": text, "code": text, "description": text}),
 		"landing":     of([]string{"links"}, object{"title": text, "description": text, "links": list(ref("link"))}),
 		"conformance": of([]string{"conformsTo"}, object{"conformsTo": list(text)}),
-		"collections": of([]string{"links", "collections"}, object{"links": list(ref("link")), "collections": list(ref("collection"))}),
+		"collections": of([]string{"links", "collections"}, object{"links": list(ref("link")), "collections": list(ref("collection")), "numberMatched": whole}),
 		"collection": of([]string{"id", "links"}, object{"id": text, "title": text, "description": text, "links": list(ref("link")),
-			"extent": object{"type": "object"}, "itemType": text, "crs": list(text), "storageCrs": text}),
+			"extent": object{"type": "object"}, "itemType": text, "crs": list(text), "storageCrs": text, "updated": object{"type": "string", "format": "date-time"}}),
 		"featureCollection": of([]string{"type", "features"}, object{"type": object{"type": "string", "enum": []string{"FeatureCollection"}},
 			"features": list(ref("feature")), "links": list(ref("link")), "numberMatched": whole, "numberReturned": whole,
 			"timeStamp": object{"type": "string", "format": "date-time"}}),

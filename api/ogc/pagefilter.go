@@ -126,7 +126,7 @@ func (d *pageData) addCondition(w http.ResponseWriter, r *http.Request, properti
 		d.Form.Problem = strings.TrimPrefix(err.Error(), errCondition.Error()+": ")
 		return false
 	}
-	for _, name := range []string{fieldProperty, fieldComparison, fieldValue, "offset", cursorParameter} {
+	for _, name := range []string{fieldProperty, fieldComparison, fieldValue, "offset", cursorParameter, pageVersionParameter} {
 		query.Del(name)
 	}
 	if earlier := query.Get("filter"); earlier != "" {

@@ -75,6 +75,20 @@ func (p params) without(name string) params {
 	return rest
 }
 
+// with returns the parameters with one more. The name must not be among them.
+func (p params) with(name, value string) params {
+	more := params{values: url.Values{name: {value}}}
+	maps.Copy(more.values, p.values)
+	at, _ := slices.BinarySearchFunc(p.written, name, func(w writtenParam, name string) int { return strings.Compare(w.name, name) })
+	more.written = slices.Insert(slices.Clone(p.written), at, writtenParam{name, url.QueryEscape(name) + "=" + url.QueryEscape(value)})
+	return more
+}
+
+// fromStart returns the parameters without those that say where a page begins.
+func (p params) fromStart() params {
+	return p.without("offset").without(cursorParameter).without(pageVersionParameter)
+}
+
 // query returns the parameters as they are written in a URL, with the question mark, sorted by name.
 func (p params) query() string { return string(p.appendWith(nil, "", "")) }
 

@@ -48,9 +48,9 @@ func (x *exchange) problemWith(status int, detail string, links ...link) {
 	_, _ = x.w.Write(body)
 }
 
-// outdatedCursor answers 400 for a link to a page that was made before the layer's order changed.
+// outdatedCursor answers 400 for a link to a page that was made before the layer's order or file changed.
 func (x *exchange) outdatedCursor(layer *catalog.Layer) {
-	start := collectionURL(x.base, layer.ID) + "/items" + x.params.without(cursorParameter).query()
+	start := collectionURL(x.base, layer.ID) + "/items" + x.params.fromStart().query()
 	x.problemWith(http.StatusBadRequest, "This link to a page is from an earlier state of the collection. Begin again at "+start,
 		link{Href: start, Rel: "start", Type: typeGeoJSON, Title: "First page"})
 }

@@ -71,9 +71,15 @@ func (h *Handler) decode(ctx context.Context, b *responseBuffer, use func(docume
 	return use(document)
 }
 
+// isForPage reports whether an HTML page is made from the response.
+func (x *exchange) isForPage() bool {
+	_, buffered := x.w.(*responseBuffer)
+	return buffered
+}
+
 // forPage returns a feature without its geometry if the response is for an HTML page, whose map loads geometries itself.
 func (x *exchange) forPage(feature []byte) []byte {
-	if _, page := x.w.(*responseBuffer); !page {
+	if !x.isForPage() {
 		return feature
 	}
 	shown := struct{ ID, Properties json.RawMessage }{[]byte("null"), []byte("null")}

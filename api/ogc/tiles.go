@@ -45,6 +45,7 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 		x.fail(layer.Definition(), err)
 		return
 	}
+	x.params = withoutTileVersion(x.params, definition)
 	known := append(tileParams(), shownParameter)
 	for _, p := range filterable(definition) {
 		known = append(known, p.Name)

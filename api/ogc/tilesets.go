@@ -83,10 +83,15 @@ func (x *exchange) tileset(ctx context.Context, layer *registry.Layer) {
 		x.fail(layer.Definition(), err)
 		return
 	}
+	query, err := x.tileQuery(ctx, layer)
+	if err != nil {
+		x.fail(layer.Definition(), err)
+		return
+	}
 	x.documents.catalog.Locate(ctx, layer)
 	x.send(x.h.offers.tileset, func() (*page, error) {
 		if chosen.mediaType == typeTileJSON {
-			return newPage(tileJSON(x.base, layer, description))
+			return newPage(tileJSON(x.base, query, layer, description))
 		}
 		return newPage(tilesetDocument(x.base, layer, description))
 	})
@@ -139,8 +144,8 @@ func tilesetDocument(base string, served *registry.Layer, description *geo.Descr
 }
 
 // tileJSON returns the description of tiles that MapLibre, Leaflet and others read
-// (https://github.com/mapbox/tilejson-spec, version 3.0.0).
-func tileJSON(base string, served *registry.Layer, description *geo.Description) object {
+// (https://github.com/mapbox/tilejson-spec, version 3.0.0). query ends the URL of the tiles.
+func tileJSON(base, query string, served *registry.Layer, description *geo.Description) object {
 	layer := served.Definition()
 	fields := object{}
 	for _, p := range description.Properties {
@@ -151,7 +156,7 @@ func tileJSON(base string, served *registry.Layer, description *geo.Description)
 	}
 	document := object{
 		"tilejson": "3.0.0", "name": titleOf(layer), "scheme": "xyz", "minzoom": 0, "maxzoom": geo.TileMatrices - 1,
-		"tiles": []string{collectionURL(base, layer.ID) + "/tiles/" + webMercatorQuad + "/{z}/{y}/{x}"},
+		"tiles": []string{collectionURL(base, layer.ID) + "/tiles/" + webMercatorQuad + "/{z}/{y}/{x}" + query},
 		"vector_layers": []object{{
 			"id": layer.ID, "description": layer.Description, "fields": fields, "minzoom": 0, "maxzoom": geo.TileMatrices - 1,
 		}},
@@ -177,7 +182,7 @@ func tilePaths() map[string]any {
 	}
 	tileset := document("The tileset")
 	tileset["content"].(object)[typeTileJSON] = anything
-	tile := get("collection.vector.getTile", "A vector tile", append(references("collectionId", "tileMatrix", "tileRow", "tileCol", "tileFormat"),
+	tile := get("collection.vector.getTile", "A vector tile", append(references("collectionId", "tileMatrix", "tileRow", "tileCol", "tileFormat", "tileVersion"),
 		append(references(append(tileParams(), shownParameter)...), anyFilter())...), object{
 		"description": "The tile", "content": object{typeTile: object{"schema": object{"type": "string", "format": "binary"}}},
 	})

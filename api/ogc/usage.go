@@ -1,71 +1,81 @@
 package ogc
 
 import (
+	"embed"
 	"encoding/json"
 	"strings"
+	"text/template"
 )
 
 // Usage is a way to use a layer in a program.
 type Usage struct {
 	Program string `json:"program"`
 	Text    string `json:"text"` // to copy
-	// Web means that the program runs in a browser, on a page that can belong to another site.
+	// Web means that Text is a whole HTML page, which can belong to another site.
 	Web bool `json:"web,omitempty"`
 }
 
-// Usages returns how programs read a layer. base is the address of the landing page.
-func Usages(base, layer string) []Usage {
+//go:embed samples
+var sampleFiles embed.FS
+
+var sampleTemplates = template.Must(template.New("").Funcs(template.FuncMap{"string": quotedText}).ParseFS(sampleFiles, "samples/*"))
+
+// webSample is the input of the templates in samples.
+type webSample struct {
+	// Prefix begins every URL that may get the token.
+	Prefix, TileJSON, Items string
+	Private                 bool
+}
+
+// Usages returns how programs read a layer. base is the URL of the landing page.
+func Usages(base, layer string) []Usage { return usages(base, layer, false) }
+
+// PrivateUsages is Usages for a private layer. The samples take a token from the variable HONUA_TOKEN, and web pages ask for it.
+func PrivateUsages(base, layer string) []Usage { return usages(base, layer, true) }
+
+func usages(base, layer string, private bool) []Usage {
 	at := collectionURL(base, layer)
-	name := fileName(layer)
+	qgis := "Layer, Add Layer, Add WFS / OGC API - Features Layer, New, URL:\n" + base
+	curl := "curl " + shellQuoted(at+"/items?f=json&limit=100")
+	gdal := "ogr2ogr " + shellQuoted(fileName(layer)+".gpkg") + " " + shellQuoted("OAPIF:"+base) + " " + shellQuoted(layer)
+	python := "import geopandas\nlayer = geopandas.read_file(" + quotedText("OAPIF:"+base) + ", layer=" + quotedText(layer) + ")\nprint(layer)"
+	if private {
+		qgis += "\nAuthentication, Basic: any user name, and your token as the password"
+		curl += ` -H "Authorization: Bearer $HONUA_TOKEN"`
+		gdal = `GDAL_HTTP_USERPWD="reader:$HONUA_TOKEN" ` + gdal
+		python = "import os\nos.environ['GDAL_HTTP_USERPWD'] = 'reader:' + os.environ['HONUA_TOKEN']\n" + python
+	}
+	web := webSample{
+		Prefix: base + "/", TileJSON: at + "/tiles/" + webMercatorQuad + "?f=tilejson", Items: at + "/items?f=json&limit=1000", Private: private,
+	}
 	return []Usage{
-		{"QGIS", "Layer, Add Layer, Add WFS / OGC API - Features Layer, New, URL:\n" + base, false},
-		{"curl", "curl " + shellQuoted(at+"/items?f=json&limit=100"), false},
-		{"GDAL", "ogr2ogr " + shellQuoted(name+".gpkg") + " " + shellQuoted("OAPIF:"+base) + " " + shellQuoted(layer), false},
-		{"Python", "import geopandas\nlayer = geopandas.read_file(" + quotedText("OAPIF:"+base) + ", layer=" + quotedText(layer) + ")", false},
-		{"MapLibre", "map.addSource(" + quotedText(layer) + ", {type: 'vector', url: " + quotedText(at+"/tiles/"+webMercatorQuad+"?f=tilejson") + "})", true},
-		{"OpenLayers", "new VectorTileSource({format: new MVT(), url: " + quotedText(at+"/tiles/"+webMercatorQuad+"/{z}/{y}/{x}") + "})", true},
-		{"Leaflet", "async function addLayer(url) {\n  const layer = L.geoJSON().addTo(map)\n  while (url) {\n    const page = await (await fetch(url)).json()\n" +
-			"    layer.addData(page)\n    url = page.links.find(link => link.rel === 'next')?.href\n  }\n  return layer\n}\naddLayer(" + quotedText(at+"/items?f=json&limit=1000") + ")", true},
+		{Program: "QGIS", Text: qgis},
+		{Program: "curl", Text: curl},
+		{Program: "GDAL", Text: gdal},
+		{Program: "Python", Text: python},
+		web.usage("MapLibre"),
+		web.usage("OpenLayers"),
+		web.usage("Leaflet"),
 	}
 }
 
-// PrivateUsages is Usages for a private layer. The examples take a token from the variable HONUA_TOKEN, or from token in a
-// web map.
-func PrivateUsages(base, layer string) []Usage {
-	const bearer = "{Authorization: 'Bearer ' + token}"
-	usages := Usages(base, layer)
-	for i := range usages {
-		text := &usages[i].Text
-		switch usages[i].Program {
-		case "QGIS":
-			*text += "\nAuthentication, Basic: any user name, and your token as the password"
-		case "curl":
-			*text += ` -H "Authorization: Bearer $HONUA_TOKEN"`
-		case "GDAL":
-			*text = `GDAL_HTTP_USERPWD="reader:$HONUA_TOKEN" ` + *text
-		case "Python":
-			*text = "import os\nos.environ['GDAL_HTTP_USERPWD'] = 'reader:' + os.environ['HONUA_TOKEN']\n" + *text
-		case "MapLibre":
-			*text = "map.setTransformRequest(url => url.startsWith(" + quotedText(base+"/") + ") ? {url, headers: " + bearer + "} : {url})\n" + *text
-		case "OpenLayers":
-			*text = strings.TrimSuffix(*text, "})") + ",\n  tileLoadFunction: (tile, url) => tile.setLoader(async (extent, _, featureProjection) => {\n" +
-				"    const data = await (await fetch(url, {headers: " + bearer + "})).arrayBuffer()\n" +
-				"    tile.setFeatures(tile.getFormat().readFeatures(data, {extent, featureProjection}))\n  })})"
-		case "Leaflet":
-			*text = strings.Replace(*text, "fetch(url)", "fetch(url, {headers: "+bearer+"})", 1)
-		}
-	}
-	return usages
+// usage returns the page for a map library.
+func (s webSample) usage(library string) Usage {
+	var text strings.Builder
+	_ = sampleTemplates.ExecuteTemplate(&text, strings.ToLower(library)+".html", s) // the templates only print strings
+	return Usage{Program: library, Text: strings.TrimSpace(text.String()), Web: true}
 }
 
 // shellQuoted writes a text as one word of a shell.
 func shellQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
-// quotedText writes a text as JavaScript and Python read it.
+// quotedText writes a text as a string literal of JavaScript and Python. Angle brackets stay escaped, so that it cannot end
+// a script element.
 func quotedText(text string) string {
-	quoted, err := json.Marshal(text)
-	if err != nil {
-		return `""` // not reached: every text can be written
+	parts := strings.Split(text, "&") // json.Marshal would escape it too, and make URLs hard to read
+	for i, part := range parts {
+		quoted, _ := json.Marshal(part) // a string can always be encoded
+		parts[i] = string(quoted[1 : len(quoted)-1])
 	}
-	return strings.NewReplacer(`\u0026`, "&", `\u003c`, "<", `\u003e`, ">").Replace(string(quoted))
+	return `"` + strings.Join(parts, "&") + `"`
 }

@@ -13,3 +13,11 @@ func TestEveryUsageOfAPrivateLayerSendsAToken(t *testing.T) {
 		}
 	}
 }
+
+func TestIDOfALayerCannotEndTheScriptOfASample(t *testing.T) {
+	for _, usage := range Usages("https://gis.example.org/</script>", `</script>\u0026`) {
+		if usage.Web && strings.Count(usage.Text, "</script>") != strings.Count(usage.Text, "<script") {
+			t.Errorf("%s: %s", usage.Program, usage.Text)
+		}
+	}
+}

@@ -56,10 +56,11 @@ func (c Config) pages(mux *http.ServeMux) {
 		})
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 		switch {
-		case r.URL.Path != "/" || !fromBrowser(r):
+		case r.URL.Path != "/" || !reads:
 			notFound(w, r)
-		case c.Console != nil:
+		case c.Console != nil && fromBrowser(r):
 			c.Console.Home(w, r)
 		case c.Features != nil:
 			http.Redirect(w, r, "/ogc", http.StatusFound)
@@ -72,7 +73,7 @@ func (c Config) pages(mux *http.ServeMux) {
 // fromBrowser reports whether a request comes from a browser, which accepts HTML. Programs accept JSON or any type and
 // do not get pages.
 func fromBrowser(r *http.Request) bool {
-	return (r.Method == http.MethodGet || r.Method == http.MethodHead) && strings.Contains(r.Header.Get("Accept"), "text/html")
+	return strings.Contains(r.Header.Get("Accept"), "text/html")
 }
 
 // consoleRoutes returns the handler of a separate port for the console. It also answers layers, which the pages of the

@@ -177,7 +177,7 @@ func (p *proxied) checkPrograms(address string) {
 func checkPages(tab *page, address string) {
 	tab.t.Helper()
 	tab.open(address + "/ogc")
-	tab.press("Look at the layers")
+	tab.press("Browse all layers")
 	tab.await("the layer", `(() => { const found = document.querySelector('a.card'); found?.click(); return found; })()`)
 	tab.await("the features on the map", "document.querySelector('[data-map]')?.dataset.features > 0")
 	if !evaluate[bool](tab, "[...document.styleSheets].length > 0 && getComputedStyle(document.querySelector('header.bar')).display === 'flex'") {

@@ -3,8 +3,13 @@
 package browser
 
 import (
+	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
@@ -13,50 +18,61 @@ import (
 // leafletFolder is where Debian's package libjs-leaflet has the library.
 const leafletFolder = "/usr/share/javascript/leaflet"
 
-// foreignPage is a page of another site with a map. Leaflet is the real library. MapLibre and OpenLayers are not in Debian, so
-// there is a stand-in for the one call of each that the text for it has: like the library, it fetches what the address names,
-// and it fails if the answer is not what the library needs.
-const foreignPage = `<!doctype html><title>Another site</title><link rel="stylesheet" href="/leaflet/leaflet.css"><script src="/leaflet/leaflet.js"></script>
-<div id="map" style="width: 600px; height: 400px"></div><script>
-window.shown = {};
-window.wrong = [];
-const tile = async (program, template) => {
-	for (const name of ['{z}', '{x}', '{y}']) if (!template.includes(name)) throw new Error(template + ' lacks ' + name);
+// standIns replace MapLibre and OpenLayers, which are not in Debian. Like the libraries, they fetch a tile from the URL that
+// a sample gives them.
+const standIns = `
+const tile = async (template) => {
 	const response = await fetch(template.replace(/\{[xyz]\}/g, '0'));
-	if (!response.ok || !response.headers.get('Content-Type').startsWith('application/vnd.mapbox-vector-tile')) throw new Error('no tile: ' + response.status);
-	window.shown[program] = (await response.arrayBuffer()).byteLength;
+	window.drawn = response.headers.get('Content-Type') === 'application/vnd.mapbox-vector-tile';
 };
-const tried = (work) => work.catch((e) => window.wrong.push(String(e)));
-function MVT() {}
-function VectorTileSource({ format, url }) {
-	if (!(format instanceof MVT)) throw new Error('no format');
-	tried(tile('OpenLayers', url));
-}
-const maplibre = { addSource: (id, { type, url }) => tried((async () => {
-	const description = await (await fetch(url)).json();
-	if (type !== 'vector' || description.tilejson !== '3.0.0' || description.vector_layers[0].id !== id) throw new Error('no TileJSON: ' + JSON.stringify(description));
-	await tile('MapLibre', description.tiles[0]);
-})()) };
-const leaflet = L.map('map').setView([0, 0], 1);
-const run = (program, text) => { try { new Function('map', text)(program === 'MapLibre' ? maplibre : leaflet); } catch (e) { window.wrong.push(program + ': ' + e); } };
-</script>`
+window.maplibregl = { Map: function ({ container, bounds, style: { sources, layers } }) {
+	const points = layers.find((layer) => layer.type === 'circle');
+	if (document.getElementById(container) && bounds.length === 4 && points['source-layer'] === 'cities') tile(sources[points.source].tiles[0]);
+} };
+function Options(options) { Object.assign(this, options); }
+window.ol = {
+	source: { VectorTile: Options }, layer: { VectorTile: Options }, format: { MVT: Options }, proj: { transformExtent: (box) => box },
+	Map: function ({ layers }) { this.getView = () => ({ fit: (box) => box.length === 4 && tile(layers[0].source.urls[0]) }); },
+};`
 
-// The texts of "Use this layer" for web maps work as they are, on the page of another site. The console and the page of the
-// layer show the same ones.
-func TestWebMapsUseALayer(t *testing.T) {
+// sampleSite serves the web samples as pages of another site, with local libraries instead of those of the CDN.
+func sampleSite(t *testing.T, samples map[string]string) string {
+	leaflet, err := os.ReadFile(filepath.Join(leafletFolder, "leaflet.js"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("/cdn/", func(w http.ResponseWriter, r *http.Request) {
+		switch filepath.Base(r.URL.Path) {
+		case "leaflet.js":
+			_, _ = io.WriteString(w, string(leaflet)+"\n;L.Map.addInitHook(function () { this.on('layeradd', () => { window.drawn = Object.keys(this._layers).length > 10; }); });")
+		case "maplibre-gl.js", "ol.js":
+			_, _ = io.WriteString(w, standIns)
+		}
+	})
+	mux.HandleFunc("/{library}", func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Security-Policy", "script-src 'self' 'unsafe-inline'; style-src 'self' 'unsafe-inline'")
+		_, _ = io.WriteString(w, strings.ReplaceAll(samples[r.PathValue("library")], "https://unpkg.com/", "/cdn/"))
+	})
+	site := httptest.NewServer(mux)
+	t.Cleanup(site.Close)
+	return site.URL
+}
+
+// The samples of "Use this layer" run as they are. The console and the page of the layer show the same ones.
+func TestSamplesOfALayerRun(t *testing.T) {
 	c := harness.Start(t, harness.Options{Nodes: 1})
 	c.Repo.Write("environments/development/appsettings.json", `{"Cors": {"Enabled": true, "AllowedOrigins": ["*"]}}`)
 	c.AwaitServed("development", c.Repo.Commit("Let other sites read the layers"))
 	p := openBrowser(t)
 
-	texts := `Object.fromEntries([...document.querySelectorAll('dt')].filter((e) => e.nextElementSibling?.querySelector('pre')).map((e) => [e.textContent, e.nextElementSibling.querySelector('pre').textContent]))`
 	p.open(address(c.Nodes[0]) + "/environments/development/ogc/collections/cities")
 	p.shows("Use this layer")
-	onPage := evaluate[map[string]string](p, texts)
+	onPage := evaluate[map[string]string](p, `Object.fromEntries([...document.querySelectorAll('.usage details:not([open])')].map((e) => [e.firstChild.textContent, e.querySelector('pre').textContent]))`)
 	p.open(address(c.Nodes[0]) + "/ui/layers/development/cities")
 	p.await("the texts", "(() => { const box = document.querySelector('details.use'); if (box) box.open = true; return box; })()")
 	p.shows("OpenLayers")
-	inConsole := evaluate[map[string]string](p, texts)
+	inConsole := evaluate[map[string]string](p, `Object.fromEntries([...document.querySelectorAll('.use dt')].map((e) => [e.textContent, e.nextElementSibling.textContent]))`)
 	if len(onPage) != 7 || len(inConsole) != len(onPage) {
 		t.Fatalf("the page has %d texts, the console %d", len(onPage), len(inConsole))
 	}
@@ -66,20 +82,16 @@ func TestWebMapsUseALayer(t *testing.T) {
 		}
 	}
 
-	mux := http.NewServeMux()
-	mux.Handle("/leaflet/", http.StripPrefix("/leaflet/", http.FileServer(http.Dir(leafletFolder))))
-	mux.HandleFunc("/{$}", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		_, _ = w.Write([]byte(foreignPage))
-	})
-	site := httptest.NewServer(mux)
-	defer site.Close()
-	p.open(site.URL + "/")
-	for _, program := range []string{"MapLibre", "OpenLayers", "Leaflet"} {
-		evaluate[any](p, "run("+quote(program)+", "+quote(inConsole[program])+")")
+	site := sampleSite(t, onPage)
+	for _, library := range []string{"MapLibre", "OpenLayers", "Leaflet"} {
+		p.open(site + "/" + library)
+		p.await("the cities in "+library, "window.drawn")
 	}
-	p.await("the cities, or what is wrong", "wrong.length || shown.MapLibre && shown.OpenLayers && document.querySelectorAll('#map .leaflet-marker-icon').length > 10")
-	if wrong := evaluate[[]string](p, "wrong"); len(wrong) > 0 {
-		t.Errorf("%q", wrong)
+	for _, script := range []string{onPage["curl"], onPage["GDAL"] + " && ogrinfo -al cities.gpkg"} {
+		shell := exec.CommandContext(t.Context(), "sh", "-c", script)
+		shell.Dir = t.TempDir()
+		if out, err := shell.CombinedOutput(); err != nil || !strings.Contains(string(out), "Tokyo") {
+			t.Errorf("%s: %v\n%.500s", script, err, out)
+		}
 	}
 }

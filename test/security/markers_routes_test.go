@@ -48,8 +48,9 @@ func ogcRoutes() map[string][]string {
 	const layer, tiles = "/collections/{layer}", "/collections/{layer}/tiles/WebMercatorQuad"
 	return map[string][]string{
 		"unknown": {layer + "/nothing", layer + "/nothing?f=html"}, "landing": {"", "?f=html"}, "conformance": {"/conformance"}, "api": {"/api", "/api?f=html"},
-		"collections": {"/collections", "/collections?f=html", "/collections?limit=1&offset=1"}, "collection": {layer, layer + "?f=html"},
-		"queryables": {layer + "/queryables"}, "sortables": {layer + "/sortables"}, "schema": {layer + "/schema"}, "feature-schema": {layer + "/schema/feature"},
+		"collections": {"/collections", "/collections?f=html", "/collections?limit=1&offset=1", "/collections?q=e&f=html"},
+		"collection":  {layer, layer + "?f=html"},
+		"queryables":  {layer + "/queryables"}, "sortables": {layer + "/sortables"}, "schema": {layer + "/schema"}, "feature-schema": {layer + "/schema/feature"},
 		"items": {
 			layer + "/items", layer + "/items?f=html", layer + "/items?f=csv", layer + "/items?f=gpkg", layer + "/items?status=closed",
 			layer + "/items?properties=owner", layer + "/items?sortby=owner&limit=1", layer + "/items?f=html&limit=1&limit=2", "/collections/staff::{layer}/items",

@@ -5,7 +5,7 @@ import { outside } from './address.js';
 import { classes } from './classes.js';
 import { addCredit } from './credits.js';
 import { credit, land } from './land.js';
-import { project, unproject } from './mercator.js';
+import { project, unproject, withoutPoles } from './mercator.js';
 import { number } from './text.js';
 import { decode, evened, squares } from './tiles.js';
 
@@ -292,8 +292,9 @@ export class HonuaMap {
     if (!this.aborted) this.moved();
   }
 
-  show([west, south, east, north], closest = 15) {
+  show(box, closest = 15) {
     if (!this.width) return;
+    const [west, south, east, north] = this.layers.some((layer) => layer.changes) ? box : withoutPoles(box);
     const [a, b] = [project([west, north]), project([east < west ? east + 360 : east, south])];
     this.center = [(a[0] + b[0]) / 2, (a[1] + b[1]) / 2];
     const room = 0.86;
@@ -458,6 +459,12 @@ export class HonuaMap {
         }
       }
       if (this.chosen) this.drawFeature(g, this.chosen, copy, colour('--map-chosen'), colour('--map-fill')); // over its neighbours
+    }
+    const spare = (this.width - this.scale) / 2; // on each side of one world
+    if (spare > 0) {
+      g.fillStyle = colour('--surface');
+      g.fillRect(0, 0, spare, this.height);
+      g.fillRect(this.width - spare, 0, spare, this.height);
     }
   }
 
@@ -633,6 +640,7 @@ export class HonuaMap {
     let image = this.tiles.get(url);
     if (!image) {
       image = new Image();
+      image.referrerPolicy = 'strict-origin'; // tile servers such as OpenStreetMap's refuse requests without a Referer
       image.onload = () => this.draw();
       image.src = url;
       this.tiles.set(url, image);

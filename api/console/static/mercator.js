@@ -13,3 +13,15 @@ export function project([lon, lat]) {
 export function unproject([x, y]) {
   return [(x - 0.5) * 360, Math.atan(Math.sinh(Math.PI * (1 - 2 * y))) * 180 / Math.PI];
 }
+
+/**
+ * withoutPoles returns the inhabited part of a box that spans the world, because Mercator would give most of a map to the
+ * polar regions. Other boxes stay as they are.
+ * @param {number[]} box in degrees
+ */
+export function withoutPoles(box) {
+  const [west, south, east, north] = box;
+  const width = east < west ? east + 360 - west : east - west;
+  const worldwide = width > 330 && south < 0 && north > 0;
+  return worldwide ? [-180, Math.max(south, -56), 180, Math.min(north, 72)] : box;
+}

@@ -1,6 +1,7 @@
 // Adds the maps to the pages of the layers, and completes the addresses that people copy.
 
 import { HonuaMap } from './map.js';
+import './portal.js';
 
 for (const root of document.querySelectorAll('[data-map]')) {
   const { map: url, title, filter, tiles, attribution, feature } = root.dataset;

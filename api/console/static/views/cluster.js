@@ -15,7 +15,7 @@ export const page = () => ({
       h('div.top', { 'data-key': 'top' }, h('h1', 'Cluster'),
         facts([['Leader', s.leaderId || 'none'], ['Term', number(s.term)], ['Majority', `${s.quorum} of ${(s.servers || []).filter((n) => n.voter).length} voters`], ['Format', s.format], ['Answered by', s.nodeId], ['Cluster id', h('code', s.clusterId)]])),
       notices.length > 0 && h('div.notices', { 'data-key': 'notices' }, notices.map((entry) => h('p.notice', { class: entry.informational ? 'tone-busy' : 'tone-warn' }, describe(entry)))),
-      section('Nodes', table(['Node', 'State', 'Role', 'Applied index', 'Serves', 'Version', 'Runs since', 'Addresses'], (s.servers || []).map((n) => [
+      section('Nodes', table(['Node', 'State', 'Role', 'Applied index', 'Serves', 'Version', 'Started', 'Addresses'], (s.servers || []).map((n) => [
         h('strong', n.id), badge(stateOfNode(n)), n.leader ? 'leader' : n.voter ? 'follower' : 'without a vote',
         number(n.appliedIndex), served(n.id).replace(/^serves /, ''), n.version || '', n.startedMs && when(new Date(Number(n.startedMs)).toISOString()), h('small', [n.httpAddress, n.grpcAddress].filter(Boolean).join(', ')),
       ]), 'No node is known.')),

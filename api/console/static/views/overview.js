@@ -176,6 +176,6 @@ export function served(node) {
   }
   if (!all) return 'nothing to serve yet';
   if (all === 1) return only ? `serves ${short(only)}` : 'serves nothing yet';
-  if (!behind.length) return `serves all ${number(all)} environments`;
+  if (!behind.length) return all === 2 ? 'serves both environments' : `serves all ${number(all)} environments`;
   return `behind in ${behind.length > 3 ? count(behind.length, 'environment') : behind.join(', ')}`;
 }

@@ -1,0 +1,101 @@
+package ogc
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// withoutIDs returns towns that are paged by position.
+func withoutIDs(n int, mark string) string {
+	return regexp.MustCompile(`"id":\d+,`).ReplaceAllString(towns(n, mark), "")
+}
+
+// linkOfPage returns the path of a link of a page of features.
+func (b *bench) linkOfPage(path, rel string) string {
+	b.t.Helper()
+	found, ok := find(decode[featurePage](b.t, b.get(path)).Links, rel)
+	if !ok {
+		b.t.Fatalf("%s has no link %s", path, rel)
+	}
+	return strings.TrimPrefix(found.Href, b.server.URL)
+}
+
+func (b *bench) tileURL(layer string) string {
+	b.t.Helper()
+	document := decode[struct{ Tiles []string }](b.t, b.get("/ogc/collections/"+layer+"/tiles/WebMercatorQuad?f=tilejson"))
+	return strings.NewReplacer(b.server.URL, "", "{z}/{y}/{x}", "0/0/0").Replace(document.Tiles[0])
+}
+
+func TestPagesByPositionDoNotMixVersions(t *testing.T) {
+	const first = "/ogc/collections/towns/items?limit=3&port=true"
+	for name, change := range map[string]func(*bench, *catalog.Layer){
+		"file":   func(b *bench, _ *catalog.Layer) { b.write("towns.geojson", withoutIDs(30, "other")) },
+		"filter": func(_ *bench, layer *catalog.Layer) { layer.Filter = "size > 20" },
+	} {
+		b, model := pageBench(t), townModel()
+		b.write("towns.geojson", withoutIDs(30, "a"))
+		third := b.linkOfPage(b.linkOfPage(first, "next"), "next")
+		second := b.linkOfPage(third, "prev")
+
+		model.Services[0].Layers[0].Title = "Another title"
+		b.activate("digest-2", model)
+		if got := decode[featurePage](t, b.get(third)).ids(); got != "13 15 17" || b.linkOfPage(second, "prev") != first {
+			t.Errorf("after a deployment that keeps the features, %s has %s", third, got)
+		}
+
+		model = townModel()
+		change(b, &model.Services[0].Layers[0])
+		b.activate("digest-3", model)
+		for _, path := range []string{second, third} {
+			got := b.get(path)
+			if got.StatusCode != http.StatusBadRequest || !strings.Contains(string(got.body), `"href":"`+b.server.URL+first+`","rel":"start"`) {
+				t.Errorf("another %s: %s: %s %s", name, path, got.Status, got.body)
+			}
+		}
+		b.get(third+"&f=html").shows(t, "earlier state of the collection", "All features")
+		if got := b.get(first + "&offset=3"); got.StatusCode != http.StatusOK {
+			t.Errorf("another %s: a plain offset: %s", name, got.Status)
+		}
+	}
+}
+
+func TestTileURLsHaveAVersion(t *testing.T) {
+	b := townBench(t, nil)
+	old := b.tileURL("towns")
+	b.write("towns.geojson", towns(100, "rewritten"))
+	if !strings.Contains(old, "/0/0/0?v=") || b.tileURL("towns") == old {
+		t.Errorf("%s, and with other data %s", old, b.tileURL("towns"))
+	}
+	for _, path := range []string{old, "/ogc/collections/towns/tiles/WebMercatorQuad/0/0/0?v=anything"} {
+		if got := b.get(path); got.StatusCode != http.StatusOK || !strings.Contains(string(got.body), "rewritten") {
+			t.Errorf("%s is not the active version: %s", path, got.Status)
+		}
+	}
+}
+
+func TestPropertyNamedLikeTheTileVersion(t *testing.T) {
+	b, model := townBench(t, nil), townModel()
+	b.write("towns.geojson", strings.ReplaceAll(towns(9, "a"), `"mark"`, `"v"`))
+	model.Services[0].Layers[0].Properties[1].Name = "v"
+	b.activate("digest-2", model)
+	const tile = "/ogc/collections/towns/tiles/WebMercatorQuad/0/0/0"
+	for path, want := range map[string]int{b.tileURL("towns"): http.StatusOK, tile + "?v=a": http.StatusOK, tile + "?v=b": http.StatusNoContent} {
+		if got := b.get(path); got.StatusCode != want {
+			t.Errorf("%s: %s", path, got.Status)
+		}
+	}
+}
+
+// Nodes of 0.4.0 refuse parameters that they do not know, and a load balancer may send them the next request.
+func TestLinksDuringAnUpgradeHaveNoVersions(t *testing.T) {
+	b := townBench(t, func(c *Config) { c.Upgrading = func() bool { return true } })
+	b.write("towns.geojson", withoutIDs(30, "a"))
+	next, tile := b.linkOfPage("/ogc/collections/towns/items", "next"), b.tileURL("towns")
+	if next != "/ogc/collections/towns/items?offset=10" || strings.Contains(tile, "?") {
+		t.Errorf("%s, %s", next, tile)
+	}
+}
