@@ -38,13 +38,17 @@ func usages(base, layer string, private bool) []Usage {
 	qgis := "Layer, Add Layer, Add WFS / OGC API - Features Layer, New, URL:\n" + base
 	curl := "curl " + shellQuoted(at+"/items?f=json&limit=100")
 	gdal := "ogr2ogr " + shellQuoted(fileName(layer)+".gpkg") + " " + shellQuoted("OAPIF:"+base) + " " + shellQuoted(layer)
-	python := "import geopandas\nlayer = geopandas.read_file(" + quotedText("OAPIF:"+base) + ", layer=" + quotedText(layer) + ")\nprint(layer)"
+	imports, headers := "io, urllib.request", ""
 	if private {
 		qgis += "\nAuthentication, Basic: any user name, and your token as the password"
 		curl += ` -H "Authorization: Bearer $HONUA_TOKEN"`
 		gdal = `GDAL_HTTP_USERPWD="reader:$HONUA_TOKEN" ` + gdal
-		python = "import os\nos.environ['GDAL_HTTP_USERPWD'] = 'reader:' + os.environ['HONUA_TOKEN']\n" + python
+		imports, headers = "io, os, urllib.request", `, headers={"Authorization": "Bearer " + os.environ["HONUA_TOKEN"]}`
 	}
+	// GeoPandas reads a download with either of its engines. Fiona refuses GDAL's driver for OGC API Features.
+	python := "import " + imports + "\nimport geopandas\n\n" +
+		"request = urllib.request.Request(" + quotedText(at+"/items?f=gpkg") + headers + ")\n" +
+		"layer = geopandas.read_file(io.BytesIO(urllib.request.urlopen(request).read()))\nprint(layer)"
 	web := webSample{
 		Prefix: base + "/", TileJSON: at + "/tiles/" + webMercatorQuad + "?f=tilejson", Items: at + "/items?f=json&limit=1000", Private: private,
 	}
