@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // wire is the TCP network of one node, with the faults of firewalls and proxies.
@@ -90,7 +92,7 @@ func (n *wiredNode) start(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	n.Node = runTCP(t, ctx, &running, n.cfg)
-	n.stop = func() { cancel(); running.Wait() }
+	n.stop = func() { cancel(); wait.Done(t, running.Wait) }
 }
 
 // wiredCluster is three voters with mutual TLS on loopback, each behind a proxy on its raft port. Its timeouts are long, so
@@ -158,7 +160,7 @@ func (c *wiredCluster) proxy(target string) string {
 		c.t.Fatal(err)
 	}
 	var running sync.WaitGroup
-	c.t.Cleanup(func() { _ = listener.Close(); running.Wait() })
+	c.t.Cleanup(func() { _ = listener.Close(); wait.Done(c.t, running.Wait) })
 	running.Go(func() {
 		for {
 			client, err := listener.Accept()

@@ -23,6 +23,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/memnet"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // lab is a cluster inside one synctest bubble: real nodes with real disks and a network in memory. Time only passes
@@ -175,9 +176,13 @@ func (m *machine) answer(ctx context.Context, request any, _ *grpc.UnaryServerIn
 // stop ends the node with an orderly shutdown.
 func (m *machine) stop() error {
 	m.cancel()
-	err := <-m.done
 	m.cancel = nil
-	return err
+	select {
+	case err := <-m.done:
+		return err
+	case <-time.After(wait.Limit):
+		return fmt.Errorf("node %s has not stopped within %v", m.cfg.NodeID, wait.Limit)
+	}
 }
 
 // kill cuts the machine off the network before it stops, so that the others see the same as after kill -9, and releases

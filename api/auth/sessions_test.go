@@ -15,6 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 const callback = "https://honua.example.org/ui/login/callback"
@@ -135,7 +136,7 @@ func TestAWorkingDay(t *testing.T) {
 						}
 					})
 				}
-				tabs.Wait()
+				wait.Done(t, tabs.Wait)
 				return fresh[1], errors.Join(errs[:]...)
 			}
 			for began := o.now(); o.now().Sub(began) < 8*time.Hour; o.pass(50 * time.Second) {

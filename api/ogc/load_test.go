@@ -83,7 +83,7 @@ func TestResponsesAreOfOneDigestUnderSwaps(t *testing.T) {
 		b.activate(fmt.Sprint(n%generations), generation(n%generations))
 	}
 	close(stop)
-	group.Wait()
+	wait.Done(t, group.Wait)
 }
 
 func ofOneDigest(got *httptest.ResponseRecorder) error {

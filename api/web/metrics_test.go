@@ -311,5 +311,5 @@ func TestFifthScrapeIsToldToComeBack(t *testing.T) {
 	}
 	scrape(http.StatusServiceUnavailable, "2")
 	close(release)
-	scrapes.Wait()
+	wait.Done(t, scrapes.Wait)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 func TestChildBuildsTheSameIndex(t *testing.T) {
@@ -92,7 +93,7 @@ func TestCallersShareOneImport(t *testing.T) {
 			}
 		})
 	}
-	callers.Wait()
+	wait.Done(t, callers.Wait)
 	if l.reads.Load() != 1 {
 		t.Errorf("%d imports", l.reads.Load())
 	}

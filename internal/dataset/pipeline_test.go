@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // Features keep their order across batches and around one that is larger than a batch, and no error of the index is lost.
@@ -52,7 +53,7 @@ func TestBatchesAreBoundedInBytesAndFeatures(t *testing.T) {
 		}}}
 		for i := range held + 1 {
 			err := p.Add(&reader.Feature{WKB: make([]byte, size), Line: 7})
-			p.adder.Wait()
+			wait.Done(t, p.adder.Wait)
 			if err != nil || (added > 0) != (i == held) {
 				t.Fatalf("%d of %d features of %d bytes were passed on: %v", added, i+1, size, err)
 			}

@@ -21,6 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/internal/server/listen"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // Another program can run a node in its own process. The node deploys what a repository says, serves it, and stops when
@@ -37,7 +38,7 @@ func TestANodeInsideThisProcess(t *testing.T) {
 	go func() { ended <- srv.Run(ctx) }()
 	awaitCities(ctx, t, collections, ended)
 	stop()
-	if err := <-ended; err != nil {
+	if err := wait.Receive(t, ended); err != nil {
 		t.Errorf("the node stopped with %v", err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/cluster"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // A node whose disk takes no writes serves all the time, decides nothing, writes nothing, and says why. When the disk can
@@ -73,11 +74,11 @@ func TestServesWhileTheDiskTakesNoWrites(t *testing.T) {
 		t.Fatalf("it does not take part again: %v", err)
 	}
 	stopAsking()
-	if err := <-asked; err != nil {
+	if err := wait.Receive(t, asked); err != nil {
 		t.Error(err)
 	}
 	stop()
-	if err := <-ended; err != nil {
+	if err := wait.Receive(t, ended); err != nil {
 		t.Errorf("the node stopped with %v", err)
 	}
 }
@@ -133,7 +134,7 @@ func TestStartsWithoutRoom(t *testing.T) {
 	go func() { ended <- srv.Run(ctx) }()
 	awaitCities(ctx, t, collections, ended)
 	stop()
-	if err := <-ended; err != nil {
+	if err := wait.Receive(t, ended); err != nil {
 		t.Fatal(err)
 	}
 
@@ -147,7 +148,7 @@ func TestStartsWithoutRoom(t *testing.T) {
 	go func() { ended <- aside.Run(ctx) }()
 	awaitCities(ctx, t, collections, ended)
 	stop()
-	if err := <-ended; err != nil {
+	if err := wait.Receive(t, ended); err != nil {
 		t.Error(err)
 	}
 	if after := filesIn(t, settings.Cluster.DataDirectory); after != before {

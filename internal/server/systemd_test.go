@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // manager stands in for systemd: it returns the socket that gets the
@@ -71,7 +73,7 @@ func TestSupervision(t *testing.T) {
 	if got := hears(t, conn); got != "STOPPING=1" {
 		t.Errorf("last %q", got)
 	}
-	<-done
+	wait.Receive(t, done)
 	close(checks)
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 func encodedContent(t *testing.T, text string) (encoded, compressed []byte, digest string) {
@@ -123,7 +124,7 @@ func TestFailedDiskEndsTheNode(t *testing.T) {
 	if answer, err := n.Stage(t.Context(), l.question()); status.Code(err) != codes.Unavailable {
 		t.Errorf("%v, %v", answer, err)
 	}
-	if err := <-done; !errors.Is(err, ErrDisk) || !strings.Contains(err.Error(), "bundles") {
+	if err := wait.Receive(t, done); !errors.Is(err, ErrDisk) || !strings.Contains(err.Error(), "bundles") {
 		t.Errorf("the node ends with %v", err)
 	}
 	if err := n.Close(); err != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // deployed returns a node that serves the layers cities and roads of points.geojson.
@@ -202,7 +203,7 @@ func TestFilesAreInStepBeforeTheAnswer(t *testing.T) {
 	l.begin("points.geojson", "cities")
 	ask := fileQuestion{environment: labEnvironment, answer: make(chan []Drift, 1)}
 	n.views.answer(t.Context(), ask)
-	if found := <-ask.answer; len(found) != 0 {
+	if found := wait.Receive(t, ask.answer); len(found) != 0 {
 		t.Errorf("%+v", found)
 	}
 	shown, err := os.ReadFile(filepath.Join(l.dir, "state", labEnvironment+".json"))

@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 const (
@@ -236,7 +237,7 @@ func (l *lab) run(n *Node) (stop func()) {
 	return func() {
 		l.t.Helper()
 		cancel()
-		if err := <-done; err != nil {
+		if err := wait.Receive(l.t, done); err != nil {
 			l.t.Error(err)
 		}
 		if err := n.Close(); err != nil {

@@ -8,6 +8,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // heldRegistry builds a catalog when the test says so.
@@ -52,10 +53,10 @@ func TestOverlappingQuestionsToStage(t *testing.T) {
 	n.config.Registry = held
 	l.begin("points.geojson", "cities")
 	first := l.ask(t.Context(), n)
-	<-held.begun
+	wait.Receive(t, held.begun)
 	second := l.ask(t.Context(), n)
 	close(held.goOn)
-	one, two := <-first, <-second
+	one, two := wait.Receive(t, first), wait.Receive(t, second)
 	if one.err != nil || !one.response.GetAccepted() || two.response != one.response || two.err != nil {
 		t.Errorf("the first is told %v, %v, the second %v, %v", one.response, one.err, two.response, two.err)
 	}
@@ -78,17 +79,17 @@ func TestQuestionToStageThatIsGivenUp(t *testing.T) {
 	l.begin("points.geojson", "cities")
 	ctx, giveUp := context.WithCancel(t.Context())
 	first := l.ask(ctx, n)
-	<-held.begun
+	wait.Receive(t, held.begun)
 	second := l.ask(t.Context(), n)
 	giveUp()
-	if got := <-first; got.err == nil {
+	if got := wait.Receive(t, first); got.err == nil {
 		t.Errorf("who gave up is told %v", got.response)
 	}
 	close(held.goOn)
-	if got := <-second; !got.response.GetAccepted() || held.cancelled.Load() || held.builds.Load() != 1 {
+	if got := wait.Receive(t, second); !got.response.GetAccepted() || held.cancelled.Load() || held.builds.Load() != 1 {
 		t.Errorf("the second is told %v, %v", got.response, got.err)
 	}
-	if got := <-l.ask(t.Context(), n); got.err != nil || !got.response.GetAccepted() {
+	if got := wait.Receive(t, l.ask(t.Context(), n)); got.err != nil || !got.response.GetAccepted() {
 		t.Errorf("asked again: %v, %v", got.response, got.err)
 	}
 	if err := n.Close(); err != nil {
@@ -108,7 +109,7 @@ func TestOperationThatEndsWhileItsContentIsBuilt(t *testing.T) {
 			l.decide("grace", &pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: l.environment().Operation.DeploymentID, Reason: "it hangs"}}})
 			l.begin("points.geojson", "towns")
 			l.ask(l.t.Context(), n)
-			<-n.config.Registry.(*heldRegistry).begun
+			wait.Receive(t, n.config.Registry.(*heldRegistry).begun)
 		},
 		"the node ends": func(_ *lab, n *Node) { n.stages.dropAll() },
 	} {
@@ -119,10 +120,10 @@ func TestOperationThatEndsWhileItsContentIsBuilt(t *testing.T) {
 			n.config.Registry = held
 			l.begin("points.geojson", "cities")
 			answered := l.ask(t.Context(), n)
-			<-held.begun
+			wait.Receive(t, held.begun)
 			end(l, n)
 			close(held.goOn)
-			if got := <-answered; !held.cancelled.Load() || !got.response.GetAccepted() {
+			if got := wait.Receive(t, answered); !held.cancelled.Load() || !got.response.GetAccepted() {
 				t.Errorf("the leader is told %v, %v", got.response, got.err)
 			}
 			if err := n.Close(); err != nil {

@@ -12,6 +12,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // beginWithFile takes a version to staging whose data file only the node n2 has.
@@ -123,7 +124,7 @@ func TestPrefetchBeginsAgainForAnotherActivation(t *testing.T) {
 		if p.ready(t.Context(), l.store.State(), &env) {
 			t.Fatalf("%+v is ready by the work for another activation", active)
 		}
-		p.workers.Wait()
+		wait.Done(t, p.workers.Wait)
 		if active.Epoch == 2 && (len(p.succeeded) != 1 || !p.ready(t.Context(), l.store.State(), &env)) {
 			t.Error("the end of the work is not told")
 		}

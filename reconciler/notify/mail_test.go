@@ -20,6 +20,7 @@ import (
 	"github.com/emersion/go-smtp"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // postOffice is an SMTP server that asks for a login, and keeps the mails that
@@ -81,7 +82,7 @@ func (p *postOffice) open(t *testing.T) (address string, authorities *x509.CertP
 	serving.Go(func() { _ = server.Serve(listener) })
 	t.Cleanup(func() {
 		_ = server.Close()
-		serving.Wait()
+		wait.Done(t, serving.Wait)
 	})
 	return listener.Addr().String(), authorities
 }
@@ -164,7 +165,7 @@ func TestMailThatMayHaveArrived(t *testing.T) {
 		t.Fatal(err)
 	}
 	var serving sync.WaitGroup
-	defer serving.Wait()
+	defer wait.Done(t, serving.Wait)
 	defer listener.Close()
 	serving.Go(func() {
 		conn, err := listener.Accept()
@@ -198,7 +199,7 @@ func TestConnectionBreaksAtARecipient(t *testing.T) {
 		t.Fatal(err)
 	}
 	var serving sync.WaitGroup
-	defer serving.Wait()
+	defer wait.Done(t, serving.Wait)
 	defer listener.Close()
 	serving.Go(func() {
 		conn, err := listener.Accept()
@@ -255,7 +256,7 @@ func relay(t *testing.T, answers func(name string) string) (address string, told
 	})
 	stop := sync.OnceFunc(func() {
 		_ = listener.Close()
-		serving.Wait()
+		wait.Done(t, serving.Wait)
 	})
 	t.Cleanup(stop)
 	return listener.Addr().String(), func() []string { stop(); return names }

@@ -124,7 +124,7 @@ func TestConcurrentSwapAndCurrent(t *testing.T) {
 		r.Swap("production", mustBuild(t, r, "n", Strict, model))
 	}
 	close(stop)
-	readers.Wait()
+	wait.Done(t, readers.Wait)
 	if err := r.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -164,7 +164,7 @@ func TestOneTileForManyClients(t *testing.T) {
 		clients.Go(ask)
 	}
 	close(goOn)
-	clients.Wait()
+	wait.Done(t, clients.Wait)
 }
 
 // replicas is a source whose state comes from one server, and whose features may come from another.

@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // stopWithin is how long a node may take to stop after SIGTERM.
@@ -41,7 +42,7 @@ func TestStopInOrder(t *testing.T) {
 	if took := time.Since(begun); took > stopWithin {
 		t.Errorf("it took %s", took)
 	}
-	if err := <-watch; status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), "stop") {
+	if err := wait.Receive(t, watch); status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), "stop") {
 		t.Errorf("the watch ended with %v", err)
 	}
 	readiness.check()
@@ -127,7 +128,7 @@ func (r *readiness) await(code int) {
 // check checks that the node was never ready again after it was not, and that it said why.
 func (r *readiness) check() {
 	r.t.Helper()
-	<-r.done
+	wait.Receive(r.t, r.done)
 	refused := 0
 	for _, code := range r.seen {
 		switch {

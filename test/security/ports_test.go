@@ -27,6 +27,7 @@ import (
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // revocationBound is the time after which every node has to refuse a revoked token.
@@ -351,7 +352,7 @@ func TestRotationUnderLoad(t *testing.T) {
 		c.AwaitServed(development, c.Repo.AddLayer(development, fmt.Sprintf("layer%d", round)))
 	}
 	stop()
-	if err := <-calls; err != nil {
+	if err := wait.Receive(t, calls); err != nil {
 		t.Error(err)
 	}
 	_, requests, failures := observer.Stop()

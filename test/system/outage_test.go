@@ -14,6 +14,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // gateSchema has a view that can be read only while nobody holds the advisory lock 42: reading it waits for a share
@@ -72,7 +73,7 @@ func (g *gate) closeBehind() *pgx.Conn {
 		defer close(ended)
 		_, _ = conn.Exec(g.t.Context(), "SELECT pg_advisory_lock(42)") // fails when the test ends
 	}()
-	g.t.Cleanup(func() { <-ended }) // the connection ends with the server at the latest
+	g.t.Cleanup(func() { wait.Receive(g.t, ended) }) // the connection ends with the server at the latest
 	return conn
 }
 

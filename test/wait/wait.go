@@ -31,3 +31,18 @@ func Until(t testing.TB, what string, holds func() bool) {
 		<-time.After(time.Millisecond)
 	}
 }
+
+// Done calls a function that blocks, such as the method Wait of a sync.WaitGroup, and fails the test if it does not return.
+func Done(t testing.TB, blocking func()) {
+	t.Helper()
+	returned := make(chan struct{})
+	go func() {
+		defer close(returned)
+		blocking()
+	}()
+	select {
+	case <-returned:
+	case <-time.After(Limit):
+		t.Errorf("goroutines did not exit within %v", Limit)
+	}
+}

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/slogtest"
 	"time"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 func newLogger(t testing.TB, c Config, fallback string, overrides map[string]string) (*slog.Logger, *bytes.Buffer) {
@@ -189,7 +191,7 @@ func TestConcurrentUse(t *testing.T) {
 			}
 		}
 	})
-	group.Wait()
+	wait.Done(t, group.Wait)
 	want := strings.Repeat("[Information] m a=1 component=gitsync b=2 c=3\n", 800)
 	if out.String() != want {
 		t.Error("lines are missing or mixed")

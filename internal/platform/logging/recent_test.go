@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 func TestRecent(t *testing.T) {
@@ -71,5 +73,5 @@ func TestRecentFromManyGoroutines(t *testing.T) {
 			}
 		})
 	}
-	writers.Wait()
+	wait.Done(t, writers.Wait)
 }

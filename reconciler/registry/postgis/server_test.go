@@ -18,6 +18,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // server speaks PostgreSQL's protocol on loopback. It has one table, whose statements are answered as a test says. What it
@@ -73,7 +74,7 @@ func startServer(t *testing.T, answer func(sql, values string) reply) *server {
 	})
 	t.Cleanup(func() {
 		_ = listener.Close()
-		sessions.Wait()
+		wait.Done(t, sessions.Wait)
 	})
 	return s
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/test/filters"
 	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // With a filter in CQL2, PostGIS selects the same features as the other sources, whatever collation the text column
@@ -153,7 +154,7 @@ CREATE VIEW slow AS SELECT id, late(name) AS name, geom FROM rows`)
 	}()
 	awaitBusy(true)
 	cancel()
-	if err := <-ended; !errors.Is(err, context.Canceled) {
+	if err := wait.Receive(t, ended); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 	awaitBusy(false)
