@@ -35,7 +35,7 @@ func (c *change) recordProgress(command *pb.RecordProgress) (Result, error) {
 	case env.Operation != nil && env.Operation.ID == command.GetOperation() && (env.Operation.Phase == Staging || env.Operation.Phase == Activating):
 		op := *env.Operation
 		op.Progress = c.withProgress(op.Progress, command)
-		if 2*count(&op, AnswerYes) <= c.voters() {
+		if 2*countStaged(&op) <= c.voters() {
 			timeout := c.policyOf(env, c.deployments.get(op.TargetID)).stagingTimeout()
 			op.Deadline = max(op.Deadline, min(c.now()+timeout, op.Progress[0].Since+MaxDataWorkMs))
 		}
@@ -66,7 +66,7 @@ func (c *change) withProgress(list []Progress, command *pb.RecordProgress) []Pro
 // skipLagging is called at the deadline of staging. If a majority has staged, it skips the participants that are still
 // making progress, so that a slow node is no worse than a dead one. It reports whether that lets the operation go on.
 func (c *change) skipLagging(env *Environment, op *Operation) bool {
-	if c.meta.Format < FifthFormat || 2*count(op, AnswerYes) <= c.voters() {
+	if c.meta.Format < FifthFormat || 2*countStaged(op) <= c.voters() {
 		return false
 	}
 	timeout := c.policyOf(env, c.deployments.get(op.TargetID)).stagingTimeout()

@@ -148,7 +148,7 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 		err = c.finishDryRun(env, op)
 	default:
 		op.Phase = Activating
-		c.showPhase(op, Activating, fmt.Sprintf("staged on %d nodes", count(op, AnswerYes)))
+		c.showPhase(op, Activating, fmt.Sprintf("staged on %d nodes", countStaged(op)))
 	}
 	if err != nil {
 		return Result{}, err
@@ -210,10 +210,10 @@ func (c *change) allStaged(op *Operation) bool {
 	return true
 }
 
-func count(op *Operation, answer Answer) int {
+func countStaged(op *Operation) int {
 	n := 0
 	for _, p := range op.Participants {
-		if p.Staged == answer {
+		if p.Staged == AnswerYes {
 			n++
 		}
 	}
@@ -283,7 +283,7 @@ func (c *change) stagingFailed(env *Environment, op *Operation, code string, pro
 // finishDryRun returns a deployment to Pending after every participant staged
 // it.
 func (c *change) finishDryRun(env *Environment, op *Operation) error {
-	message := fmt.Sprintf("dry run: staged on %d nodes, nothing was activated", count(op, AnswerYes))
+	message := fmt.Sprintf("dry run: staged on %d nodes, nothing was activated", countStaged(op))
 	d := *c.deployments.get(op.DeploymentID)
 	d.DryRun = true
 	if err := c.move(&d, Pending, message); err != nil {

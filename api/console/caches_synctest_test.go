@@ -102,7 +102,7 @@ func TestStatusCacheIsByRolesAndExpires(t *testing.T) {
 		expect("another environment", "staging", admin.Viewer, 3)
 		time.Sleep(statusAge - 1)
 		expect("the same roles", "production", admin.Viewer, 1)
-		time.Sleep(1)
+		time.Sleep(time.Nanosecond)
 		conn.err = context.DeadlineExceeded
 		expect("a failure shows the last status", "production", admin.Viewer, 1)
 		conn.err = nil
