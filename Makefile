@@ -104,7 +104,7 @@ losses: ## clusters in one process that lose LOSSES leaders, and one that loses 
 test-system: $(TEST_BIN) ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…; LEADERS=0: nothing in bulk)
 	@bash $(TOOLS)/test.sh system
 ifneq ($(LEADERS),0)
-	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions|Power)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
+	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions|Power|Killed)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
 	go test -count=1 -vet=off -tags system -run '^TestRandomFilters$$' ./test/system/postgis -filters 10000
 	go test -count=1 -vet=off -tags system -run '^TestEveryProjectedCRS$$' ./test/system -timeout 30m -crs-step 1
 	go test -count=1 -vet=off -run '^TestSecondExport$$' ./cmd/honua/internal/layeredit -exports 2000

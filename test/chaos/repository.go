@@ -5,7 +5,6 @@ package chaos
 import (
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"sync"
 
 	"github.com/honua-io/honua-gitops/test/harness"
@@ -18,6 +17,8 @@ type repository struct {
 	commits  int
 	layers   int
 	rewrites int
+	// broken maps each invalid commit to the environment that it breaks.
+	broken map[string]string
 }
 
 // maxLayers is how many layers are added to an environment at most.
@@ -33,6 +34,7 @@ func (r *repository) Commit(environment string, random *rand.Rand) string {
 	case chance == 0:
 		r.repo.Write("environments/"+environment+"/metadata.json", fmt.Sprintf("{\n  \"services\": [ broken %d\n", r.commits))
 		commit := r.repo.Commit(fmt.Sprintf("Break %s, %d", environment, r.commits))
+		r.broken[commit] = environment
 		r.repo.WriteMetadata(environment) // the next commit repairs it
 		return commit
 	case chance < 4 && r.layers < maxLayers:
@@ -45,15 +47,20 @@ func (r *repository) Commit(environment string, random *rand.Rand) string {
 	}
 }
 
-// dataPadding makes a data file large enough for faults to meet its transfer.
-const dataPadding = 1 << 20
+// CommitData commits a new version of development's data file.
+func (r *repository) CommitData() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.commits++
+	return r.commitData(development)
+}
+
+// dataFeatures makes a data file of 1.2 MB. Faults can meet its transfer, and child processes import and compare it.
+const dataFeatures = 10_000
 
 // commitData commits another version of the file that an environment's layers read.
 func (r *repository) commitData(environment string) string {
-	folder := "environments/" + environment
-	r.repo.Write(folder+"/data/cities.geojson", fmt.Sprintf(`{"type": "FeatureCollection", "features": [{"type": "Feature", "id": 1,
-  "properties": {"name": "Aosta", "population": %d}, "geometry": {"type": "Point", "coordinates": [7.3, 45.7]}}]}`, r.commits)+strings.Repeat(" ", dataPadding))
-	r.repo.Write(folder+"/datasources.json", `{"datasources": [{"id": "files", "type": "GeoJSON", "path": "data/cities.geojson"}]}`)
+	r.repo.WriteCities(environment, fmt.Sprint("Aosta ", r.commits), dataFeatures)
 	return r.repo.Commit(fmt.Sprintf("Data of %s, %d", environment, r.commits))
 }
 

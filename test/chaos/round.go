@@ -18,6 +18,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -47,12 +48,15 @@ type Config struct {
 	Planted string
 }
 
-const webhookSecret = "a secret for chaos"
+const (
+	webhookSecret = "a secret for chaos"
+	development   = "development"
+)
 
 // environments are the environments of every round: one deploys everything, one needs an approval after a rollback,
 // and one needs two approvals for each deployment.
 func environments() []history.Environment {
-	return []history.Environment{{Name: "development"}, {Name: "staging"}, {Name: "production", Approvers: 2}}
+	return []history.Environment{{Name: development}, {Name: "staging"}, {Name: "production", Approvers: 2}}
 }
 
 // round is a round that is under way.
@@ -138,10 +142,10 @@ func (r *round) start(ctx context.Context) (err error) {
 	policies := map[string]harness.Section{}
 	for _, e := range environments() {
 		names = append(names, e.Name)
-		policies[e.Name] = policy(e)
+		policies[e.Name] = r.policy(e)
 	}
 	r.cluster = harness.Start(r.t, harness.Options{
-		Nodes: r.Nodes, Environments: names, Policies: policies, Program: r.Program, Unready: true,
+		Nodes: r.Nodes, Environments: names, Policies: policies, Program: r.Program, Idle: true,
 		Host: cell.Host, Launch: r.launch,
 		RepositoryOf: func(dir string) string {
 			r.git = gitserver.NewOn(r.t, filepath.Dir(dir), listener)
@@ -149,7 +153,11 @@ func (r *round) start(ctx context.Context) (err error) {
 		},
 		Adjust: r.adjust,
 	})
-	r.repo = &repository{repo: r.cluster.Repo}
+	r.repo = &repository{repo: r.cluster.Repo, broken: map[string]string{}}
+	r.repo.CommitData() // so that every later version has one to be compared with
+	for _, n := range r.cluster.Nodes {
+		n.Start()
+	}
 	r.leaders = newLeaders(r.cluster.Nodes, r.begun)
 	r.doer = faults.New(faults.Config{
 		Cluster: r.cluster, Network: r.network, Git: r.git, Repository: r.repo, Leader: r.leaders.newest,
@@ -159,8 +167,11 @@ func (r *round) start(ctx context.Context) (err error) {
 	return r.approveUntil(ctx, harness.StartWithin, r.ready)
 }
 
-func policy(e history.Environment) harness.Section {
+func (r *round) policy(e history.Environment) harness.Section {
 	p := harness.Section{"StagingTimeout": "00:00:20", "HealthCheckTimeout": "00:00:20", "RequiresApproval": e.Approvers > 0}
+	if e.Name == development && slices.Contains(r.Kinds, plan.Throttle) { // short enough for a throttled node to be skipped
+		p["StagingTimeout"] = "00:00:04"
+	}
 	if e.Approvers > 0 {
 		p["MinimumApprovers"], p["ForbidAuthorApproval"] = e.Approvers, true
 	}
@@ -249,7 +260,8 @@ func (r *round) record(ends []history.End) error {
 	}
 	end := history.Round{
 		Seed: r.Seed, Environments: environments(), Length: time.Since(r.begun), Faults: r.faults,
-		Commits: r.cluster.Repo.Commits(), Rewrites: r.repo.rewrites, Ends: ends, Leaders: r.leaders.list(), Planted: r.Planted,
+		Commits: r.cluster.Repo.Commits(), Broken: r.repo.broken, Rewrites: r.repo.rewrites,
+		Ends: ends, Leaders: r.leaders.list(), Planted: r.Planted,
 	}
 	end.Nodes, err = r.folders(r.cluster.Nodes)
 	if err != nil {

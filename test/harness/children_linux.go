@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// ScanInterval is how often to look for a child process that must not be missed. Starting one takes longer.
-const ScanInterval = 4 * time.Millisecond
+// ScanInterval is how often to look for a child process. Looking more often would take CPU time from the nodes.
+const ScanInterval = 15 * time.Millisecond
 
 // Child is a child process of a node.
 type Child struct {
@@ -80,9 +80,6 @@ func (c Child) hasOpen(name string) bool {
 	})
 }
 
-// holdInterval is how often an ImportHold looks for an import.
-const holdInterval = 15 * time.Millisecond
-
 // ImportHold keeps a node's imports of one data file from finishing.
 type ImportHold struct {
 	node    *Node
@@ -99,7 +96,7 @@ func (n *Node) HoldImports(sha256 string) *ImportHold {
 	ctx, cancel := context.WithCancel(n.t.Context())
 	h := &ImportHold{node: n, cancel: cancel}
 	h.scanner.Go(func() {
-		for Pause(ctx, holdInterval) {
+		for Pause(ctx, ScanInterval) {
 			if len(h.Held()) == 0 { // a node imports a file in one child at a time
 				h.stopReaders(sha256)
 			}

@@ -44,7 +44,14 @@ func TestChaosPowerAndKillsDuringTransfers(t *testing.T) {
 	chaos(t, "--minutes", "1", "--faults", "transfer", "--least", "transfer=10")
 }
 
-func TestChaosEverything(t *testing.T) { chaos(t, "--minutes", "0.6") }
+// No fault of this run may fail a valid commit.
+func TestChaosKilledChildrenAndThrottling(t *testing.T) {
+	chaos(t, "--minutes", "1", "--faults", "child,throttle", "--least", "child=5,throttle=3")
+}
+
+func TestChaosEverything(t *testing.T) {
+	chaos(t, "--minutes", "0.6", "--least", "child=1,throttle=1")
+}
 
 // chaos runs the chaos program on real clusters, and expects that every promise held.
 func chaos(t *testing.T, args ...string) {

@@ -28,6 +28,8 @@ type Verdict struct {
 	Deployments, Activations, Polls, Elections int
 	// FastFailovers counts the elections that began without a timeout.
 	FastFailovers int
+	// Skipped counts the deployments that skipped a lagging voter, Excused the valid commits that a fault was allowed to fail.
+	Skipped, Excused int
 	// Pictures are files that show what could not be linearized.
 	Pictures []string
 }
@@ -48,7 +50,7 @@ func Run(e *Evidence) *Verdict {
 	v := &Verdict{}
 	v.count(e)
 	for _, check := range []func(*Verdict, *Evidence){
-		acknowledged, journals, digests, approvals, targets, records, rewrites, held, logs, hashes, audits, sessions, dataFiles, ends, rates,
+		acknowledged, journals, digests, approvals, targets, records, goodCommits, deployedOnce, rewrites, held, logs, hashes, audits, sessions, dataFiles, ends, rates,
 	} {
 		check(v, e)
 	}

@@ -22,9 +22,12 @@ import (
 // ErrNobody says that there was no node to hit: each was down or held by another fault.
 var ErrNobody = errors.New("every node is down or being done something to")
 
-// Rewriter replaces the newest commits of the branch by another one.
-type Rewriter interface {
+// Repository is the repository that the cluster follows. Its methods return the new commit.
+type Repository interface {
+	// Rewrite replaces the newest commits of the branch by another one.
 	Rewrite(random *rand.Rand) string
+	// CommitData commits a data file that the nodes fetch, import and compare in child processes.
+	CommitData() string
 }
 
 // Config is what faults are done to.
@@ -32,7 +35,7 @@ type Config struct {
 	Cluster    *harness.Cluster
 	Network    *cell.Network
 	Git        *gitserver.Server
-	Repository Rewriter
+	Repository Repository
 	// Leader returns the index of the node that leads, or -1, and its term.
 	Leader func() (index int, term uint64)
 	// Disks are the nodes' file systems; empty if nothing is done to them.
@@ -56,6 +59,8 @@ type Doer struct {
 	held map[int]bool
 	// beheaded is the newest term whose leader was killed by a fault of the kind Leader.
 	beheaded uint64
+	// childKills has the times at which child processes were killed.
+	childKills map[worker][]time.Time
 	// replicaHosts says which of the hosts for read replicas are in use.
 	replicaHosts [ReplicaHosts]bool
 	git          bool
@@ -64,7 +69,7 @@ type Doer struct {
 
 // New makes a Doer.
 func New(c Config) *Doer {
-	return &Doer{Config: c, held: map[int]bool{}, wires: newWires(c.Network)}
+	return &Doer{Config: c, held: map[int]bool{}, childKills: map[worker][]time.Time{}, wires: newWires(c.Network)}
 }
 
 // Run does the faults of a schedule, each at its time, and returns when the last one is undone. When the context
@@ -128,6 +133,10 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 		return d.mislead(ctx, a)
 	case plan.Replica:
 		return d.churn(ctx, a)
+	case plan.Child:
+		return d.killChild(ctx, a)
+	case plan.Throttle:
+		return d.throttle(ctx, a)
 	case plan.Webhook:
 		return d.storm(ctx, a)
 	default:

@@ -131,6 +131,8 @@ type Round struct {
 	Replicas []string `json:"replicas,omitempty"`
 	// Commits are all commits of the repository.
 	Commits []string `json:"commits"`
+	// Broken maps each commit that is invalid on purpose to the environment that it breaks.
+	Broken map[string]string `json:"broken,omitempty"`
 	// Rewrites is how often the branch was rewritten.
 	Rewrites int `json:"rewrites"`
 	// Ends is what each node reported when everything had come to rest.

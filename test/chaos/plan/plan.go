@@ -45,11 +45,15 @@ const (
 	Transfer Kind = "transfer"
 	// Replica adds a read replica, and then kills it, stops it, or does both with a restart in between.
 	Replica Kind = "replica"
+	// Child kills a child process of a node with SIGKILL, as the OOM killer does.
+	Child Kind = "child"
+	// Throttle lets a node, or only its child processes, run for a small part of the time.
+	Throttle Kind = "throttle"
 )
 
 // Kinds are all kinds, in the order in which they are shown.
 func Kinds() []Kind {
-	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica}
+	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child, Throttle}
 }
 
 // ParseKinds reads a comma-separated list; "all" is all of them.
@@ -201,12 +205,14 @@ func (m *maker) fault(number int, at time.Duration) Fault {
 // lasts is how long faults of a kind last.
 func lasts(kind Kind) (least, limit time.Duration) {
 	switch kind {
-	case Kill, Window:
+	case Kill, Window, Child:
 		return 50 * time.Millisecond, 1500 * time.Millisecond
 	case Power, Transfer:
 		return 200 * time.Millisecond, 1500 * time.Millisecond
 	case Restart, Leader:
 		return 100 * time.Millisecond, 500 * time.Millisecond
+	case Throttle: // the longer ones outlast the shortest stagingTimeout of a round
+		return 4 * time.Second, 9 * time.Second
 	default:
 		return 300 * time.Millisecond, 4 * time.Second
 	}
@@ -223,6 +229,10 @@ func variants(kind Kind) []string {
 		return []string{"kill", "power"}
 	case Replica:
 		return []string{"kill", "stop", "restart"}
+	case Child:
+		return []string{"import-worker", "data-worker", "git-worker"}
+	case Throttle:
+		return []string{"node", "children"}
 	case Restart:
 		return []string{"one", "rolling"}
 	case Partition:

@@ -19,6 +19,8 @@ type Sum struct {
 	Verdict check.Verdict
 	// Done counts faults by kind, Ways those by kind and variant.
 	Done, Ways map[string]int
+	// Tried counts faults by kind, including those that found nothing to hit.
+	Tried map[plan.Kind]int
 	// LeaderKills counts leaders that were killed by any fault. A leader counts once, even if its process was killed
 	// several times in its term.
 	LeaderKills int
@@ -28,6 +30,7 @@ type Sum struct {
 func (s *Sum) Add(e *check.Evidence, v *check.Verdict) {
 	if s.Done == nil {
 		s.Done, s.Ways = map[string]int{}, map[string]int{}
+		s.Tried = map[plan.Kind]int{}
 	}
 	s.Seeds = append(s.Seeds, e.Round.Seed)
 	s.Rounds++
@@ -39,12 +42,14 @@ func (s *Sum) Add(e *check.Evidence, v *check.Verdict) {
 		{&s.Verdict.Unknown, &v.Unknown}, {&s.Verdict.Reads, &v.Reads}, {&s.Verdict.Lost, &v.Lost}, {&s.Verdict.Double, &v.Double},
 		{&s.Verdict.Deployments, &v.Deployments}, {&s.Verdict.Activations, &v.Activations}, {&s.Verdict.Polls, &v.Polls},
 		{&s.Verdict.Elections, &v.Elections}, {&s.Verdict.FastFailovers, &v.FastFailovers},
+		{&s.Verdict.Skipped, &v.Skipped}, {&s.Verdict.Excused, &v.Excused},
 	} {
 		*field.sum += *field.add
 	}
 	s.Verdict.Findings = append(s.Verdict.Findings, v.Findings...)
 	killed := map[uint64]bool{}
 	for _, fault := range e.Faults {
+		s.Tried[fault.Kind]++
 		if !fault.Done {
 			continue
 		}
@@ -74,6 +79,7 @@ func (s *Sum) Line() string {
 		}
 	}
 	v := &s.Verdict
+	fmt.Fprintf(&b, " skipped=%d excused=%d", v.Skipped, v.Excused)
 	fmt.Fprintf(&b, " acked=%d refused=%d not_executed=%d unknown=%d reads=%d polls=%d deployments=%d activations=%d elections=%d fast_failovers=%d lost=%d double=%d",
 		v.Acked, v.Refused, v.NotExecuted, v.Unknown, v.Reads, v.Polls, v.Deployments, v.Activations, v.Elections, v.FastFailovers, v.Lost, v.Double)
 	return b.String()
@@ -118,6 +124,16 @@ func (s *Sum) done(kind plan.Kind) int {
 		return s.LeaderKills
 	}
 	return s.Done[string(kind)]
+}
+
+// NeverHit returns those of the kinds that were tried and never hit anything.
+func (s *Sum) NeverHit(kinds ...plan.Kind) (missed []plan.Kind) {
+	for _, kind := range kinds {
+		if s.Tried[kind] > 0 && s.done(kind) == 0 {
+			missed = append(missed, kind)
+		}
+	}
+	return missed
 }
 
 // Missing returns the kinds of faults, and the windows, that were asked for and never done.

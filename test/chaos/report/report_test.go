@@ -51,6 +51,9 @@ func TestLineAndCoverage(t *testing.T) {
 	if want := []string{"pause", "window after-vote"}; !slices.Equal(missing, want) {
 		t.Errorf("missing are %v, not %v", missing, want)
 	}
+	if want, missed := []plan.Kind{plan.Pause}, s.NeverHit(plan.Pause, plan.Window, plan.Child); !slices.Equal(missed, want) {
+		t.Errorf("%v never hit, not %v", missed, want)
+	}
 	least := map[plan.Kind]int{plan.Kill: 4, plan.Leader: 4, plan.Window: 3, plan.Pause: 1}
 	if want, few := []plan.Kind{plan.Pause, plan.Window}, s.TooFew(least); !slices.Equal(few, want) {
 		t.Errorf("too few are %v, not %v", few, want)

@@ -117,6 +117,9 @@ func runRounds(ctx context.Context, args []string) error {
 	if few := sum.Shortfall(s.least); few != "" {
 		errs = append(errs, fmt.Errorf("done less often than asked for: %s", few))
 	}
+	for _, kind := range sum.NeverHit(plan.Child, plan.Throttle) {
+		errs = append(errs, fmt.Errorf("none of %d faults of the kind %s hit a process", sum.Tried[kind], kind))
+	}
 	if missing := sum.Missing(s.kinds, faults.Windows()); len(missing) > 0 {
 		fmt.Printf("not done in this run: %v\n", missing)
 		if s.length >= longRun {
