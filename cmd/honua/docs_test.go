@@ -39,7 +39,10 @@ func documentedCommands(page, text string) (found []documentedCommand) {
 		found = append(found, documentedCommand{place, words, whole})
 	}
 	for _, m := range typed.FindAllStringSubmatchIndex(text, -1) {
-		add(m[0], text[m[2]:m[3]], true)
+		// The output of honua status lists several commands on one line.
+		for line := range strings.SplitSeq(text[m[2]:m[3]], " · honua ") {
+			add(m[0], line, true)
+		}
 	}
 	for _, m := range mentioned.FindAllStringSubmatchIndex(text, -1) {
 		add(m[0], text[m[2]:m[3]], false)
