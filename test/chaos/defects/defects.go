@@ -65,8 +65,8 @@ func All() []Defect {
 			Edits: []Edit{
 				{"reconciler/node/follow.go", "if !n.awaitCaughtUp(ctx) {", "if false {"},
 				{
-					"reconciler/node/activate.go", "!known.after(env.Active.Epoch, env.Active.Index) {",
-					"!known.after(env.Active.Epoch, env.Active.Index) && known.ActivationIndex == env.Active.Index {",
+					"reconciler/node/activate.go", "&& !known.hasWrongTimes(state, env) {",
+					"&& !known.hasWrongTimes(state, env) && known.ActivationIndex == env.Active.Index {",
 				},
 				{"reconciler/node/activate.go", "if ok && !known.after(active.Epoch, active.Index) {", "if false && ok && known.problem == \"\" {"},
 			},
