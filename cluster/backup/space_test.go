@@ -160,3 +160,37 @@ func TestDiskThatCannotBeMeasuredHasNoLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestEvictionCountsTheSizeOfEachDeletedBackup(t *testing.T) {
+	sizes := []int64{1000, 1, 300, 20, 5} // the newest first
+	for _, test := range []struct {
+		budget, left int64
+		kept         int
+	}{
+		{budget: 0, left: 0, kept: 5},
+		{budget: -5, left: 0, kept: 4},
+		{budget: -6, left: 19, kept: 3},
+		{budget: -26, left: 299, kept: 2},
+		{budget: -400, left: -75, kept: 2},
+	} {
+		d := newSmallDisk(t)
+		s := d.start(28)
+		names := d.saveHourly(s, len(sizes))
+		for i, name := range names {
+			if err := os.Truncate(filepath.Join(d.dir, name), sizes[i]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		backups, err := list(d.dir, "lab")
+		if err != nil {
+			t.Fatal(err)
+		}
+		left, kept, err := s.evict(test.budget, backups)
+		if err != nil || left != test.left || len(kept) != test.kept {
+			t.Errorf("a budget of %d became %d with %d backups (%v), want %d with %d", test.budget, left, len(kept), err, test.left, test.kept)
+		}
+		if got := d.files(); !slices.Equal(got, names[:test.kept]) {
+			t.Errorf("a budget of %d kept %q, want the newest %d", test.budget, got, test.kept)
+		}
+	}
+}

@@ -24,12 +24,17 @@ func running(environments ...Environment) Cluster {
 	}
 }
 
-// wantEntries matches each entry, written as "code|subject|message|remedy", with a pattern.
+// wantEntries matches each entry, written as "code|subject|message|remedy", with a pattern. It also checks that
+// the input stays as it was.
 func wantEntries(t *testing.T, c Cluster, patterns ...string) {
 	t.Helper()
+	input := fmt.Sprintf("%+v", c)
 	var got []string
 	for _, e := range Entries(c) {
 		got = append(got, strings.Join([]string{e.GetCode(), e.GetSubject(), e.GetMessage(), e.GetRemedy()}, "~"))
+	}
+	if after := fmt.Sprintf("%+v", c); after != input {
+		t.Errorf("Entries changed its input from\n%s\nto\n%s", input, after)
 	}
 	matches := func(line, pattern string) bool {
 		return regexp.MustCompile("^" + strings.ReplaceAll(pattern, "|", "~")).MatchString(line)
