@@ -138,7 +138,10 @@ func get(id, summary string, parameters []object, answer object) object {
 
 // itemReferences returns references to the parameters that the items of every collection have.
 func itemReferences() []object {
-	return references("limit", "offset", cursorParameter, pageVersionParameter, "bbox", "bbox-crs", "datetime", "filter", "filter-lang", "filter-crs", sortParameter, shownParameter, "crs", "itemsFormat")
+	return references(
+		"limit", "offset", cursorParameter, pageVersionParameter, "bbox", "bbox-crs", "datetime",
+		"filter", "filter-lang", "filter-crs", sortParameter, shownParameter, "crs", "itemsFormat",
+	)
 }
 
 func references(names ...string) []object {
