@@ -10,7 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 )
 
-// Executor does what Pipelines cannot do by itself: the poller with goroutines, or the simulator on simulated time.
+// Executor performs I/O and background work for Pipelines. The poller implements it with goroutines, and the simulator with
+// simulated time.
 type Executor interface {
 	// State returns the newest state of this node.
 	State() *fsm.State
@@ -153,6 +154,7 @@ func (p *Pipelines) read(ctx context.Context, lines []*pipeline) (candidates []*
 		if s.pending == nil {
 			found(p.accept(ctx, s, finding))
 		} else if d := line.downloadThatAnswers(s.pending.Request); d != nil {
+			d.leaseFilesTo(s.pending.Request.Store)
 			found(p.judge(ctx, s, d.reading, d.err, d.begun))
 		} else {
 			byCommit[line.poll.Head] = append(byCommit[line.poll.Head], s)
@@ -202,13 +204,6 @@ func (p *Pipelines) readTogether(ctx context.Context, steps []step, found func(*
 
 // judge returns the candidate for the result of a read.
 func (p *Pipelines) judge(ctx context.Context, s step, reading *gitsync.Reading, err error, begun time.Time) *Candidate {
-	if store := s.pending.Request.Store; store != nil && reading != nil {
-		for _, file := range reading.Files {
-			if file.SHA256 != "" {
-				store.Has(file.SHA256) // if a download stored it, the candidate's lease takes over
-			}
-		}
-	}
 	s.pending.baseline.deferred = p.compare != nil
 	ended := time.Now()
 	finding := p.watcher.Judge(s.pending, reading, err)
