@@ -19,7 +19,7 @@ func DescribePlanning(p *pb.Planning) string {
 		text += "is being imported"
 	case scheduler.StepCompare:
 		text += "is being compared with the active version"
-	case "gate":
+	case scheduler.StepGate:
 		text += "waits until the environment before it has a plan"
 	default:
 		text += "is being transferred to the nodes"

@@ -25,6 +25,8 @@ const (
 	StepFetch   = "fetch"
 	StepImport  = "import"
 	StepCompare = "compare"
+	// StepGate is reported by an environment that waits for the jobs of its gate's source.
+	StepGate = "gate"
 )
 
 // Progress says what a job is doing. Done and Total are bytes, and 0 if they are unknown.

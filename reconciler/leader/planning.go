@@ -48,9 +48,6 @@ func (c *Candidate) progress() scheduler.Progress {
 	return sum
 }
 
-// stepGate is the step of an environment whose poll waits for the source of its gate.
-const stepGate = "gate"
-
 // workInProgress returns what the leader is doing for each environment that is not idle.
 func (p *Planner) workInProgress(in *Inputs) map[string]fsm.Planning {
 	work, busy := map[string]fsm.Planning{}, map[string]bool{}
@@ -72,7 +69,7 @@ func (p *Planner) workInProgress(in *Inputs) map[string]fsm.Planning {
 	addGated(in.State, busy)
 	for name := range busy {
 		if c := in.Candidates[name]; work[name].Commit == "" && c != nil && c.Commit != in.State.Environment(name).LatestCommit {
-			work[name] = fsm.Planning{Commit: c.Commit, Step: stepGate}
+			work[name] = fsm.Planning{Commit: c.Commit, Step: scheduler.StepGate}
 		}
 	}
 	return work
