@@ -30,11 +30,12 @@ func (a *api) startRollback() {
 
 // rejectStaging begins a deployment or continues a rollback, and the only node rejects it.
 func (a *api) rejectStaging(id, problem string) {
+	name := a.state().Deployment(id).Environment
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_BeginStaging{BeginStaging: &pb.BeginStaging{
-		Environment: "development", ExpectedSequence: a.node.Environment("development").Sequence, DeploymentId: id,
+		Environment: name, ExpectedSequence: a.node.Environment(name).Sequence, DeploymentId: id,
 		Participants: []*pb.ParticipantValue{{NodeId: "n1", Incarnation: "i1"}}, Voters: []string{"n1"},
 	}}})
-	e := a.node.Environment("development")
+	e := a.node.Environment(name)
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordStaging{RecordStaging: &pb.RecordStaging{
 		Environment: e.Name, ExpectedSequence: e.Sequence, Operation: e.Operation.ID,
 		Answers: []*pb.AnswerValue{{NodeId: "n1", Incarnation: "i1", Problems: []string{problem}}},
@@ -72,6 +73,35 @@ func TestFailedRollbackNeedsAttentionUntilSomethingSucceeds(t *testing.T) {
 	a.rejectStaging(a.node.Create("development", "fifth"), "no title")
 	if got := a.entry(t, attention.CodeRollbackFailed); got != nil {
 		t.Errorf("after a later failure: %v", got)
+	}
+}
+
+// The audit log is searched back to the oldest activation of any environment whose last operation failed. That must not bring
+// back a failure that another environment has resolved since.
+func TestResolvedRollbackFailureStaysResolved(t *testing.T) {
+	a := serve(t)
+	approved := func(word string) string {
+		id := a.node.Create("production", word)
+		a.node.Call(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
+		return id
+	}
+	a.node.Stage("production", approved("first"))
+	a.node.Finish("production")
+	a.rejectStaging(approved("second"), "no title")
+
+	a.node.Deploy("first")
+	second := a.node.Deploy("second")
+	a.startRollback()
+	a.rejectStaging(second, "the table is gone")
+	if a.entry(t, attention.CodeRollbackFailed) == nil {
+		t.Fatal("the failed rollback is not reported")
+	}
+
+	a.node.Advance(time.Second)
+	a.node.Deploy("third")
+	a.rejectStaging(a.node.Create("development", "fourth"), "no title")
+	if got := a.entry(t, attention.CodeRollbackFailed); got != nil {
+		t.Errorf("after a completed deployment and a later failure: %v", got)
 	}
 }
 
