@@ -12,8 +12,8 @@ const ReasonAncestry = "ancestry_unknown"
 // KnownHead returns the newest head of the branch that the state knows: Head, or LatestCommit until that is recorded.
 func (e *Environment) KnownHead() string { return orText(e.Head, e.LatestCommit) }
 
-// AncestryUnknown reports whether a deployment waits, and the branch may have dropped its commit. Before the fifth format
-// that is followed only at a gate.
+// AncestryUnknown reports whether a waiting deployment's commit has yet to be confirmed as an ancestor of the branch head.
+// Before format 5, this is tracked only for deployments behind a gate.
 func (d *Deployment) AncestryUnknown(env *Environment) bool {
 	followed := env.Head != "" || d.Gate() != nil
 	return followed && d.State.Waiting() && !d.Overridden && d.Head != env.KnownHead()

@@ -78,7 +78,7 @@ func (v serverView) absence() (attention.Finding, bool) {
 	case v.aside != "":
 		return attention.Finding{
 			Code: attention.CodeNodeDisk, Message: "serves what it has, and takes no part in the cluster: " + string(v.aside),
-			Remedy: "make room, or repair the disk: it then takes part again by itself",
+			Remedy: "make room, or repair the disk: the node then rejoins automatically",
 		}, true
 	case v.node == nil:
 		return v.neverSeen(), true
@@ -119,7 +119,7 @@ func (v serverView) neverSeen() attention.Finding {
 	}
 }
 
-// served yields each environment that the member should serve, with what it last reported about it.
+// served yields each environment that the member should serve, together with the member's last report for that environment.
 func (v serverView) served() iter.Seq2[*fsm.Environment, fsm.Served] {
 	return func(yield func(*fsm.Environment, fsm.Served) bool) {
 		for e := range v.state.Environments() {

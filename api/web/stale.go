@@ -58,7 +58,7 @@ func (v view) staleNode() []notice {
 	case v.contact.Aside != nil:
 		return []notice{{
 			staleUnwritable, fmt.Sprintf("this node serves what it has, and takes no part in the cluster: %v", v.contact.Aside),
-			"make room, or repair the disk; the node then takes part again by itself",
+			"make room, or repair the disk; the node then rejoins automatically",
 		}}
 	case v.contact.Writing > hangsAfter:
 		return []notice{{

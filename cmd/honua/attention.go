@@ -31,7 +31,7 @@ func (s *session) attention(ctx context.Context, status *pb.GetStatusResponse) (
 	return view.NewAttentionEntries(attention.Entries(input)), err
 }
 
-// attentionLines returns one line for each entry that is informational, or for each that is not.
+// attentionLines formats the entries whose Informational field equals informational, one line each.
 func attentionLines(entries []view.AttentionEntry, informational bool) []string {
 	lines := []string{}
 	for _, entry := range entries {

@@ -56,7 +56,7 @@ func TestLeaderLine(t *testing.T) {
 	}
 }
 
-// A deployment that waits for another environment is listed apart if nothing goes on there by itself.
+// A deployment that waits for another environment is listed separately if that environment cannot proceed without intervention.
 func TestGatesInStatus(t *testing.T) {
 	for code, want := range map[string]struct {
 		heading, begins string

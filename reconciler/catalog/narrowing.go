@@ -56,7 +56,7 @@ func (p DataPair) onlyHides() bool {
 	return !slices.ContainsFunc(p.layerFields(nil), func(c fieldChange) bool { return rules[ruleKey{KindLayer, c.rule}].Risk > RiskLow })
 }
 
-// Withheld describes the access that the waiting version adds to the active one and that the newest version no longer grants.
+// Withheld lists the access that the waiting version would newly grant, but that the newest version does not.
 // The list has one entry per layer and contains no filter text. active may be nil.
 func Withheld(active, waiting, newest *Model) (list []string) {
 	for _, gain := range newExposureDiff(active, waiting, nil).change.GainsWithheldBy(newest.grants()) {

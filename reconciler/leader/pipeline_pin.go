@@ -91,8 +91,8 @@ func (p *Pipelines) joinedWith(state *fsm.State, first *pipeline) (lines []*pipe
 	return lines
 }
 
-// withdrawn reports whether the commit of a pin has left the branch or lost its tag (I21). If Git does not say, it counts as
-// withdrawn.
+// withdrawn reports whether a pinned commit is no longer on the branch, or has lost its tag (I21). It fails closed: if the
+// lookup fails, the commit counts as withdrawn.
 func (p *Pipelines) withdrawn(ctx context.Context, state *fsm.State, pin *pin, poll Poll) bool {
 	line := pin.lines[0]
 	if tag := line.poll.Tag; tag != "" {

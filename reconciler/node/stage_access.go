@@ -32,8 +32,8 @@ func (n *Node) checkAccess(environment string, op *fsm.Operation, model *catalog
 	return ignored
 }
 
-// onlyNarrows reports whether a version takes something from readers of the active one, and gives them nothing. Like a
-// rollback, it may be urgent, so an unchanged layer that is broken already must not stop it.
+// onlyNarrows reports whether a version revokes some of the access that the active version grants, and adds none. Such a
+// change can be as urgent as a rollback, so it must not be blocked by an unchanged layer that is already broken.
 func (n *Node) onlyNarrows(environment string, model *catalog.Model) bool {
 	active, release, found := n.config.Registry.Current(environment)
 	if !found {

@@ -47,7 +47,7 @@ type Mount struct {
 // Mount returns the file system of a new process.
 func (d *Disk) Mount(hooks Hooks) *Mount { return &Mount{disk: d, hooks: hooks} }
 
-// Kill makes all further calls fail without an effect, also those on open files.
+// Kill simulates the death of the process: every later call fails and changes nothing, including calls on open files.
 func (m *Mount) Kill() { m.killed = true }
 
 // Killed reports whether Kill was called.
