@@ -13,6 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func TestColumnIndexOfOtherDataIsRefused(t *testing.T) {
@@ -109,14 +110,19 @@ func TestDamagedColumnIndexRevealsNoHiddenRow(t *testing.T) {
 	s.layer.Filter = "kind = 'closed'" // the first value, whose rank is 0
 	q := geo.Query{Limit: 10, Where: s.parse(t, s.layer.Filter)}
 	tile := geo.Tile{Limit: 100, Query: q}
-	for name, read := range map[string]func(*Index) error{
-		"page": func(x *Index) error {
-			got, err := ask(t.Context(), x, s.layer, q)
+	pageWith := func(properties []catalog.Property) func(*Index) error {
+		return func(x *Index) error {
+			got, err := ask(t.Context(), x, &catalog.Layer{Filter: s.layer.Filter, Properties: properties}, q)
 			if slices.ContainsFunc(got.ids, func(id int) bool { return s.rows[id].values["kind"] != "closed" }) {
 				t.Errorf("the page has hidden rows: %v", got.ids)
 			}
 			return err
-		},
+		}
+	}
+	for name, read := range map[string]func(*Index) error{
+		"page":                                  pageWith(s.layer.Properties),
+		"page without the column":               pageWith(s.layer.Properties[:2]),
+		"page of a layer that lists no columns": pageWith(nil),
 		"tile": func(x *Index) error {
 			_, err := x.Tile(t.Context(), s.layer, tile)
 			return err

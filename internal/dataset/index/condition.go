@@ -71,7 +71,7 @@ func isScan(c condition) bool {
 
 func (c *scanCondition) holds(feature int) bool {
 	if c.text != nil {
-		value := rawjson.Member(c.features.data.Properties(feature), c.property)
+		value := c.features.row.value(feature, c.property)
 		return rawjson.IsString(value) && c.text(rawjson.Text(value))
 	}
 	c.features.index = feature

@@ -35,7 +35,7 @@ type search struct {
 	driver     int // the position of the most selective term
 	candidates int // of that term
 	// recheck is the whole filter, if it hides rows and column indexes answer it.
-	recheck *selection
+	recheck allOf
 
 	// page has the positions of the page among the matches, and one more, which shows that the page is not the last.
 	page positions
@@ -45,9 +45,9 @@ type search struct {
 	matches  *featureSet // nil if they were not collected
 }
 
-func (x *Index) newSearch(ctx context.Context, layer *catalog.Layer, q geo.Query, ids *IDs, columns *columnLease) (*search, error) {
+func (x *Index) newSearch(ctx context.Context, layer *catalog.Layer, q geo.Query, v *view, columns *columnLease) (*search, error) {
 	s := &search{data: x, columns: columns, order: ordering{sorter: sorter{data: x, ended: endedFunc(ctx)}}}
-	if err := s.bindConditions(ctx, layer, q); err != nil {
+	if err := s.bindConditions(ctx, layer, q, v.row); err != nil {
 		return nil, err
 	}
 	for _, by := range q.Sort {
@@ -60,7 +60,7 @@ func (x *Index) newSearch(ctx context.Context, layer *catalog.Layer, q geo.Query
 			return nil, err
 		}
 		// A caller that does not apply the layer's filter sees all rows.
-		cursor, err := s.order.readCursor(ids, q, func(feature int) bool { return shown(feature) || s.terms.holds(feature) })
+		cursor, err := s.order.readCursor(v.ids, q, func(feature int) bool { return shown(feature) || s.terms.holds(feature) })
 		if err != nil {
 			return nil, err
 		}
@@ -73,8 +73,8 @@ func (x *Index) newSearch(ctx context.Context, layer *catalog.Layer, q geo.Query
 	return s, nil
 }
 
-// bindConditions sets the terms, and chooses the one to start from.
-func (s *search) bindConditions(ctx context.Context, layer *catalog.Layer, q geo.Query) error {
+// bindConditions sets the terms, and chooses the one to start from. The page is read through shown.
+func (s *search) bindConditions(ctx context.Context, layer *catalog.Layer, q geo.Query, shown *row) error {
 	x, filter := s.data, q.Selection()
 	where, err := x.areaOf(q.BBox)
 	if err != nil {
@@ -92,7 +92,7 @@ func (s *search) bindConditions(ctx context.Context, layer *catalog.Layer, q geo
 	}
 	s.terms = x.bind(ctx, layer, selected, s.columns)
 	if layer.Filter != "" && s.columns.inUse() {
-		s.recheck = selected
+		s.recheck = selected.scans(shown)
 	}
 	if where != nil {
 		s.addArea(&areaCondition{data: x, where: where, ended: s.order.ended})

@@ -462,6 +462,10 @@ func TestIndexedQueriesStartFromTheMostSelectiveTerm(t *testing.T) {
 	s := newSample(rand.New(rand.NewPCG(7, 0)), 3000)
 	x := indexOf(t, reader.Schema{}, s.features...)
 	attach(t, x, s.layer.Properties...)
+	v, err := x.view(s.layer, geo.CRS{})
+	if err != nil {
+		t.Fatal(err)
+	}
 	small, large := &geo.BBox{MinX: 0, MinY: 0, MaxX: 10, MaxY: 10}, &geo.BBox{MinX: -170, MinY: -50, MaxX: 170, MaxY: 50}
 	for _, test := range []struct {
 		filter string
@@ -477,7 +481,7 @@ func TestIndexedQueriesStartFromTheMostSelectiveTerm(t *testing.T) {
 		{"kind = 'open' AND S_INTERSECTS(geometry, BBOX(0,0,10,10))", nil, 250},
 	} {
 		err := x.withColumns(func(columns *columnLease) error {
-			search, err := x.newSearch(t.Context(), s.layer, geo.Query{Limit: 1, Where: s.parse(t, test.filter), BBox: test.box}, x.IDs(""), columns)
+			search, err := x.newSearch(t.Context(), s.layer, geo.Query{Limit: 1, Where: s.parse(t, test.filter), BBox: test.box}, &v, columns)
 			if err == nil && (search.candidates == 0 || search.candidates > test.most) {
 				err = fmt.Errorf("%d candidates, want at most %d", search.candidates, test.most)
 			}

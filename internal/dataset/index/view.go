@@ -11,13 +11,11 @@ import (
 
 // view says how a layer shows the features of a file: with which ids and properties, and in which reference system.
 type view struct {
-	data   *Index
-	ids    *IDs
-	whole  bool            // the properties are copied from the file without changes
-	names  []string        // otherwise, the names of the properties in the layer's order
-	keys   [][]byte        // the names as JSON, each with its colon
-	values [][]byte        // those of the present feature
-	crs    geojson.Rewrite // nil: the coordinates are copied from the file
+	data  *Index
+	ids   *IDs
+	whole bool            // the properties are copied from the file without changes
+	row   *row            // otherwise, it keeps the properties in the layer's order
+	crs   geojson.Rewrite // nil: the coordinates are copied from the file
 }
 
 // view returns the view of a layer. A layer that declares no properties shows all of them.
@@ -26,20 +24,14 @@ func (x *Index) view(layer *catalog.Layer, crs geo.CRS) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	v := view{data: x, ids: x.IDs(layer.IDColumn), whole: len(layer.Properties) == 0, crs: coordinates}
-	v.names = slices.Grow(v.names, len(layer.Properties))
-	for _, p := range layer.Properties {
-		v.names = append(v.names, p.Name)
+	names := make([]string, len(layer.Properties))
+	for i, p := range layer.Properties {
+		names[i] = p.Name
 	}
-	if v.whole || x.meta.Summary.hasExactly(v.names) {
-		v.whole = true
-		return v, nil
+	if x.meta.Summary.hasExactly(names) {
+		names = nil
 	}
-	v.values = make([][]byte, len(v.names))
-	for _, name := range v.names {
-		v.keys = append(v.keys, append(rawjson.Quote(name), ':'))
-	}
-	return v, nil
+	return view{data: x, ids: x.IDs(layer.IDColumn), whole: len(names) == 0, row: x.newRow(names), crs: coordinates}, nil
 }
 
 // append adds one feature as a GeoJSON Feature.
@@ -48,7 +40,10 @@ func (v *view) append(out []byte, index int) []byte {
 	record := v.data.part(e.offset, e.id+e.geometry+e.properties)
 	id, geometry, properties := record[:e.id], record[e.id:e.id+e.geometry], record[e.id+e.geometry:]
 	var scratch [20]byte
-	if v.ids.column != "" || !v.ids.Unique() {
+	switch {
+	case v.ids.column != "" && v.ids.keeps(index):
+		id = canonical(v.row.value(index, v.ids.column))
+	case !v.ids.Unique():
 		id = v.ids.At(index, scratch[:])
 	}
 	const frame = 64 // bytes of the names and brackets around the parts
@@ -63,7 +58,7 @@ func (v *view) append(out []byte, index int) []byte {
 	if v.whole {
 		out = rawjson.AppendOrNull(out, properties)
 	} else {
-		out = v.appendProperties(out, properties)
+		out = v.appendProperties(out, index)
 	}
 	return append(out, '}')
 }
@@ -77,29 +72,13 @@ func (v *view) appendGeometry(out, geometry []byte) []byte {
 
 // appendProperties adds each declared property, with null if the feature lacks it, so that all features have the same
 // properties.
-func (v *view) appendProperties(out, object []byte) []byte {
-	clear(v.values)
-	next, missing := 0, len(v.names)
-	for key, value := range rawjson.Members(object) {
-		at := next // most layers list their columns in the order of the file
-		if at == len(v.names) || v.names[at] != string(key) {
-			at = slices.IndexFunc(v.names, func(name string) bool { return name == string(key) })
-			if at < 0 {
-				continue
-			}
-		}
-		v.values[at], next = value, at+1
-		missing--
-		if missing == 0 {
-			break
-		}
-	}
+func (v *view) appendProperties(out []byte, feature int) []byte {
 	out = append(out, '{')
-	for i, value := range v.values {
+	for i, value := range v.row.kept(feature) {
 		if i > 0 {
 			out = append(out, ',')
 		}
-		out = append(out, v.keys[i]...)
+		out = append(out, v.row.picked.Key(i)...)
 		out = rawjson.AppendOrNull(out, value)
 	}
 	return append(out, '}')
