@@ -17,6 +17,9 @@ func (l *Layer) fixedFilter(ctx context.Context) (*cql.Filter, error) {
 	if l.definition.Filter == "" {
 		return nil, nil
 	}
+	if cached := l.filter.Load(); cached != nil {
+		return cached, nil
+	}
 	description, err := l.Describe(ctx)
 	if err != nil {
 		return nil, err
@@ -28,6 +31,9 @@ func (l *Layer) fixedFilter(ctx context.Context) (*cql.Filter, error) {
 	filter, err := parseFilter(l.definition.Filter, properties)
 	if err != nil {
 		return nil, fmt.Errorf("layer %q: %w: its filter cannot be read: %w", l.definition.ID, geo.ErrUnavailable, err)
+	}
+	if l.Committed() {
+		l.filter.Store(filter)
 	}
 	return filter, nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -21,6 +22,8 @@ type Layer struct {
 	index      layerIndex
 	extent     extent
 	updated    time.Time
+	// filter caches fixedFilter for committed data, whose columns never change.
+	filter atomic.Pointer[cql.Filter]
 	// unchecked means that the strict checks left it out.
 	unchecked bool
 }
