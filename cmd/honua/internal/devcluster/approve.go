@@ -74,12 +74,12 @@ func (c *Cluster) mayApprove(d *pb.Deployment) bool {
 
 func (c *Cluster) approve(ctx context.Context, cluster *client.Client, d *pb.Deployment) error {
 	_, err := cluster.Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{
-		Id: d.GetId(), ExpectedCommit: c.layout.scaffolded, Approver: devIdentity, Comment: "the first commit, made by honua dev",
+		Id: d.GetId(), ExpectedCommit: c.layout.scaffolded, Approver: devIdentity, Comment: "the first commit, created by honua dev",
 	})
 	if err != nil {
 		c.say("%s could not be approved as %s: %s", d.GetId(), devIdentity, client.Message(err))
 		return err
 	}
-	c.say("approved %s as %s: it is the commit that honua dev made", d.GetId(), devIdentity)
+	c.say("approved %s as %s: honua dev created its commit", d.GetId(), devIdentity)
 	return nil
 }

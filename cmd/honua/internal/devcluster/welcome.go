@@ -97,7 +97,7 @@ func (c *Cluster) next(w io.Writer) {
 		requests += "\n  curl http://" + first.http + "/environments/" + other + "/ogc/collections"
 	}
 	fmt.Fprintf(w, `
-Look at it, and decide:  http://%[2]s/ui/
+Web console: http://%[2]s/ui/
 
 Try, in another terminal:
   honua status%[1]s
