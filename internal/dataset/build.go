@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/platform/mmap"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -113,14 +114,15 @@ func (c *Cache) buildOnDisk(ctx context.Context, key string, m *meter) (*index.I
 		return nil, m.noRoom(err)
 	}
 	defer func() { _ = os.Remove(file.Name()) }() // it has been renamed, or else Prune tries again
+	buffered := mmap.NewWriter(file)
 	err = c.build(ctx, m, func(part []byte) error {
 		if err := c.checkReserve(0); err != nil {
 			return err
 		}
-		_, err := file.Write(part)
+		_, err := buffered.Write(part)
 		return err
 	})
-	closeErr := file.Close()
+	closeErr := cmp.Or(buffered.Flush(), file.Close())
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/platform/mmap"
 )
 
 const (
@@ -229,8 +231,9 @@ func (c *Cache) writeColumn(ctx context.Context, b *columnBuild, size int64) err
 		return err
 	}
 	defer func() { _ = os.Remove(file.Name()) }() // it has been renamed, or else Prune tries again
-	err = b.index.Guard(func() error { return b.index.WriteColumn(ctx, b.column, file) })
-	if err := errors.Join(err, file.Close()); err != nil {
+	buffered := mmap.NewWriter(file)
+	err = b.index.Guard(func() error { return b.index.WriteColumn(ctx, b.column, buffered) })
+	if err := cmp.Or(err, buffered.Flush(), file.Close()); err != nil {
 		return err
 	}
 	b.index.Intact() // revokes the index if somebody wrote to it, because then the values that were sorted may be wrong
