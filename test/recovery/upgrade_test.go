@@ -15,7 +15,7 @@ import (
 )
 
 // A build that knows one more format runs beside the current one, and may lead it. The features of the new format
-// stay off until every node knows it. Then one entry of the log brings the format into force (I11).
+// stay off until every node knows it. Then one log entry enables the format (I11).
 func TestMixedVersionsThenANewFormat(t *testing.T) {
 	t.Parallel()
 	next := harness.Build(t, "-tags", "honua_next_format")
@@ -42,7 +42,7 @@ func TestMixedVersionsThenANewFormat(t *testing.T) {
 	checkReady(t, c, format)
 	c.CLI("cluster", "finish-upgrade").Expect(t, 0)
 	if s := clusterStatus(t, c); s.Format != format+1 {
-		t.Errorf("in force is %d", s.Format)
+		t.Errorf("format %d is enabled", s.Format)
 	}
 	mainJob(t, c, "upgraded")
 	if details := pauses(t, c); details[len(details)-1] != fmt.Sprint("recorded in format ", format+1) {
@@ -52,7 +52,7 @@ func TestMixedVersionsThenANewFormat(t *testing.T) {
 		return r.Detail != fmt.Sprintf("from %d to %d", format, format+1)
 	})
 	if len(raised) != 1 {
-		t.Errorf("%d entries took the format into use", len(raised))
+		t.Errorf("%d entries enabled the format", len(raised))
 	}
 	refuseOldBuild(t, c, next)
 	// A backup in the earlier format can still be restored.
@@ -113,7 +113,7 @@ func TestReplacedProgramIsNotUsedBeforeARestart(t *testing.T) {
 	c.AwaitServed("development", c.Repo.AddLayer("development", "rivers"))
 }
 
-// settledFormat waits until the newest format that the nodes know is in force.
+// settledFormat waits until the newest format that the nodes know is enabled.
 func settledFormat(t *testing.T, c *harness.Cluster) uint32 {
 	t.Helper()
 	var format uint32
@@ -183,17 +183,17 @@ func checkMixed(t *testing.T, c *harness.Cluster, format uint32) {
 		}
 	}
 	out := c.CLI("cluster", "status").Expect(t, 0).Out
-	if !strings.Contains(out, "stays off until every node supports it: upgrade node") || !strings.Contains(out, "node3") {
+	if !strings.Contains(out, "stay off until every node supports it; upgrade node") || !strings.Contains(out, "node3") {
 		t.Errorf("the status does not name who is to be upgraded:\n%s", out)
 	}
 }
 
-// checkReady checks that the new format is not in force yet although every node knows it, so that nodes can still go
+// checkReady checks that the new format is not enabled yet although every node knows it, so that nodes can still go
 // back. The status names the command that finishes the upgrade.
 func checkReady(t *testing.T, c *harness.Cluster, format uint32) {
 	t.Helper()
 	if s := clusterStatus(t, c); s.Format != format {
-		t.Errorf("format %d came into force by itself", s.Format)
+		t.Errorf("format %d was enabled by itself", s.Format)
 	}
 	if out := c.CLI("cluster", "status").Expect(t, 0).Out; !strings.Contains(out, "honua cluster finish-upgrade") {
 		t.Errorf("the status does not name the command:\n%s", out)
@@ -232,7 +232,7 @@ func pauses(t *testing.T, c *harness.Cluster) []string {
 	return details
 }
 
-// refuseOldBuild checks a node that goes back to a build which does not know the format in force. The node ends with
+// refuseOldBuild checks a node that goes back to a build which does not know the enabled format. The node ends with
 // a clear message, both with its own data directory and with an empty one. With the newer build it works again.
 func refuseOldBuild(t *testing.T, c *harness.Cluster, next string) {
 	t.Helper()
