@@ -177,7 +177,7 @@ func (c *change) askAfterReplaced(env *Environment, d *Deployment) error {
 		return c.askAgain(env, d, d.Gate().Environment+" replaced "+strings.Join(d.Evidence.ReplacedNames(), ", ")+" before the time was over")
 	case d.AfterReplaced && d.Evidence != nil && len(d.Evidence.Replaced) == 0:
 		d.AfterReplaced = false
-		return c.dropReasons(env, d)
+		return c.clearReason(env, d, ReasonAfterReplaced)
 	}
 	return nil
 }

@@ -181,6 +181,24 @@ func TestGateTakesItsQuestionBack(t *testing.T) {
 	g.opensAt(id, g.now+hour)
 }
 
+// Format 4 is released, so its audit chain must not get the record (I11).
+func TestI16ClearedReasonAtAGateIsAudited(t *testing.T) {
+	for format, want := range map[uint32]bool{fsm.FourthFormat: false, fsm.FifthFormat: true} {
+		g := newLayered(t, withApproval)
+		if format == fsm.FifthFormat {
+			g.raise(format)
+		}
+		id := g.both(mistake)
+		g.push(mistake, correction)
+		g.watch(hour)
+		g.both(mistake)
+		d := g.is(id, fsm.AwaitingApproval)
+		if got := g.audited("deployment.approval_reason_cleared", fsm.ReasonAfterReplaced); d.AfterReplaced || got != want {
+			t.Errorf("format %d: audited: %t, reasons %q", format, got, d.ApprovalReasons)
+		}
+	}
+}
+
 // The list of periods is cut, and what a deployment relies on stays.
 func TestGateLetsAFeedPass(t *testing.T) {
 	for feed, passes := range map[string]bool{"Roads": true, "wells": false} {

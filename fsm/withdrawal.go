@@ -119,7 +119,7 @@ func (c *change) uncorrect(env *Environment, d Deployment) error {
 	}
 	d.Corrected = ""
 	env.Sequence++
-	err := c.dropReasons(env, &d)
+	err := c.clearReason(env, &d, ReasonCorrected)
 	c.deployments.put(&d)
 	return err
 }

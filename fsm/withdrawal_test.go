@@ -126,6 +126,17 @@ func TestI21CorrectedDeploymentNeedsANewApproval(t *testing.T) {
 	l.is(id, fsm.AwaitingApproval)
 }
 
+// The corrected deployment stays in its state, because the policy still asks for an approval.
+func TestI16RevertedCorrectionIsAudited(t *testing.T) {
+	l, id := approvedAtHead(t)
+	l.commit("production", "c3", correcting(id, "shelters"))
+	l.poll("production", "c4", "c2") // the branch returns to it
+	d := l.is(id, fsm.AwaitingApproval)
+	if d.Corrected != "" || !l.audited("deployment.approval_reason_cleared", fsm.ReasonCorrected) {
+		t.Errorf("corrected by %q, last audit record %+v", d.Corrected, lastAudit(l))
+	}
+}
+
 func TestCorrectionsWaitForTheFifthFormat(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	l.raise(fsm.FourthFormat)
