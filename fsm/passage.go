@@ -197,7 +197,8 @@ func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
 	var unaided, approved, replaced string
 	for _, d := range slices.SortedFunc(c.waiting(env), byOrdinal) {
 		p := c.rules().passage(d, c.now())
-		asksAgain := d.State != Pending && (d.AfterReplaced || d.Corrected != "")
+		corrected := c.newCorrection(d) != nil // this command will drop its approvals
+		asksAgain := corrected || (d.State != Pending && (d.AfterReplaced || d.Corrected != ""))
 		switch {
 		case p.Lost || p.Unfit:
 		case p.Replaced || asksAgain:
@@ -205,7 +206,7 @@ func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
 		default:
 			unaided = orText(unaided, d.ID)
 		}
-		if d.State == Pending && (d.Required > 0 || d.Overridden) {
+		if !corrected && d.State == Pending && (d.Required > 0 || d.Overridden) {
 			approved = d.ID
 		}
 	}

@@ -214,3 +214,18 @@ func TestActivationAddsRestrictionsFromTheFifthFormatOn(t *testing.T) {
 		}
 	}
 }
+
+// A deployment that loses its approval to a correction must not take the place of one that stays approved.
+func TestI21CorrectionAtAGateKeepsAnOlderApproval(t *testing.T) {
+	g := newLayered(t, withApproval)
+	g.raise(fsm.FifthFormat)
+	older := g.both(mistake)
+	approvedByBea(g.lab, older)
+	newer := g.both(correction) // staging replaces the change of the older one
+	approvedByBea(g.lab, newer)
+	g.commit("production", "c9", correcting(newer, "roads"))
+	if d := g.is(older, fsm.Pending); len(d.Approvals) != 1 {
+		t.Errorf("%+v", d)
+	}
+	g.is(newer, fsm.Superseded)
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
@@ -163,6 +164,13 @@ func (w *world) offBranch(env *fsm.Environment, d *fsm.Deployment) bool {
 	return d.InitiatedBy == fsm.Watcher && w.git.relation(env.KnownHead(), d.Commit) == gitsync.Rewritten
 }
 
+// corrects reports whether the command brings a new correction of a deployment, which voids its approvals (I21).
+func (t *transition) corrects(d *fsm.Deployment) bool {
+	return slices.ContainsFunc(t.payload.GetCreateDeployment().GetCorrections(), func(c *pb.CorrectionValue) bool {
+		return c.GetDeploymentId() == d.ID && c.GetDigest() != d.Corrected
+	})
+}
+
 // keptAtGate checks that changes of other layers cost a deployment no time, and that only an approved one replaces an approved one.
 func (t *transition) keptAtGate(was, is *fsm.Deployment) {
 	if was == nil || was.Gate() == nil || !t.b.w.alwaysGated {
@@ -182,7 +190,8 @@ func (t *transition) keptAtGate(was, is *fsm.Deployment) {
 	if was.Crossing != nil && is.Crossing != nil && was.Crossing.Digest != is.Crossing.Digest {
 		t.b.w.count("gates: a newer commit counts")
 	}
-	if by := t.next.Deployment(is.SupersededBy); by != nil && was.State == fsm.Pending && was.Required > 0 && by.Ordinal > was.Ordinal {
+	approved := was.State == fsm.Pending && was.Required > 0 && !t.corrects(was)
+	if by := t.next.Deployment(is.SupersededBy); by != nil && approved && by.Ordinal > was.Ordinal {
 		if by.State == fsm.AwaitingApproval && !slices.ContainsFunc(t.next.Environment(is.Environment).Waiting, func(id string) bool {
 			d := t.next.Deployment(id)
 			return d.State == fsm.Pending && d.Ordinal > was.Ordinal
