@@ -181,6 +181,32 @@ func TestGateTakesItsQuestionBack(t *testing.T) {
 	g.opensAt(id, g.now+hour)
 }
 
+// Staging refuses the commit, and then the newer one that took its place. A retry makes it serve the first after all.
+func TestGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
+	for _, format := range []uint32{fsm.FourthFormat, fsm.FifthFormat} {
+		g := newLayered(t)
+		if format == fsm.FifthFormat {
+			g.raise(format)
+		}
+		refuse := func(id string) {
+			g.ok(g.begin("staging", id))
+			g.ok(g.stage("staging", "a: no such table", "b", "c"))
+		}
+		id, original := g.record(mistake, "roads:d1:x1 wells:d1:y2")
+		refuse(original)
+		_, newer := g.record(mistake, "roads:d1:x1 wells:d1:y3")
+		g.ok(g.lead(&pb.ObserveAncestry{DeploymentId: id, Head: g.env("production").LatestCommit, OnBranch: true}))
+		refuse(newer)
+		g.ok(g.ask("admin", &pb.RetryCommand{DeploymentId: original}))
+		g.serve(original)
+		if format == fsm.FifthFormat {
+			g.opensAt(id, g.now+hour)
+		} else if !g.passage(id).Lost {
+			t.Errorf("format 4 is released, and its result has changed (I11): %+v", g.passage(id))
+		}
+	}
+}
+
 // Format 4 is released, so its audit chain must not get the record (I11).
 func TestI16ClearedReasonAtAGateIsAudited(t *testing.T) {
 	for format, want := range map[uint32]bool{fsm.FourthFormat: false, fsm.FifthFormat: true} {

@@ -189,7 +189,7 @@ var goldenHashes = map[string]string{
 	"v2.snap": "687652c5a83f65127a3b8ead219084f5881e61a11c78acd969d998c3bdc8f7dc",
 	"v3.snap": "e08884230749ccb98731dd4a86d0b7ac3626ad736201c158ff3490469a5c6e2c",
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
-	"v5.snap": "b6e7983c154241bdd665a160bb5863ed80f9b8feebcfec54ce78d5147bdafb77",
+	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
 }
 
 func TestSnapshotInfo(t *testing.T) {

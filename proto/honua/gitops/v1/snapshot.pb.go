@@ -3369,6 +3369,7 @@ type CrossingRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Digest        string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
 	Served        int64                  `protobuf:"varint,2,opt,name=served,proto3" json:"served,omitempty"`
+	Original      string                 `protobuf:"bytes,3,opt,name=original,proto3" json:"original,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3415,6 +3416,13 @@ func (x *CrossingRecord) GetServed() int64 {
 		return x.Served
 	}
 	return 0
+}
+
+func (x *CrossingRecord) GetOriginal() string {
+	if x != nil {
+		return x.Original
+	}
+	return ""
 }
 
 type BaseRecord struct {
@@ -7097,10 +7105,11 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
 	"\x06signer\x18\x03 \x01(\tR\x06signer\x12\x10\n" +
 	"\x03key\x18\x04 \x01(\tR\x03key\x12\x16\n" +
-	"\x06detail\x18\x05 \x01(\tR\x06detail\"@\n" +
+	"\x06detail\x18\x05 \x01(\tR\x06detail\"\\\n" +
 	"\x0eCrossingRecord\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
-	"\x06served\x18\x02 \x01(\x03R\x06served\"D\n" +
+	"\x06served\x18\x02 \x01(\x03R\x06served\x12\x1a\n" +
+	"\boriginal\x18\x03 \x01(\tR\boriginal\"D\n" +
 	"\n" +
 	"BaseRecord\x12\x1e\n" +
 	"\n" +
