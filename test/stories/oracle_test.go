@@ -165,7 +165,7 @@ type gain struct {
 	cell
 	layer, audience string
 	risk            pb.RiskLevel
-	// byData means that the layer's definition is the same, and its data let the row through.
+	// byData means that an earlier grant covers it, and new data let the row through.
 	byData bool
 }
 
@@ -203,10 +203,10 @@ func (x *exposureStory) leastRisk(g gain, known cell, old, next version) (risk p
 	reads := func(l layerReach) bool {
 		return slices.ContainsFunc(slices.Collect(maps.Keys(l.cells)), func(c cell) bool { return x.rows[c.serial].dataset == dataset })
 	}
-	earlier, existed := old.reach[g.layer]
-	if existed && reads(earlier) && earlier.audience == g.audience && x.onlyRespelled(g, old.town, next.town) {
+	if x.onlyRespelled(g, old.town, next.town) {
 		return high, true
 	}
+	earlier, existed := old.reach[g.layer]
 	others := slices.DeleteFunc(services(), func(service string) bool { return service == g.audience })
 	private := old.find(known, others...) != "" || next.find(g.cell, others...) != ""
 	switch {
@@ -222,15 +222,16 @@ func (x *exposureStory) leastRisk(g gain, known cell, old, next version) (risk p
 	return low, false
 }
 
-// onlyRespelled reports whether a layer's old definition would show a gained cell too, because of how the data spell a value.
+// onlyRespelled reports whether an old layer would show a gained cell to its audience too, because of how the data spell a
+// value. That layer's grant then covers the gain, also if another layer brings it.
 func (x *exposureStory) onlyRespelled(g gain, old, next town) bool {
 	name := x.rows[g.serial].dataset
-	if old.Datasets[name].Respelled == next.Datasets[name].Respelled {
+	if old.Datasets[name] == nil || old.Datasets[name].Respelled == next.Datasets[name].Respelled {
 		return false
 	}
 	old.Datasets = maps.Clone(old.Datasets)
 	old.Datasets[name] = next.Datasets[name]
-	return intended(old)[g.layer].cells[g.cell]
+	return intended(old).find(g.cell, public, g.audience) != ""
 }
 
 // uncovered says why a plan does not cover a gain, or returns "".
