@@ -16,11 +16,31 @@ import (
 // index, so that no event is lost or repeated. Unless the loop is left, it ends with an error: that of the context, or an
 // *Error, which wraps ErrGap if the cluster no longer has the next events.
 func (c *Client) WatchDeployments(ctx context.Context, request *pb.WatchDeploymentsRequest) iter.Seq2[*pb.WatchDeploymentsResponse, error] {
-	return follow(ctx, c, request.GetAfterIndex(), func(ctx context.Context, after uint64) (receiver[*pb.WatchDeploymentsResponse], error) {
+	messages := follow(ctx, c, request.GetAfterIndex(), func(ctx context.Context, after uint64) (receiver[*pb.WatchDeploymentsResponse], error) {
 		return c.Deployments().WatchDeployments(ctx, &pb.WatchDeploymentsRequest{
 			Id: request.GetId(), Environment: request.GetEnvironment(), AfterIndex: after, Progress: request.GetProgress(),
 		})
 	})
+	return withoutRepeats(messages)
+}
+
+// withoutRepeats drops events that were already yielded. A watch that breaks between two events of one log entry resumes
+// before the first of them.
+func withoutRepeats(messages iter.Seq2[*pb.WatchDeploymentsResponse, error]) iter.Seq2[*pb.WatchDeploymentsResponse, error] {
+	return func(yield func(*pb.WatchDeploymentsResponse, error) bool) {
+		var last *pb.AuditRecord
+		for m, err := range messages {
+			if event := m.GetEvent(); event != nil {
+				if last != nil && event.GetIndex() == last.GetIndex() && event.GetSequence() <= last.GetSequence() {
+					continue
+				}
+				last = event
+			}
+			if !yield(m, err) {
+				return
+			}
+		}
+	}
 }
 
 // WatchEnvironments does the same as WatchDeployments for environments.

@@ -135,3 +135,38 @@ func TestWatchIsOpenedAgainAfterItsCredentialsExpired(t *testing.T) {
 		t.Errorf("%d messages, %v", received, err)
 	}
 }
+
+// The log entry 8 has three events, and only the last carries its index. Each stream gets one event further.
+func TestWatchRepeatsNoEventOfALogEntry(t *testing.T) {
+	history := []*pb.WatchDeploymentsResponse{
+		{Index: 7, Event: &pb.AuditRecord{Index: 7, Sequence: 1}},
+		{Index: 7, Event: &pb.AuditRecord{Index: 8, Sequence: 2}},
+		{Index: 7, Event: &pb.AuditRecord{Index: 8, Sequence: 3}},
+		{Index: 8, Event: &pb.AuditRecord{Index: 8, Sequence: 4}},
+		{Index: 9, Event: &pb.AuditRecord{Index: 9, Sequence: 5}},
+	}
+	var starts atomic.Int32
+	node := startNode(t, &fakeNode{watch: func(request *pb.WatchDeploymentsRequest, stream pb.DeploymentService_WatchDeploymentsServer) error {
+		for _, m := range history[:min(int(starts.Add(1)), len(history))] {
+			if m.GetEvent().GetIndex() <= request.GetAfterIndex() {
+				continue
+			}
+			if err := stream.Send(m); err != nil {
+				return err
+			}
+		}
+		return status.Error(codes.Unavailable, "shutting down")
+	}})
+	c := newTestClient(t, Config{Addresses: []string{node.address}})
+	var got []uint64
+	err := connection.Each(c.WatchDeployments(withDeadline(t, time.Minute), &pb.WatchDeploymentsRequest{}), func(m *pb.WatchDeploymentsResponse) error {
+		got = append(got, m.GetEvent().GetSequence())
+		if m.GetIndex() == 9 {
+			return errEnough
+		}
+		return nil
+	})
+	if !errors.Is(err, errEnough) || !slices.Equal(got, []uint64{1, 2, 3, 4, 5}) {
+		t.Errorf("received %v: %v", got, err)
+	}
+}
