@@ -181,7 +181,7 @@ func TestGateTakesItsQuestionBack(t *testing.T) {
 	g.opensAt(id, g.now+hour)
 }
 
-// Staging refuses the commit, and then the newer one that took its place. A retry makes it serve the first after all.
+// Two commits in a row fail in staging. When a retry of the first succeeds, the gate's timer starts.
 func TestGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
 	for _, format := range []uint32{fsm.FourthFormat, fsm.FifthFormat} {
 		g := newLayered(t)

@@ -24,8 +24,8 @@ func (c *Client) WatchDeployments(ctx context.Context, request *pb.WatchDeployme
 	return withoutRepeats(messages)
 }
 
-// withoutRepeats drops events that were already yielded. A watch that breaks between two events of one log entry resumes
-// before the first of them.
+// withoutRepeats drops duplicate events. A watch resumes at a log entry boundary, so after a disconnect in the middle of an
+// entry, the server resends all events of that entry.
 func withoutRepeats(messages iter.Seq2[*pb.WatchDeploymentsResponse, error]) iter.Seq2[*pb.WatchDeploymentsResponse, error] {
 	return func(yield func(*pb.WatchDeploymentsResponse, error) bool) {
 		var last *pb.AuditRecord

@@ -136,7 +136,8 @@ func TestWatchIsOpenedAgainAfterItsCredentialsExpired(t *testing.T) {
 	}
 }
 
-// The log entry 8 has three events, and only the last carries its index. Each stream gets one event further.
+// Log entry 8 has three events, and only the last carries its index. Each stream delivers one more event than the previous
+// one. The event of entry 10 is not a duplicate, although its sequence number is lower.
 func TestWatchRepeatsNoEventOfALogEntry(t *testing.T) {
 	history := []*pb.WatchDeploymentsResponse{
 		{Index: 7, Event: &pb.AuditRecord{Index: 7, Sequence: 1}},
@@ -144,6 +145,8 @@ func TestWatchRepeatsNoEventOfALogEntry(t *testing.T) {
 		{Index: 7, Event: &pb.AuditRecord{Index: 8, Sequence: 3}},
 		{Index: 8, Event: &pb.AuditRecord{Index: 8, Sequence: 4}},
 		{Index: 9, Event: &pb.AuditRecord{Index: 9, Sequence: 5}},
+		{Index: 10, Event: &pb.AuditRecord{Index: 10, Sequence: 2}},
+		{Index: 11, Event: &pb.AuditRecord{Index: 11, Sequence: 6}},
 	}
 	var starts atomic.Int32
 	node := startNode(t, &fakeNode{watch: func(request *pb.WatchDeploymentsRequest, stream pb.DeploymentService_WatchDeploymentsServer) error {
@@ -161,12 +164,12 @@ func TestWatchRepeatsNoEventOfALogEntry(t *testing.T) {
 	var got []uint64
 	err := connection.Each(c.WatchDeployments(withDeadline(t, time.Minute), &pb.WatchDeploymentsRequest{}), func(m *pb.WatchDeploymentsResponse) error {
 		got = append(got, m.GetEvent().GetSequence())
-		if m.GetIndex() == 9 {
+		if m.GetIndex() == 11 {
 			return errEnough
 		}
 		return nil
 	})
-	if !errors.Is(err, errEnough) || !slices.Equal(got, []uint64{1, 2, 3, 4, 5}) {
+	if !errors.Is(err, errEnough) || !slices.Equal(got, []uint64{1, 2, 3, 4, 5, 2, 6}) {
 		t.Errorf("received %v: %v", got, err)
 	}
 }

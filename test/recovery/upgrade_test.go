@@ -188,8 +188,8 @@ func checkMixed(t *testing.T, c *harness.Cluster, format uint32) {
 	}
 }
 
-// checkReady checks that the new format is not enabled yet although every node knows it, so that nodes can still go
-// back. The status names the command that finishes the upgrade.
+// checkReady checks that the new format stays disabled after all nodes support it, so that a downgrade is still
+// possible. The status shows the command that finishes the upgrade.
 func checkReady(t *testing.T, c *harness.Cluster, format uint32) {
 	t.Helper()
 	if s := clusterStatus(t, c); s.Format != format {

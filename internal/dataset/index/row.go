@@ -2,8 +2,8 @@ package index
 
 import "github.com/honua-io/honua-gitops/internal/geo/rawjson"
 
-// row reads the properties of one feature after the other. It finds some of them in one pass, and keeps those, so that a
-// feature's id, its properties and the layer's filter share that pass.
+// row caches selected property values of the current feature. The id, the output and the layer's filter all read from it,
+// so the feature's JSON is parsed only once.
 type row struct {
 	data    *Index
 	picked  rawjson.Picker

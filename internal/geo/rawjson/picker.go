@@ -43,7 +43,8 @@ func (p *Picker) Pick(object []byte, values [][]byte) {
 	}
 }
 
-// memberAt returns the position of the name of the member that begins at i, or -1, and the index of its value.
+// memberAt reads the key at offset i. It returns the key's index in p.names, or -1, and the offset of the member's value.
+// It tries the name at index expected first.
 func (p *Picker) memberAt(object []byte, i, expected int) (at, value int) {
 	if expected < len(p.keys) && bytes.HasPrefix(object[i:], p.keys[expected]) {
 		return expected, i + len(p.keys[expected])

@@ -21,7 +21,7 @@ type Writer struct {
 	err    error
 }
 
-// NewWriter returns a Writer for an empty file. The caller has to call Flush.
+// NewWriter returns a Writer for an empty file. The caller must call Flush after the last write.
 func NewWriter(to io.Writer) *Writer { return &Writer{to: to} }
 
 // Write implements io.Writer. After an error, all further calls fail.
@@ -40,7 +40,7 @@ func (w *Writer) Write(part []byte) (written int, err error) {
 	return written, w.err
 }
 
-// Flush writes the end of the file.
+// Flush writes any buffered data to the file.
 func (w *Writer) Flush() error {
 	if w.err == nil && len(w.buffer) > 0 {
 		_, w.err = w.to.Write(w.buffer)
