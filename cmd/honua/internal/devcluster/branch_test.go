@@ -34,7 +34,7 @@ func TestDevFollowsTheBranchOfALinkedWorkingTree(t *testing.T) {
 	d := startDev(t, o, RestartPolicy{Never: true})
 	for i, branch := range []string{"trunk", "feature/wells"} {
 		git(linked, "checkout", "-B", branch)
-		eventually(t, "ready on "+branch, func() bool { return strings.Count(d.out.String(), "\nready") == i+1 })
+		eventually(t, "ready on "+branch, func() bool { return strings.Count(d.out.String(), "\nready: 1 node serves") == i+1 })
 		loaded, err := config.Load(filepath.Join(d.dir, "node1", "appsettings.json"), nil)
 		if err != nil {
 			t.Fatal(err)

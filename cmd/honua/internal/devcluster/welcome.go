@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -53,7 +54,8 @@ func (c *Cluster) welcome(ctx context.Context, took time.Duration) {
 		fmt.Fprintf(&text, "%s\n\n", c.config.Warning)
 	}
 	text.WriteString(c.demoInvitation(ctx))
-	fmt.Fprintf(&text, "ready: %d nodes serve %s after %s; Ctrl-C stops them\n", len(c.layout.nodes), c.served(ctx), seconds(took))
+	nodesServe := quantity.Count(len(c.layout.nodes), "node serves", "nodes serve")
+	fmt.Fprintf(&text, "ready: %s %s after %s; Ctrl-C stops the cluster\n", nodesServe, c.served(ctx), seconds(took))
 	c.saying.Lock()
 	defer c.saying.Unlock()
 	_, _ = text.WriteTo(c.config.Out)
