@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
 	"github.com/honua-io/honua-gitops/test/gitserver"
 )
 
@@ -148,6 +149,20 @@ func TestUnreadableClonesNameARemedy(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), test.remedy) {
 			t.Errorf("want %q: %v", test.remedy, err)
 		}
+	}
+}
+
+// A folder named reftable imitates the format, because git can create a real one only from version 2.45 on.
+func TestReftableIsReadThroughGitButNotPolled(t *testing.T) {
+	origin := newOrigin(t)
+	want := readLocally(t, origin, "HEAD~1")
+	must(t, os.Mkdir(filepath.Join(origin, ".git", "reftable"), 0o755))
+	if diff := cmp.Diff(want, readLocally(t, origin, "HEAD~1")); diff != "" {
+		t.Errorf("(-files +reftable):\n%s", diff)
+	}
+	_, err := localHead{dir: origin}.Head(t.Context(), "main", protocol.Login{})
+	if !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "git refs migrate --ref-format=files") {
+		t.Errorf("the poll does not name the remedy: %v", err)
 	}
 }
 

@@ -84,6 +84,9 @@ func TestReadiness(t *testing.T) {
 		{"a settings file that was overruled", func(n *testNode, _ *admintest.Node) {
 			n.contact.DifferingSettings, n.contact.Overruled = []string{"GitOps.DryRun"}, true
 		}, time.Second, 200, "", `"warnings":[{"code":"settings-overruled"`},
+		{"the remedy for an overruled settings file", func(n *testNode, _ *admintest.Node) {
+			n.contact.DifferingSettings, n.contact.Overruled = []string{"GitOps.DryRun"}, true
+		}, time.Second, 200, "", "restart the node"},
 		{"paused and held", func(n *testNode, c *admintest.Node) {
 			c.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: "development", Reason: "census"}}})
 			n.state = c.Store().State()

@@ -80,7 +80,7 @@ func TestBackupsAndOverruledSettings(t *testing.T) {
 	c.Nodes[0].Backup.LimitedByDisk = true
 	wantEntries(t, c, `backup_space|n1|only 5 of 28 backups are kept in /b.*Backup.Keep`)
 	c.Nodes[0].Backup.Error, c.Nodes[0].OverruledKeys = "no space", []string{"a", "b"}
-	wantEntries(t, c, `backup_failed|n1|.*no space; there is none yet`, `settings_overruled|n1|.* in a, b|`)
+	wantEntries(t, c, `backup_failed|n1|.*no space; there is none yet`, `settings_overruled|n1|.* in a, b|.*restart the node`)
 }
 
 func TestNotifications(t *testing.T) {
