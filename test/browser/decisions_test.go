@@ -160,10 +160,6 @@ func TestOutagesFirstAndOneEntryForACommit(t *testing.T) {
 		policies[name] = approved["production"]
 	}
 	c := harness.Start(t, harness.Options{Nodes: 1, Environments: environments, Policies: policies, Unready: true})
-	harness.Eventually(t, harness.StartWithin, func() error {
-		_, err := c.Nodes[0].Get(t.Context(), "/health/live")
-		return err
-	})
 	p := openBrowser(t)
 	p.open(address(c.Nodes[0]) + "/ui/commits/" + c.Repo.Commits()[0])
 	p.press("Approve in 3 environments")

@@ -46,7 +46,7 @@ type Options struct {
 	RepositoryOf func(dir string) string
 	// Idle prepares the cluster without starting it.
 	Idle bool
-	// Unready makes Start return without waiting until every environment is served.
+	// Unready makes Start return as soon as every node answers over HTTP, even if it serves no environment yet.
 	Unready bool
 	// Secure uses TLS on every port, encrypted gossip and credentials, all made with the command line.
 	Secure bool
@@ -93,6 +93,9 @@ func Start(t testing.TB, options Options) *Cluster {
 	}
 	for _, node := range c.Nodes {
 		node.Start()
+	}
+	for _, node := range c.Nodes {
+		node.awaitListening()
 	}
 	if !options.Unready {
 		c.AwaitReady()

@@ -219,6 +219,18 @@ func (n *Node) AwaitReady() {
 	})
 }
 
+// awaitListening waits until the node answers over HTTP, with any status.
+func (n *Node) awaitListening() {
+	n.t.Helper()
+	Eventually(n.t, StartWithin, func() error {
+		if !n.Running() {
+			return fmt.Errorf("%s is not running", n.ID)
+		}
+		_, err := n.Get(n.t.Context(), "/health/live")
+		return err
+	})
+}
+
 // Ready returns nil if the node says that it is ready.
 func (n *Node) Ready(ctx context.Context) error {
 	r, err := n.Get(ctx, "/health/ready")
