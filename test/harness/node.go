@@ -219,6 +219,23 @@ func (n *Node) AwaitReady() {
 	})
 }
 
+// AwaitVoter waits until the node is a voter. A node that has just joined is ready before it is promoted.
+func (n *Node) AwaitVoter() {
+	n.t.Helper()
+	Eventually(n.t, StartWithin, func() error {
+		status, err := n.Status(n.t.Context())
+		if err != nil {
+			return err
+		}
+		for _, server := range status.GetServers() {
+			if server.GetId() == n.ID && server.GetVoter() {
+				return nil
+			}
+		}
+		return fmt.Errorf("%s is not a voter", n.ID)
+	})
+}
+
 // awaitListening waits until the node answers over HTTP, with any status.
 func (n *Node) awaitListening() {
 	n.t.Helper()

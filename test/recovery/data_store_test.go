@@ -72,15 +72,7 @@ func TestI20VersionsSurviveTheReplacementOfAllNodes(t *testing.T) {
 		}
 		n.Start()
 		n.AwaitReady()
-		harness.Eventually(t, harness.StartWithin, func() error {
-			status, err := n.Status(t.Context())
-			for _, server := range status.GetServers() {
-				if server.GetId() == n.ID && server.GetVoter() {
-					return nil
-				}
-			}
-			return errors.Join(err, fmt.Errorf("%s does not vote", n.ID))
-		})
+		n.AwaitVoter()
 	}
 	for _, v := range versions {
 		v.awaitHolders(t, c, 3)

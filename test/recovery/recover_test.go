@@ -47,5 +47,8 @@ func TestRecoverALostMajority(t *testing.T) {
 	if said, err := shell.Run(t, command); err == nil || !strings.Contains(said, "another process is using") {
 		t.Errorf("of a node that runs: %v, %q", err, said)
 	}
+	for _, n := range c.Nodes {
+		n.AwaitVoter() // with only two voters, the loss of one disk is the loss of the quorum
+	}
 	repair(t, c, c.Others(survivor)[0])
 }

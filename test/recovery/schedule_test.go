@@ -75,6 +75,7 @@ func TestScheduledBackups(t *testing.T) {
 	leader.Start()
 	leader.AwaitReady()
 	c.CLI("environment", "pause", "development", "--reason", "the last word").Expect(t, 0)
+	awaitBackupAfter(t, own["node3"], time.Now())
 	collect(len(names) + 4)
 	checkSpacing(t, names)
 	for _, dir := range []string{shared, own["node3"]} {
@@ -83,6 +84,19 @@ func TestScheduledBackups(t *testing.T) {
 		}
 	}
 	restoreNewest(t, c, own["node3"])
+}
+
+// awaitBackupAfter waits for a backup that began after a point in time, and so has all that was acknowledged by then.
+func awaitBackupAfter(t *testing.T, dir string, after time.Time) {
+	t.Helper()
+	harness.Eventually(t, harness.StartWithin, func() error {
+		for _, path := range backupsOf(t, dir) {
+			if backupTime(t, path).After(after) {
+				return nil
+			}
+		}
+		return fmt.Errorf("no backup in %s began after %s", dir, after)
+	})
 }
 
 func checkSpacing(t *testing.T, names map[string]bool) {
