@@ -165,7 +165,7 @@ type gain struct {
 	cell
 	layer, audience string
 	risk            pb.RiskLevel
-	// byData means that an earlier grant covers it, and new data let the row through.
+	// byData is true if the row became visible because its data changed, not because a layer grants more access.
 	byData bool
 }
 
@@ -222,8 +222,8 @@ func (x *exposureStory) leastRisk(g gain, known cell, old, next version) (risk p
 	return low, false
 }
 
-// onlyRespelled reports whether an old layer would show a gained cell to its audience too, because of how the data spell a
-// value. That layer's grant then covers the gain, also if another layer brings it.
+// onlyRespelled reports whether a change in the spelling of a value is enough to expose the cell: with the new data, any of
+// the old layer definitions would already show it to the same audience.
 func (x *exposureStory) onlyRespelled(g gain, old, next town) bool {
 	name := x.rows[g.serial].dataset
 	if old.Datasets[name] == nil || old.Datasets[name].Respelled == next.Datasets[name].Respelled {
