@@ -166,19 +166,7 @@ func restart(t *testing.T, c *harness.Cluster) {
 			n.Start()
 		}
 	}
-	harness.Eventually(t, harness.StartWithin, func() error {
-		leader, err := c.FindLeader(t.Context())
-		if err != nil {
-			return err
-		}
-		status, err := leader.Status(t.Context())
-		for _, server := range status.GetServers() {
-			if !server.GetHealthy() {
-				return fmt.Errorf("%s: %v", server.GetId(), server.GetNotices())
-			}
-		}
-		return err
-	})
+	c.AwaitHealthy()
 }
 
 // group groups the records by step. All records of one log entry are one step.

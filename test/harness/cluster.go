@@ -312,6 +312,29 @@ func (c *Cluster) AwaitReady() {
 	}
 }
 
+// AwaitHealthy waits until there is a leader and every node reports all members as healthy. That happens later than
+// AwaitServed returns, because the status shows what a node serves only once its report is committed.
+func (c *Cluster) AwaitHealthy() {
+	c.t.Helper()
+	Eventually(c.t, StartWithin, func() error {
+		if _, err := c.FindLeader(c.t.Context()); err != nil {
+			return err
+		}
+		for _, node := range c.Nodes {
+			status, err := node.Status(c.t.Context())
+			if err != nil {
+				return fmt.Errorf("%s: %w", node.ID, err)
+			}
+			for _, server := range status.GetServers() {
+				if !server.GetHealthy() {
+					return fmt.Errorf("%s reports %s as unhealthy: %v", node.ID, server.GetId(), server.GetNotices())
+				}
+			}
+		}
+		return nil
+	})
+}
+
 // Environment returns what the cluster says of an environment.
 func (c *Cluster) Environment(name string) (*pb.Environment, error) {
 	answer, err := c.Client().Environments().GetEnvironment(c.t.Context(), &pb.GetEnvironmentRequest{Name: name})

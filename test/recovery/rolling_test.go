@@ -207,6 +207,7 @@ func (l *load) get(ctx context.Context, n *harness.Node) {
 // rollingRestart runs the command line, whose command asks this test to restart each node.
 func (l *load) rollingRestart() {
 	l.t.Helper()
+	l.c.AwaitHealthy()
 	dir := l.t.TempDir()
 	onRequest(l.t, l.c, dir, l.restart, func() harness.Result {
 		return l.c.CLI("cluster", "rolling-restart", "--within", "1m", "--command", request(dir))

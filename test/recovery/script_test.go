@@ -72,6 +72,7 @@ func (r *rolled) run(command string) (restarted, calls []string) {
 	r.t.Helper()
 	path := filepath.Join(r.programs, "calls")
 	write(r.t, path, "", 0o600)
+	r.AwaitHealthy()
 	restart := func(n *harness.Node) {
 		n.Stop()
 		n.Start()
