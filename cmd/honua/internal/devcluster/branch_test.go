@@ -45,6 +45,9 @@ func TestDevFollowsTheBranchOfALinkedWorkingTree(t *testing.T) {
 	}
 	d.says(t, "environments/staging is not on the branch trunk")
 	d.stop(t)
+	if out := d.out.String(); !strings.Contains(out, "stopping 1 node\n") {
+		t.Errorf("the output does not report the shutdown:\n%s", out)
+	}
 	if status := git(linked, "status", "--porcelain"); status != "" {
 		t.Errorf("the cluster's files would be committed:\n%s", status)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // Config configures a development cluster.
@@ -169,7 +170,7 @@ func (c *Cluster) supervise(ctx context.Context) error {
 	c.roster.begin()
 	c.welcome(running, time.Since(began))
 	<-running.Done()
-	c.say("stopping %d nodes", len(c.layout.nodes))
+	c.say("stopping %s", quantity.Count(len(c.layout.nodes), "node", "nodes"))
 	if cause := context.Cause(running); ctx.Err() == nil && !errors.Is(cause, context.Canceled) {
 		return cause
 	}
