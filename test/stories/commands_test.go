@@ -76,6 +76,32 @@ func TestDecisionsAtTheCommandLine(t *testing.T) {
 	says(t, deployment("reject", "--reason", "wrong"), 0, newer.GetId()+": Failed")
 }
 
+// I5, I18: an approval stays valid when the new plan only adds the removal of a layer that was deployed in the meantime.
+func TestNarrowingKeepsAnApproval(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, 1, harness.Options{Nodes: 1})
+	s.healthyFor = "01:00:00" // the gate keeps the newer deployment from superseding the older one
+	s.begin(policy{Always: true, Gate: true, Approvers: 1})
+	addition := s.pushed(func(layers map[string]*layer) { layers["parks"] = s.newLayer() })
+	s.approve()
+	revert := s.pushed(func(layers map[string]*layer) {
+		delete(layers, "parks")
+		layers["roads"].Title = "Streets"
+	})
+	s.approve()
+	says(t, s.CLI("deployment", "approve", addition.GetId(), "--override", "--reason", "urgent"), 0, "Completed")
+	s.settle()
+	shown := s.plan(&pb.PlanDeploymentRequest{Id: revert.GetId()})
+	if d := shown.GetDeployment(); d.GetState() != pending || len(d.GetApprovals()) != 1 || !promised(shown.GetPlan())["parks: removed"] {
+		t.Fatalf("want a pending deployment with one approval that removes parks, got %v", shown)
+	}
+	says(t, s.CLI("deployment", "approve", revert.GetId(), "--override", "--reason", "the hour is over"), 0, "Completed")
+	s.settle()
+	if served := s.checked[production].GetCommit(); served != revert.GetCommit() {
+		t.Errorf("production serves %.7s, want %.7s", served, revert.GetCommit())
+	}
+}
+
 // I7: a layer that is broken in both versions does not stop a rollback. One that the rollback would break does.
 func TestRollbackDuringAnUnrelatedOutage(t *testing.T) {
 	t.Parallel()

@@ -120,6 +120,7 @@ func (s *story) commit(c config, message string, flags ...string) {
 	s.Repo.Write(".gitops/deployment-policy.yaml", encode(object{"environments": object{production: rules}}))
 	s.commitFiles(message, flags...)
 	s.configs[s.head] = c
+	s.bases[s.head] = []string{s.checked[production].GetCommit()}
 	s.history = append(s.history, c)
 }
 

@@ -48,6 +48,8 @@ type story struct {
 	views map[string]view
 	// checked is the newest activation of each environment that was compared with its plan.
 	checked map[string]*pb.Activation
+	// bases has, for each commit, the commits that production has served since that commit or since the last rollback.
+	bases map[string][]string
 	// seen has the plan that each approver of a deployment saw, and rollbackPlan that of the newest rollback.
 	seen         map[string]map[string]changes
 	rollbackPlan *pb.Plan
@@ -92,7 +94,7 @@ func TestThePlanIsTrue(t *testing.T) {
 func newStory(t *testing.T, seed uint64, options harness.Options) *story {
 	s := &story{
 		t: t, random: rand.New(rand.NewPCG(seed, 0)), configs: map[string]config{}, views: map[string]view{},
-		checked: map[string]*pb.Activation{}, seen: map[string]map[string]changes{}, healthyFor: "00:00:01",
+		checked: map[string]*pb.Activation{}, bases: map[string][]string{}, seen: map[string]map[string]changes{}, healthyFor: "00:00:01",
 	}
 	s.inspect, s.approvers = s.check, []string{"ana", "bob"}
 	options.Idle, options.Environments, options.PollSeconds = true, []string{staging, production}, 3600
@@ -314,10 +316,36 @@ func (s *story) check(e *pb.Environment) {
 			s.t.Fatalf("readers got %q, and the plan said %q: %v", got, said, plan)
 		}
 		if name == production && a.GetKind() == "deploy" && from != "" {
+			for _, base := range s.bases[a.GetCommit()] {
+				earlier := differences(s.views[layers(base)], s.views[layers(a.GetCommit())])
+				dropLaterNarrowing(happened, earlier)
+			}
 			s.checkApprovals(a, from, happened)
+		}
+		if name == production {
+			s.recordBase(a)
 		}
 		s.checked[name] = a
 	}
+}
+
+// recordBase records an activation in production as a base of all commits. After a rollback, earlier plans do not count.
+func (s *story) recordBase(a *pb.Activation) {
+	for commit, bases := range s.bases {
+		if a.GetKind() == "rollback" {
+			bases = nil
+		}
+		s.bases[commit] = append(bases, a.GetCommit())
+	}
+}
+
+// dropLaterNarrowing drops the removed layers and columns that an earlier plan lacked. They only undo what another
+// deployment added in the meantime, so they need no new approval.
+func dropLaterNarrowing(happened, earlier changes) {
+	maps.DeleteFunc(happened, func(change string, _ bool) bool {
+		narrows := strings.HasSuffix(change, ": removed") || strings.Contains(change, ": loses ")
+		return narrows && !earlier[change]
+	})
 }
 
 // checkApprovals checks that as many people as the policy asks for have approved a plan with all risky changes that happened.
