@@ -115,8 +115,21 @@ func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) stri
 	case len(keepers) == 0:
 		return "there is no leader, and no node that answers has the state of the cluster: start those that do, or found a new cluster and restore a backup"
 	default:
-		return fmt.Sprintf("there is no leader: the data directories of %s were lost, and %s has the state of the cluster. "+
-			"To go on with it, stop %s, run there: %s, and start it; the others join it",
-			strings.Join(emptied, ", "), strings.Join(keepers, ", "), keepers[0], recoverCommand)
+		return explainRecovery(emptied, keepers)
 	}
+}
+
+// explainRecovery says how to recover from one of the nodes that have the state, after a majority of the voters lost theirs.
+func explainRecovery(emptied, keepers []string) string {
+	lost := fmt.Sprintf("the data directories of %s were lost", strings.Join(emptied, ", "))
+	if len(emptied) == 1 {
+		lost = fmt.Sprintf("the data directory of %s was lost", emptied[0])
+	}
+	verb := "have"
+	if len(keepers) == 1 {
+		verb = "has"
+	}
+	return fmt.Sprintf("there is no leader: %s, and %s %s the state of the cluster. "+
+		"To go on with it, stop %s, run there: %s, and start it; the others join it",
+		lost, strings.Join(keepers, ", "), verb, keepers[0], recoverCommand)
 }

@@ -158,3 +158,16 @@ func TestWhyThereIsNoLeader(t *testing.T) {
 		}
 	})
 }
+
+func TestRecoveryAdviceForOneAndSeveralNodes(t *testing.T) {
+	for want, test := range map[string]struct{ emptied, keepers []string }{
+		"the data directory of a was lost, and b has the state":           {[]string{"a"}, []string{"b"}},
+		"the data directory of a was lost, and b, c have the state":       {[]string{"a"}, []string{"b", "c"}},
+		"the data directories of a, d were lost, and b, c have the state": {[]string{"a", "d"}, []string{"b", "c"}},
+	} {
+		got := explainRecovery(test.emptied, test.keepers)
+		if !strings.Contains(got, want) || !strings.Contains(got, "stop b, run there") {
+			t.Errorf("got %q, want %q and the advice to stop b", got, want)
+		}
+	}
+}
