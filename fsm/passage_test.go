@@ -207,6 +207,24 @@ func TestGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
 	}
 }
 
+// A commit fails in staging, and its successor is served there and rolled back. A retry of the first still starts the gate's timer.
+func TestGateCountsTheOriginalCommitAfterARollback(t *testing.T) {
+	g := newLayered(t)
+	g.raise(fsm.FifthFormat)
+	id, original := g.record(mistake, "roads:d1:x1 wells:d1:y2")
+	g.ok(g.begin("staging", original))
+	g.ok(g.stage("staging", "a: no such table", "b", "c"))
+	g.push(mistake, "roads:d1:x1 wells:d1:y3")
+	g.rollBackStaging("")
+	g.watch(hour)
+	g.closed(id)
+
+	g.ok(g.ask("admin", &pb.RetryCommand{DeploymentId: original}))
+	g.ok(g.lead(g.replanning(original)))
+	g.serve(original)
+	g.opensAt(id, g.now+hour)
+}
+
 // Format 4 is released, so its audit chain must not get the record (I11).
 func TestI16ClearedReasonAtAGateIsAudited(t *testing.T) {
 	for format, want := range map[uint32]bool{fsm.FourthFormat: false, fsm.FifthFormat: true} {
