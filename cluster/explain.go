@@ -119,7 +119,8 @@ func (n *Node) explainNoLeader(replies map[string]*pb.GetPeerStateResponse) stri
 	}
 }
 
-// explainRecovery says how to recover from one of the nodes that have the state, after a majority of the voters lost theirs.
+// explainRecovery returns the recovery instructions for a cluster that lost quorum because voters lost their data directories.
+// emptied lists those voters, and keepers lists the nodes whose data is intact.
 func explainRecovery(emptied, keepers []string) string {
 	lost := fmt.Sprintf("the data directories of %s were lost", strings.Join(emptied, ", "))
 	if len(emptied) == 1 {

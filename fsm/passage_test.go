@@ -207,7 +207,8 @@ func TestGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
 	}
 }
 
-// A commit fails in staging, and its successor is served there and rolled back. A retry of the first still starts the gate's timer.
+// A commit fails to deploy to staging. The next commit is deployed there and then rolled back. When a retry of the first
+// commit succeeds, the timer of the promotion gate starts.
 func TestGateCountsTheOriginalCommitAfterARollback(t *testing.T) {
 	g := newLayered(t)
 	g.raise(fsm.FifthFormat)
