@@ -75,13 +75,18 @@ func TestI11ResultsOfTheThirdRelease(t *testing.T) {
 	})
 }
 
-// The same holds for format 4 and 0.4.0, with entries from this package's tests and from the simulator. The format is
-// released, so the file must never be recorded again.
-func TestI11ResultsOfTheFourthFormat(t *testing.T) {
+// The same holds for the later formats. Each file was recorded by the release that introduced the format, with entries
+// from its tests and from the simulator, and must never be recorded again.
+func TestI11ResultsOfReleasedFormats(t *testing.T) {
 	t.Parallel()
-	replayRecorded(t, "testdata/log/v4.jsonl.bz2", func(line int, want recorded, got outcome) {
-		if got != want.outcome {
-			t.Fatalf("line %d, %q: %q, want %q", line, want.Data, got, want.outcome)
-		}
-	})
+	for _, name := range []string{"v4", "v5"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			replayRecorded(t, "testdata/log/"+name+".jsonl.bz2", func(line int, want recorded, got outcome) {
+				if got != want.outcome {
+					t.Fatalf("line %d, %q: %q, want %q", line, want.Data, got, want.outcome)
+				}
+			})
+		})
+	}
 }

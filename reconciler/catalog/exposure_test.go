@@ -448,3 +448,18 @@ func TestExposureGrowsLinearly(t *testing.T) {
 		}
 	}
 }
+
+// Plans are stored with the filter inside Item.Detail. If its introduction were reworded, WithoutFilters would reveal the
+// filters in the plans that 0.5.0 has stored.
+func TestFilterOfAStoredPlanIsRedacted(t *testing.T) {
+	const stored = "publishes the column name; only rows where status = 'open'"
+	isLayer := func(item Item) bool { return item.Kind == KindLayer }
+	added := Diff(nil, exposureModel(extract)).Added
+	if got := added[slices.IndexFunc(added, isLayer)].Detail; got != stored {
+		t.Errorf("a new plan has %q, which nodes of 0.5.0 cannot redact; want %q", got, stored)
+	}
+	redacted := Plan{Added: []Item{{Kind: KindLayer, Detail: stored}}}.WithoutFilters()
+	if got, want := redacted.Added[0].Detail, "publishes the column name; only rows that a filter selects"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -19,7 +19,7 @@ import (
 )
 
 // Clusters returns the names of all recorded clusters.
-func Clusters() []string { return []string{Single, Three, Informed, Gated, Tagged} }
+func Clusters() []string { return []string{Single, Three, Informed, Gated, Tagged, Checked} }
 
 // These are the recorded clusters.
 const (
@@ -33,6 +33,8 @@ const (
 	Gated = "gated"
 	// Tagged has one node of 0.4.0, with data files beside the log, a layer with a filter, and an environment that follows tags.
 	Tagged = "tagged"
+	// Checked has one node of 0.5.0, with checks, a .csvt file, a broken export that awaits approval, and a withdrawn commit.
+	Checked = "checked"
 )
 
 // Placeholder is in the nodes' settings in place of the cluster's folder.
@@ -54,7 +56,7 @@ func File(t testing.TB, cluster, name string) []byte {
 
 // Host returns the addresses of a cluster's nodes. They cannot change, because they are in the nodes' directories.
 func Host(cluster string) func(i int) string {
-	third := map[string]int{Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5}[cluster]
+	third := map[string]int{Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
 

@@ -37,6 +37,7 @@ func clusters() map[string]recorded {
 		data.Informed: {released.Second, informed},
 		data.Gated:    {released.Third, gated},
 		data.Tagged:   {released.Fourth, tagged},
+		data.Checked:  {released.Fifth, checked},
 	}
 }
 
@@ -186,6 +187,52 @@ services:
   - id: data
     layers:
       - { id: wells, title: Wells, datasource: wells, filter: "status = 'open'", properties: [{ name: name, type: string }] }
+`
+
+// checked starts a cluster of one node that uses the features of format 5: checks, a .csvt file, a withdrawn commit,
+// and the signs of a broken export.
+func checked(t testing.TB) *harness.Cluster {
+	c := harness.Start(t, harness.Options{
+		Nodes: 1, Host: data.Host(data.Checked), Environments: []string{development, production},
+		PollSeconds: hourly, Unready: true,
+		Policies: map[string]harness.Section{
+			production: {"RequiresApproval": true, "ApprovalTimeout": late, "MinimumApprovers": 1},
+		},
+	})
+	c.AwaitServed(development, c.Repo.Commits()[0])
+	c.Repo.Write("environments/production/layers/stops.yaml", stopsLayer)
+	c.Repo.Write("environments/production/metadata.json", `{"include":["layers/*.yaml"],"services":[]}`)
+	c.Repo.Write("data/stops.csvt", "String,String,Real,Real\n")
+	export := func(rows int) string {
+		table := "code,name,lon,lat\n"
+		for i := range rows {
+			table += fmt.Sprintf("%03d,Stop %[1]d,7.%03[1]d,45.7\n", i)
+		}
+		c.Repo.Write("data/stops.csv", table)
+		changed := c.Repo.Commit(fmt.Sprintf("Export %d stops", rows))
+		c.CLI("environment", "sync", production) // exits with 1 if a check fails
+		return changed
+	}
+	approve(t, c, export(100))
+	approve(t, c, export(101))
+	c.CLI("deployment", "rollback", "-e", production, "--approver", "operator", "--reason", "a wrong stop").Expect(t, 0)
+	await(t, c, production, export(5), pb.DeploymentState_DEPLOYMENT_STATE_FAILED)
+
+	withdrawn := export(102)
+	awaiting(t, c, withdrawn)
+	c.Repo.Git("reset", "--hard", "HEAD~")
+	awaiting(t, c, export(20))
+	await(t, c, production, withdrawn, pb.DeploymentState_DEPLOYMENT_STATE_SUPERSEDED)
+	return c
+}
+
+// stopsLayer has checks that fail with fewer than ten rows.
+const stopsLayer = `datasources:
+  - { id: stops, type: CSV, path: /data/stops.csv }
+services:
+  - id: data
+    layers:
+      - { id: stops, title: Stops, datasource: stops, idColumn: code, checks: [{ unique: [name] }, { count: { min: 10 } }] }
 `
 
 // commit adds a layer, and requests a sync.

@@ -24,12 +24,14 @@ const (
 	Third = "1bf313d7066b7e062faec3ce9391648d583cf745"
 	// Fourth brought format 4.
 	Fourth = "65d1e3b1e6f6fa6486ed1a33aa622ff34eada9a9"
+	// Fifth is 0.5.0, which brought format 5.
+	Fifth = "2d39fc700474a22ae2522769f1e97fda6683cc1a"
 	// Newest is the newest release.
-	Newest = Fourth
+	Newest = Fifth
 )
 
 // Commits returns the released builds, the oldest first.
-func Commits() []string { return []string{First, Second, Third, Fourth} }
+func Commits() []string { return []string{First, Second, Third, Fourth, Fifth} }
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
 

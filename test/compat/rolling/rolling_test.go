@@ -93,7 +93,7 @@ func upgradeAndBack(t *testing.T, old string) {
 	t.Logf("%d writes", len(w.acknowledged))
 }
 
-// A cluster of the last release and this build replaces a killed leader of either build (I14). It waits for the timeouts,
+// A cluster of 0.4.0 and this build replaces a killed leader of either build (I14). It waits for the timeouts,
 // because the fast path needs a format that the release does not know.
 func TestMixedClusterFailsOver(t *testing.T) {
 	c := harness.Start(t, harness.Options{Program: released.Binary(t, released.Fourth), PollSeconds: 3600})
