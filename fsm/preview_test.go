@@ -57,3 +57,18 @@ func TestOpenedSourcesOfNothing(t *testing.T) {
 		t.Errorf("an unknown deployment has the open sources %q", got)
 	}
 }
+
+func TestSourceIsOpenedForOneDeploymentOnly(t *testing.T) {
+	l := newLab(t, environment("production", approvers(1)), environment("staging", approvers(1)))
+	l.knows(fsm.SecondFormat, "a", "b", "c")
+	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.SecondFormat}))
+	production := l.commit("production", "c1")
+	staging := l.commit("staging", "c1")
+
+	l.ok(l.openSource("approver", staging, "db"))
+
+	l.is(production, fsm.AwaitingApproval)
+	if opened := l.state.OpenedSources(production); opened != nil {
+		t.Errorf("the preview of production may open %q, which was opened for staging", opened)
+	}
+}

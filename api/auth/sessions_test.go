@@ -27,9 +27,10 @@ type office struct {
 	issuer *authtest.Issuer
 	nodes  [2]*auth.Sessions
 
-	mu    sync.Mutex
-	at    time.Time
-	ended map[string]bool
+	mu sync.Mutex
+	at time.Time
+	// ended says until when the cluster remembers that a session was ended.
+	ended map[string]time.Time
 	// broken keeps the ends of sessions off the record.
 	broken error
 }
@@ -59,7 +60,7 @@ func (d direct) EndSession(ctx context.Context, r *pb.EndSessionRequest, _ ...gr
 
 func newOffice(t *testing.T, product authtest.Product) *office {
 	t.Helper()
-	o := &office{t: t, at: time.Now(), ended: map[string]bool{}}
+	o := &office{t: t, at: time.Now(), ended: map[string]time.Time{}}
 	o.issuer = authtest.New(t, product, o.now)
 	for i := range o.nodes {
 		verifier, err := auth.NewOIDC(auth.OIDCConfig{Issuer: o.issuer.URL, Audience: "honua", ClientID: authtest.ClientID, Now: o.now})
@@ -72,12 +73,14 @@ func newOffice(t *testing.T, product authtest.Product) *office {
 			Ended: func(id string) bool {
 				o.mu.Lock()
 				defer o.mu.Unlock()
-				return o.ended[id]
+				return o.at.Before(o.ended[id])
 			},
-			End: func(_ context.Context, id string, _ time.Time) error {
+			End: func(_ context.Context, id string, until time.Time) error {
 				o.mu.Lock()
 				defer o.mu.Unlock()
-				o.ended[id] = o.broken == nil
+				if o.broken == nil {
+					o.ended[id] = until
+				}
 				return o.broken
 			},
 			Leader: func() (pb.SessionServiceClient, error) {
@@ -223,5 +226,23 @@ func TestSessionsEnd(t *testing.T) {
 	}
 	if _, _, err := o.nodes[0].Fresh(t.Context(), cookie); !errors.Is(err, auth.ErrSession) {
 		t.Errorf("after twelve hours: %v", err)
+	}
+}
+
+// One tab signs out with a cookie that another tab has renewed. The renewed cookie stays invalid after the first expires.
+func TestSignOutLastsAsLongAsTheSession(t *testing.T) {
+	o := newOffice(t, authtest.Products()["Keycloak"])
+	first := o.signIn(0)
+	o.pass(4*time.Minute + 30*time.Second)
+	renewed, _, err := o.nodes[0].Fresh(t.Context(), first)
+	if err != nil || renewed == first {
+		t.Fatalf("the session was not renewed: %v", err)
+	}
+	if err := o.nodes[0].End(t.Context(), first); err != nil {
+		t.Fatal(err)
+	}
+	o.pass(2 * time.Minute)
+	if _, err := o.nodes[1].Verify(renewed); !errors.Is(err, auth.ErrSession) {
+		t.Errorf("the renewed cookie after the sign-out: got %v, want %v", err, auth.ErrSession)
 	}
 }

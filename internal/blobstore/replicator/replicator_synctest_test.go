@@ -417,3 +417,55 @@ func TestSkippedBytesSpanWrites(t *testing.T) {
 		t.Error(got.String())
 	}
 }
+
+// stalledDownload is a Cluster whose downloads wait until resume is closed, and then deliver content.
+type stalledDownload struct {
+	Cluster
+	content string
+	resume  chan struct{}
+}
+
+func (s stalledDownload) Download(_ context.Context, w io.Writer, _, _ string, offset int64) error {
+	<-s.resume
+	_, err := io.WriteString(w, s.content[offset:])
+	return err
+}
+
+func TestBackupKeepsFilesThatTheStateDropsMeanwhile(t *testing.T) {
+	inLab(t, func(l *lab) {
+		// A backup has its files in the order of their hashes. The node has only the second, and waits for the first.
+		texts := []string{parcels, "roads"}
+		slices.SortFunc(texts, func(a, b string) int { return strings.Compare(hashOf(a), hashOf(b)) })
+		for _, text := range texts {
+			l.commit(text)
+			l.heldBy(text, "a", "b")
+			l.retain(text)
+		}
+		holder := stalledDownload{Cluster: l, content: texts[0], resume: make(chan struct{})}
+		node := l.third(func(c *Config) {
+			c.Cluster = holder
+			c.Store = fsm.NewStore(l.store.State())
+		})
+		second, err := node.Blobs().Put(int64(len(texts[1])), strings.NewReader(texts[1]))
+		l.must(err)
+		finished := make(chan error)
+		go func() { finished <- node.WriteBackup(l.t.Context(), io.Discard, l.store.State()) }()
+		synctest.Wait()
+
+		withoutFiles := newLab(l.t).store.State()
+		node.config.Store.Replace(withoutFiles)
+		l.must(node.Prune())
+		if !node.Blobs().Has(second) {
+			l.t.Error("a file was deleted before the backup had written it")
+		}
+
+		node.config.Store.Replace(l.store.State()) // a download needs a holder
+		close(holder.resume)
+		l.must(wait.Receive(l.t, finished))
+		node.config.Store.Replace(withoutFiles)
+		l.must(node.Prune())
+		if node.Blobs().Has(second) {
+			l.t.Error("the file is not deleted after the backup")
+		}
+	})
+}

@@ -321,3 +321,21 @@ func TestRevealAgainstModel(t *testing.T) {
 		}
 	})
 }
+
+// A rename would hide that most values of the column are lost, or new.
+func TestColumnWithFewSharedValuesIsNotRenamed(t *testing.T) {
+	full := wells(20)
+	sparse := cloneAll(full)
+	for i := range full {
+		full[i].values["zip"] = 8000 + i
+		if i < 3 {
+			sparse[i].values["postcode"] = 8000 + i
+		}
+	}
+	for _, versions := range [][2][]feature{{full, sparse}, {sparse, full}} {
+		got := mustCompare(t, export{}.side(versions[0]), export{}.side(versions[1])).Change.Columns
+		if len(got.Renamed) > 0 || len(got.Removed) != 1 || len(got.Added) != 1 {
+			t.Errorf("got %+v, want one removed and one added column", got)
+		}
+	}
+}
