@@ -48,7 +48,7 @@ func (c *Cache) load(ctx context.Context, key string, r request, slot *scheduler
 		}
 	}
 	j := &job{Spec: r.spec, Memory: c.config.MaxMemory}
-	if r.spec.Dialect < catalog.WithAccess { // such files had no limit when they were deployed
+	if r.spec.Dialect < catalog.DialectV4 { // such files had no limit when they were deployed
 		j.Memory += 8 * r.spec.Size()
 	}
 	for _, file := range r.spec.Files {

@@ -141,7 +141,7 @@ func TestKeys(t *testing.T) {
 		"content": func(s *catalog.DataSource, _ *catalog.Layer) { s.Data.SHA256 = "2" },
 		"type":    func(s *catalog.DataSource, _ *catalog.Layer) { s.Type = catalog.TypeGeoJSON },
 		"dialect": func(s *catalog.DataSource, _ *catalog.Layer) {
-			s.Type, s.Dialect = catalog.TypeGeoJSON, catalog.WithAccess
+			s.Type, s.Dialect = catalog.TypeGeoJSON, catalog.DialectV4
 		},
 		"option":     func(s *catalog.DataSource, _ *catalog.Layer) { s.Options.X = "east" },
 		"fileColumn": func(s *catalog.DataSource, _ *catalog.Layer) { s.Options.FileColumn = "f" },

@@ -115,7 +115,7 @@ func TestCRSIsObeyedOrRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t)
 			source, layer := l.pointsIn(test.crs, test.xy), &catalog.Layer{SRID: test.srid, GeometryType: "Point"}
-			source.Dialect = catalog.WithChecks
+			source.Dialect = catalog.DialectV5
 			x := l.open(l.start(Config{}), SpecOf(source, layer))
 			findings := slices.DeleteFunc(x.Check(layer), func(f geo.Finding) bool { return f.Code != geo.CodeSRID })
 			refused := slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning })
@@ -143,7 +143,7 @@ func TestCRSIsObeyedOrRefused(t *testing.T) {
 func TestGeoPackageWithUnmergedEditsIsRefused(t *testing.T) {
 	l := newLab(t)
 	files := []catalog.DataFile{l.store("my wells.gpkg", []byte("SQLite format 3\x00")), l.store("my wells.gpkg-wal", []byte("frames"))}
-	source := catalog.DataSource{Type: catalog.TypeGeoPackage, Dialect: catalog.WithChecks, Files: files}
+	source := catalog.DataSource{Type: catalog.TypeGeoPackage, Dialect: catalog.DialectV5, Files: files}
 	_, err := l.start(Config{}).Open(t.Context(), SpecOf(source, &catalog.Layer{}))
 	if err == nil || !strings.Contains(err.Error(), "`sqlite3 'my wells.gpkg' 'PRAGMA wal_checkpoint(TRUNCATE)'`") {
 		t.Errorf("got %v", err)
@@ -157,7 +157,7 @@ func TestMessagesQuoteNoFeature(t *testing.T) {
 		collectionOf(shape("Point", "[1,2]"), shape("secret", "[1,2]")),
 		collectionOf(shape("Point", "[4711,4711]")),
 	} {
-		for _, dialect := range []catalog.Dialect{catalog.WithData, catalog.WithAccess, catalog.WithChecks} {
+		for _, dialect := range []catalog.Dialect{catalog.DialectV3, catalog.DialectV4, catalog.DialectV5} {
 			l := newLab(t)
 			spec := l.commit(text)
 			spec.Dialect = dialect

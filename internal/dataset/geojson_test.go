@@ -60,7 +60,7 @@ func TestRepairsFollowTheDialect(t *testing.T) {
 		if string(x.Geometry(1)) != test.want || !strings.Contains(found, test.warning) || (found == "") != (test.warning == "") || strings.Contains(found, "error:") {
 			t.Errorf("%s:\n got %s\nwant %s\n%s", test.in, x.Geometry(1), test.want, found)
 		}
-		spec.Dialect = catalog.WithData
+		spec.Dialect = catalog.DialectV3
 		if got := string(l.open(c, spec).Geometry(1)); got != map[bool]string{true: test.in}[test.servedBefore] {
 			t.Errorf("%s in the third dialect: %s", test.in, got)
 		}
@@ -78,15 +78,15 @@ func TestSystemOfAFile(t *testing.T) {
 		dialect catalog.Dialect
 		refusal string
 	}{
-		{degrees, 0, catalog.WithAccess, ""},
-		{metres, 3857, catalog.WithAccess, ""},
-		{named(metres, "EPSG:3857"), 0, catalog.WithAccess, ""},
-		{metres, 0, catalog.WithAccess, "set srid"},
-		{degrees, 3857, catalog.WithAccess, "leave srid out"},
-		{named(metres, "CRS84"), 0, catalog.WithAccess, "names the wrong system"},
-		{named(metres, "EPSG:3857"), 25832, catalog.WithAccess, "found 3857 in the file; expected 25832"},
-		{metres, 2, catalog.WithAccess, "EPSG:2, which cannot be converted"},
-		{metres, 3857, catalog.WithData, "found 4326"},
+		{degrees, 0, catalog.DialectV4, ""},
+		{metres, 3857, catalog.DialectV4, ""},
+		{named(metres, "EPSG:3857"), 0, catalog.DialectV4, ""},
+		{metres, 0, catalog.DialectV4, "set srid"},
+		{degrees, 3857, catalog.DialectV4, "leave srid out"},
+		{named(metres, "CRS84"), 0, catalog.DialectV4, "names the wrong system"},
+		{named(metres, "EPSG:3857"), 25832, catalog.DialectV4, "found 3857 in the file; expected 25832"},
+		{metres, 2, catalog.DialectV4, "EPSG:2, which cannot be converted"},
+		{metres, 3857, catalog.DialectV3, "found 4326"},
 	} {
 		l, layer := newLab(t), &catalog.Layer{SRID: test.srid}
 		x := l.open(l.start(Config{}), SpecOf(catalog.DataSource{Type: catalog.TypeGeoJSON, Files: l.commit(test.file).Files, Dialect: test.dialect}, layer))
@@ -106,10 +106,10 @@ func TestFeatureWithoutItsTypeFollowsTheDialect(t *testing.T) {
 		dialect catalog.Dialect
 		served  bool
 	}{
-		{`{` + parts + `}`, catalog.WithAccess, true},
-		{`{"type":"feature",` + parts + `}`, catalog.WithAccess, true},
-		{`{"properties":{"n":1}}`, catalog.WithAccess, false},
-		{`{` + parts + `}`, catalog.WithData, false},
+		{`{` + parts + `}`, catalog.DialectV4, true},
+		{`{"type":"feature",` + parts + `}`, catalog.DialectV4, true},
+		{`{"properties":{"n":1}}`, catalog.DialectV4, false},
+		{`{` + parts + `}`, catalog.DialectV3, false},
 	} {
 		l := newLab(t)
 		spec := l.commit(`{"type":"FeatureCollection","features":[{"type":"Feature","id":1,` + parts + `},` + test.element + `]}`)

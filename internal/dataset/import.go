@@ -149,7 +149,7 @@ func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *i
 	}
 	if err != nil {
 		reason := err.Error()
-		if j.Spec.Dialect >= catalog.WithAccess { // the advice names types that other files cannot have
+		if j.Spec.Dialect >= catalog.DialectV4 { // the advice names types that other files cannot have
 			reason = cmp.Or(reader.Advice(in.File, j.Spec.Type), reason)
 		}
 		return &FileError{Path: in.Path, Reason: reason, Invalid: true}

@@ -38,15 +38,15 @@ func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
 		spec.Files = []catalog.DataFile{source.Data}
 	}
 	if source.Type == catalog.TypeGeoJSON {
-		spec.Dialect = max(source.Dialect, catalog.WithData)
-		if spec.Strict() || (spec.Dialect >= catalog.WithAccess && layer.SRID != geo.WGS84) {
+		spec.Dialect = max(source.Dialect, catalog.DialectV3)
+		if spec.StrictImport() || (spec.Dialect >= catalog.DialectV4 && layer.SRID != geo.WGS84) {
 			spec.SRID = layer.SRID
 		}
 		return spec
 	}
 	o := source.Options
 	spec.Options = reader.Options{
-		Dialect: max(source.Dialect, catalog.WithAccess), X: o.X, Y: o.Y, WKT: o.WKT, Delimiter: o.Delimiter, Encoding: o.Encoding,
+		Dialect: max(source.Dialect, catalog.DialectV4), X: o.X, Y: o.Y, WKT: o.WKT, Delimiter: o.Delimiter, Encoding: o.Encoding,
 		Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID, Types: make(map[string]string, len(layer.Properties)),
 	}
 	for _, p := range layer.Properties {
@@ -99,9 +99,9 @@ func (s Spec) isCompanion(name, main string) bool {
 	case catalog.TypeShapefile:
 		return endingOf(main) == ".shp" && ending != ".shp" && ending != ".zip"
 	case catalog.TypeCSV:
-		return s.Strict() && ending == ".csvt"
+		return s.StrictImport() && ending == ".csvt"
 	case catalog.TypeGeoPackage:
-		return s.Strict() && ending == ".gpkg-wal"
+		return s.StrictImport() && ending == ".gpkg-wal"
 	}
 	return false
 }
@@ -111,5 +111,5 @@ func endingOf(name string) string { return strings.ToLower(path.Ext(name)) }
 // has reports whether one of the files has a hash that matches. matches may be nil. A file in a node's data directory never
 // matches: it is the operator's, and may have been moved there from the repository.
 func (s Spec) has(matches func(sha256 string) bool) bool {
-	return matches != nil && s.Dialect >= catalog.WithData && slices.ContainsFunc(s.Files, func(file catalog.DataFile) bool { return matches(file.SHA256) })
+	return matches != nil && s.Dialect >= catalog.DialectV3 && slices.ContainsFunc(s.Files, func(file catalog.DataFile) bool { return matches(file.SHA256) })
 }

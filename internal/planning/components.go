@@ -76,7 +76,7 @@ func (v Version) Components() []fsm.Component {
 // hasAccessComponent reports whether a layer is private in a way that a gate has to notice. An environment that is private
 // as a whole would hide that a commit makes one of its layers private. Earlier dialects keep the manifests that are stored.
 func (v Version) hasAccessComponent(layer *catalog.Layer) bool {
-	return layer.Private && (v.Dialect < catalog.WithChecks || layer.AccessFile != "")
+	return layer.Private && (v.Dialect < catalog.DialectV5 || layer.AccessFile != "")
 }
 
 // dataDigest leaves out the paths, so that files which are copied to another environment stay the same.

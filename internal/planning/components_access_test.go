@@ -30,7 +30,7 @@ func TestAccessOfALayerInAPrivateEnvironment(t *testing.T) {
 		layer := catalog.Layer{ID: "wells", Private: true, AccessFile: accessFile}
 		return Version{Dialect: dialect, Model: &catalog.Model{Services: []catalog.Service{{ID: "s", Layers: []catalog.Layer{layer}}}}}.Components()
 	}
-	for dialect, want := range map[catalog.Dialect][]string{catalog.WithAccess: nil, catalog.WithChecks: {"access to wells"}} {
+	for dialect, want := range map[catalog.Dialect][]string{catalog.DialectV4: nil, catalog.DialectV5: {"access to wells"}} {
 		var differing []string
 		for _, is := range fsm.ChangedComponents(components(dialect, ""), components(dialect, "wells.yaml")) {
 			differing = append(differing, is.Name)

@@ -29,7 +29,7 @@ func (a accessFiles) parse(dialect Dialect) Parsed {
 
 func (a accessFiles) model(t *testing.T) *Model {
 	t.Helper()
-	parsed := a.parse(WithAccess)
+	parsed := a.parse(DialectV4)
 	if parsed.Model == nil {
 		t.Fatalf("%+v: %v", a, parsed.Problems)
 	}
@@ -44,8 +44,8 @@ func TestAnyPrivateWins(t *testing.T) {
 		{layer: isPublic, service: isPrivate}: {true, false}, {layer: isPublic, settings: allPrivate}: {true, true},
 		{settings: `"Ogc":{"Access":"public"},"honua":{"authentication":{"enforce":true}}`}: {},
 	} {
-		s, parsed := files.model(t).Services, files.parse(WithAccess)
-		if got := [2]bool{s[0].Layers[0].Private, s[1].Layers[0].Private}; got != want || !parsed.Must || parsed.Dialect != WithAccess || parsed.Ignored.Line == 0 {
+		s, parsed := files.model(t).Services, files.parse(DialectV4)
+		if got := [2]bool{s[0].Layers[0].Private, s[1].Layers[0].Private}; got != want || !parsed.Must || parsed.Dialect != DialectV4 || parsed.Ignored.Line == 0 {
 			t.Errorf("%+v: %v, %+v", files, got, parsed)
 		}
 	}
@@ -61,7 +61,7 @@ func TestKeysThatWouldHideNothing(t *testing.T) {
 		{settings: `"Access":"private"`}, {settings: `"Ogc:Access":"private"`}, {settings: `"Ocg":{"Access":"private"}`}, {settings: `"Ogc":{"Acces":"private"}`},
 		{settings: `"honua":{"authentication":{"enforce":true}}`}, {settings: `"honua:authentication:enforce":"True"`},
 	} {
-		if now, earlier := files.parse(WithAccess), files.parse(WithData); now.Model != nil || earlier.Model == nil {
+		if now, earlier := files.parse(DialectV4), files.parse(DialectV3); now.Model != nil || earlier.Model == nil {
 			t.Errorf("%+v: %v; earlier %v", files, now.Problems, earlier.Problems)
 		}
 	}

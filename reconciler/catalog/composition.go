@@ -52,7 +52,7 @@ func Compose(environment string, files []File) Composition {
 func ComposeIn(dialect Dialect, environment string, files []File) Composition {
 	p := newParser(dialect, environment)
 	p.index(files)
-	if dialect >= Lenient {
+	if dialect >= DialectV2 {
 		p.openMetadata()
 		p.openIncludes()
 	}

@@ -6,21 +6,21 @@ package catalog
 type Dialect int
 
 const (
-	// Strict is the dialect of the first release: JSON without comments and without null, property names in one case.
-	Strict Dialect = 1
-	// Lenient also reads files as .NET reads them, as YAML, and in Honua.Server's own format; fields are properties.
+	// DialectV1 is the dialect of 0.1.0: JSON without comments and without null, property names in one case.
+	DialectV1 Dialect = 1
+	// DialectV2 also reads files as .NET reads them, as YAML, and in Honua.Server's own format; fields are properties.
 	// Nodes know it from format 2 of the log on.
-	Lenient Dialect = 2
-	// WithData also reads data sources whose files are in the repository. Nodes know it from format 3 of the log on.
-	WithData Dialect = 3
-	// WithAccess also reads private layers, included files, and data files of more formats anywhere in the
+	DialectV2 Dialect = 2
+	// DialectV3 also reads data sources whose files are in the repository. Nodes know it from format 3 of the log on.
+	DialectV3 Dialect = 3
+	// DialectV4 also reads private layers, included files, and data files of more formats anywhere in the
 	// configuration. Nodes know it from format 4 of the log on.
-	WithAccess Dialect = 4
-	// WithChecks also reads checks, restricts rows and columns as well as layers, and imports data files by stricter
+	DialectV4 Dialect = 4
+	// DialectV5 also reads checks, restricts rows and columns as well as layers, and imports data files by stricter
 	// rules. Nodes know it from format 5 of the log on.
-	WithChecks Dialect = 5
+	DialectV5 Dialect = 5
 	// NewestDialect is the latest that this build reads.
-	NewestDialect = WithChecks
+	NewestDialect = DialectV5
 )
 
 // Parsed is the result of reading files in a dialect.
@@ -34,12 +34,12 @@ type Parsed struct {
 	Need Problem
 	// Must means that an earlier dialect would publish what these files hide, or serve other data than they name.
 	Must bool
-	// Ignored is the first place for which Must holds in the dialects before WithAccess only, or zero.
+	// Ignored is the first place for which Must holds in the dialects before DialectV4 only, or zero.
 	Ignored Problem
 }
 
-// need records a place at which a dialect before Lenient would refuse the file or read something else.
-func (p *problems) need(at Position, field, what string) { p.needFrom(Lenient, at, field, what) }
+// need records a place at which a dialect before DialectV2 would refuse the file or read something else.
+func (p *problems) need(at Position, field, what string) { p.needFrom(DialectV2, at, field, what) }
 
 // needFrom is need for a given dialect. The place that needs the latest dialect is kept.
 func (p *problems) needFrom(dialect Dialect, at Position, field, what string) {
@@ -51,12 +51,12 @@ func (p *problems) needFrom(dialect Dialect, at Position, field, what string) {
 
 // earliest returns the earliest dialect in which the files have the same meaning.
 func (p *problems) earliest() Dialect {
-	return max(p.least, Strict)
+	return max(p.least, DialectV1)
 }
 
 // need records that an earlier dialect refuses or ignores this value.
 func (v value) need(what string) {
-	if v.doc.problems.least < Lenient { // else the path would be made for nothing
+	if v.doc.problems.least < DialectV2 { // else the path would be made for nothing
 		v.doc.problems.need(v.position(), v.path(), what)
 	}
 }
@@ -65,12 +65,12 @@ func (v value) need(what string) {
 func (v value) must(what string) {
 	if !v.doc.problems.must {
 		v.doc.problems.must = true
-		if v.doc.problems.least <= Lenient {
+		if v.doc.problems.least <= DialectV2 {
 			v.doc.problems.least = 0
 			v.need(what)
 		}
 	}
 }
 
-// lenient reports whether the document is read in a dialect from Lenient on.
-func (v value) lenient() bool { return v.doc != nil && v.doc.problems.dialect >= Lenient }
+// lenient reports whether the document is read in a dialect from DialectV2 on.
+func (v value) lenient() bool { return v.doc != nil && v.doc.problems.dialect >= DialectV2 }

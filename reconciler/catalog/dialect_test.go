@@ -15,10 +15,10 @@ import (
 func checkNeed(t *testing.T, environment string, files []File) {
 	t.Helper()
 	parsed := ParseIn(NewestDialect, environment, files)
-	if parsed.Model == nil || parsed.Dialect > Strict {
+	if parsed.Model == nil || parsed.Dialect > DialectV1 {
 		return
 	}
-	strict := ParseIn(Strict, environment, files)
+	strict := ParseIn(DialectV1, environment, files)
 	if strict.Model == nil {
 		t.Fatalf("the strict dialect refuses what is said to need no later one: %v", strict.Problems)
 	}
@@ -68,24 +68,24 @@ func TestWhatHidesDataIsObeyed(t *testing.T) {
 		`, "Properties": [{"Name": "name", "Type": "string"}]`:                                                   {"name string"},
 	}
 	for more, want := range cases {
-		parsed := ParseIn(Lenient, "production", layerFile(more))
-		if parsed.Model == nil || !cmp.Equal(want, names(parsed.Model)) || !parsed.Must || parsed.Dialect != Lenient {
+		parsed := ParseIn(DialectV2, "production", layerFile(more))
+		if parsed.Model == nil || !cmp.Equal(want, names(parsed.Model)) || !parsed.Must || parsed.Dialect != DialectV2 {
 			t.Errorf("%s: must %v, dialect %d, %v", more, parsed.Must, parsed.Dialect, parsed.Problems)
 		}
-		if strict := ParseIn(Strict, "production", layerFile(more)); strict.Model == nil || len(layer(strict.Model).Properties) != 0 {
+		if strict := ParseIn(DialectV1, "production", layerFile(more)); strict.Model == nil || len(layer(strict.Model).Properties) != 0 {
 			t.Errorf("%s: the strict dialect reads something else than before", more)
 		}
 	}
-	parsed := ParseIn(Lenient, "production", layerFile(`, "fields": [{"name": "name", "type": "string", "alias": "Name"}]`))
+	parsed := ParseIn(DialectV2, "production", layerFile(`, "fields": [{"name": "name", "type": "string", "alias": "Name"}]`))
 	if alias := layer(parsed.Model).Properties[0].Extra["alias"]; string(alias) != `"Name"` {
 		t.Errorf("the alias is %s", alias)
 	}
-	parsed = ParseIn(Lenient, "production", layerFile(`, "enabled": false`))
+	parsed = ParseIn(DialectV2, "production", layerFile(`, "enabled": false`))
 	if parsed.Model == nil || parsed.Model.LayerCount() != 0 || !parsed.Must {
 		t.Errorf("a layer that is not enabled: %v", parsed.Problems)
 	}
 	for filter, want := range map[string]string{`{"cql": " public = 1 "}`: "public = 1", `{"CQL": "a = 'b'"}`: "a = 'b'", `{"cql": ""}`: "", `{}`: "", `null`: ""} {
-		parsed = ParseIn(Lenient, "production", layerFile(`, "query": {"autoFilter": `+filter+`}`))
+		parsed = ParseIn(DialectV2, "production", layerFile(`, "query": {"autoFilter": `+filter+`}`))
 		if parsed.Model == nil || layer(parsed.Model).Filter != want || parsed.Must != (want != "") {
 			t.Errorf("%s: must %v, %v", filter, parsed.Must, parsed.Problems)
 		}
@@ -98,7 +98,7 @@ func TestWhatHidesDataIsObeyed(t *testing.T) {
 		`, "query": {"autoFilter": {"cql": ["public = 1"]}}`,
 		`, "sqlView": {"sql": "SELECT 1"}`,
 	} {
-		if parsed := ParseIn(Lenient, "production", layerFile(more)); parsed.Model != nil {
+		if parsed := ParseIn(DialectV2, "production", layerFile(more)); parsed.Model != nil {
 			t.Errorf("%s is let in", more)
 		}
 	}
@@ -128,8 +128,8 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 		"line comments":   change(`,`+"\n", ", // it's \"here\"\r\n"),
 		"upper case":      change(`"geometryType"`, `"GeometryType"`),
 	} {
-		parsed := ParseIn(Lenient, "production", files)
-		if parsed.Model == nil || parsed.Dialect != Lenient {
+		parsed := ParseIn(DialectV2, "production", files)
+		if parsed.Model == nil || parsed.Dialect != DialectV2 {
 			t.Errorf("%s: dialect %d, %v", name, parsed.Dialect, parsed.Problems)
 			continue
 		}
@@ -181,7 +181,7 @@ func TestCommentsThatDoNotEnd(t *testing.T) {
 		`[,]`:         "expected a value, found ','",
 		`{"a": 1 # b`: "found '#'; comments begin with //",
 	} {
-		parsed := ParseIn(Lenient, "production", []File{{MetadataPath("production"), []byte(content)}})
+		parsed := ParseIn(DialectV2, "production", []File{{MetadataPath("production"), []byte(content)}})
 		if len(parsed.Problems) != 1 || !strings.Contains(parsed.Problems[0].Message, want) {
 			t.Errorf("%s: %v", content, parsed.Problems)
 		}
@@ -190,7 +190,7 @@ func TestCommentsThatDoNotEnd(t *testing.T) {
 
 // A layer has the keywords, times and links of its configuration. Links that would mislead clients are left out.
 func TestLayersAreDescribed(t *testing.T) {
-	parsed := ParseIn(Lenient, "production", layerFile(`, "keywords": ["town"], "extent": {"bbox": [[1, 2, 3, 4]], "temporal": {"interval": [["2020-01-01T00:00:00Z", null], []]}},
+	parsed := ParseIn(DialectV2, "production", layerFile(`, "keywords": ["town"], "extent": {"bbox": [[1, 2, 3, 4]], "temporal": {"interval": [["2020-01-01T00:00:00Z", null], []]}},
 "links": [{"href": "https://a.example/", "rel": "license"}, {"href": "https://b.example/", "rel": "self"}, {"href": "javascript:x", "rel": "about"}]`))
 	layer, found := parsed.Model.Layer("cities")
 	if !found || !cmp.Equal(layer.Keywords(), []string{"town"}) || !cmp.Equal(layer.Links(), []Link{{Href: "https://a.example/", Rel: "license"}}) ||
@@ -218,13 +218,13 @@ func TestDataFileInTheRepository(t *testing.T) {
 	other := File{Path: "environments/common/data/b.geojson", Content: []byte("other")}
 	for _, file := range []File{own, common} {
 		parsed := ParseIn(NewestDialect, "production", dataSourceFiles(`"path": "data/a.geojson"`, file, other))
-		if parsed.Model == nil || parsed.Dialect != WithData || len(parsed.Model.DataFiles()) != 1 || parsed.Model.DataFiles()[0].Path != file.Path || parsed.Model.DataFiles()[0].Size != int64(len(file.Content)) {
+		if parsed.Model == nil || parsed.Dialect != DialectV3 || len(parsed.Model.DataFiles()) != 1 || parsed.Model.DataFiles()[0].Path != file.Path || parsed.Model.DataFiles()[0].Size != int64(len(file.Content)) {
 			t.Fatalf("%s: dialect %d, %+v", file.Path, parsed.Dialect, parsed.Problems)
 		}
 		if len(parsed.Model.Files) != 0 {
 			t.Errorf("files that nothing reads are part of the model: %v", parsed.Model.Files)
 		}
-		if ParseIn(Lenient, "production", dataSourceFiles(`"path": "data/a.geojson"`, file)).Model != nil {
+		if ParseIn(DialectV2, "production", dataSourceFiles(`"path": "data/a.geojson"`, file)).Model != nil {
 			t.Error("an earlier dialect accepts the path")
 		}
 	}

@@ -175,7 +175,7 @@ func TestGainsOfAFirstDeployment(t *testing.T) {
 
 func TestEmptyFilesAreNotTheSameData(t *testing.T) {
 	before, after := exposureModel("x g=2; p@staff h=empty"), exposureModel("x g=empty; p@staff h=empty")
-	for _, stored := range [][]string{nil, before.Restrictions(), before.RestrictionsIn(WithChecks)} {
+	for _, stored := range [][]string{nil, before.Restrictions(), before.RestrictionsIn(DialectV5)} {
 		for count, want := range map[int]Risk{0: RiskLow, 1: RiskCritical} {
 			data := []LayerData{{Layer: &after.Services[0].Layers[0], Change: DataChange{After: &count}}}
 			if plan := DiffWithData(before.Restricted(stored), after, data); plan.Risk != want {
@@ -233,7 +233,7 @@ func (e *restrictedEnvironment) activate(m *Model, dialect Dialect, added []stri
 
 func (e *restrictedEnvironment) deploy(m *Model, dialect Dialect) {
 	lifts, added := DeploymentRestrictions(e.stored, e.active, m)
-	if dialect < WithChecks {
+	if dialect < DialectV5 {
 		lifts, added = m.Lifts(), nil
 	}
 	e.stored = slices.DeleteFunc(e.stored, lifts)
@@ -273,9 +273,9 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 		for upgraded := range min(len(test.deployed), 2) + 1 {
 			var e restrictedEnvironment
 			for i, text := range test.deployed {
-				dialect := WithChecks
+				dialect := DialectV5
 				if i < upgraded {
-					dialect = WithAccess
+					dialect = DialectV4
 				}
 				e.deploy(exposureModel(text), dialect)
 				if e.kept() != "" {
@@ -288,14 +288,14 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 					t.Errorf("%s: the stored restrictions keep %q private", name, kept)
 				}
 			}
-			e.activate(target, WithAccess, RollbackRestrictions(e.stored, e.active, target))
+			e.activate(target, DialectV4, RollbackRestrictions(e.stored, e.active, target))
 			if e.kept() != test.kept {
 				t.Errorf("%s, %d before the upgrade: %q is kept private, want %q", name, upgraded, e.kept(), test.kept)
 			}
 			if plan := Diff(target.Restricted(e.stored), target); (plan.Risk == RiskCritical) != (test.kept != "") {
 				t.Errorf("%s: deploying the same again is %s", name, plan.Risk)
 			}
-			e.deploy(target, WithChecks)
+			e.deploy(target, DialectV5)
 			if e.kept() != "" {
 				t.Errorf("%s: the next deployment keeps %s private", name, e.kept())
 			}
@@ -305,15 +305,15 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 
 func TestRestrictionsOutliveThePrivateLayer(t *testing.T) {
 	var e restrictedEnvironment
-	e.deploy(exposureModel(both), WithChecks)
+	e.deploy(exposureModel(both), DialectV5)
 	size := len(e.stored)
 	for i := range 5 {
-		e.deploy(exposureModel(strings.ReplaceAll(both, "h=1", fmt.Sprint("h=", i+2))), WithChecks)
+		e.deploy(exposureModel(strings.ReplaceAll(both, "h=1", fmt.Sprint("h=", i+2))), DialectV5)
 	}
 	if len(e.stored) != size {
 		t.Errorf("data updates leave %q", e.stored)
 	}
-	e.deploy(exposureModel("homes h=7 name where status = 'open'"), WithChecks)
+	e.deploy(exposureModel("homes h=7 name where status = 'open'"), DialectV5)
 	if got := exposureCodes(Diff(e.active.Restricted(e.stored), exposureModel("homes h=7 name,phone where status = 'open'"))); got != "homes publishes-private-data Critical" {
 		t.Errorf("%q with %q", got, e.stored)
 	}
@@ -344,7 +344,7 @@ func TestFormOfRestrictions(t *testing.T) {
 			`{"source":{"location":"repository:h","contents":["1"]},"columns":["\tgeometry ","\tid","name"],"rows":["8a2f187bc0f78f8790ea015b"]}]} staff`,
 		"layer all staff",
 	}
-	if got := exposureModel(both).RestrictionsIn(WithChecks); !slices.Equal(got, want) {
+	if got := exposureModel(both).RestrictionsIn(DialectV5); !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
 }
@@ -437,7 +437,7 @@ func TestExposureGrowsLinearly(t *testing.T) {
 			was, is := build(n)
 			before, after := exposureModel(was), exposureModel(is)
 			return testing.AllocsPerRun(1, func() {
-				stored := before.RestrictionsIn(WithChecks)
+				stored := before.RestrictionsIn(DialectV5)
 				Diff(before.Restricted(stored), after)
 				DeploymentRestrictions(stored, before, after)
 				after.Exposures()

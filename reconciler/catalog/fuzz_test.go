@@ -36,7 +36,7 @@ func FuzzParseMetadata(f *testing.F) {
 				t.Fatalf("%v has no place in the file", problem)
 			}
 		}
-		if strict := ParseIn(Strict, "fuzz", []File{{MetadataPath("fuzz"), content}, sources}).Model; strict != nil && !json.Valid(content) {
+		if strict := ParseIn(DialectV1, "fuzz", []File{{MetadataPath("fuzz"), content}, sources}).Model; strict != nil && !json.Valid(content) {
 			t.Fatal("accepted what encoding/json refuses")
 		}
 		checkNeed(t, "fuzz", []File{{MetadataPath("fuzz"), content}, sources})

@@ -174,7 +174,7 @@ func (p *parser) query(v value, l *Layer) {
 			member.fail(CodeUnsupported, "a filter that hides rows must be written as cql, like \"cql\": \"status = 'active'\"")
 			continue
 		}
-		if p.problems.dialect < WithAccess {
+		if p.problems.dialect < DialectV4 {
 			l.Filter = "" // the last one counts
 		}
 		l.filter(member)

@@ -26,7 +26,7 @@ func load(file File, problems *problems) (doc *document, ok bool) {
 		})
 		return nil, false
 	}
-	if content, marked := bytes.CutPrefix(file.Content, []byte(byteOrderMark)); marked && problems.dialect >= Lenient {
+	if content, marked := bytes.CutPrefix(file.Content, []byte(byteOrderMark)); marked && problems.dialect >= DialectV2 {
 		doc.content = content
 		problems.need(Position{File: file.Path, Line: 1, Column: 1}, "", "a byte order mark")
 	}
@@ -40,14 +40,14 @@ func load(file File, problems *problems) (doc *document, ok bool) {
 		if !doc.convert() {
 			return nil, false
 		}
-	} else if problems.dialect >= Lenient {
+	} else if problems.dialect >= DialectV2 {
 		var first int
 		doc.content, first = relax(doc.content)
 		if first >= 0 {
 			problems.need(doc.position(int32(first)), "", "a comment or a trailing comma")
 		}
 	}
-	scanned, err := scan(doc.content, problems.dialect >= Lenient)
+	scanned, err := scan(doc.content, problems.dialect >= DialectV2)
 	if err != nil {
 		doc.refuse(err.offset, CodeSyntax, err.message)
 		return nil, false

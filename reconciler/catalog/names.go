@@ -29,30 +29,30 @@ func namesOf(dialect Dialect) names {
 		},
 		caching: []string{"Enabled", "MaxAgeSeconds", "Public"},
 	}
-	if dialect >= Lenient {
+	if dialect >= DialectV2 {
 		n.metadata = append(n.metadata, "layers", "dataSources", "server")
 		n.service = append(n.service, "dataSourceId", "enabled", "ogc")
 		n.layer = append(n.layer, "fields", "enabled", "serviceId", "storage", "extent", "query", "sqlView", "idField", "geometryField")
 		n.property = append(n.property, "dataType")
 		n.dataSource = append(n.dataSource, "provider")
 	}
-	if dialect >= WithData {
+	if dialect >= DialectV3 {
 		n.dataSource = append(n.dataSource, "path")
 	}
-	if dialect >= WithAccess {
+	if dialect >= DialectV4 {
 		n.metadata = append(n.metadata, "include")
 		n.ogc = append(n.ogc, "Access")
 		n.service = append(n.service, "license", "attribution", "access")
 		n.layer = append(n.layer, "license", "attribution", "access", "filter")
 		n.dataSource = append(n.dataSource, "x", "y", "wkt", "delimiter", "encoding", "fileColumn")
 	}
-	if dialect >= WithChecks {
+	if dialect >= DialectV5 {
 		n.layer = append(n.layer, "checks", expectedChangesKey)
 	}
 	return n
 }
 
-// named returns the name in the list that a property matches, or "". From Lenient on, case does not matter.
+// named returns the name in the list that a property matches, or "". From DialectV2 on, case does not matter.
 func (v value) named(name string, known []string) (string, int) {
 	for i, one := range known {
 		if one == name {

@@ -157,9 +157,9 @@ func (p *parser) paths() []string {
 	return []string{MetadataPath(environment), DataSourcesPath(environment), AppSettingsPath(environment), SharedConfigPath}
 }
 
-// spellings returns the possible names of one of these files. From Lenient on it can also be YAML.
+// spellings returns the possible names of one of these files. From DialectV2 on it can also be YAML.
 func (p *parser) spellings(path string) []string {
-	if p.problems.dialect < Lenient {
+	if p.problems.dialect < DialectV2 {
 		return []string{path}
 	}
 	stem := strings.TrimSuffix(path, ".json")
@@ -191,7 +191,7 @@ func (p *parser) written(path string) string {
 
 // checkNames reports files that are there under two names, and those that nobody would read because of their names.
 func (p *parser) checkNames() {
-	if p.problems.dialect < Lenient {
+	if p.problems.dialect < DialectV2 {
 		return
 	}
 	known := map[string]string{}

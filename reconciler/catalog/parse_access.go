@@ -31,7 +31,7 @@ func (s Settings) HasAccess() bool {
 	return given
 }
 
-// mustAccessDialect records that a dialect before WithAccess would ignore this value, and so publish what it hides.
+// mustAccessDialect records that a dialect before DialectV4 would ignore this value, and so publish what it hides.
 func (v value) mustAccessDialect(what string) {
 	v.needAccessDialect(what)
 	p := v.doc.problems
@@ -87,7 +87,7 @@ func (p *parser) inheritAccess() {
 
 // unknownSection looks for what is meant to protect layers in a section of the settings that is not known.
 func (p *parser) unknownSection(section value) {
-	if p.problems.dialect < WithAccess {
+	if p.problems.dialect < DialectV4 {
 		return
 	}
 	if access := section.get("Access"); access.doc != nil && access.kind() == kindString && spelled(access.text(), accessValues()) != "" {
@@ -121,7 +121,7 @@ func (v value) refuseHidingMembers(known ...string) {
 // refuseIfHiding reports an unknown property as an error if it looks as if it hides something: ignoring it would publish
 // that. The names belong to the dialect, because a version that was activated must stay readable.
 func (v value) refuseIfHiding(known []string) bool {
-	if v.doc.problems.dialect < WithAccess || v.kind() == kindNull {
+	if v.doc.problems.dialect < DialectV4 || v.kind() == kindNull {
 		return false
 	}
 	name := strings.Map(func(r rune) rune {

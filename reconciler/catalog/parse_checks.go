@@ -15,7 +15,7 @@ func severities() []string { return []string{Error.String(), Warning.String()} }
 
 // checks reads the checks of a layer, once its data source is known. Their columns and CQL2 are validated with the data.
 func (p *parser) checks(v value, l *Layer) {
-	p.problems.needFrom(WithChecks, v.position(), v.path(), "checks")
+	p.problems.needFrom(DialectV5, v.position(), v.path(), "checks")
 	p.problems.must = true // an earlier dialect would deploy what they refuse
 	if i, found := p.sources[fold(l.DataSource)]; found && p.model.DataSources[i].Path == "" {
 		v.fail(CodeUnsupported, "checks run only on files of the repository, and data source %s has no path; in a database, use constraints",

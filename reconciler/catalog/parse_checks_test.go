@@ -24,8 +24,8 @@ services:
 
 func TestParseChecks(t *testing.T) {
 	const checks = `checks: [{every: " name IS NOT NULL", message: Named}, {unique: [a, b]}, {unique: a}, {count: {min: 1500, max: 3000}, severity: warning}]`
-	parsed := stopsWith(WithChecks, "csv", checks)
-	if len(parsed.Problems) > 0 || parsed.Dialect != WithChecks || !parsed.Must {
+	parsed := stopsWith(DialectV5, "csv", checks)
+	if len(parsed.Problems) > 0 || parsed.Dialect != DialectV5 || !parsed.Must {
 		t.Fatalf("%+v", parsed)
 	}
 	var got []string
@@ -62,15 +62,15 @@ func TestMistakesInChecks(t *testing.T) {
 		`expectedChanges: [comparison-failed]`:                    "unknown sign",
 		`expectedChanges: most-moved`:                             "expectedChanges: must be",
 	} {
-		parsed := stopsWith(WithChecks, "csv", members)
+		parsed := stopsWith(DialectV5, "csv", members)
 		if got := fmt.Sprint(parsed.Problems); parsed.Model != nil || !strings.Contains(got, want) || !strings.Contains(got, "metadata.yaml:7:") {
 			t.Errorf("%.60s: %.300s", members, got)
 		}
-		if stopsWith(WithAccess, "csv", members).Model == nil {
+		if stopsWith(DialectV4, "csv", members).Model == nil {
 			t.Errorf("%.60s: a version that was deployed with this cannot be read any more", members)
 		}
 	}
-	if parsed := stopsWith(WithChecks, "pg", "checks: [{every: a}]"); parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), "use constraints") {
+	if parsed := stopsWith(DialectV5, "pg", "checks: [{every: a}]"); parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), "use constraints") {
 		t.Errorf("a database: %v", parsed.Problems)
 	}
 }
@@ -78,10 +78,10 @@ func TestMistakesInChecks(t *testing.T) {
 // expectedChanges needs no dialect, so a list that was deployed before the upgrade does not count as added after it.
 func TestExpectedChangesInEveryDialect(t *testing.T) {
 	const listed = "expectedChanges: [Most-Moved, duplicates]"
-	before, after := stopsWith(WithAccess, "csv", listed), stopsWith(WithChecks, "csv", listed)
+	before, after := stopsWith(DialectV4, "csv", listed), stopsWith(DialectV5, "csv", listed)
 	for _, parsed := range []Parsed{before, after} {
 		codes := parsed.Model.Services[0].Layers[0].ExpectedChanges()
-		if len(parsed.Problems) > 0 || parsed.Dialect != WithAccess || !slices.Equal(codes, []string{"duplicates", "most-moved"}) {
+		if len(parsed.Problems) > 0 || parsed.Dialect != DialectV4 || !slices.Equal(codes, []string{"duplicates", "most-moved"}) {
 			t.Errorf("%q in dialect %d; %v", codes, parsed.Dialect, parsed.Problems)
 		}
 	}
@@ -89,7 +89,7 @@ func TestExpectedChangesInEveryDialect(t *testing.T) {
 		listed: RiskLow, "expectedChanges: [duplicates, most-moved]": RiskLow, "expectedChanges: [duplicates]": RiskLow, "": RiskLow,
 		"expectedChanges: [outliers]": RiskHigh,
 	} {
-		if plan := Diff(before.Model, stopsWith(WithChecks, "csv", members).Model); plan.Risk != want {
+		if plan := Diff(before.Model, stopsWith(DialectV5, "csv", members).Model); plan.Risk != want {
 			t.Errorf("%s: %v because of %v", members, plan.Risk, plan.Reasons)
 		}
 	}

@@ -64,7 +64,7 @@ func (p *parser) dataSources(list value, taken map[string]Position, shared bool)
 			continue
 		}
 		source.Shared = shared
-		p.selfDescribing[fold(source.ID)] = p.problems.dialect >= WithAccess && v.has("path")
+		p.selfDescribing[fold(source.ID)] = p.problems.dialect >= DialectV4 && v.has("path")
 		p.sources[fold(source.ID)] = len(p.model.DataSources)
 		p.model.DataSources = append(p.model.DataSources, source)
 	}
@@ -119,10 +119,10 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 	return s
 }
 
-// sourceType reads a type, from Lenient on also as the provider's name in Honua.Server's format.
+// sourceType reads a type, from DialectV2 on also as the provider's name in Honua.Server's format.
 func (p *parser) sourceType(v value) string {
 	known := DataSourceTypes()
-	if p.problems.dialect < WithAccess {
+	if p.problems.dialect < DialectV4 {
 		known = slices.DeleteFunc(known, func(name string) bool { return name == TypeCSV || name == TypeShapefile })
 	}
 	if !v.lenient() {

@@ -43,7 +43,7 @@ func (l *Layer) unknown() map[string]json.RawMessage {
 // expectedChanges validates the list of codes. It needs no dialect, because ignoring it only makes plans more cautious.
 func (p *parser) expectedChanges(v value, l *Layer) {
 	l.Extra = v.store(l.Extra)
-	if p.problems.dialect < WithChecks || v.kind() == kindNull {
+	if p.problems.dialect < DialectV5 || v.kind() == kindNull {
 		return
 	}
 	for code := range v.elements() {

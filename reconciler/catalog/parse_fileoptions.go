@@ -40,7 +40,7 @@ func fileTypes() []string { return []string{TypeGeoJSON, TypeCSV, TypeShapefile,
 
 // fileOptions reads the options of a data source whose type is known.
 func (p *parser) fileOptions(v value, s *DataSource) {
-	if p.problems.dialect < WithAccess || s.Type == "" {
+	if p.problems.dialect < DialectV4 || s.Type == "" {
 		return
 	}
 	inRepository := v.has("path")
@@ -133,9 +133,9 @@ func (p *parser) requireGeometry(v value, l *Layer) {
 	}
 }
 
-// needAccessDialect records that dialects before WithAccess refuse or ignore this value.
+// needAccessDialect records that dialects before DialectV4 refuse or ignore this value.
 func (v value) needAccessDialect(what string) {
-	if v.doc.problems.least < WithAccess { // else the path would be made for nothing
-		v.doc.problems.needFrom(WithAccess, v.position(), v.path(), what)
+	if v.doc.problems.least < DialectV4 { // else the path would be made for nothing
+		v.doc.problems.needFrom(DialectV4, v.position(), v.path(), what)
 	}
 }

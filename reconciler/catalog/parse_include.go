@@ -13,7 +13,7 @@ import (
 // includePatterns reads the property include, and returns its patterns from the root of the configuration.
 func (p *parser) includePatterns() (patterns []string) {
 	list := p.metadata.get("include")
-	if list.doc == nil || p.problems.dialect < WithAccess {
+	if list.doc == nil || p.problems.dialect < DialectV4 {
 		return nil
 	}
 	list.mustAccessDialect("include")
@@ -122,7 +122,7 @@ func (p *parser) readInclude(root value) {
 
 // hasInclude reports whether metadata.json can leave services and layers to other files.
 func (p *parser) hasInclude() bool {
-	return p.problems.dialect >= WithAccess && p.metadata.has("include")
+	return p.problems.dialect >= DialectV4 && p.metadata.has("include")
 }
 
 // isIncluded reports whether a service or a layer stands in an included file.

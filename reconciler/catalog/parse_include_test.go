@@ -48,12 +48,12 @@ func TestInclude(t *testing.T) {
 		for path, text := range all {
 			files = append(files, catalog.File{Path: inFolders(path), Content: []byte(text)})
 		}
-		parsed := catalog.ParseWith(catalog.WithAccess, "production", files, dataNamed("1 2 3"))
+		parsed := catalog.ParseWith(catalog.DialectV4, "production", files, dataNamed("1 2 3"))
 		got := fmt.Sprint(parsed.Problems)
 		if parsed.Model != nil {
 			got += fmt.Sprint(" ", layersWithFiles(parsed.Model))
 		}
-		if !strings.Contains(got, c.want) || !parsed.Must || parsed.Dialect != catalog.WithAccess {
+		if !strings.Contains(got, c.want) || !parsed.Must || parsed.Dialect != catalog.DialectV4 {
 			t.Errorf("%s: %s, must %v, dialect %d", name, got, parsed.Must, parsed.Dialect)
 		}
 	}
@@ -73,7 +73,7 @@ func layersWithFiles(model *catalog.Model) (list []string) {
 // Earlier dialects ignore include, so they still need the services and their layers in metadata.json.
 func TestIncludeExcusesNothingInEarlierDialects(t *testing.T) {
 	for _, text := range []string{`{"include":["*.yaml"]}`, `{"include":["*.yaml"],"services":[{"id":"maps","title":"Maps"}]}`} {
-		for dialect, valid := range map[catalog.Dialect]bool{catalog.WithData: false, catalog.WithAccess: true} {
+		for dialect, valid := range map[catalog.Dialect]bool{catalog.DialectV3: false, catalog.DialectV4: true} {
 			parsed := catalog.ParseWith(dialect, "production", []catalog.File{{Path: catalog.MetadataPath("production"), Content: []byte(text)}}, nil)
 			if (parsed.Model != nil) != valid {
 				t.Errorf("%s in dialect %d: %v", text, dialect, parsed.Problems)

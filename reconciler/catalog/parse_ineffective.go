@@ -124,7 +124,7 @@ func (p *parser) checkOverride(layer *Layer, own value, common definition) {
 
 // noteAccessFiles records which file makes each layer private.
 func (p *parser) noteAccessFiles(roots []value, served map[string]value) {
-	if p.problems.dialect < WithAccess || p.model.FirstPrivateLayer() == nil {
+	if p.problems.dialect < DialectV4 || p.model.FirstPrivateLayer() == nil {
 		return
 	}
 	services := map[string]string{}

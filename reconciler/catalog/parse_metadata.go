@@ -2,7 +2,7 @@ package catalog
 
 import "slices"
 
-// openMetadata reads metadata.json as a document: from Lenient on it may also hold data sources and server settings,
+// openMetadata reads metadata.json as a document: from DialectV2 on it may also hold data sources and server settings,
 // which are read before the services.
 func (p *parser) openMetadata() {
 	root, present, ok := p.open(MetadataPath(p.model.Environment))
@@ -12,7 +12,7 @@ func (p *parser) openMetadata() {
 		})
 	}
 	if !ok {
-		p.complete = p.complete && !(present && p.problems.dialect >= Lenient)
+		p.complete = p.complete && !(present && p.problems.dialect >= DialectV2)
 		return
 	}
 	p.metadata = root

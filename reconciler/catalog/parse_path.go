@@ -37,7 +37,7 @@ func NamedFiles(environment string, files []File) (configuration, data []string)
 
 // readPath finds the files that a data source names.
 func (p *parser) readPath(v value, s *DataSource) {
-	v.doc.problems.needFrom(WithData, v.position(), v.path(), "a data file in the repository")
+	v.doc.problems.needFrom(DialectV3, v.position(), v.path(), "a data file in the repository")
 	if !v.expectKind(kindString) {
 		return
 	}
@@ -47,7 +47,7 @@ func (p *parser) readPath(v value, s *DataSource) {
 		return
 	}
 	name := path.Clean(s.Path)
-	if _, overridden := p.sources[fold(s.ID)]; overridden && p.problems.dialect >= WithAccess {
+	if _, overridden := p.sources[fold(s.ID)]; overridden && p.problems.dialect >= DialectV4 {
 		v.needAccessDialect("a shared data source whose file is not read")
 		return
 	}
@@ -59,7 +59,7 @@ func (p *parser) readPath(v value, s *DataSource) {
 	}
 	matches, exact := p.find(v, name, s.Type)
 	isPattern := !exact && glob.IsPattern(name)
-	if p.problems.dialect >= WithAccess && (!strings.HasPrefix(name, dataFolder) || isPattern) {
+	if p.problems.dialect >= DialectV4 && (!strings.HasPrefix(name, dataFolder) || isPattern) {
 		v.needAccessDialect("a pattern, or a data file outside the folders for data")
 	}
 	for _, file := range matches {
@@ -120,7 +120,7 @@ func (p *parser) candidatePaths(name string) []string {
 
 // admitPattern counts the paths with wildcards, because each is compared with all files.
 func (p *parser) admitPattern(v value, name string) bool {
-	if p.problems.dialect < WithAccess || !glob.IsPattern(name) {
+	if p.problems.dialect < DialectV4 || !glob.IsPattern(name) {
 		return true
 	}
 	p.patterns++
@@ -136,7 +136,7 @@ func (p *parser) find(v value, name, sourceType string) (matches []DataFile, exa
 	places := p.candidatePaths(name)
 	matches = p.existing(places)
 	exact = len(matches) > 0
-	pattern := !exact && p.problems.dialect >= WithAccess && glob.IsPattern(name)
+	pattern := !exact && p.problems.dialect >= DialectV4 && glob.IsPattern(name)
 	if pattern {
 		matches = p.match(places, sourceType)
 	}
@@ -180,7 +180,7 @@ func (p *parser) match(patterns []string, sourceType string) (files []DataFile) 
 				continue
 			}
 			ending := fold(path.Ext(name))
-			sidecar := p.problems.dialect >= WithChecks && (ending == ".csvt" || ending == ".gpkg-wal" || ending == ".gpkg-shm")
+			sidecar := p.problems.dialect >= DialectV5 && (ending == ".csvt" || ending == ".gpkg-wal" || ending == ".gpkg-shm")
 			if !sidecar && (sourceType != TypeShapefile || ending == ".shp" || ending == ".zip") {
 				files = append(files, file)
 			}
@@ -217,7 +217,7 @@ func (p *parser) companionsOf(file DataFile, sourceType string) []DataFile {
 	switch {
 	case sourceType == TypeShapefile && ending == ".shp":
 		return p.existing(companions(file.Path))
-	case p.problems.dialect >= WithChecks && (ofTable || ofDatabase):
+	case p.problems.dialect >= DialectV5 && (ofTable || ofDatabase):
 		return slices.DeleteFunc(p.existing(companions(file.Path)), func(f DataFile) bool { return f.Size == 0 })
 	}
 	return nil

@@ -15,12 +15,12 @@ func TestCompanionsOfTablesDependOnTheDialect(t *testing.T) {
 		dialect                Dialect
 		sourceType, path, want string
 	}{
-		{WithChecks, TypeCSV, "/t/*", "t/a.csv t/a.csvt t/b.csv"},
-		{WithChecks, TypeCSV, "/t/a.csv", "t/a.csv t/a.csvt"},
-		{WithChecks, TypeGeoJSON, "/t/a.csv", "t/a.csv"},
-		{WithChecks, TypeGeoPackage, "/g/*", "g/a.gpkg g/a.gpkg-wal g/b.gpkg"},
-		{WithAccess, TypeCSV, "/t/a.csv", "t/a.csv"},
-		{WithAccess, TypeGeoPackage, "/g/*.gpkg", "g/a.gpkg g/b.gpkg"},
+		{DialectV5, TypeCSV, "/t/*", "t/a.csv t/a.csvt t/b.csv"},
+		{DialectV5, TypeCSV, "/t/a.csv", "t/a.csv t/a.csvt"},
+		{DialectV5, TypeGeoJSON, "/t/a.csv", "t/a.csv"},
+		{DialectV5, TypeGeoPackage, "/g/*", "g/a.gpkg g/a.gpkg-wal g/b.gpkg"},
+		{DialectV4, TypeCSV, "/t/a.csv", "t/a.csv"},
+		{DialectV4, TypeGeoPackage, "/g/*.gpkg", "g/a.gpkg g/b.gpkg"},
 	} {
 		metadata := `{"services": [], "datasources": [{"id": "a", "type": "` + test.sourceType + `", "path": "` + test.path + `"}]}`
 		parsed := ParseWith(test.dialect, "production", []File{{Path: MetadataPath("production"), Content: []byte(metadata)}}, data)
@@ -31,7 +31,7 @@ func TestCompanionsOfTablesDependOnTheDialect(t *testing.T) {
 		for _, file := range parsed.Model.DataSources[0].Files {
 			got = append(got, file.Path)
 		}
-		if strings.Join(got, " ") != test.want || parsed.Dialect > WithAccess {
+		if strings.Join(got, " ") != test.want || parsed.Dialect > DialectV4 {
 			t.Errorf("%+v: %q in dialect %d", test, got, parsed.Dialect)
 		}
 	}

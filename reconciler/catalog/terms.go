@@ -40,7 +40,7 @@ func (t Terms) or(inherited Terms) Terms {
 
 // readAbout reads the catalog, and passes its terms and those of services on.
 func (p *parser) readAbout() {
-	if p.problems.dialect < WithAccess {
+	if p.problems.dialect < DialectV4 {
 		return
 	}
 	about := p.metadata.get("catalog")
@@ -56,7 +56,7 @@ func (p *parser) readAbout() {
 
 // terms reads license and attribution of a layer, a service or the catalog.
 func (p *parser) terms(v value) Terms {
-	if p.problems.dialect < WithAccess {
+	if p.problems.dialect < DialectV4 {
 		return Terms{}
 	}
 	return Terms{License: license(v.get("license")), Attribution: caption(v.get("attribution"))}

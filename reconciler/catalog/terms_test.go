@@ -16,8 +16,8 @@ func TestTermsAreInherited(t *testing.T) {
  {"id": "t", "attribution": "County", "license": {"name": "Ours", "url": "javascript:alert(1)"}, "layers": [{"id": "c", REST}]}]}`,
 			"REST", `"datasource": "d", "geometryType": "Point"`))}}
 	}
-	parsed := ParseIn(WithAccess, "production", files(`"CC-BY-4.0"`))
-	if parsed.Model == nil || parsed.Model.About.Title != "Maps" || parsed.Dialect != WithAccess || parsed.Must || len(parsed.Problems) != 1 {
+	parsed := ParseIn(DialectV4, "production", files(`"CC-BY-4.0"`))
+	if parsed.Model == nil || parsed.Model.About.Title != "Maps" || parsed.Dialect != DialectV4 || parsed.Must || len(parsed.Problems) != 1 {
 		t.Fatalf("%+v", parsed)
 	}
 	for id, want := range map[string]Terms{
@@ -30,7 +30,7 @@ func TestTermsAreInherited(t *testing.T) {
 		}
 	}
 	var changed []string
-	for _, change := range Diff(parsed.Model, ParseIn(WithAccess, "production", files(`"CC0-1.0"`)).Model).Modified {
+	for _, change := range Diff(parsed.Model, ParseIn(DialectV4, "production", files(`"CC0-1.0"`)).Model).Modified {
 		if slices.Contains(change.Fields, "license") {
 			changed = append(changed, change.ID)
 		}
@@ -38,7 +38,7 @@ func TestTermsAreInherited(t *testing.T) {
 	if !slices.Equal(changed, []string{"s", "a"}) {
 		t.Errorf("another licence changes %q", changed)
 	}
-	if earlier := ParseIn(WithData, "production", files(`"CC0-1.0"`)).Model; earlier.About != (About{}) || earlier.Services[1].Terms != (Terms{}) {
+	if earlier := ParseIn(DialectV3, "production", files(`"CC0-1.0"`)).Model; earlier.About != (About{}) || earlier.Services[1].Terms != (Terms{}) {
 		t.Errorf("a version of an earlier dialect changes its meaning: %+v", earlier)
 	}
 }

@@ -155,7 +155,7 @@ func TestRemovedDataFileIsInNoContent(t *testing.T) {
 				})
 			}
 			r.Files = append(r.Files, gitsync.File{Path: "environments/prod/datasources.json", Content: []byte(test.sources)})
-			c := prepare("prod", "main", baseline{dialect: catalog.WithData, refuses: func(sha256, path string) error {
+			c := prepare("prod", "main", baseline{dialect: catalog.DialectV3, refuses: func(sha256, path string) error {
 				if path == "environments/prod/data/private.geojson" {
 					return &fsm.Refusal{Class: fsm.ClassInvalid, Reason: "data_removed", Message: path + " was removed"}
 				}
@@ -196,7 +196,7 @@ func TestWhatIsADataFile(t *testing.T) {
 	if len(c.files) != 2 || len(c.data) != 1 || c.data[0].SHA256 != "b" {
 		t.Errorf("%d files, data %+v", len(c.files), c.data)
 	}
-	for dialect, want := range map[catalog.Dialect]bool{catalog.WithData: false, catalog.Lenient: true} {
+	for dialect, want := range map[catalog.Dialect]bool{catalog.DialectV3: false, catalog.DialectV2: true} {
 		if c.lacks(content.Bundle{Files: []catalog.File{{Path: "x"}}}, dialect) != want {
 			t.Errorf("in dialect %d a file is missing: %t", dialect, !want)
 		}

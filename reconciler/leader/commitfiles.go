@@ -52,7 +52,7 @@ func (f commitFiles) parse(dialect catalog.Dialect, environment string) catalog.
 func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, policy []byte) content.Bundle {
 	c := content.Bundle{Files: f.files, Policy: policy, Dialect: dialect}
 	switch {
-	case dialect < catalog.WithData:
+	case dialect < catalog.DialectV3:
 		c.Files = slices.Clone(f.files)
 		for _, d := range f.data {
 			c.Files = append(c.Files, catalog.File{Path: d.Path, Content: f.whole(d.SHA256)})
@@ -61,7 +61,7 @@ func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, poli
 	case parsed.Model != nil:
 		c.Data = parsed.Model.DataFiles()
 		c.Restrictions = parsed.Model.RestrictionsIn(dialect)
-		if dialect < catalog.WithChecks {
+		if dialect < catalog.DialectV5 {
 			c.Files = f.withSidecars(parsed.Model.Environment, c.Data)
 		}
 	default: // the digest is needed to hold this commit, which has errors
@@ -71,7 +71,7 @@ func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, poli
 }
 
 // withSidecars returns the files together with the .csvt and -wal files that lie among them. These are fetched as data, but
-// dialects before WithChecks store them like any other file, and must keep their digests. read are the model's data files.
+// dialects before DialectV5 store them like any other file, and must keep their digests. read are the model's data files.
 func (f commitFiles) withSidecars(environment string, read []catalog.DataFile) []catalog.File {
 	files := slices.Clip(f.files)
 	for _, d := range f.data {
@@ -102,12 +102,12 @@ func (f commitFiles) whole(sha256 string) []byte {
 
 // lacks reports whether a bundle without references misses one of its files.
 func (f commitFiles) lacks(c content.Bundle, dialect catalog.Dialect) bool {
-	return dialect < catalog.WithData && slices.ContainsFunc(c.Files, func(file catalog.File) bool { return file.Content == nil })
+	return dialect < catalog.DialectV3 && slices.ContainsFunc(c.Files, func(file catalog.File) bool { return file.Content == nil })
 }
 
 // within returns the data files that get into the state with a bundle, by themselves or as a part of it.
 func (f commitFiles) within(c content.Bundle, dialect catalog.Dialect) []catalog.DataFile {
-	if dialect < catalog.WithData {
+	if dialect < catalog.DialectV3 {
 		return f.data
 	}
 	return c.Data

@@ -28,10 +28,10 @@ func TestDigestsSurviveTheFourthFormat(t *testing.T) {
 		metadata string
 		read     func(string) *gitsync.Reading
 		next     catalog.Dialect
-	}{{named, withData, catalog.WithAccess}, {emptyCatalog, unread, catalog.Strict}} {
-		old := prepare("prod", "main", baseline{dialect: catalog.WithData}, withData(c.metadata)).Digest
+	}{{named, withData, catalog.DialectV4}, {emptyCatalog, unread, catalog.DialectV1}} {
+		old := prepare("prod", "main", baseline{dialect: catalog.DialectV3}, withData(c.metadata)).Digest
 		for _, b := range []baseline{{digest: old}, {digest: "other", inUse: func(digest string) bool { return digest == old }}} {
-			b.dialect, b.unnamed = catalog.WithAccess, unnamed
+			b.dialect, b.unnamed = catalog.DialectV4, unnamed
 			if got := prepare("prod", "main", b, c.read(c.metadata)); got.Digest != old || len(got.Problems) > 0 {
 				t.Errorf("%s: the digest changes; %v", c.metadata, got.Problems)
 			}
@@ -57,8 +57,8 @@ func TestDigestsSurviveTheFifthFormat(t *testing.T) {
 		})
 		return r
 	}
-	old := prepare("prod", "main", baseline{dialect: catalog.WithAccess}, read(metadata)).Digest
-	for _, dialect := range []catalog.Dialect{catalog.WithAccess, catalog.WithChecks} {
+	old := prepare("prod", "main", baseline{dialect: catalog.DialectV4}, read(metadata)).Digest
+	for _, dialect := range []catalog.Dialect{catalog.DialectV4, catalog.DialectV5} {
 		var planned catalog.Dialect
 		b := baseline{digest: old, dialect: dialect}
 		if got := prepare("prod", "main", b, read(metadata)); got.Digest != old {
@@ -89,8 +89,8 @@ func TestSidecarKeepsTheDigestOfTheFourthDialect(t *testing.T) {
 		r.Files = append([]gitsync.File{asData("environments/prod/a.csv", "x,y"), sidecar}, r.Files...)
 		return r
 	}
-	old := prepare("prod", "main", baseline{dialect: catalog.WithAccess}, read(false)).Digest
-	for _, dialect := range []catalog.Dialect{catalog.WithAccess, catalog.WithChecks} {
+	old := prepare("prod", "main", baseline{dialect: catalog.DialectV4}, read(false)).Digest
+	for _, dialect := range []catalog.Dialect{catalog.DialectV4, catalog.DialectV5} {
 		if got := prepare("prod", "main", baseline{digest: old, dialect: dialect}, read(true)); old == "" || got.Digest != old {
 			t.Errorf("dialect %d: the digest changes; %v", dialect, got.Problems)
 		}

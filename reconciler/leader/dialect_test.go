@@ -73,7 +73,7 @@ func TestCommitWaitsForTheFormat(t *testing.T) {
 	r.raise()
 	c = find(t, l, r, reading, 1)
 	opened, err := content.Decode(c.Encoded)
-	if c.Code != "" || err != nil || opened.Dialect != catalog.Lenient {
+	if c.Code != "" || err != nil || opened.Dialect != catalog.DialectV2 {
 		t.Fatalf("it still waits: %q %q, %v", c.Code, c.Err, err)
 	}
 }
@@ -116,12 +116,12 @@ func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: catalog.ParseIn(catalog.Strict, "prod", files).Model, dialect: catalog.Strict}
+	b := baseline{digest: digest, model: catalog.ParseIn(catalog.DialectV1, "prod", files).Model, dialect: catalog.DialectV1}
 	c := prepare("prod", "main", b, reading)
 	if c.Code != "" || c.Digest != digest || !c.plan.Empty() || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "fields") {
 		t.Fatalf("code %q, digest %.7s, warnings %q", c.Code, c.Digest, c.Warnings)
 	}
-	b.dialect = catalog.Lenient
+	b.dialect = catalog.DialectV2
 	c = prepare("prod", "main", b, reading)
 	if c.Code != "" || c.Digest == digest || len(c.plan.Modified) != 1 {
 		t.Fatalf("code %q, digest %.7s, plan %+v", c.Code, c.Digest, c.plan)
@@ -136,11 +136,11 @@ func TestNewRulesSpareWhatIsActive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: catalog.ParseIn(catalog.Strict, "prod", files).Model, dialect: catalog.Lenient}
+	b := baseline{digest: digest, model: catalog.ParseIn(catalog.DialectV1, "prod", files).Model, dialect: catalog.DialectV2}
 	if c := prepare("prod", "main", b, reading); len(c.Problems) > 0 || c.Digest != digest || len(c.Warnings) == 0 {
 		t.Errorf("problems %q, warnings %q", c.Problems, c.Warnings)
 	}
-	b = baseline{dialect: catalog.Lenient}
+	b = baseline{dialect: catalog.DialectV2}
 	if c := prepare("prod", "main", b, reading); len(c.Problems) == 0 {
 		t.Error("a new commit is let in")
 	}
@@ -172,7 +172,7 @@ func TestPolicyOfNoEnvironment(t *testing.T) {
 // I5: prod has the same default policy as production, once every node's build knows this rule.
 func TestI5ShortNamesHaveTheDefaultsOfLongOnes(t *testing.T) {
 	reading := readingOf(emptyCatalog, "environments:\n  prod: {minimumApprovers: 2}\n")
-	for dialect, approval := range map[catalog.Dialect]bool{catalog.Strict: false, catalog.Lenient: true} {
+	for dialect, approval := range map[catalog.Dialect]bool{catalog.DialectV1: false, catalog.DialectV2: true} {
 		c := prepare("prod", "main", baseline{dialect: dialect}, reading)
 		if len(c.Problems) > 0 || c.next.GetRequiresApproval() != approval {
 			t.Errorf("dialect %d: approval %t, problems %q", dialect, c.next.GetRequiresApproval(), c.Problems)
@@ -186,7 +186,7 @@ func TestWarningsAreBounded(t *testing.T) {
 	if len(c.Warnings) != maxWarnings+1 || !strings.HasPrefix(c.Warnings[maxWarnings], "and 3 more") {
 		t.Errorf("%d warnings, the last: %s", len(c.Warnings), c.Warnings[len(c.Warnings)-1])
 	}
-	c.needs = catalog.WithData
+	c.needs = catalog.DialectV3
 	if c.waits(newRig(t).store.State()) {
 		t.Error("a commit that was read waits for a format")
 	}

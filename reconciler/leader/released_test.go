@@ -98,7 +98,7 @@ func TestReleasedDialectsKeepDigestsRestrictionsAndIndexKeys(t *testing.T) {
 func (s pinnedSource) read(dialect catalog.Dialect) *gitsync.Reading {
 	const layer = `"title": "T", "datasource": "d", "table": "Wells", "geometryColumn": "geom", "geometryType": "Point"`
 	layers := `{"id": "all", "srid": 4326, ` + layer + `}`
-	if dialect >= catalog.WithAccess {
+	if dialect >= catalog.DialectV4 {
 		layers = `{"id": "all", "access": "private", "srid": 4326, ` + layer + `}, {"id": "extract", "access": "private",
 "srid": 3857, "idColumn": "code", "filter": "depth > 1", "properties": [{"name": "name", "type": "string"}], ` + layer + `}`
 	}
@@ -107,7 +107,7 @@ func (s pinnedSource) read(dialect catalog.Dialect) *gitsync.Reading {
 		Path:    catalog.DataSourcesPath("prod"),
 		Content: fmt.Appendf(nil, `{"datasources": [{"id": "d", "type": %q, %s}]}`, s.format, s.keys),
 	})
-	selected := checkout.Selector{Unnamed: dialect < catalog.WithAccess}.Select("prod", reading.Files)
+	selected := checkout.Selector{Unnamed: dialect < catalog.DialectV4}.Select("prod", reading.Files)
 	for name := range strings.FieldsSeq(s.files) {
 		file := gitsync.File{Path: s.folder + name, Content: []byte(s.folder + name)}
 		if strings.HasPrefix(name, "empty.") {

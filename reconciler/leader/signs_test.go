@@ -75,11 +75,11 @@ func TestChecksOnTheLeader(t *testing.T) {
 		members      string
 		code, reason string
 	}{
-		"they hold":                 {catalog.WithChecks, 3, checks, "", ""},
-		"they fail":                 {catalog.WithChecks, 2, checks, "", "check_failed"},
-		"the layer is wrong anyway": {catalog.WithChecks, 2, checks + `"idColumn": "none",`, "", "validation_failed"},
-		"checks wait":               {catalog.WithAccess, 3, checks, codeFormat, ""},
-		"expectedChanges does not":  {catalog.WithAccess, 3, `"expectedChanges": ["outliers"],`, "", ""},
+		"they hold":                 {catalog.DialectV5, 3, checks, "", ""},
+		"they fail":                 {catalog.DialectV5, 2, checks, "", "check_failed"},
+		"the layer is wrong anyway": {catalog.DialectV5, 2, checks + `"idColumn": "none",`, "", "validation_failed"},
+		"checks wait":               {catalog.DialectV4, 3, checks, codeFormat, ""},
+		"expectedChanges does not":  {catalog.DialectV4, 3, `"expectedChanges": ["outliers"],`, "", ""},
 	} {
 		c := prepare("prod", "main", baseline{dialect: test.dialect, compare: compareInProcess(t)}, treesWith("c1", test.trees, test.members))
 		if c.Code != test.code || c.ReasonCode != test.reason || len(c.Warnings) > 0 {

@@ -83,7 +83,7 @@ func (w *BranchWatcher) refuseTag(state *fsm.State, env *fsm.Environment, head s
 	}
 	c := &Candidate{Environment: env.Name, Branch: w.branch, Commit: head, BasedOn: activeDigest(env)}
 	if !state.FormatEnabled(fsm.FourthFormat) {
-		c.Code, c.needs = codeFormat, catalog.WithAccess
+		c.Code, c.needs = codeFormat, catalog.DialectV4
 		c.need = catalog.Problem{Position: catalog.Position{File: "GitOps.Environments." + env.Name + ".Tag"}, Message: w.tag}
 		return c.waiting(state)
 	}

@@ -19,7 +19,7 @@ import (
 func (l *lab) beginWithFile(text string) string {
 	l.t.Helper()
 	file := catalog.DataFile{Path: "environments/" + l.focus + "/data/a.geojson", SHA256: bundle.Digest([]byte(text)), Size: int64(len(text))}
-	encoded, digest, err := content.Encode(content.Bundle{Dialect: catalog.WithData, Data: []catalog.DataFile{file}, Files: []catalog.File{
+	encoded, digest, err := content.Encode(content.Bundle{Dialect: catalog.DialectV3, Data: []catalog.DataFile{file}, Files: []catalog.File{
 		{Path: catalog.DataSourcesPath(l.focus), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.geojson"}]}`)},
 		{Path: catalog.MetadataPath(l.focus), Content: []byte(`{"services":[]}`)},
 	}})

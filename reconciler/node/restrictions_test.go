@@ -34,9 +34,9 @@ func TestStagingRefusesAccessThatWouldNotHold(t *testing.T) {
 		auth            bool
 		member, problem string
 	}{
-		{catalog.WithAccess, true, `"access":"private"`, ""}, {catalog.WithAccess, false, `"access":"private"`, "configure Auth"},
-		{catalog.WithAccess, false, `"access":"public"`, ""}, {catalog.WithData, true, `"license":"CC0-1.0"`, ""},
-		{catalog.WithData, true, `"access":"private"`, "would be ignored"}, {catalog.Strict, true, `"filter":"name = 'a'"`, "would be ignored"},
+		{catalog.DialectV4, true, `"access":"private"`, ""}, {catalog.DialectV4, false, `"access":"private"`, "configure Auth"},
+		{catalog.DialectV4, false, `"access":"public"`, ""}, {catalog.DialectV3, true, `"license":"CC0-1.0"`, ""},
+		{catalog.DialectV3, true, `"access":"private"`, "would be ignored"}, {catalog.DialectV1, true, `"filter":"name = 'a'"`, "would be ignored"},
 	} {
 		l := newAccessLab(t)
 		n := l.open()
@@ -70,7 +70,7 @@ func TestLateNodeKeepsRestrictions(t *testing.T) {
 		return known && slices.Contains(entries, "layer cities s")
 	}
 	for i, member := range []string{`"access":"private"`, `"filter":"name = 'a'"`, `"filter":"name = 'b'"`} {
-		l.beginWith(catalog.WithAccess, member)
+		l.beginWith(catalog.DialectV4, member)
 		l.activate()
 		l.finish()
 		if active := restricted(l.environment().Active.Digest); !restricted(old) || active != (i == 0) {
@@ -93,7 +93,7 @@ func TestDeletedRestrictionsAreNoticed(t *testing.T) {
 	for access, want := range map[string]bool{"public": true, "private": false} {
 		l := newAccessLab(t)
 		n, replicated := l.open(), l.store
-		l.beginWith(catalog.WithAccess, `"access":"`+access+`"`)
+		l.beginWith(catalog.DialectV4, `"access":"`+access+`"`)
 		l.activate()
 		if err := errors.Join(n.saveRestrictions(), n.Close(), os.RemoveAll(n.restrictionsPath())); err != nil {
 			t.Fatal(err)
@@ -157,7 +157,7 @@ func TestNarrowingPassesAnUnrelatedOutage(t *testing.T) {
 			t.Fatal(err)
 		}
 		n := l.open()
-		n.config.IdentifiesReaders, l.dialect = true, catalog.WithAccess
+		n.config.IdentifiesReaders, l.dialect = true, catalog.DialectV4
 		stop := l.run(n)
 		l.beginRecorded(l.recordFiles(sources, metadata("")))
 		l.activate()

@@ -20,10 +20,10 @@ func (n *Node) checkAccess(environment string, op *fsm.Operation, model *catalog
 		return err
 	}
 	opened, err := content.Decode(encoded)
-	if err != nil || opened.Dialect >= catalog.WithAccess {
+	if err != nil || opened.Dialect >= catalog.DialectV4 {
 		return err
 	}
-	ignored := opened.ParseIn(catalog.WithAccess, environment).Ignored
+	ignored := opened.ParseIn(catalog.DialectV4, environment).Ignored
 	if ignored.Message == "" {
 		return nil
 	}

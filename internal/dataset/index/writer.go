@@ -17,7 +17,7 @@ import (
 
 // Options say how features are indexed.
 type Options struct {
-	// Dialect decides what is repaired: before catalog.WithAccess nothing is, so that versions are served as they were.
+	// Dialect decides what is repaired: before catalog.DialectV4 nothing is, so that versions are served as they were.
 	Dialect catalog.Dialect
 	// SRID is the system of files that name none; 0 is WGS 84.
 	SRID int
@@ -65,7 +65,7 @@ type Writer struct {
 // NewWriter begins an index.
 func NewWriter(to io.Writer, options Options) *Writer {
 	return &Writer{
-		options: options, repairs: options.Dialect >= catalog.WithAccess, out: output{to: to}, extent: nowhere(), systems: map[reader.System]*system{},
+		options: options, repairs: options.Dialect >= catalog.DialectV4, out: output{to: to}, extent: nowhere(), systems: map[reader.System]*system{},
 		meta: metadata{Dialect: options.Dialect, IDColumn: options.IDColumn, Types: map[string]int{}},
 	}
 }
@@ -88,7 +88,7 @@ func (w *Writer) Begin(schema reader.Schema) error {
 	maps.DeleteFunc(w.meta.Detected, func(option, value string) bool { return schema.Detected[option] != value })
 	w.system = w.systems[schema.System]
 	if w.system == nil {
-		if w.options.Dialect >= catalog.WithChecks {
+		if w.options.Dialect >= catalog.DialectV5 {
 			w.system = resolveSystem(w.meta.rules(), schema.System, w.options.SRID, reader.Source{Path: w.path, Arguments: schema.GDALArguments})
 		} else {
 			w.system = newSystem(schema.System, w.options.SRID)

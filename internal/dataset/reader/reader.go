@@ -55,9 +55,9 @@ type Options struct {
 	Types map[string]string
 }
 
-// Strict reports whether the rules of catalog.WithChecks apply. They refuse, or read differently, some files that earlier
+// StrictImport reports whether the rules of catalog.DialectV5 apply. They refuse, or read differently, some files that earlier
 // dialects misread.
-func (o Options) Strict() bool { return o.Dialect >= catalog.WithChecks }
+func (o Options) StrictImport() bool { return o.Dialect >= catalog.DialectV5 }
 
 // Sink takes what a reader finds.
 type Sink interface {

@@ -13,7 +13,7 @@ import (
 type Rules struct{ strict bool }
 
 // RulesOf returns the rules for the files of a dialect.
-func RulesOf(dialect catalog.Dialect) Rules { return Rules{strict: dialect >= catalog.WithChecks} }
+func RulesOf(dialect catalog.Dialect) Rules { return Rules{strict: dialect >= catalog.DialectV5} }
 
 func (r Rules) datums() datums {
 	if r.strict {

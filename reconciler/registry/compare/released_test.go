@@ -98,7 +98,7 @@ func configurationPlans(t *testing.T) (plans []catalog.Plan) {
 	var removed *catalog.Model // only its restrictions remain
 	for _, version := range versions {
 		plans = append(plans, catalog.Diff(base, version), catalog.Diff(version, base))
-		for _, dialect := range []catalog.Dialect{catalog.WithAccess, catalog.WithChecks} {
+		for _, dialect := range []catalog.Dialect{catalog.DialectV4, catalog.DialectV5} {
 			plans = append(plans, catalog.Diff(removed.Restricted(base.RestrictionsIn(dialect)), version))
 		}
 	}

@@ -32,7 +32,7 @@ func newSite(t *testing.T, content string) *site {
 	driver, data := testDriver(t, map[string]string{hash: content, "local.geojson": content})
 	s := &site{
 		t: t, data: data, indexes: t.TempDir(), local: catalog.DataSource{Type: catalog.TypeGeoJSON, ConnectionString: "local.geojson"},
-		committed: catalog.DataSource{Type: catalog.TypeGeoJSON, Dialect: catalog.WithAccess, Data: catalog.DataFile{Path: "f.geojson", SHA256: hash, Size: int64(len(content))}},
+		committed: catalog.DataSource{Type: catalog.TypeGeoJSON, Dialect: catalog.DialectV4, Data: catalog.DataFile{Path: "f.geojson", SHA256: hash, Size: int64(len(content))}},
 	}
 	driver.config.Indexes = dataset.NewCache(dataset.Config{Directory: s.indexes, Locate: func(f catalog.DataFile) string { return filepath.Join(data, f.SHA256) }})
 	t.Cleanup(driver.config.Indexes.Close)

@@ -98,7 +98,7 @@ func (t *table) findColumns(names []string) error {
 		t.eastFirst, _ = t.orderOfPair(names[t.at.wkt])
 	}
 	t.headerEnd = t.line
-	if t.in.Strict() {
+	if t.in.StrictImport() {
 		t.skipSubheaders()
 	}
 	return nil
@@ -124,13 +124,13 @@ func (t *table) begin(ctx context.Context) ([]*column, error) {
 		}
 		if (i == t.at.x || i == t.at.y) && (c.kind == "" || c.kind == "number") {
 			c.kind = "number"
-		} else if err := c.decide(t.mark, t.delimiter, t.in.Strict(), t.out.Warn); err != nil {
+		} else if err := c.decide(t.mark, t.delimiter, t.in.StrictImport(), t.out.Warn); err != nil {
 			return nil, err
 		}
 		c.key = cell.Key(len(properties), c.name)
 		properties = append(properties, c)
 	}
-	if t.in.Strict() {
+	if t.in.StrictImport() {
 		if err := t.protectCodes(ctx, properties); err != nil {
 			return nil, err
 		}
@@ -226,7 +226,7 @@ func (t *table) readCoordinates(x, y *coordinate, east, north []byte) bool {
 	}
 	x.read(east, mark, "EW")
 	y.read(north, mark, "NS")
-	if t.in.Strict() && (len(x.json) == 0 || len(y.json) == 0) {
+	if t.in.StrictImport() && (len(x.json) == 0 || len(y.json) == 0) {
 		x.read(withSigns(east), mark, "EW")
 		y.read(withSigns(north), mark, "NS")
 	}

@@ -30,7 +30,7 @@ func (t *table) findEncoding() error {
 		declared, t.offset = charset.UTF16LE, 2
 	case bytes.HasPrefix(start, []byte("\xfe\xff")):
 		declared, t.offset = charset.UTF16BE, 2
-	case t.in.Strict() && isUTF16(declared) && !bytes.Contains(start, []byte{0}): // delimiters and digits would have zeros
+	case t.in.StrictImport() && isUTF16(declared) && !bytes.Contains(start, []byte{0}): // delimiters and digits would have zeros
 		declared = ""
 		t.out.Warn("the text is not UTF-16, as encoding says; its encoding is detected")
 	case declared == "" && bytes.Count(start, []byte{0}) > n/4:
@@ -41,7 +41,7 @@ func (t *table) findEncoding() error {
 	if err != nil {
 		return err
 	}
-	chosen, warning, ok := detector.Choose(declared, t.in.Strict())
+	chosen, warning, ok := detector.Choose(declared, t.in.StrictImport())
 	if !ok {
 		return fmt.Errorf("line %d is not UTF-8; %s", line, charset.Hint)
 	}
@@ -50,7 +50,7 @@ func (t *table) findEncoding() error {
 	}
 	t.charset = chosen
 	guessed := declared == "" && chosen.Name != charset.UTF8
-	if guessed || (t.in.Strict() && charset.Overrides(chosen.Name, t.in.Encoding)) {
+	if guessed || (t.in.StrictImport() && charset.Overrides(chosen.Name, t.in.Encoding)) {
 		t.detected["encoding"] = chosen.Name
 	}
 	return nil

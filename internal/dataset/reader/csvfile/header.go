@@ -25,7 +25,7 @@ type header struct {
 	padded    bool // blanks follow the delimiters, and are no part of the values
 	locates   bool // it names columns with coordinates or geometries
 	hasValues bool // it has numbers or geometries, so it may be no header at all
-	comment   bool // it begins like a comment or a tag; set from catalog.WithChecks on
+	comment   bool // it begins like a comment or a tag; set from catalog.DialectV5 on
 }
 
 // better reports whether a row is more likely the header than another.
@@ -73,7 +73,7 @@ func (t *table) headerWith(delimiter byte) (best header, err error) {
 			h.padded = h.padded && (i == 0 || bytes.HasPrefix(text, []byte{' '}))
 			h.names = append(h.names, cell.Name(string(text)))
 		}
-		if t.in.Strict() {
+		if t.in.StrictImport() {
 			h.hasValues = h.hasValues || h.hasCoordinates()
 			h.comment = strings.HasPrefix(h.names[0], "#") || strings.HasPrefix(h.names[0], "//")
 		}

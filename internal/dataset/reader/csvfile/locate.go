@@ -36,7 +36,7 @@ func (t *table) findLocation(names, declared []string) error {
 	if at, marked := declaredLocation(declared); marked {
 		found = []location{at}
 	}
-	if len(found) == 0 && t.in.Strict() {
+	if len(found) == 0 && t.in.StrictImport() {
 		found = t.pairColumns()
 	}
 	if len(found) == 0 || (t.hasValues && !t.locates) {

@@ -28,7 +28,7 @@ func splitPair(text []byte) (first, second []byte, ok bool) {
 
 // isPair reports whether the geometry column of a row has two coordinates.
 func (t *table) isPair(cells [][]byte) bool {
-	if !t.in.Strict() || t.at.wkt < 0 {
+	if !t.in.StrictImport() || t.at.wkt < 0 {
 		return false
 	}
 	_, _, ok := splitPair(cells[t.at.wkt])

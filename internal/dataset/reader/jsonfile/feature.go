@@ -61,7 +61,7 @@ func featureOf(element []byte, dialect catalog.Dialect) reader.Feature {
 	f, err := Split(element)
 	if err != nil {
 		// People who edit by hand forget the type. What has a geometry is a feature all the same.
-		if f.GeoJSON == nil || dialect < catalog.WithAccess {
+		if f.GeoJSON == nil || dialect < catalog.DialectV4 {
 			f = reader.Feature{}
 		}
 		f.Flaws = append(f.Flaws, err.Error())

@@ -38,7 +38,7 @@ func readSystem(value []byte, dialect catalog.Dialect) reader.System {
 	if isCRS84(name) {
 		return reader.System{EPSG: geo.WGS84, Name: name}
 	}
-	if parts := compoundName.FindStringSubmatch(name); parts != nil && dialect >= catalog.WithChecks {
+	if parts := compoundName.FindStringSubmatch(name); parts != nil && dialect >= catalog.DialectV5 {
 		return reader.System{EPSG: epsgCode(parts[1]), Name: name}
 	}
 	return reader.System{EPSG: epsgCode(name), Name: name}

@@ -37,7 +37,7 @@ func findSystem(p parts, bound orb.Bound, options reader.Options, warn func(stri
 		return reader.System{}, nil
 	}
 	named := identify(definition)
-	if options.Strict() { // the importer compares it with srid, as for all formats
+	if options.StrictImport() { // the importer compares it with srid, as for all formats
 		return named, nil
 	}
 	system, err := projection.ByCode(named.EPSG)
