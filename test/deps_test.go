@@ -52,6 +52,7 @@ func folderRules() []folderRule {
 			"the API answers from the state; it reaches cluster and control loops through interfaces of its own"},
 		{"api/client", []string{"proto"}, "programs that call a cluster do not link its server"},
 		{"internal", []string{"proto", "api/client"}, "what everybody may import can import nothing of the server"},
+		{"internal/fileformat", nil, "the parser and the readers both consult it"},
 		{"internal/geo", []string{"reconciler/catalog"}, "geometries, CRSs, filters and tiles are values, whichever source they come from"},
 		{"internal/dataset", []string{"reconciler/catalog"}, "data files are read and indexed without a cluster, and without the registry that serves them"},
 		{"internal/blobstore/replicator", []string{"fsm", "proto"}, "it compares a disk with the state, and knows nothing of what the files mean"},

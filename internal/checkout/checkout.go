@@ -9,12 +9,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -103,11 +103,11 @@ func (c *Checkout) read(ctx context.Context, revision, environment string, selec
 }
 
 // Match reads the files on disk that a new data source with this path would have, as in catalog.DataSource.Files. The
-// other files that were read follow, because it depends on the type which of them are companions. It fails if there is no match.
+// other files that were read follow, because it depends on the type which of them are sidecars. It fails if there is no match.
 func (c *Checkout) Match(ctx context.Context, environment, name string) ([]catalog.DataFile, error) {
 	source := map[string]string{"id": "new", "type": catalog.TypeGeoJSON, "path": name}
-	if strings.EqualFold(path.Ext(name), ".shp") {
-		source["type"] = catalog.TypeShapefile
+	if format, _ := fileformat.ByPath(name); format.HasParts() && format.IsMain(name) {
+		source["type"] = format.Name
 	}
 	metadata, err := json.Marshal(map[string][]any{"services": {}, "datasources": {source}})
 	if err != nil {

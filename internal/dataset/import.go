@@ -18,6 +18,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/gpkg"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -46,13 +47,13 @@ func (e *FileError) Is(target error) bool {
 // readerOf returns the reader for a type of data source, or nil.
 func readerOf(sourceType string) reader.Func {
 	switch sourceType {
-	case catalog.TypeGeoJSON:
+	case fileformat.GeoJSON:
 		return jsonfile.Read
-	case catalog.TypeCSV:
+	case fileformat.CSV:
 		return csvfile.Read
-	case catalog.TypeShapefile:
+	case fileformat.Shapefile:
 		return shapefile.Read
-	case catalog.TypeGeoPackage:
+	case fileformat.GeoPackage:
 		return gpkg.Read
 	}
 	return nil
@@ -104,13 +105,13 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	if unusable := index.UnusableError(""); !errors.As(err, &unusable) {
 		return err
 	}
-	if j.Spec.Type == catalog.TypeGeoJSON {
+	if j.Spec.Type == fileformat.GeoJSON {
 		return j.invalid("%v: %v", jsonfile.ErrFormat, err)
 	}
 	return j.invalid("every feature has a fault: %v", err)
 }
 
-// readGroup reads a file with its companions.
+// readGroup reads a file with its sidecars.
 func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *index.Writer, to destination) error {
 	var opened []*input
 	defer func() {
@@ -118,7 +119,7 @@ func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *i
 			_ = one.file.Close() // it was only read
 		}
 	}()
-	in := reader.Input{Options: j.Spec.Options, Companions: map[string]reader.File{}}
+	in := reader.Input{Options: j.Spec.Options, Sidecars: map[string]reader.File{}}
 	for _, i := range group {
 		named := j.Spec.Files[i]
 		file, err := os.Open(j.Paths[i])
@@ -134,7 +135,7 @@ func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *i
 		if f := (reader.File{ReaderAt: one, Size: size, Path: named.Path, DiskPath: j.Paths[i]}); i == group[0] {
 			in.File = f
 		} else {
-			in.Companions[endingOf(named.Path)] = f
+			in.Sidecars[fileformat.Extension(named.Path)] = f
 		}
 	}
 	w.File(in.Path)

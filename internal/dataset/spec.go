@@ -10,10 +10,10 @@ import (
 	"encoding/json"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -24,7 +24,7 @@ type Spec struct {
 
 	// Type is that of the data source.
 	Type string
-	// Files are read in their order. Each is followed by its companions.
+	// Files are read in their order. Each is followed by its sidecars.
 	Files []catalog.DataFile
 	// FileColumn and IDColumn are as in index.Options.
 	FileColumn, IDColumn string
@@ -76,37 +76,15 @@ func (s Spec) Size() (size int64) {
 	return size
 }
 
-// groups returns the files that are read, each with its companions, as positions in Files.
-func (s Spec) groups() (groups [][]int) {
-	main := "" // the last file that is no companion
+// groups returns the files that are read, each with its sidecars, as positions in Files.
+func (s Spec) groups() [][]int {
+	paths := make([]string, len(s.Files))
 	for i, file := range s.Files {
-		if len(groups) > 0 && s.isCompanion(file.Path, main) {
-			groups[len(groups)-1] = append(groups[len(groups)-1], i)
-			continue
-		}
-		groups, main = append(groups, []int{i}), file.Path
+		paths[i] = file.Path
 	}
-	return groups
+	format, _ := fileformat.ByName(s.Type)
+	return format.Group(int(s.Dialect), paths)
 }
-
-// isCompanion reports whether a file belongs to another, and has no features of its own.
-func (s Spec) isCompanion(name, main string) bool {
-	ending := endingOf(name)
-	if !strings.EqualFold(strings.TrimSuffix(name, path.Ext(name)), strings.TrimSuffix(main, path.Ext(main))) {
-		return false
-	}
-	switch s.Type {
-	case catalog.TypeShapefile:
-		return endingOf(main) == ".shp" && ending != ".shp" && ending != ".zip"
-	case catalog.TypeCSV:
-		return s.StrictImport() && ending == ".csvt"
-	case catalog.TypeGeoPackage:
-		return s.StrictImport() && ending == ".gpkg-wal"
-	}
-	return false
-}
-
-func endingOf(name string) string { return strings.ToLower(path.Ext(name)) }
 
 // has reports whether one of the files has a hash that matches. matches may be nil. A file in a node's data directory never
 // matches: it is the operator's, and may have been moved there from the repository.

@@ -3,10 +3,10 @@ package dataset
 import (
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -23,23 +23,10 @@ func TestSpecHasTheOptionsOfSourceAndLayer(t *testing.T) {
 	}
 }
 
-func TestFilesOfAShapefileBelongTogether(t *testing.T) {
-	for _, test := range []struct {
-		kind, files string
-		want        [][]int
-	}{
-		{catalog.TypeShapefile, "a.shp A.DBF a.prj b.shp b.dbf", [][]int{{0, 1, 2}, {3, 4}}},
-		{catalog.TypeShapefile, "a.shp b.dbf", [][]int{{0}, {1}}},
-		{catalog.TypeShapefile, "a.shp a.SHP a.zip a.dbf", [][]int{{0}, {1}, {2}, {3}}},
-		{catalog.TypeShapefile, ".dbf", [][]int{{0}}},
-		{catalog.TypeGeoJSON, "a.shp a.dbf", [][]int{{0}, {1}}},
-	} {
-		spec := Spec{Type: test.kind}
-		for name := range strings.FieldsSeq(test.files) {
-			spec.Files = append(spec.Files, catalog.DataFile{Path: name})
-		}
-		if got := spec.groups(); !reflect.DeepEqual(got, test.want) {
-			t.Errorf("%s: %v", test.files, got)
+func TestEveryFileFormatHasAReader(t *testing.T) {
+	for format := range fileformat.All() {
+		if readerOf(format.Name) == nil {
+			t.Errorf("readerOf lacks %s", format.Name)
 		}
 	}
 }

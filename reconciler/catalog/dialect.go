@@ -55,9 +55,12 @@ func (p *problems) earliest() Dialect {
 }
 
 // need records that an earlier dialect refuses or ignores this value.
-func (v value) need(what string) {
-	if v.doc.problems.least < DialectV2 { // else the path would be made for nothing
-		v.doc.problems.need(v.position(), v.path(), what)
+func (v value) need(what string) { v.needDialect(DialectV2, what) }
+
+// needDialect records that the dialects before the given one refuse or ignore this value.
+func (v value) needDialect(dialect Dialect, what string) {
+	if v.doc.problems.least < dialect { // else the path would be made for nothing
+		v.doc.problems.needFrom(dialect, v.position(), v.path(), what)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
@@ -56,7 +57,8 @@ func (l *Layer) publishedColumns(source *DataSource) exposure.Columns {
 	if len(columns) == 0 {
 		columns = append(columns, exposure.OtherColumns)
 	}
-	hasOwnIDs := source.Type != TypeCSV && source.Type != TypeShapefile // these have only row numbers
+	format, isFile := fileformat.ByName(source.Type)
+	hasOwnIDs := !isFile || format.HasOwnIDs
 	keyIsColumn := source.Type != TypeGeoJSON && len(l.Properties) == 0
 	if hasOwnIDs && (l.IDColumn == "" || keyIsColumn) {
 		columns = append(columns, exposure.FeatureIDs)
@@ -65,10 +67,10 @@ func (l *Layer) publishedColumns(source *DataSource) exposure.Columns {
 		columns = append(columns, l.IDColumn)
 	}
 	geometry := exposure.Geometry()
-	switch source.Type {
-	case TypePostgreSQL, TypeSQLite:
+	switch {
+	case !isFile:
 		geometry = exposure.Geometry(l.GeometryColumn)
-	case TypeCSV:
+	case slices.Contains(format.Options, "wkt"):
 		geometry = exposure.Geometry(source.Options.X, source.Options.Y, source.Options.WKT)
 	}
 	return exposure.NewColumns(append(columns, geometry)...)
@@ -77,8 +79,9 @@ func (l *Layer) publishedColumns(source *DataSource) exposure.Columns {
 // resolve returns what a layer with the given table reads from the data source: a table, or each of its files.
 func (s *DataSource) resolve(table string) (sources []exposure.Source) {
 	var common exposure.Source
-	switch s.Type {
-	case TypePostgreSQL:
+	format, _ := fileformat.ByName(s.Type)
+	switch {
+	case s.Type == TypePostgreSQL:
 		names := TableNames(table)
 		common.Table = strings.TrimPrefix(names[0].Schema+"."+names[0].Table, ".")
 		for _, name := range names {
@@ -86,7 +89,7 @@ func (s *DataSource) resolve(table string) (sources []exposure.Source) {
 		}
 		common.Location = exposure.Database(connectionDigest(s.ConnectionString))
 		return []exposure.Source{common}
-	case TypeGeoPackage, TypeSQLite, TypeShapefile:
+	case s.Type == TypeSQLite, format.HasTables:
 		if table != "" {
 			common.Table = fold(table)
 			common.Names = []string{fold(TableNames(table)[0].Table)}
@@ -100,13 +103,14 @@ func (s *DataSource) resolve(table string) (sources []exposure.Source) {
 		common.Pattern = name
 	}
 	for _, file := range s.Files {
-		ending := fold(path.Ext(file.Path))
-		isCompanion := s.Type == TypeShapefile && ending != ".shp" && ending != ".zip" && len(sources) > 0
+		// An auxiliary file is a source of its own, because stored restrictions and digests list it so.
+		sidecar := format.Sidecar(file.Path)
+		isPart := sidecar.Role == fileformat.Part && len(sources) > 0
 		switch {
-		case !isCompanion:
+		case !isPart:
 			common.Location, common.Contents = exposure.RepositoryFile(file.Path), []string{file.SHA256}
 			sources = append(sources, common)
-		case ending == ".dbf": // the other companions are often identical for unrelated layers
+		case sidecar.IdentifiesData:
 			last := &sources[len(sources)-1]
 			last.Contents = append(last.Contents, file.SHA256)
 		}

@@ -80,7 +80,7 @@ type DataSource struct {
 	ConnectionString string     // unexpanded: ${NAME} and ${file:PATH} stand as written; empty if Data names a file
 	Data             DataFile   // the file that Path names, or zero; for a pattern or several files, one digest and the size of all
 	Path             string     // the property path as it is written
-	Files            []DataFile // all files that Path names, in the order of their names; each .shp is followed by its companions
+	Files            []DataFile // all files that Path names, in the order of their names; each .shp is followed by its sidecars
 	Dialect          Dialect    // in which the files are read; zero without a Path
 	Options          FileOptions
 	Description      string

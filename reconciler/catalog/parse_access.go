@@ -33,7 +33,7 @@ func (s Settings) HasAccess() bool {
 
 // mustAccessDialect records that a dialect before DialectV4 would ignore this value, and so publish what it hides.
 func (v value) mustAccessDialect(what string) {
-	v.needAccessDialect(what)
+	v.needDialect(DialectV4, what)
 	p := v.doc.problems
 	p.must = true
 	if p.ignored.Message == "" {

@@ -121,10 +121,7 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 
 // sourceType reads a type, from DialectV2 on also as the provider's name in Honua.Server's format.
 func (p *parser) sourceType(v value) string {
-	known := DataSourceTypes()
-	if p.problems.dialect < DialectV4 {
-		known = slices.DeleteFunc(known, func(name string) bool { return name == TypeCSV || name == TypeShapefile })
-	}
+	known := dataSourceTypesIn(p.problems.dialect)
 	if !v.lenient() {
 		return p.word(v, "data-source type", slices.DeleteFunc(known, func(name string) bool { return name == TypeSQLite }))
 	}

@@ -1,9 +1,11 @@
 package catalog
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
@@ -16,50 +18,48 @@ type FileOptions struct {
 	FileColumn string // a further column, with the path of the file that each feature comes from
 }
 
-// fileOption is one of the FileOptions: its name in files, its value, and the types of data sources that have it.
+// fileOption is one of the FileOptions: its name in files, and its value.
 type fileOption struct {
 	name  string
 	value *string
-	types []string
 }
 
 func (o *FileOptions) all() []fileOption {
-	csv := []string{TypeCSV}
 	return []fileOption{
-		{"x", &o.X, csv},
-		{"y", &o.Y, csv},
-		{"wkt", &o.WKT, csv},
-		{"delimiter", &o.Delimiter, csv},
-		{"encoding", &o.Encoding, []string{TypeCSV, TypeShapefile}},
-		{"fileColumn", &o.FileColumn, fileTypes()},
+		{"x", &o.X},
+		{"y", &o.Y},
+		{"wkt", &o.WKT},
+		{"delimiter", &o.Delimiter},
+		{"encoding", &o.Encoding},
+		{"fileColumn", &o.FileColumn},
 	}
 }
-
-// fileTypes returns the types of data sources whose files can be in the repository.
-func fileTypes() []string { return []string{TypeGeoJSON, TypeCSV, TypeShapefile, TypeGeoPackage} }
 
 // fileOptions reads the options of a data source whose type is known.
 func (p *parser) fileOptions(v value, s *DataSource) {
 	if p.problems.dialect < DialectV4 || s.Type == "" {
 		return
 	}
+	format, isFile := fileformat.ByName(s.Type)
 	inRepository := v.has("path")
-	if connection := v.get("connectionString"); connection.doc != nil && !inRepository && (s.Type == TypeCSV || s.Type == TypeShapefile) {
-		connection.fail(CodeInvalid, "a %s is read from this repository only; commit it, and name it in path", fileNoun(s.Type))
+	if connection := v.get("connectionString"); connection.doc != nil && !inRepository && isFile && !format.InDataDirectory {
+		connection.fail(CodeInvalid, "a %s is read from this repository only; commit it, and name it in path", format.Noun)
 	}
-	if inRepository && s.Type != TypeGeoJSON {
-		v.needAccessDialect("a " + fileNoun(s.Type) + " in the repository")
+	since := cmp.Or(Dialect(format.Since), DialectV4) // a database with a path is refused elsewhere
+	knowsOptions := inRepository && since >= DialectV4
+	if knowsOptions {
+		v.needDialect(since, "a "+cmp.Or(format.Noun, s.Type)+" in the repository")
 	}
 	for _, option := range s.Options.all() {
 		member := v.get(option.name)
 		switch {
 		case member.doc == nil:
-		case inRepository && slices.Contains(option.types, s.Type):
-			member.needAccessDialect(option.name)
+		case inRepository && slices.Contains(format.Options, option.name):
+			member.needDialect(DialectV4, option.name)
 			p.problems.must = true // an earlier dialect would serve other columns
 			*option.value = p.fileOption(option.name, member)
-		case inRepository && s.Type != TypeGeoJSON:
-			member.fail(CodeInvalid, "is an option of %s, not of %s", strings.Join(option.types, " and "), s.Type)
+		case knowsOptions:
+			member.fail(CodeInvalid, "is an option of %s, not of %s", strings.Join(fileformat.WithOption(option.name), " and "), s.Type)
 		default: // earlier dialects accept such a data source
 			s.Extra = p.keep(member, s.Extra, nil)
 		}
@@ -75,13 +75,6 @@ func (p *parser) fileOptions(v value, s *DataSource) {
 	case o.X != "" && o.X == o.Y:
 		v.get("y").fail(CodeInvalid, "names the same column as x")
 	}
-}
-
-func fileNoun(sourceType string) string {
-	if sourceType == TypeCSV {
-		return "CSV file"
-	}
-	return sourceType
 }
 
 func (p *parser) fileOption(name string, v value) string {
@@ -122,7 +115,7 @@ func (p *parser) requireGeometry(v value, l *Layer) {
 	case p.describesItself(l.DataSource):
 		for _, name := range names {
 			if !v.has(name) {
-				v.needAccessDialect("a layer without " + name)
+				v.needDialect(DialectV4, "a layer without "+name)
 			}
 		}
 		if !v.has("geometryType") {
@@ -130,12 +123,5 @@ func (p *parser) requireGeometry(v value, l *Layer) {
 		}
 	default:
 		v.require(names...)
-	}
-}
-
-// needAccessDialect records that dialects before DialectV4 refuse or ignore this value.
-func (v value) needAccessDialect(what string) {
-	if v.doc.problems.least < DialectV4 { // else the path would be made for nothing
-		v.doc.problems.needFrom(DialectV4, v.position(), v.path(), what)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
@@ -48,22 +49,25 @@ func (p *parser) readPath(v value, s *DataSource) {
 	}
 	name := path.Clean(s.Path)
 	if _, overridden := p.sources[fold(s.ID)]; overridden && p.problems.dialect >= DialectV4 {
-		v.needAccessDialect("a shared data source whose file is not read")
+		v.needDialect(DialectV4, "a shared data source whose file is not read")
 		return
 	}
 	if !p.admitPattern(v, name) {
 		return
 	}
 	for _, place := range p.candidatePaths(name) {
-		p.named = append(append(p.named, place), companions(place)...)
+		// The type does not count here, so that honua layer add gets the sidecars before it has detected one.
+		format, _ := fileformat.ByPath(place)
+		p.named = append(p.named, place)
+		p.named = append(p.named, format.SidecarPaths(int(p.problems.dialect), place)...)
 	}
 	matches, exact := p.find(v, name, s.Type)
 	isPattern := !exact && glob.IsPattern(name)
 	if p.problems.dialect >= DialectV4 && (!strings.HasPrefix(name, dataFolder) || isPattern) {
-		v.needAccessDialect("a pattern, or a data file outside the folders for data")
+		v.needDialect(DialectV4, "a pattern, or a data file outside the folders for data")
 	}
 	for _, file := range matches {
-		s.Files = append(append(s.Files, file), p.companionsOf(file, s.Type)...)
+		s.Files = append(append(s.Files, file), p.sidecarsOf(file, s.Type)...)
 	}
 	switch {
 	case len(matches) == 0:
@@ -173,15 +177,11 @@ func (p *parser) existing(names []string) (files []DataFile) {
 }
 
 func (p *parser) match(patterns []string, sourceType string) (files []DataFile) {
+	format, _ := fileformat.ByName(sourceType)
 	for _, text := range patterns {
 		pattern := glob.Compile(text)
 		for name, file := range p.data {
-			if !pattern.Match(name) || p.isForeign(name) {
-				continue
-			}
-			ending := fold(path.Ext(name))
-			sidecar := p.problems.dialect >= DialectV5 && (ending == ".csvt" || ending == ".gpkg-wal" || ending == ".gpkg-shm")
-			if !sidecar && (sourceType != TypeShapefile || ending == ".shp" || ending == ".zip") {
+			if pattern.Match(name) && !p.isForeign(name) && format.AcceptsMatch(int(p.problems.dialect), name) {
 				files = append(files, file)
 			}
 		}
@@ -190,37 +190,13 @@ func (p *parser) match(patterns []string, sourceType string) (files []DataFile) 
 	return files
 }
 
-// companions returns the names that the files can have which belong to a file: the other parts of a Shapefile, the column
-// types of a CSV file, and the write-ahead log of a GeoPackage.
-func companions(name string) (names []string) {
-	var endings []string
-	switch fold(path.Ext(name)) {
-	case ".shp":
-		endings = []string{"Cpg", "Dbf", "Prj", "Shx"}
-	case ".csv", ".tsv", ".psv", ".txt":
-		endings = []string{"Csvt"}
-	case ".gpkg":
-		return []string{name + "-wal"}
-	}
-	stem := name[:len(name)-len(path.Ext(name))] + "."
-	for _, ending := range endings {
-		names = append(names, stem+strings.ToLower(ending), stem+strings.ToUpper(ending), stem+ending)
-	}
-	return names
-}
-
-// companionsOf returns the companions that a file has, and that its type reads in this dialect.
-func (p *parser) companionsOf(file DataFile, sourceType string) []DataFile {
-	ending := fold(path.Ext(file.Path))
-	ofTable := sourceType == TypeCSV && ending != ".shp" && ending != ".gpkg"
-	ofDatabase := sourceType == TypeGeoPackage && ending == ".gpkg"
-	switch {
-	case sourceType == TypeShapefile && ending == ".shp":
-		return p.existing(companions(file.Path))
-	case p.problems.dialect >= DialectV5 && (ofTable || ofDatabase):
-		return slices.DeleteFunc(p.existing(companions(file.Path)), func(f DataFile) bool { return f.Size == 0 })
-	}
-	return nil
+// sidecarsOf returns the sidecars that a file has, and that its type reads in this dialect.
+func (p *parser) sidecarsOf(file DataFile, sourceType string) []DataFile {
+	format, _ := fileformat.ByName(sourceType)
+	sidecars := p.existing(format.SidecarPaths(int(p.problems.dialect), file.Path))
+	return slices.DeleteFunc(sidecars, func(f DataFile) bool {
+		return f.Size == 0 && format.Sidecar(f.Path).Role == fileformat.Auxiliary
+	})
 }
 
 // summary returns one digest and one size for all files of a data source. Equal copies in the folders of two

@@ -71,7 +71,7 @@ func caption(v value) string {
 		v.warn(CodeNoEffect, "is not shown: it must be %s, not %s%s", kindString, v.kind(), v.quoteHint(kindString))
 		return ""
 	}
-	v.needAccessDialect(v.name())
+	v.needDialect(DialectV4, v.name())
 	return strings.TrimSpace(v.text())
 }
 

@@ -1,23 +1,36 @@
 package catalog
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+)
 
 // The types of data sources.
 const (
-	TypePostgreSQL = "PostgreSQL" // PostGIS
-	TypeGeoPackage = "GeoPackage" // a file of the repository, or under the data directory
-	TypeGeoJSON    = "GeoJSON"    // a file of the repository, or under the data directory
-	TypeSQLite     = "SQLite"     // a file under the data directory whose tables hold geometries
-	TypeCSV        = "CSV"        // a table of the repository with coordinates or WKT
-	TypeShapefile  = "Shapefile"  // a .shp of the repository with its companions, or a .zip
+	TypePostgreSQL = "PostgreSQL"          // PostGIS
+	TypeGeoPackage = fileformat.GeoPackage // a file of the repository, or under the data directory
+	TypeGeoJSON    = fileformat.GeoJSON    // a file of the repository, or under the data directory
+	TypeSQLite     = "SQLite"              // a file under the data directory whose tables hold geometries
+	TypeCSV        = fileformat.CSV        // a table of the repository with coordinates or WKT
+	TypeShapefile  = fileformat.Shapefile  // a .shp of the repository with its sidecars, or a .zip
 )
 
 // MaxSRID is the largest code that PostGIS stores.
 const MaxSRID = 998_999
 
 // DataSourceTypes returns the types of data sources that are known.
-func DataSourceTypes() []string {
-	return []string{TypePostgreSQL, TypeGeoPackage, TypeGeoJSON, TypeSQLite, TypeCSV, TypeShapefile}
+func DataSourceTypes() []string { return dataSourceTypesIn(NewestDialect) }
+
+// dataSourceTypesIn returns the types that take a connection string, and the other file formats that a dialect reads.
+func dataSourceTypesIn(dialect Dialect) []string {
+	types := []string{TypePostgreSQL, TypeGeoPackage, TypeGeoJSON, TypeSQLite}
+	for format := range fileformat.All() {
+		if !format.InDataDirectory && dialect >= Dialect(format.Since) {
+			types = append(types, format.Name)
+		}
+	}
+	return types
 }
 
 // provider returns the type of data source for a provider of Honua.Server, or the name of a product that is not

@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"io"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
@@ -61,23 +61,22 @@ func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, poli
 	case parsed.Model != nil:
 		c.Data = parsed.Model.DataFiles()
 		c.Restrictions = parsed.Model.RestrictionsIn(dialect)
-		if dialect < catalog.DialectV5 {
-			c.Files = f.withSidecars(parsed.Model.Environment, c.Data)
-		}
+		c.Files = f.withSidecars(dialect, parsed.Model.Environment, c.Data)
 	default: // the digest is needed to hold this commit, which has errors
 		c.Data = f.data
 	}
 	return c
 }
 
-// withSidecars returns the files together with the .csvt and -wal files that lie among them. These are fetched as data, but
-// dialects before DialectV5 store them like any other file, and must keep their digests. read are the model's data files.
-func (f commitFiles) withSidecars(environment string, read []catalog.DataFile) []catalog.File {
+// withSidecars returns the files together with the auxiliary files among them that the dialect does not know. These are
+// fetched as data, but the dialect stores them like any other file, and must keep its digests. read are the model's data files.
+func (f commitFiles) withSidecars(dialect catalog.Dialect, environment string, read []catalog.DataFile) []catalog.File {
 	files := slices.Clip(f.files)
 	for _, d := range f.data {
-		ending := strings.ToLower(path.Ext(d.Path))
+		sidecar, _ := fileformat.SidecarByPath(d.Path)
+		unknown := sidecar.Role == fileformat.Auxiliary && int(dialect) < sidecar.Since
 		amongFiles := strings.HasPrefix(d.Path, "environments/") && !catalog.InDataFolder(environment, d.Path)
-		if amongFiles && (ending == ".csvt" || ending == ".gpkg-wal") && !slices.Contains(read, d) {
+		if amongFiles && unknown && !slices.Contains(read, d) {
 			files = append(files, catalog.File{Path: d.Path, Content: f.whole(d.SHA256)})
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 )
 
 // Identify returns the type of data source that reads a file, by its content and its name. For a file that none reads, it
@@ -19,19 +19,21 @@ func Identify(f File) (sourceType, advice string) {
 	magic := func(prefix string) bool { return bytes.HasPrefix(start, []byte(prefix)) }
 	begins := func(prefix string) bool { return bytes.HasPrefix(text, []byte(prefix)) }
 	has := func(part string) bool { return bytes.Contains(text, []byte(part)) }
-	ending, name := strings.ToLower(path.Ext(f.Path)), ShellPath(f.Path)
+	ending := fileformat.Extension(f.Path)
+	name := ShellPath(f.Path)
+	sidecar, owner := fileformat.SidecarByPath(f.Path)
 	switch {
 	case magic(pointerStart):
 		return "", PointerAdvice(f)
-	case ending == ".dbf", ending == ".shx", ending == ".prj", ending == ".cpg":
-		return "", "it is a companion of a Shapefile; name " + withEnding(f.Path, ".shp")
+	case sidecar.Role == fileformat.Part:
+		return "", "it is a companion of a " + owner.Noun + "; name " + withEnding(f.Path, owner.Extensions[0])
 	case magic("\x00\x00\x27\x0a"):
-		return catalog.TypeShapefile, ""
+		return fileformat.Shapefile, ""
 	case magic("PK\x03\x04"), magic("PK\x05\x06"):
 		return identifyArchive(f)
 	case magic("SQLite format 3\x00"):
 		if ending == ".gpkg" || (n >= 70 && string(start[68:70]) == "GP") {
-			return catalog.TypeGeoPackage, ""
+			return fileformat.GeoPackage, ""
 		}
 		return "", convert(f, "an SQLite database, but no GeoPackage")
 	case magic("\x1f\x8b"):
@@ -59,17 +61,12 @@ func Identify(f File) (sourceType, advice string) {
 	case begins("{") && !has(`"featurecollection"`) && has(`"esrigeometry`):
 		return "", convert(f, "Esri's JSON")
 	case begins("{"):
-		return catalog.TypeGeoJSON, ""
+		return fileformat.GeoJSON, ""
+	}
+	if format, known := fileformat.ByPath(f.Path); known {
+		return format.Name, ""
 	}
 	switch ending {
-	case ".csv", ".tsv", ".psv", ".txt":
-		return catalog.TypeCSV, ""
-	case ".geojson", ".json", ".geojsonl", ".geojsons", ".ndjson", ".jsonl":
-		return catalog.TypeGeoJSON, ""
-	case ".shp", ".zip":
-		return catalog.TypeShapefile, ""
-	case ".gpkg":
-		return catalog.TypeGeoPackage, ""
 	case ".tab", ".mif", ".dxf", ".gml", ".pbf":
 		return "", convert(f, "in a format that is not read here")
 	}
@@ -101,7 +98,7 @@ func PointerAdvice(f File) string {
 func identifyArchive(f File) (sourceType, advice string) {
 	archive, _ := zip.NewReader(f, f.Size) // the reader of Shapefiles reports the error
 	if archive == nil {
-		return catalog.TypeShapefile, ""
+		return fileformat.Shapefile, ""
 	}
 	advice = "it is a ZIP archive without a Shapefile; unpack it with `unzip " + ShellPath(f.Path) + "`, and name the file that is in it"
 	if len(archive.File) == 0 {
@@ -111,7 +108,7 @@ func identifyArchive(f File) (sourceType, advice string) {
 		name := strings.ToLower(member.Name)
 		switch {
 		case strings.HasSuffix(name, ".shp"):
-			return catalog.TypeShapefile, ""
+			return fileformat.Shapefile, ""
 		case name == "xl/workbook.xml", name == "content.xml":
 			advice = spreadsheet(f)
 		case strings.HasSuffix(name, ".kml") && strings.EqualFold(path.Ext(f.Path), ".kmz"):

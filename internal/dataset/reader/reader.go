@@ -38,8 +38,8 @@ type Input struct {
 	File
 	Options
 
-	// Companions are the files beside this one that belong to it, by their ending in lower case, such as ".dbf" or ".csvt".
-	Companions map[string]File
+	// Sidecars are the files beside this one that belong to it, by their ending in lower case, such as ".dbf" or ".csvt".
+	Sidecars map[string]File
 }
 
 // Options are what the configuration says about a file. The reader detects each option that is not set.

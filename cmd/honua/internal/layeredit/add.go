@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -122,7 +123,7 @@ func parseSource(environment string, d *draft, files []catalog.DataFile) (source
 	if ignored := slices.Sorted(maps.Keys(source.Extra)); len(ignored) > 0 {
 		return source, fmt.Errorf("%s: is not an option of %s", ignored[0], source.Type)
 	}
-	if d.Table != "" && (source.Type == catalog.TypeGeoJSON || source.Type == catalog.TypeCSV) {
+	if format, isFile := fileformat.ByName(source.Type); isFile && !format.HasTables && d.Table != "" {
 		return source, fmt.Errorf("--table: %s has no tables", source.Type)
 	}
 	return source, nil

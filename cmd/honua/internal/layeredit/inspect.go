@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -49,8 +50,9 @@ func (e *Editor) inspect(ctx context.Context, source catalog.DataSource, layer c
 	layer.Table, layer.SRID = cmp.Or(layer.Table, found.options["table"]), cmp.Or(layer.SRID, x.SRID())
 	layer.GeometryType = cmp.Or(layer.GeometryType, x.GeometryType())
 	found.Discovery = registry.Discovery{Layer: layer, Columns: slices.Clone(x.Columns()), Count: x.Len(), Extent: x.Extent(), Findings: x.Check(&layer)}
+	format, _ := fileformat.ByName(source.Type)
 	for i, column := range found.Columns {
-		if column.Type == "json" && (source.Type == catalog.TypeCSV || source.Type == catalog.TypeShapefile) { // the files of a pattern differ
+		if column.Type == "json" && !format.HasJSONValues { // the files of a pattern differ
 			found.Columns[i].Type = "string"
 		}
 	}

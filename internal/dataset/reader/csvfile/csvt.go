@@ -13,7 +13,7 @@ import (
 // readCSVT returns the type of each column in the .csvt beside the file, as GDAL and QGIS write it: in lower case, and
 // without widths. It returns nil if there is no such file.
 func (t *table) readCSVT() ([]string, error) {
-	file, found := t.in.Companions[".csvt"]
+	file, found := t.in.Sidecars[".csvt"]
 	if !found {
 		return nil, nil
 	}

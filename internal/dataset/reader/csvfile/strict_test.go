@@ -14,7 +14,7 @@ func readStrictly(t *testing.T, text, csvt string, options reader.Options) *read
 	options.Dialect = catalog.DialectV5
 	in := reader.Input{File: readertest.File("a.csv", text), Options: options}
 	if csvt != "" {
-		in.Companions = map[string]reader.File{".csvt": readertest.File("a.csvt", csvt)}
+		in.Sidecars = map[string]reader.File{".csvt": readertest.File("a.csvt", csvt)}
 	}
 	return readertest.Read(t, Read, in)
 }

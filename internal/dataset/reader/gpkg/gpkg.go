@@ -26,7 +26,7 @@ import (
 // Read is the reader.Func for GeoPackages. The primary key is the id of each feature, and a property too, as it is for a
 // GeoPackage on the nodes.
 func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
-	if in.Companions[".gpkg-wal"].Size > 0 {
+	if in.Sidecars[".gpkg-wal"].Size > 0 {
 		return fmt.Errorf("its last edits may still be in %s-wal; close the program that edits it, or run `sqlite3 %s 'PRAGMA wal_checkpoint(TRUNCATE)'`, and commit it again",
 			in.Path, reader.ShellPath(in.Path))
 	}

@@ -37,7 +37,7 @@ func Read(t testing.TB, read reader.Func, in reader.Input) *Result {
 	t.Helper()
 	r := &Result{t: t}
 	size := in.Size
-	for _, file := range in.Companions {
+	for _, file := range in.Sidecars {
 		size += file.Size
 	}
 	var before, after runtime.MemStats

@@ -66,9 +66,9 @@ func twoPoints() files {
 }
 
 func (f files) read(t testing.TB, options reader.Options) *readertest.Result {
-	in := reader.Input{File: readertest.File("a.shp", f[".shp"]), Options: options, Companions: map[string]reader.File{}}
+	in := reader.Input{File: readertest.File("a.shp", f[".shp"]), Options: options, Sidecars: map[string]reader.File{}}
 	for ending, content := range f {
-		in.Companions[ending] = readertest.File("a"+ending, content)
+		in.Sidecars[ending] = readertest.File("a"+ending, content)
 	}
 	return readertest.Read(t, Read, in)
 }

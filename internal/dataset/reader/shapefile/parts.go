@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 )
 
 // An archive may unpack to maxRatio times its size, within these bounds. Tables with wide, blank columns reach 1 to 200.
@@ -29,8 +31,6 @@ type part struct {
 
 // parts are the files of a Shapefile by their endings, in lower case.
 type parts map[string]part
-
-func endings() []string { return []string{".shp", ".shx", ".dbf", ".prj", ".cpg"} }
 
 // open returns the content from its start. Nothing has to be closed.
 func (p part) open() (*bufio.Reader, error) {
@@ -81,13 +81,12 @@ func findParts(in reader.Input) (parts, error) {
 		return archiveParts(in)
 	}
 	found := parts{".shp": {size: in.Size, loose: in.File}}
-	for _, ending := range endings()[1:] {
-		if file, ok := in.Companions[ending]; ok {
-			if advice := reader.PointerAdvice(file); advice != "" {
-				return nil, fmt.Errorf("its %s: %s", ending, advice)
-			}
-			found[ending] = part{size: file.Size, loose: file}
+	for _, ending := range slices.Sorted(maps.Keys(in.Sidecars)) {
+		file := in.Sidecars[ending]
+		if advice := reader.PointerAdvice(file); advice != "" {
+			return nil, fmt.Errorf("its %s: %s", ending, advice)
 		}
+		found[ending] = part{size: file.Size, loose: file}
 	}
 	return found, nil
 }
@@ -105,9 +104,11 @@ func archiveParts(in reader.Input) (parts, error) {
 	found := parts{}
 	limit := uint64(min(max(maxRatio*in.Size, minUnpacked), maxUnpacked))
 	room := limit
+	format, _ := fileformat.ByName(fileformat.Shapefile)
 	for _, member := range archive.File {
 		stem, ending := splitName(member)
-		if !strings.EqualFold(stem, chosen) || !slices.Contains(endings(), ending) {
+		isPart := format.IsMain(ending) || format.Sidecar(ending).Role == fileformat.Part
+		if !strings.EqualFold(stem, chosen) || !isPart {
 			continue
 		}
 		_, twice := found[ending]
