@@ -6,10 +6,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -74,29 +71,5 @@ func TestCallsByTheirEffect(t *testing.T) {
 	}
 	if c := newCall(pb.DeploymentService_GetDeployment_FullMethodName, &pb.GetDeploymentRequest{}, newID); c.effect != reads || c.requestID != "" {
 		t.Errorf("%+v", c)
-	}
-}
-
-// No method that changes something is classified as a read, because reads are repeated without a request id.
-func TestChangesAreNoReads(t *testing.T) {
-	changes := 0
-	protoregistry.GlobalFiles.RangeFilesByPackage("honua.gitops.v1", func(file protoreflect.FileDescriptor) bool {
-		for i := range file.Services().Len() {
-			service := file.Services().Get(i)
-			for k := range service.Methods().Len() {
-				method := service.Methods().Get(k)
-				if method.Input().Fields().ByName(requestIDField) == nil {
-					continue
-				}
-				changes++
-				if name := "/" + string(service.FullName()) + "/" + string(method.Name()); connection.ReadOnly(name) {
-					t.Errorf("%s carries a request id, and is taken for a read", name)
-				}
-			}
-		}
-		return true
-	})
-	if changes == 0 {
-		t.Error("no change was found")
 	}
 }

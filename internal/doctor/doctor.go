@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
 
 // Report is the answer of `honua config check`.
@@ -213,7 +214,7 @@ func (d *doctor) checkVoters() {
 
 func (d *doctor) checkPolicies() {
 	for _, e := range d.config.GitOps.EnvironmentList() {
-		if !strings.EqualFold(e.Name, "production") {
+		if !envname.IsProduction(e.Name) {
 			continue
 		}
 		policy := d.config.GitOps.PolicyFor(e.Name)

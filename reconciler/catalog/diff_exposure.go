@@ -227,7 +227,8 @@ func publication(layer *Layer, source *DataSource, columns []string) string {
 	return strings.Join(parts, "; ")
 }
 
-// filterClause begins the last clause of a new layer's Item.Detail, which is its filter.
+// filterClause begins the last clause of a new layer's Item.Detail, which is its filter. Stored plans are redacted by
+// this text, so it must never change.
 const filterClause = "; only rows where "
 
 // WithoutFilters returns the plan without the text of filters in its lines, for readers who may not know them. The lines

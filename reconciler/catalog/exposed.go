@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
 
 const (
@@ -61,7 +62,7 @@ func (m *Model) Exposures(others ...*Model) []Problem {
 // isPreview reports whether an environment other than production is private as a whole. That hides the environment, and
 // says nothing about its data.
 func (m *Model) isPreview() bool {
-	return m.Settings.Ogc.Private && !slices.Contains([]string{"production", "prod"}, fold(m.Environment))
+	return m.Settings.Ogc.Private && !envname.IsProduction(m.Environment)
 }
 
 func (l *Layer) hidesIDColumnInVain() bool {

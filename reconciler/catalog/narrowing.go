@@ -11,12 +11,11 @@ func OnlyNarrows(old, next *Model) bool {
 	return len(e.gains) == 0 && e.change.HasLoss()
 }
 
-// Narrowed returns the subjects of a plan whose change only narrows exposure, as Plan.Risks names them, such as "Layer
-// wells".
+// Narrowed returns the subjects of a plan whose change only narrows exposure, as Kind.Qualify names them.
 func Narrowed(old, next *Model) map[string]bool {
 	before, after := orEmpty(old), orEmpty(next)
 	narrowed := map[string]bool{}
-	add := func(kind Kind, id string) { narrowed[fmt.Sprintf("%s %s", kind, id)] = true }
+	add := func(kind Kind, id string) { narrowed[kind.Qualify(id)] = true }
 	if after.Settings.Ogc.Private {
 		add(KindSetting, accessSetting)
 	}

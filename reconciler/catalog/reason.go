@@ -17,6 +17,10 @@ type Reason struct {
 	// Subject is the id of the layer, service, data source or setting. It is empty for the whole environment.
 	Subject string `json:"subject"`
 	Message string `json:"message"`
+	// Kind is that of the subject. It is not stored.
+	Kind Kind `json:"-"`
+	// Key is the reason's entry in Plan.Risks. It is not stored.
+	Key string `json:"-"`
 }
 
 // String returns the subject and the message.

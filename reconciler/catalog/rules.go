@@ -18,6 +18,9 @@ const (
 	KindPolicy     Kind = "Policy" // a file under .gitops/
 )
 
+// Qualify returns a name that is unique among the objects of all kinds, such as "Layer wells".
+func (k Kind) Qualify(id string) string { return string(k) + " " + id }
+
 // Changes that are no field's name.
 const (
 	changeAdded           = "added"

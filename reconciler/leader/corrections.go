@@ -3,7 +3,6 @@ package leader
 import (
 	"crypto/sha256"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -54,22 +53,12 @@ func correctionOf(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) *pb
 	return nil
 }
 
-// withoutNarrowing returns the plan without those of its Risks that only narrow exposure, and with the risk of the rest.
+// withoutNarrowing returns the plan without the reasons that only narrow exposure, and with the risk of the rest.
 func withoutNarrowing(plan catalog.Plan, before, after *catalog.Model) catalog.Plan {
-	narrowed, others := catalog.Narrowed(before, after), map[string]bool{}
-	plan.Risks = slices.DeleteFunc(slices.Clone(plan.Risks), func(risk string) bool {
-		subject, _, _ := strings.Cut(risk, ": ")
-		if !narrowed[subject] {
-			_, id, _ := strings.Cut(subject, " ")
-			others[id] = true
-		}
-		return narrowed[subject]
-	})
+	plan = withoutSubjects(plan, catalog.Narrowed(before, after))
 	plan.Risk = catalog.RiskLow
 	for _, reason := range plan.Reasons {
-		if reason.Subject == "" || others[reason.Subject] {
-			plan.Risk = max(plan.Risk, reason.Risk)
-		}
+		plan.Risk = max(plan.Risk, reason.Risk)
 	}
 	return plan
 }

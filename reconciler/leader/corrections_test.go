@@ -251,3 +251,18 @@ func TestI21TagsOfWaitingDeployments(t *testing.T) {
 		t.Errorf("without its tag it is %s", r.deployment(id).State)
 	}
 }
+
+// I5, I18: only the narrowed layer is exempt, whatever the reasons say, and although its service has the same id.
+func TestNarrowingIsDecidedByKindAndSubject(t *testing.T) {
+	before := &catalog.Model{Services: []catalog.Service{{ID: "wells", Layers: []catalog.Layer{{ID: "wells"}}}}}
+	after := &catalog.Model{Services: []catalog.Service{{ID: "wells"}}}
+	layer := catalog.Reason{Kind: catalog.KindLayer, Subject: "wells", Risk: catalog.RiskHigh, Key: "any wording"}
+	service := catalog.Reason{Kind: catalog.KindService, Subject: "wells", Risk: catalog.RiskMedium, Key: "Layer wells: misleading"}
+	plan := catalog.Plan{Risk: catalog.RiskHigh, Reasons: []catalog.Reason{layer, service}, Risks: []string{service.Key, layer.Key}}
+
+	rest := withoutNarrowing(plan, before, after)
+
+	if rest.Risk != catalog.RiskMedium || !slices.Equal(rest.Risks, []string{service.Key}) {
+		t.Errorf("got %s with %q, want only the risk of the service", rest.Risk, rest.Risks)
+	}
+}

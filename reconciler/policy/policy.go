@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
+	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -44,17 +45,7 @@ type Policy struct {
 // LongName returns the name under which Default knows an environment: production for prod, staging for stage and
 // development for dev, in any case; every other name is its own. Use it only if the second format of the log is in
 // force. Before that, short names have the defaults of staging.
-func LongName(environment string) string {
-	switch strings.ToLower(environment) {
-	case "production", "prod":
-		return "production"
-	case "staging", "stage":
-		return "staging"
-	case "development", "dev":
-		return "development"
-	}
-	return environment
-}
+func LongName(environment string) string { return envname.Canonical(environment) }
 
 // Default returns the policy of an environment that has none. It depends on the name, and all other names are treated
 // like staging. LongName handles short names.
