@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -202,27 +203,20 @@ func (c *Config) validateAddresses(wrong func(string, ...any)) {
 }
 
 func (c Config) withDefaults() Config {
-	setDefault(&c.RaftMultiplier, 1)
+	c.RaftMultiplier = cmp.Or(c.RaftMultiplier, 1)
 	if failpoint.Enabled { // so that a short test sees many snapshots, and nodes that need one
 		c.SnapshotThreshold, c.TrailingLogs, c.SnapshotInterval = 256, 128, 2*time.Second
 	}
-	setDefault(&c.SnapshotThreshold, 4096)
-	setDefault(&c.TrailingLogs, 2048)
-	setDefault(&c.SnapshotInterval, 30*time.Second)
-	setDefault(&c.SnapshotBytes, 64<<20)
-	setDefault(&c.PromotionDelay, 10*time.Second)
-	setDefault(&c.NonvoterExpiry, 10*time.Minute)
+	c.SnapshotThreshold = cmp.Or(c.SnapshotThreshold, 4096)
+	c.TrailingLogs = cmp.Or(c.TrailingLogs, 2048)
+	c.SnapshotInterval = cmp.Or(c.SnapshotInterval, 30*time.Second)
+	c.SnapshotBytes = cmp.Or(c.SnapshotBytes, 64<<20)
+	c.PromotionDelay = cmp.Or(c.PromotionDelay, 10*time.Second)
+	c.NonvoterExpiry = cmp.Or(c.NonvoterExpiry, 10*time.Minute)
 	if c.Network == nil {
 		c.Network = tcpNetwork{}
 	}
 	return c
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // electionTimeout is raft's, with the multiplier.

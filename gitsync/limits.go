@@ -1,6 +1,7 @@
 package gitsync
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -43,25 +44,19 @@ func (l Limits) childMemory() int64 { return l.FetchMemoryBytes / 4 * 3 }
 
 // withDefaults returns the limits with every zero replaced.
 func (l Limits) withDefaults() Limits {
-	setDefault(&l.MaxFileBytes, defaultMaxFileBytes)
+	l.MaxFileBytes = cmp.Or(l.MaxFileBytes, defaultMaxFileBytes)
 	if l.MaxFileBytes != defaultMaxFileBytes {
-		setDefault(&l.MaxDataFileBytes, l.MaxFileBytes)
+		l.MaxDataFileBytes = cmp.Or(l.MaxDataFileBytes, l.MaxFileBytes)
 	}
-	setDefault(&l.MaxDataFileBytes, 512*mib)
-	setDefault(&l.MaxBundleBytes, 64*mib)
-	setDefault(&l.MaxFiles, 10_000)
-	setDefault(&l.FetchTimeout, 60*time.Second)
-	setDefault(&l.FetchMemoryBytes, 512*mib)
-	setDefault(&l.MaxMirrorBytes, 4*gib)
-	setDefault(&l.MaxHistoryBytes, 32*gib)
-	setDefault(&l.MaxTransferBytes, l.MaxMirrorBytes+l.MaxMirrorBytes/16+16*mib) // for framing and the list of refs
+	l.MaxDataFileBytes = cmp.Or(l.MaxDataFileBytes, 512*mib)
+	l.MaxBundleBytes = cmp.Or(l.MaxBundleBytes, 64*mib)
+	l.MaxFiles = cmp.Or(l.MaxFiles, 10_000)
+	l.FetchTimeout = cmp.Or(l.FetchTimeout, 60*time.Second)
+	l.FetchMemoryBytes = cmp.Or(l.FetchMemoryBytes, 512*mib)
+	l.MaxMirrorBytes = cmp.Or(l.MaxMirrorBytes, 4*gib)
+	l.MaxHistoryBytes = cmp.Or(l.MaxHistoryBytes, 32*gib)
+	l.MaxTransferBytes = cmp.Or(l.MaxTransferBytes, l.MaxMirrorBytes+l.MaxMirrorBytes/16+16*mib) // for framing and the list of refs
 	return l
-}
-
-func setDefault[T int | int64 | time.Duration](value *T, to T) {
-	if *value == 0 {
-		*value = to
-	}
 }
 
 // Validate reports the first limit that cannot work, as ErrConfig.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
 	"github.com/honua-io/honua-gitops/gitsync/internal/untrusted"
+	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
 // localGit runs the user's git in a folder of their clone. Only git knows every way in which a clone can be configured.
@@ -164,12 +165,12 @@ func fetchHint(dir, revision string) string {
 	}
 	branch, remote := strings.CutPrefix(revision, "origin/")
 	branch = strings.TrimRight(branch, "~^0123456789")
-	command := "git -C " + shellQuote(dir) + " fetch"
+	command := "git -C " + shell.QuoteIfNeeded(dir) + " fetch"
 	if shallow {
 		command += " --unshallow"
 	}
 	if remote && validateBranch(branch) == nil {
-		command += " origin " + shellQuote(branch+":refs/remotes/origin/"+branch)
+		command += " origin " + shell.QuoteIfNeeded(branch+":refs/remotes/origin/"+branch)
 	}
 	switch {
 	case shallow:
@@ -178,13 +179,4 @@ func fetchHint(dir, revision string) string {
 		return "; if the branch exists, run " + command
 	}
 	return ""
-}
-
-// shellQuote returns a word for people to paste into a shell.
-func shellQuote(word string) string {
-	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:@%+=-"
-	if word != "" && strings.Trim(word, plain) == "" {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }

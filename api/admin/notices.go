@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -58,7 +59,7 @@ func (v serverView) problems() (found []attention.Finding, reachable bool) {
 	switch {
 	case v.followed() || (known && len(keys) == 0):
 	case known:
-		report(attention.CodeSettingsDiffer, SettingsNotice+" in "+someOf(keys), equalize)
+		report(attention.CodeSettingsDiffer, SettingsNotice+" in "+quantity.List(keys, shownKeys), equalize)
 	default:
 		report(attention.CodeSettingsDiffer, SettingsNotice, equalize)
 	}

@@ -135,11 +135,3 @@ func environmentKeys(e fsm.EnvironmentSettings) map[string]any {
 
 // shownKeys is the most keys that a notice names.
 const shownKeys = 6
-
-// someOf names some of the keys, and the number of the others.
-func someOf(keys []string) string {
-	if len(keys) <= shownKeys {
-		return strings.Join(keys, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(keys[:shownKeys], ", "), len(keys)-shownKeys)
-}

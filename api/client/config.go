@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -81,18 +82,12 @@ func (c Config) withDefaults() Config {
 	if c.TLS != nil {
 		connect = 2 * time.Second
 	}
-	setDefault(&c.Timeout, 10*time.Second)
-	setDefault(&c.ConnectTimeout, connect)
-	setDefault(&c.AttemptTimeout, 3*time.Second)
-	setDefault(&c.GiveUp, 2*time.Second)
+	c.Timeout = cmp.Or(c.Timeout, 10*time.Second)
+	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, connect)
+	c.AttemptTimeout = cmp.Or(c.AttemptTimeout, 3*time.Second)
+	c.GiveUp = cmp.Or(c.GiveUp, 2*time.Second)
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
 	return c
-}
-
-func setDefault(value *time.Duration, to time.Duration) {
-	if *value == 0 {
-		*value = to
-	}
 }

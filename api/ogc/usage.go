@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"strings"
 	"text/template"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
 // Usage is a way to use a layer in a program.
@@ -36,8 +38,8 @@ func PrivateUsages(base, layer string) []Usage { return usages(base, layer, true
 func usages(base, layer string, private bool) []Usage {
 	at := collectionURL(base, layer)
 	qgis := "Layer, Add Layer, Add WFS / OGC API - Features Layer, New, URL:\n" + base
-	curl := "curl " + shellQuoted(at+"/items?f=json&limit=100")
-	gdal := "ogr2ogr " + shellQuoted(fileName(layer)+".gpkg") + " " + shellQuoted("OAPIF:"+base) + " " + shellQuoted(layer)
+	curl := "curl " + shell.Quote(at+"/items?f=json&limit=100")
+	gdal := "ogr2ogr " + shell.Quote(fileName(layer)+".gpkg") + " " + shell.Quote("OAPIF:"+base) + " " + shell.Quote(layer)
 	imports, headers := "io, urllib.request", ""
 	if private {
 		qgis += "\nAuthentication, Basic: any user name, and your token as the password"
@@ -69,9 +71,6 @@ func (s webSample) usage(library string) Usage {
 	_ = sampleTemplates.ExecuteTemplate(&text, strings.ToLower(library)+".html", s) // the templates only print strings
 	return Usage{Program: library, Text: strings.TrimSpace(text.String()), Web: true}
 }
-
-// shellQuoted writes a text as one word of a shell.
-func shellQuoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }
 
 // quotedText writes a text as a string literal of JavaScript and Python. Angle brackets stay escaped, so that it cannot end
 // a script element.

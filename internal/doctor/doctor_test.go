@@ -156,6 +156,9 @@ func TestDoctor(t *testing.T) {
 		"no approval": {func(p *patient) {
 			p.replace(`"StateDirectory"`, `"DeploymentPolicy": { "RequiresApproval": false }, "StateDirectory"`)
 		}, "", "DeploymentPolicies.production.RequiresApproval: is false"},
+		"no approval in prod": {func(p *patient) {
+			p.replace(`"production" }`, `"prod" }, "DeploymentPolicy": { "RequiresApproval": false }`)
+		}, "", "DeploymentPolicies.prod.RequiresApproval: is false"},
 		"no authentication": {func(p *patient) { p.replace(`"Api":`, `"Auth": { "Enabled": false }, "Api":`) }, "", "callers need no credentials"},
 		"no way in": {func(p *patient) {
 			p.replace(`,

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // CodeCheckFailed is the code of a problem about a check that fails, or that cannot be evaluated.
@@ -42,11 +44,11 @@ func (c Check) String() string {
 func (r CountRange) String() string {
 	switch {
 	case r.Min != nil && r.Max != nil:
-		return grouped(*r.Min) + " to " + grouped(*r.Max)
+		return quantity.Number(*r.Min) + " to " + quantity.Number(*r.Max)
 	case r.Min != nil:
-		return "at least " + grouped(*r.Min)
+		return "at least " + quantity.Number(*r.Min)
 	case r.Max != nil:
-		return "at most " + grouped(*r.Max)
+		return "at most " + quantity.Number(*r.Max)
 	}
 	return "any number"
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // ColumnChanges says how the columns change that a layer publishes. It has names and counts, never values.
@@ -199,9 +201,4 @@ func theColumns(names []string) string {
 // maxEnumerated limits the names in one sentence of a plan.
 const maxEnumerated = 100
 
-func enumerate(texts []string) string {
-	if more := len(texts) - maxEnumerated; more > 0 {
-		return fmt.Sprintf("%s and %s more", strings.Join(texts[:maxEnumerated], ", "), grouped(more))
-	}
-	return strings.Join(texts, ", ")
-}
+func enumerate(texts []string) string { return quantity.List(texts, maxEnumerated) }

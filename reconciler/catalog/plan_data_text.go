@@ -28,11 +28,11 @@ func (c DataChange) loss() string {
 	case c.Before == nil || (!c.Compared && c.After == nil):
 		return "nobody knows how many features are removed"
 	case c.LostGeometry > 0:
-		return fmt.Sprintf("%s of %s features are removed or lose their geometry", grouped(c.Removed+c.LostGeometry), grouped(*c.Before))
+		return fmt.Sprintf("%s of %s features are removed or lose their geometry", quantity.Number(c.Removed+c.LostGeometry), quantity.Number(*c.Before))
 	case c.Compared:
-		return fmt.Sprintf("%s of %s features are removed", grouped(c.Removed), grouped(*c.Before))
+		return fmt.Sprintf("%s of %s features are removed", quantity.Number(c.Removed), quantity.Number(*c.Before))
 	}
-	return fmt.Sprintf("at least %s of %s features are removed", grouped(*c.Before-*c.After), grouped(*c.Before))
+	return fmt.Sprintf("at least %s of %s features are removed", quantity.Number(*c.Before-*c.After), quantity.Number(*c.Before))
 }
 
 // clauses returns everything that changes for readers, in words.
@@ -58,7 +58,7 @@ func (c DataChange) counts() string {
 	parts = appendCount(parts, changed, "changed", "changed")
 	parts = appendCount(parts, c.Rounded, "rounded", "rounded")
 	if len(parts) > 0 && c.Before != nil && *c.Before > 0 {
-		parts = append(parts, "of "+grouped(*c.Before))
+		parts = append(parts, "of "+quantity.Number(*c.Before))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -124,13 +124,13 @@ func (c DataChange) rewrittenClause(columns []string, wide bool) string {
 	case len(columns) == 0:
 		return ""
 	case len(columns) == 1 && c.Columns.Changed[columns[0]] == c.kept():
-		return columns[0] + " changes in all " + grouped(c.kept())
+		return columns[0] + " changes in all " + quantity.Number(c.kept())
 	case len(columns) == 1:
-		return fmt.Sprintf("%s changes in %s of %s", columns[0], grouped(c.Columns.Changed[columns[0]]), grouped(c.kept()))
+		return fmt.Sprintf("%s changes in %s of %s", columns[0], quantity.Number(c.Columns.Changed[columns[0]]), quantity.Number(c.kept()))
 	case wide:
-		return c.withCounts(columns) + " change in nearly all " + grouped(c.kept())
+		return c.withCounts(columns) + " change in nearly all " + quantity.Number(c.kept())
 	}
-	return mainOf(columns) + " change in nearly all " + grouped(c.kept())
+	return mainOf(columns) + " change in nearly all " + quantity.Number(c.kept())
 }
 
 // mainOf names the first columns, and counts the others.
@@ -144,7 +144,7 @@ func mainOf(columns []string) string {
 func (c DataChange) withCounts(columns []string) string {
 	texts := make([]string, len(columns))
 	for i, name := range columns {
-		texts[i] = fmt.Sprintf("%s (%s)", name, grouped(c.Columns.Changed[name]))
+		texts[i] = fmt.Sprintf("%s (%s)", name, quantity.Number(c.Columns.Changed[name]))
 	}
 	return strings.Join(texts, ", ")
 }
@@ -194,7 +194,7 @@ func (c DataChange) sizes() string {
 		if side.count == nil {
 			continue
 		}
-		text := grouped(*side.count)
+		text := quantity.Number(*side.count)
 		if len(parts) == 0 {
 			text += " features"
 		}
@@ -217,6 +217,3 @@ func boxText(box []float64) string {
 	}
 	return strings.Join(texts, ", ")
 }
-
-// grouped writes a count with commas, such as 3,000,120.
-func grouped(count int) string { return quantity.Number(count) }

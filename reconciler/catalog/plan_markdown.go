@@ -6,6 +6,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // Each list ends after so many lines or bytes, because comments on pull requests are limited to 64 KB.
@@ -61,7 +63,7 @@ func markdownVerdict(w *bytes.Buffer, p Plan) {
 		fmt.Fprintf(w, "- %s%s\n", code(r.String()), p.reasonNote(r))
 	}
 	if omitted > 0 {
-		fmt.Fprintf(w, "- … and %s more\n", grouped(omitted))
+		fmt.Fprintf(w, "- … and %s more\n", quantity.Number(omitted))
 	}
 	if slices.ContainsFunc(p.Reasons, isSign) {
 		fmt.Fprintf(w, "\n%s\n", expectedChangesHint)

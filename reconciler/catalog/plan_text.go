@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // maxTextReasons is how many reasons WriteText and WriteMarkdown list.
@@ -63,7 +65,7 @@ func writeVerdict(w *bytes.Buffer, p Plan) {
 		fmt.Fprintf(w, "  - %s%s\n", printable(r.String()), p.reasonNote(r))
 	}
 	if p.OmittedReasons > 0 {
-		fmt.Fprintf(w, "  - and %s more\n", grouped(p.OmittedReasons))
+		fmt.Fprintf(w, "  - and %s more\n", quantity.Number(p.OmittedReasons))
 	}
 	if slices.ContainsFunc(p.Reasons, isSign) {
 		fmt.Fprintf(w, "  %s\n", expectedChangesHint)

@@ -61,10 +61,10 @@ func (c DataChange) establishedSigns() (signs []Sign) {
 		signs = append(signs, Sign{Code: code, Message: fmt.Sprintf(format, args...)})
 	}
 	if c.mostly(c.Displaced) {
-		add(SignMostMoved, "%s of %s features move far, by a median of %s", grouped(c.Displaced), grouped(c.kept()), quantity.Distance(c.Distance))
+		add(SignMostMoved, "%s of %s features move far, by a median of %s", quantity.Number(c.Displaced), quantity.Number(c.kept()), quantity.Distance(c.Distance))
 	}
 	if c.mostly(c.Replaced) {
-		add(SignMostReplaced, "%s of %s features are replaced by others", grouped(c.Replaced), grouped(c.kept()))
+		add(SignMostReplaced, "%s of %s features are replaced by others", quantity.Number(c.Replaced), quantity.Number(c.kept()))
 	}
 	if c.Columns != nil && len(c.Columns.Emptied) > 0 {
 		add(SignColumnEmptied, "more than half of the values are lost in %s", theColumns(c.Columns.Emptied))
@@ -142,5 +142,5 @@ func CountDropped(before, after int) []Sign {
 	if drop < minDrop || 5*drop < before {
 		return nil
 	}
-	return []Sign{{Code: SignCountDropped, Message: fmt.Sprintf("the layer shrinks by %d%%, from %s features to %s", 100*drop/before, grouped(before), grouped(after))}}
+	return []Sign{{Code: SignCountDropped, Message: fmt.Sprintf("the layer shrinks by %d%%, from %s features to %s", 100*drop/before, quantity.Number(before), quantity.Number(after))}}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // maxListed is how many properties a Value names on each side.
@@ -150,10 +152,7 @@ func changedProperties(before, after []Property) (old, next string) {
 				names = append(names, p.Name+" ("+p.Type+")")
 			}
 		}
-		if n := len(names); n > maxListed {
-			names = append(names[:maxListed], fmt.Sprintf("and %d more", n-maxListed))
-		}
-		return strings.Join(names, ", ")
+		return strings.Join(quantity.Truncate(names, maxListed), ", ")
 	}
 	return only(before, after), only(after, before)
 }

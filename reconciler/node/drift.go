@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -98,10 +98,7 @@ func (d Drift) text() string {
 
 // driftMessage returns the first few differences in one line, or "" if there are none.
 func driftMessage(broken []string) string {
-	if len(broken) <= shownDrift {
-		return strings.Join(broken, "; ")
-	}
-	return fmt.Sprintf("%s; and %d more", strings.Join(broken[:shownDrift], "; "), len(broken)-shownDrift)
+	return strings.Join(quantity.Truncate(broken, shownDrift), "; ")
 }
 
 // noteDrift records the result of an inspection, unless another activation is served by now. It reports whether the

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -108,10 +108,7 @@ func layerNames(checks []layerCheck) string {
 	if len(names) == 1 {
 		return "layer " + names[0]
 	}
-	if len(names) > shown {
-		return fmt.Sprintf("layers %s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
-	}
-	return "layers " + strings.Join(names, ", ")
+	return "layers " + quantity.List(names, shown)
 }
 
 // problem reports a finding at the position of the layer's definition.

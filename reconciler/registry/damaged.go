@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -108,7 +108,7 @@ func (d *Damaged) Findings(layer *catalog.Layer) []geo.Finding {
 	d.mu.Unlock()
 	return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeFeature, Warning: true, Message: fmt.Sprintf(
 		"%s served without a geometry, because theirs cannot be shown: %s (%s: %s)",
-		countOf(len(ids)), listOf(ids), ids[0], reason),
+		countOf(len(ids)), quantity.List(ids, shownDamaged), ids[0], reason),
 		Redacted: countOf(len(ids)) + " served without a geometry, because theirs cannot be shown; " + whereToLook}}
 }
 
@@ -120,12 +120,4 @@ func countOf(n int) string {
 		return fmt.Sprintf("at least %d features are", n)
 	}
 	return fmt.Sprintf("%d features are", n)
-}
-
-// listOf names only the first few ids.
-func listOf(ids []string) string {
-	if len(ids) <= shownDamaged {
-		return strings.Join(ids, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(ids[:shownDamaged], ", "), len(ids)-shownDamaged)
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/failure"
+	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
 // SSHHead asks for branch heads over SSH. Each poll is a connection of its own.
@@ -138,5 +139,5 @@ func (s *sshSession) close() {
 
 // shellQuote quotes a path for the shell that the server runs the command with.
 func shellQuote(path string) string {
-	return "'" + strings.NewReplacer("'", `'\''`, "!", `'\!'`).Replace(path) + "'"
+	return strings.ReplaceAll(shell.Quote(path), "!", `'\!'`) // csh expands ! inside quotes too
 }

@@ -4,6 +4,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
 // UpdateCommand is how messages name the command that makes a layer fit its data again. Layers share imports, so a reader
@@ -25,7 +27,7 @@ func (s Source) Command(options ...string) string {
 		words = append(words, ShellPath(s.Path))
 	}
 	for _, argument := range s.Arguments {
-		words = append(words, shellQuote(argument))
+		words = append(words, shell.QuoteIfNeeded(argument))
 	}
 	return "`" + strings.Join(words, " ") + "`"
 }
@@ -39,11 +41,4 @@ func ArgumentPath(name string) string {
 }
 
 // ShellPath quotes a path for a command that people paste into a shell.
-func ShellPath(name string) string { return shellQuote(ArgumentPath(name)) }
-
-func shellQuote(word string) string {
-	if strings.Trim(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./=:") == "" {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
+func ShellPath(name string) string { return shell.QuoteIfNeeded(ArgumentPath(name)) }

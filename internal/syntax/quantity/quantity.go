@@ -1,4 +1,4 @@
-// Package quantity formats counts and distances for the sentences of a plan.
+// Package quantity formats counts, distances and lists for messages.
 package quantity
 
 import (

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -63,11 +64,8 @@ func Key(position int, name string) []byte {
 func List(names []string) string {
 	const limit = 30
 	var quoted []string
-	for _, name := range names[:min(len(names), limit)] {
+	for _, name := range names {
 		quoted = append(quoted, fmt.Sprintf("%.100q", name))
 	}
-	if len(names) > limit {
-		quoted = append(quoted, fmt.Sprintf("and %d more", len(names)-limit))
-	}
-	return strings.Join(quoted, ", ")
+	return strings.Join(quantity.Truncate(quoted, limit), ", ")
 }
