@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 	"github.com/honua-io/honua-gitops/test/wait"
@@ -17,9 +18,9 @@ import (
 
 // homesBench serves a file as the layers listed and unlisted, which hide every third row. listed also hides the column
 // owner. The hidden values depend on the secret; with an odd one, hidden rows have other ids and types too.
-func homesBench(t *testing.T, secret uint64, scheduler dataset.Scheduler) (*bench, *dataset.Cache) {
+func homesBench(t *testing.T, secret uint64, columns dataset.Scheduler) (*bench, *dataset.Cache) {
 	t.Helper()
-	b, cache := newBench(t, nil), dataset.NewCache(dataset.Config{Directory: t.TempDir(), ColumnScheduler: scheduler})
+	b, cache := newBench(t, nil), dataset.NewCache(dataset.Config{Directory: t.TempDir(), ColumnScheduler: columns})
 	t.Cleanup(cache.Close)
 	driver, err := geojson.New(geojson.Config{DataDirectory: b.directory, Logger: b.logger, Indexes: cache})
 	if err != nil {
@@ -63,7 +64,7 @@ func homesQuery(r *rand.Rand) string {
 
 func TestHiddenRowsAndColumnsAffectNoAnswer(t *testing.T) {
 	scanned, _ := homesBench(t, 0, nil)
-	indexed, cache := homesBench(t, 1, dataset.RunNow)
+	indexed, cache := homesBench(t, 1, dataset.ScheduleOn(scheduler.New(scheduler.Config{})))
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 100 {
 		query := homesQuery(r)

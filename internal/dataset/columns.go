@@ -15,6 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/platform/mmap"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 )
 
 const (
@@ -30,8 +31,12 @@ const (
 // that it passes to it. It returns the error of the work, or its own if it did not run it.
 type Scheduler func(ctx context.Context, memory int64, work func(context.Context) error) error
 
-// RunNow is the Scheduler that delays nothing.
-func RunNow(ctx context.Context, _ int64, work func(context.Context) error) error { return work(ctx) }
+// ScheduleOn returns a Scheduler that runs its work as bulk jobs of the lowest priority.
+func ScheduleOn(jobs *scheduler.Scheduler) Scheduler {
+	return func(ctx context.Context, memory int64, work func(context.Context) error) error {
+		return jobs.Run(ctx, &scheduler.Job{Memory: memory}, work)
+	}
+}
 
 // columnID names the index of one column of one open index.
 type columnID struct {

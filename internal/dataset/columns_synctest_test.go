@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -87,6 +88,9 @@ func (g *gate) open(result error) {
 	synctest.Wait()
 }
 
+// idleScheduler returns the scheduler of a node without other jobs.
+func idleScheduler() Scheduler { return ScheduleOn(scheduler.New(scheduler.Config{})) }
+
 func TestColumnsAreBuiltOnceAndOneAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, g := newLab(t), &gate{pass: make(chan error)}
@@ -110,7 +114,7 @@ func TestColumnsAreBuiltOnceAndOneAtATime(t *testing.T) {
 		l.must(c.Prune([]Spec{spec}, nil))
 		l.expectColumns(c, ColumnStats{Open: 2, Built: 2})
 
-		restarted := l.start(Config{ColumnScheduler: RunNow})
+		restarted := l.start(Config{ColumnScheduler: idleScheduler()})
 		l.must(restarted.Prune([]Spec{spec}, nil))
 		x = l.open(restarted, spec)
 		l.sortBy(x, "a")
@@ -134,7 +138,7 @@ func TestDamagedColumnIndexIsRebuilt(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, restart %t", name, restart), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					l := newLab(t)
-					c, spec := l.start(Config{ColumnScheduler: RunNow}), l.commit(tableFile(0))
+					c, spec := l.start(Config{ColumnScheduler: idleScheduler()}), l.commit(tableFile(0))
 					x := l.open(c, spec)
 					l.sortBy(x, "a")
 					path := c.columnFiles(spec.Key())[0]
@@ -142,7 +146,7 @@ func TestDamagedColumnIndexIsRebuilt(t *testing.T) {
 					l.must(errors.Join(err, harm(path, slices.Clone(content))))
 					want := ColumnStats{Open: 1, Built: 2}
 					if restart {
-						c, want.Built = l.start(Config{ColumnScheduler: RunNow}), 1
+						c, want.Built = l.start(Config{ColumnScheduler: idleScheduler()}), 1
 						x = l.open(c, spec)
 						l.must(os.WriteFile(filepath.Join(l.indexes, spec.Key()+".1"+temporaryEnding), content[:100], 0o600))
 						l.must(c.Prune([]Spec{spec}, nil))
@@ -162,7 +166,7 @@ func TestDamagedColumnIndexIsRebuilt(t *testing.T) {
 func TestFullDiskOnlyDelaysAColumnIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
-		c := l.start(Config{ColumnScheduler: RunNow, ReserveBytes: 1000})
+		c := l.start(Config{ColumnScheduler: idleScheduler(), ReserveBytes: 1000})
 		x := l.open(c, l.commit(tableFile(0)))
 		free := uint64(1000 + 12*tableRows - 1)
 		c.statfs = func(string) (diskspace.Space, error) { return diskspace.Space{Size: 1 << 30, Free: free}, nil }
@@ -185,8 +189,8 @@ func TestLimitsOfColumnIndexes(t *testing.T) {
 			want   ColumnStats
 		}{
 			{Config{}, ColumnStats{}},
-			{Config{ColumnScheduler: RunNow, MaxMemory: 2*24*tableRows - 1}, ColumnStats{Failed: 1}},
-			{Config{ColumnScheduler: RunNow, MaxMemory: 2 * 24 * tableRows}, ColumnStats{Open: 1, Built: 1}},
+			{Config{ColumnScheduler: idleScheduler(), MaxMemory: 2*24*tableRows - 1}, ColumnStats{Failed: 1}},
+			{Config{ColumnScheduler: idleScheduler(), MaxMemory: 2 * 24 * tableRows}, ColumnStats{Open: 1, Built: 1}},
 		} {
 			l := newLab(t)
 			c := l.start(test.config)
@@ -195,7 +199,7 @@ func TestLimitsOfColumnIndexes(t *testing.T) {
 		}
 		const sparse = 30
 		l := newLab(t)
-		c := l.start(Config{ColumnScheduler: RunNow})
+		c := l.start(Config{ColumnScheduler: idleScheduler()})
 		x := l.open(c, l.commit(tableFile(sparse)))
 		for i := range sparse {
 			l.sortBy(x, fmt.Sprint("c", i+1))

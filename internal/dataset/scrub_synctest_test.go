@@ -45,7 +45,7 @@ func TestScrubFindsSilentDamage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := newLab(t)
-				c, spec := l.start(Config{ColumnScheduler: RunNow}), l.commit(tableFile(0))
+				c, spec := l.start(Config{ColumnScheduler: idleScheduler()}), l.commit(tableFile(0))
 				x, other := l.open(c, spec), l.open(c, l.commit(pointsFile(3)))
 				l.sortBy(x, "a")
 				good, err := os.ReadFile(x.Path())
@@ -83,7 +83,7 @@ func TestScrubFindsSilentDamage(t *testing.T) {
 func TestScrubFindsADamagedColumnIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
-		c, spec := l.start(Config{ColumnScheduler: RunNow}), l.commit(tableFile(0))
+		c, spec := l.start(Config{ColumnScheduler: idleScheduler()}), l.commit(tableFile(0))
 		x := l.open(c, spec)
 		l.sortBy(x, "a")
 		l.rot(l.openForWriting(c.columnFiles(spec.Key())[0]))

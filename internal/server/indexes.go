@@ -1,12 +1,10 @@
 package server
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 )
@@ -26,10 +24,8 @@ func (srv *Server) newIndexes() *dataset.Cache {
 		Locate: func(file catalog.DataFile) string { return filepath.Join(root, node.DataFolder, file.SHA256) },
 		// The child counts for the node's cgroup, and has to end before the kernel ends them both.
 		MaxMemory: importMemory(cgroupMemory(os.DirFS("/"))), ReserveBytes: indexReserve,
-		Jobs: srv.jobs,
-		ColumnScheduler: func(ctx context.Context, memory int64, work func(context.Context) error) error {
-			return srv.jobs.Run(ctx, &scheduler.Job{Memory: memory}, work)
-		},
+		Jobs:            srv.jobs,
+		ColumnScheduler: dataset.ScheduleOn(srv.jobs),
 	})
 }
 

@@ -24,18 +24,16 @@ import (
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
-// Another program can run a node in its own process. The node deploys what a repository says, serves it, and stops when
-// its context ends.
-func TestANodeInsideThisProcess(t *testing.T) {
+func TestNodeServesItsRepositoryUntilItIsStopped(t *testing.T) {
 	settings, process, collections := oneNode(t)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	srv, err := New(ctx, settings, process)
-	if err != nil {
+	node := &supervisor{config: settings, process: process}
+	if err := node.begin(ctx); err != nil {
 		t.Fatal(err)
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- srv.Run(ctx) }()
+	go func() { ended <- node.run(ctx) }()
 	awaitCities(ctx, t, collections, ended)
 	stop()
 	if err := wait.Receive(t, ended); err != nil {

@@ -126,12 +126,12 @@ func TestStartsWithoutRoom(t *testing.T) {
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	srv, err := New(ctx, settings, process)
-	if err != nil {
+	node := &supervisor{config: settings, process: process}
+	if err := node.begin(ctx); err != nil {
 		t.Fatal(err)
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- srv.Run(ctx) }()
+	go func() { ended <- node.run(ctx) }()
 	awaitCities(ctx, t, collections, ended)
 	stop()
 	if err := wait.Receive(t, ended); err != nil {

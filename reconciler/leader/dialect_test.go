@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/checkout"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -111,7 +112,7 @@ func TestI12OneDigestInEveryFormat(t *testing.T) {
 // effect with the next commit under the new format.
 func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 	reading := commitOf("c2", hiding)
-	files := catalogFiles(reading.Files)
+	files, _ := checkout.Split(reading.Files)
 	_, digest, err := content.Encode(content.Bundle{Files: files})
 	if err != nil {
 		t.Fatal(err)
@@ -131,7 +132,7 @@ func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 // Rules that are newer than the active bundle do not refuse a commit that leaves the content unchanged.
 func TestNewRulesSpareWhatIsActive(t *testing.T) {
 	reading := commitOf("c2", `{"services": [], "Services": []}`)
-	files := catalogFiles(reading.Files)
+	files, _ := checkout.Split(reading.Files)
 	_, digest, err := content.Encode(content.Bundle{Files: files})
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	half "github.com/honua-io/honua-gitops/reconciler/node"
@@ -92,16 +93,32 @@ func (n *node) replicate() {
 		return
 	}
 	n.replicating = true
+	if n.reservations == nil { // one missing file is fetched directly, and two are a bulk transfer
+		n.reservations = &replicator.ReservationFetcher{Replicator: n.half.Data(), BulkBytes: dataBytes, Background: n.startTransfer}
+	}
 	n.run(func() {
 		w, data := n.w, n.half.Data()
 		for n.replicateAgain {
 			n.replicateAgain = false
-			if errors.Join(data.FetchReserved(w.ctx), data.FetchRetained(w.ctx), data.Report(w.ctx)) != nil {
+			if errors.Join(n.reservations.Step(w.ctx), data.FetchRetained(w.ctx), data.Report(w.ctx)) != nil {
 				w.sleep(500)
 				n.replicateAgain = n.member
 			}
 		}
 		n.replicating = false
+	})
+}
+
+// startTransfer repeats a bulk transfer in a task of its own.
+func (n *node) startTransfer(transfer replicator.BulkTransfer) {
+	n.w.count("bulk transfers")
+	n.after(1, func() {
+		n.run(func() {
+			for done := false; !done; n.w.sleep(500) {
+				done, _ = transfer(n.w.ctx) // a failed attempt is repeated
+				n.after(1, n.replicate)     // to report the new files
+			}
+		})
 	})
 }
 

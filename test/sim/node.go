@@ -2,6 +2,7 @@ package sim
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	half "github.com/honua-io/honua-gitops/reconciler/node"
 )
 
@@ -63,6 +64,7 @@ type node struct {
 	unreachable map[string]int64
 	// replicating and replicateAgain are like acting and again, for data files.
 	replicating, replicateAgain bool
+	reservations                *replicator.ReservationFetcher
 	// fullUntil is the time until which its disk has no room for data files.
 	fullUntil int64
 	// throttled is its newest slow import.

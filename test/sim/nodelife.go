@@ -21,6 +21,7 @@ func (n *node) crash(power bool, why string) {
 	n.state, n.applied, n.shown, n.half = nil, 0, 0, nil
 	n.pulling, n.acting, n.again = false, false, false
 	n.waiters, n.replicating = nil, false
+	n.reservations = nil
 	if w.raft.leader == n {
 		w.depose("its process died")
 	}

@@ -74,6 +74,9 @@ type process struct {
 	mount *memdisk.Mount
 	// running has the steps that are in progress. Run has one loop for each.
 	running map[string]bool
+	fetcher *ReservationFetcher
+	// transfers are those that the fetcher has started. One that is done is nil.
+	transfers []BulkTransfer
 }
 
 var errConnectionLost = errors.New("connection lost")
@@ -123,7 +126,28 @@ func (m *model) start(n *modelNode) {
 		},
 	})
 	m.require(err == nil, "a replicator opens after any crash: %v", err)
+	p.fetcher = &ReservationFetcher{
+		Replicator: p.Replicator,
+		BulkBytes:  int64(len("roads")),
+		Background: func(transfer BulkTransfer) { p.transfers = append(p.transfers, transfer) },
+	}
 	n.process = p
+}
+
+// continueTransfers begins the next attempt of each bulk transfer.
+func (m *model) continueTransfers(p *process) {
+	for i, transfer := range p.transfers {
+		if transfer == nil {
+			continue
+		}
+		m.begin(p, fmt.Sprint("bulk transfer ", i), func() error {
+			done, err := transfer(m.t.Context())
+			if done {
+				p.transfers[i] = nil
+			}
+			return err
+		})
+	}
 }
 
 // deliver lets time pass for a message, and returns an error if it is lost.
@@ -181,8 +205,10 @@ func (m *model) step() {
 	switch {
 	case dice < 30:
 		m.begin(p, "Report", func() error { return p.Report(ctx) })
+	case dice < 40:
+		m.begin(p, "reservations", func() error { return p.fetcher.Step(ctx) })
 	case dice < 50:
-		m.begin(p, "FetchReserved", func() error { return p.FetchReserved(ctx) })
+		m.continueTransfers(p)
 	case dice < 55:
 		m.begin(p, "scrub", func() error { return m.scrub(p) })
 	case dice < 62:
@@ -236,7 +262,8 @@ func (m *model) commit(p *process) error {
 		}
 		files = append(files, bundle.Reference{Path: text, SHA256: hash, Size: int64(len(text))})
 	}
-	return p.Propose(m.t.Context(), fsm.ReserveData("prod", "digest", "commit", files)[0])
+	digest := seed.Pick(m.random, "one", "another")
+	return p.Propose(m.t.Context(), fsm.ReserveData("prod", digest, "commit", files)[0])
 }
 
 func (m *model) scrub(p *process) error {
@@ -335,7 +362,9 @@ func (m *model) checkConvergence() {
 		for _, n := range m.nodes {
 			n.full = false
 			n.Check(ctx, n.Blobs().Hashes())
-			_ = n.FetchReserved(ctx) // a holder may only now find that its copy is corrupt
+			_ = n.fetcher.Step(ctx) // a holder may only now find that its copy is corrupt
+			m.continueTransfers(n.process)
+			m.require(m.tasks.Finish(maxSteps), "transfers end")
 			m.require(n.Report(ctx) == nil, "%s reports", n.id)
 		}
 	}

@@ -8,66 +8,85 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// bulkBytes is the size above which the files of a reservation are fetched in a goroutine of their own, so that other
-// environments do not wait for them (I22).
+// bulkBytes is the ReservationFetcher.BulkBytes of a node.
 const bulkBytes = 4 << 20
 
-// FetchReserved deletes what nothing needs, and gets the files for which a commit or a restore waits. An ephemeral
-// replica leaves those to the voters.
-func (r *Replicator) FetchReserved(ctx context.Context) error {
-	return r.eachReserved(func(reservation *fsm.Reservation) error { return r.fetchMissing(ctx, reservation) })
+// ReservationFetcher gets the files for which a commit or a restore waits. It starts no goroutine and no timer, so that
+// deterministic tests can schedule the same steps as Run.
+type ReservationFetcher struct {
+	Replicator *Replicator
+	// BulkBytes is the size above which the missing files of a reservation are fetched in the background, so that other
+	// environments do not wait for them (I22).
+	BulkBytes int64
+	// Background starts a loop that repeats a transfer until it is done, and does not wait for it.
+	Background func(BulkTransfer)
+
+	inBackground sync.Map // of reservationKey
 }
 
-// followReservations repeats FetchReserved until ctx ends, but does not wait for bulk transfers.
-func (r *Replicator) followReservations(ctx context.Context) {
-	var transfers sync.WaitGroup
-	defer transfers.Wait()
-	var inBackground sync.Map // by environment and digest
-	r.repeat(ctx, func(ctx context.Context) error {
-		return r.eachReserved(func(reservation *fsm.Reservation) error {
-			key := [2]string{reservation.Environment, reservation.Digest}
-			if _, running := inBackground.Load(key); running {
-				return nil
-			}
-			if _, size := r.missingOf(reservation); size <= bulkBytes {
-				return r.fetchMissing(ctx, reservation)
-			}
-			inBackground.Store(key, true)
-			transfers.Go(func() {
-				defer inBackground.Delete(key)
-				r.followReservation(ctx, reservation.Environment, reservation.Digest)
-			})
-			return nil
-		})
-	}, nil)
-}
+// BulkTransfer tries once to get the files of one reservation. done reports that the reservation has ended.
+type BulkTransfer func(ctx context.Context) (done bool, err error)
 
-// followReservation gets the files of one reservation as long as that lasts.
-func (r *Replicator) followReservation(ctx context.Context, environment, digest string) {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	r.repeat(ctx, func(ctx context.Context) error {
-		reservation := r.config.Store.State().Reservation(environment)
-		if !reservation.Granted() || reservation.Digest != digest {
-			stop()
-			return nil
-		}
-		return r.fetchMissing(ctx, reservation)
-	}, nil)
-}
+type reservationKey struct{ environment, digest string }
 
-func (r *Replicator) eachReserved(fetch func(*fsm.Reservation) error) error {
+// Step deletes the files that nothing needs, fetches small reservations, and starts the transfers of large ones. An
+// ephemeral replica leaves reservations to the voters. Calls must not overlap.
+func (f *ReservationFetcher) Step(ctx context.Context) error {
+	r := f.Replicator
 	failed := r.Prune()
 	if r.config.Ephemeral {
 		return failed
 	}
 	for reservation := range r.config.Store.State().Reservations() {
 		if reservation.Granted() {
-			err := fetch(reservation)
+			err := f.fetch(ctx, reservation)
 			failed = cmp.Or(failed, err)
 		}
 	}
 	return failed
+}
+
+func (f *ReservationFetcher) fetch(ctx context.Context, reservation *fsm.Reservation) error {
+	r := f.Replicator
+	key := reservationKey{reservation.Environment, reservation.Digest}
+	if _, running := f.inBackground.Load(key); running {
+		return nil
+	}
+	if _, size := r.missingOf(reservation); size <= f.BulkBytes {
+		return r.fetchMissing(ctx, reservation)
+	}
+	f.inBackground.Store(key, true)
+	f.Background(func(ctx context.Context) (bool, error) {
+		current := r.config.Store.State().Reservation(key.environment)
+		if !current.Granted() || current.Digest != key.digest {
+			f.inBackground.Delete(key)
+			return true, nil
+		}
+		return false, r.fetchMissing(ctx, current)
+	})
+	return nil
+}
+
+// followReservations runs a ReservationFetcher until ctx ends.
+func (r *Replicator) followReservations(ctx context.Context) {
+	var transfers sync.WaitGroup
+	defer transfers.Wait()
+	fetcher := ReservationFetcher{Replicator: r, BulkBytes: bulkBytes, Background: func(transfer BulkTransfer) {
+		transfers.Go(func() { r.repeatTransfer(ctx, transfer) })
+	}}
+	r.repeat(ctx, fetcher.Step, nil)
+}
+
+func (r *Replicator) repeatTransfer(ctx context.Context, transfer BulkTransfer) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	r.repeat(ctx, func(ctx context.Context) error {
+		done, err := transfer(ctx)
+		if done {
+			stop()
+		}
+		return err
+	}, nil)
 }
 
 func (r *Replicator) missingOf(reservation *fsm.Reservation) (hashes []string, size int64) {

@@ -22,9 +22,10 @@ func (l *lab) retain(text string) {
 func TestEphemeralReplicaKeepsOtherFilesOnlyWhileNeeded(t *testing.T) {
 	inLab(t, func(l *lab) {
 		replica := l.third(func(c *Config) { c.Ephemeral = true })
+		fetcher := ReservationFetcher{Replicator: replica, BulkBytes: bulkBytes}
 		holds := func(when string, want bool) {
 			l.t.Helper()
-			l.must(replica.FetchReserved(l.t.Context()))
+			l.must(fetcher.Step(l.t.Context()))
 			l.must(replica.FetchRetained(l.t.Context()))
 			if got := replica.Blobs().Has(hashOf(parcels)); got != want {
 				l.t.Errorf("%s, the replica has the file: %t", when, got)
