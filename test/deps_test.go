@@ -51,18 +51,18 @@ func folderRules() []folderRule {
 		{"api", []string{"fsm", "proto", "reconciler/catalog", "reconciler/content", "reconciler/policy", "reconciler/registry"},
 			"the API answers from the state; it reaches cluster and control loops through interfaces of its own"},
 		{"api/client", []string{"proto"}, "programs that call a cluster do not link its server"},
-		{"internal", []string{"proto", "api/client"}, "what everybody may import can import nothing of the server"},
+		{"internal", []string{"proto"}, "what everybody may import can import nothing of the server"},
 		{"internal/fileformat", nil, "the parser and the readers both consult it"},
 		{"internal/geo", []string{"reconciler/catalog"}, "geometries, CRSs, filters and tiles are values, whichever source they come from"},
 		{"internal/dataset", []string{"reconciler/catalog"}, "data files are read and indexed without a cluster, and without the registry that serves them"},
 		{"internal/blobstore/replicator", []string{"fsm", "proto"}, "it compares a disk with the state, and knows nothing of what the files mean"},
-		{"internal/replica", []string{"fsm", "proto"}, "it compares the statuses of nodes, and does not know how layers are served"},
+		{"cmd/honua/internal/replica", []string{"fsm", "proto"}, "it compares the statuses of nodes, and does not know how layers are served"},
 		{"internal/checkout", []string{"gitsync", "reconciler/catalog"}, "which files belong to a version can be asked offline, without a cluster"},
 		{"internal/scaffold", []string{"gitsync"}, "it makes a repository, and knows nothing of clusters"},
 		{"cmd/honua/internal/devcluster", []string{"api/client", "cmd/honua/internal/terminal", "gitsync", "proto"}, "it runs nodes as processes, on the branch of a working tree"},
 		{"cmd/honua/internal/layeredit", []string{"gitsync", "reconciler/catalog", "reconciler/registry"}, "layers are written offline, with the code that nodes read them with"},
 		{"internal/planning", []string{"fsm", "reconciler/catalog", "reconciler/content", "reconciler/policy"}, "a plan follows from two versions, with or without a cluster"},
-		{"internal/server", []string{anything}, "the parts of a node are wired here, and only here"},
+		{"cmd/honua/internal/server", []string{anything}, "the parts of a node are wired here, and only here"},
 		{"cmd", []string{anything}, "commands drive all of it"},
 		{"deploy", []string{anything}, "checks of what is deployed look at all of it"},
 		{"test", []string{anything}, "tests drive all of it"},
@@ -81,7 +81,6 @@ func ownerRules() []ownerRule {
 		{"github.com/hashicorp/raft", "cluster", "its pitfalls are dealt with in one place, and the rest of the program sees terms, proposals and reads"},
 		{"github.com/hashicorp/memberlist", "cluster", "gossip finds peers and must never be mistaken for membership"},
 		{"github.com/go-git/", "gitsync", "what a hostile repository can do to the library is contained in one place"},
-		{module + "internal/server", "cmd", "a node stands above all parts: what it is made of cannot import it"},
 	}
 }
 
@@ -131,6 +130,18 @@ func TestGeodataImportsFlowOneWay(t *testing.T) {
 		}
 		for _, problem := range checkGeodataFlow(name, imports) {
 			t.Error(problem)
+		}
+	}
+}
+
+// The folder rules check direct imports. This also holds through other packages, and whatever those rules allow.
+func TestInternalDoesNotDependOnAPIOrCluster(t *testing.T) {
+	for _, p := range listPackages(t) {
+		for _, path := range p.Deps {
+			above := inFolder(path, module+"api") || inFolder(path, module+"cluster")
+			if above && inFolder(p.ImportPath, module+"internal") {
+				t.Errorf("%s must not depend on %s: move it below cmd/honua/internal", p.ImportPath, path)
+			}
 		}
 	}
 }
@@ -258,16 +269,18 @@ func TestImportRulesBite(t *testing.T) {
 		{"cluster/internal/storage", module + "fsm", true},
 		{"cluster/internal/gossip", module + "cluster/internal/storage", true},
 		{"api/client", module + "api/admin", true},
-		{"cmd/honua", module + "internal/server", false},
-		{"internal/server", module + "cluster", false},
-		{"api/client", module + "internal/server", true},
-		{"api/admin", module + "internal/server", true},
+		{"cmd/honua", module + "cmd/honua/internal/server", false},
+		{"cmd/honua/internal/server", module + "cluster", false},
+		{"api/client", module + "cmd/honua/internal/server", true},
+		{"api/admin", module + "cmd/honua/internal/server", true},
 		{"internal/geo/mvt", module + "reconciler/registry", true},
 		{"internal/geo/mvt", module + "internal/dataset/index", true},
 		{"internal/geo/cql", module + "reconciler/catalog", false},
 		{"internal/dataset/index", module + "reconciler/registry/cql", true},
 		{"internal/dataset/index", module + "internal/geo/cql", false},
-		{"internal/server", module + "internal/server/listen", false},
+		{"cmd/honua/internal/server", module + "cmd/honua/internal/server/listen", false},
+		{"internal/support", module + "api/client", true},
+		{"internal/planning", module + "cluster", true},
 		{"newfolder", "fmt", true},
 	}
 	for _, test := range tests {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/collector"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
@@ -31,7 +32,7 @@ For a node that is not running, run the command on its machine: --config names i
 file (- for standard input). With --duration, metrics and stacks are sampled repeatedly, to show what grows.`
 
 func newDebugBundleCommand(s *session) *cobra.Command {
-	var f support.CollectorConfig
+	var f collector.Config
 	command := &cobra.Command{
 		Use:   "bundle [FILE]",
 		Short: "Write a support bundle without secrets (default honua-debug-TIME.tar.gz)",
@@ -65,7 +66,7 @@ func newDebugBundleCommand(s *session) *cobra.Command {
 }
 
 // bundle writes a support bundle, and prints what could not be collected.
-func (s *session) bundle(ctx context.Context, f support.CollectorConfig, path, root string, now time.Time) error {
+func (s *session) bundle(ctx context.Context, f collector.Config, path, root string, now time.Time) error {
 	if _, err := os.Lstat(path); err == nil {
 		return fmt.Errorf("%s is there already: name another file", path)
 	}
@@ -77,7 +78,7 @@ func (s *session) bundle(ctx context.Context, f support.CollectorConfig, path, r
 	err = durable.Write(path, func(file durable.File) error {
 		archive := support.NewArchive(file, root, now, support.Index{Version: buildinfo.Get().Version, Addresses: target.Addresses})
 		f.Addresses, f.Connect, f.Token, f.Cluster, f.Input = target.Addresses, s.clientOf, target.Token, s.clusterParts, s.in
-		if err := support.Collect(ctx, archive, f); err != nil {
+		if err := collector.Collect(ctx, archive, f); err != nil {
 			return err
 		}
 		err := archive.Close()

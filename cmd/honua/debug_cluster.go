@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 
-	"github.com/honua-io/honua-gitops/internal/support"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/collector"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -16,17 +16,17 @@ const (
 
 // clusterParts asks any node for the cluster's servers, and returns the parts of a support bundle that describe the
 // whole cluster.
-func (s *session) clusterParts(ctx context.Context) ([]support.Server, []support.Part, error) {
+func (s *session) clusterParts(ctx context.Context) ([]collector.Server, []collector.Part, error) {
 	status, err := s.clusterStatus(ctx, readFlags{stale: true})
 	if err != nil {
 		return nil, nil, err
 	}
-	var servers []support.Server
+	var servers []collector.Server
 	for _, server := range status.Servers {
-		servers = append(servers, support.Server{ID: server.ID, Address: server.GRPCAddress})
+		servers = append(servers, collector.Server{ID: server.ID, Address: server.GRPCAddress})
 	}
 	list, failed := s.environments(ctx, pb.Consistency_CONSISTENCY_STALE)
-	parts := []support.Part{
+	parts := []collector.Part{
 		{Name: "status", Read: func(context.Context) (any, error) { return status, nil }},
 		{Name: "environments", Read: func(context.Context) (any, error) { return list, failed }},
 		{Name: "members", Read: func(ctx context.Context) (any, error) { return s.members(ctx) }},
@@ -38,7 +38,7 @@ func (s *session) clusterParts(ctx context.Context) ([]support.Server, []support
 		}},
 	}
 	for _, e := range list.Environments {
-		parts = append(parts, support.Part{Name: "activations/" + e.Name, Read: func(ctx context.Context) (any, error) {
+		parts = append(parts, collector.Part{Name: "activations/" + e.Name, Read: func(ctx context.Context) (any, error) {
 			return s.activations(ctx, e.Name, bundledActivations, pb.Consistency_CONSISTENCY_STALE)
 		}})
 	}

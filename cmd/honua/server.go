@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/internal/server"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/server"
 )
 
 const serverLong = `Runs one node: it takes part in its cluster, serves the layers of the active

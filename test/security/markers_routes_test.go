@@ -101,7 +101,7 @@ func everyMethod(t *testing.T) (reading, changing []protoreflect.MethodDescripto
 func everyRequest(t *testing.T) (requests []string) {
 	t.Helper()
 	paths := lookUpRoutes(t, ogcRoutes(), `\broute[A-Z]\w* += (".*")`, "api/ogc")
-	for _, request := range lookUpRoutes(t, httpRoutes(), `(?m)^\s*\w+\.Handle(?:Func)?\(([^,]+),`, "api/*", "internal/server") {
+	for _, request := range lookUpRoutes(t, httpRoutes(), `(?m)^\s*\w+\.Handle(?:Func)?\(([^,]+),`, "api/*", "cmd/honua/internal/server") {
 		for _, path := range paths {
 			requests = append(requests, strings.ReplaceAll(request, "{ogc}", path))
 		}

@@ -23,6 +23,8 @@ import (
 	"github.com/honua-io/honua-gitops/api/web"
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/cluster/backup"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/replica"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/server/listen"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
@@ -31,9 +33,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
-	"github.com/honua-io/honua-gitops/internal/replica"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
-	"github.com/honua-io/honua-gitops/internal/server/listen"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
@@ -112,7 +112,6 @@ type Server struct {
 	// pinned is the environment at /ogc, once it is settled.
 	pinned atomic.Pointer[string]
 }
-
 
 func (srv *Server) open(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{

@@ -1,4 +1,6 @@
-package support
+// Package collector fills a support bundle for the CLI. It asks each node for its files over the API, and reads those of
+// a node on this machine from the disk, because a bundle is also needed if no node runs.
+package collector
 
 import (
 	"context"
@@ -14,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/support"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -23,8 +26,8 @@ const (
 	collectTimeout = 30 * time.Second
 )
 
-// CollectorConfig says which nodes and files a support bundle is collected from.
-type CollectorConfig struct {
+// Config says which nodes and files a support bundle is collected from.
+type Config struct {
 	// Addresses are asked first. The cluster names the other nodes.
 	Addresses []string
 	// Connect makes a connection to one node.
@@ -57,18 +60,18 @@ type Part struct {
 // collector fills a support bundle. If something cannot be collected, it lists that as a problem and continues, because
 // a bundle is needed most when little works.
 type collector struct {
-	config   CollectorConfig
-	archive  *Archive
-	scrubber *Scrubber
+	config   Config
+	archive  *support.Archive
+	scrubber *support.Scrubber
 	// asked has a client for each node that answered, by the node's id.
 	asked map[string]*client.Client
 }
 
 // Collect fills an archive. It returns an error only if it cannot write, or if there is nothing to write.
-func Collect(ctx context.Context, archive *Archive, config CollectorConfig) error {
-	c := &collector{config: config, archive: archive, scrubber: NewScrubber(config.Token), asked: map[string]*client.Client{}}
+func Collect(ctx context.Context, archive *support.Archive, config Config) error {
+	c := &collector{config: config, archive: archive, scrubber: support.NewScrubber(config.Token), asked: map[string]*client.Client{}}
 	defer c.close()
-	if err := c.archive.Add(JSON("client/version.json", buildinfo.Get())); err != nil {
+	if err := c.archive.Add(support.JSON("client/version.json", buildinfo.Get())); err != nil {
 		return err
 	}
 	servers, parts, reached := c.config.Cluster(ctx)
@@ -100,9 +103,9 @@ func (c *collector) cluster(ctx context.Context, parts []Part) error {
 	for _, part := range parts {
 		name := "cluster/" + part.Name + ".json"
 		value, err := part.Read(ctx)
-		file := File{Name: name, Err: err}
+		file := support.File{Name: name, Err: err}
 		if err == nil {
-			file = JSON(name, value)
+			file = support.JSON(name, value)
 		}
 		if err := c.add(file); err != nil {
 			return err
@@ -134,7 +137,7 @@ func (c *collector) nodes(ctx context.Context, servers []Server) error {
 func (c *collector) node(ctx context.Context, name, address string) error {
 	at, err := c.config.Connect([]string{address})
 	if err != nil {
-		return c.add(File{Name: name, Err: err})
+		return c.add(support.File{Name: name, Err: err})
 	}
 	id, files, err := ask(ctx, at, false)
 	if c.asked[id] != nil { // two addresses lead to the same node
@@ -145,9 +148,9 @@ func (c *collector) node(ctx context.Context, name, address string) error {
 		err = errors.New(client.Message(err))
 		if id == "" {
 			at.Close()
-			return c.add(File{Name: name, Err: err})
+			return c.add(support.File{Name: name, Err: err})
 		}
-		files = append(files, File{Name: "the rest", Err: err})
+		files = append(files, support.File{Name: "the rest", Err: err})
 	}
 	c.asked[id] = at
 	return c.addAll("nodes/"+id, files)
@@ -159,7 +162,7 @@ const maxAnswer = 64 << 20
 var errTooMuch = fmt.Errorf("the node sent more than %d bytes", maxAnswer)
 
 // ask collects the files of one node. If it fails, it may still return some of them.
-func ask(ctx context.Context, at *client.Client, sample bool) (id string, files []File, err error) {
+func ask(ctx context.Context, at *client.Client, sample bool) (id string, files []support.File, err error) {
 	ctx, cancel := context.WithTimeout(ctx, collectTimeout)
 	defer cancel()
 	stream, err := at.Debug().CollectDebug(ctx, &pb.CollectDebugRequest{Sample: sample})
@@ -184,9 +187,9 @@ func ask(ctx context.Context, at *client.Client, sample bool) (id string, files 
 }
 
 // joined appends a part of a file to the file that it belongs to.
-func joined(files []File, part *pb.CollectDebugResponse) []File {
+func joined(files []support.File, part *pb.CollectDebugResponse) []support.File {
 	if len(files) == 0 || files[len(files)-1].Name != part.GetName() {
-		files = append(files, File{Name: part.GetName()})
+		files = append(files, support.File{Name: part.GetName()})
 	}
 	last := &files[len(files)-1]
 	last.Content = append(last.Content, part.GetData()...)
@@ -203,11 +206,11 @@ func (c *collector) local(ctx context.Context) error {
 	}
 	settings, err := config.Load(c.config.File, os.Environ())
 	if err != nil {
-		return errors.Join(c.add(File{Name: "local/configuration.json", Err: err}), c.addLog())
+		return errors.Join(c.add(support.File{Name: "local/configuration.json", Err: err}), c.addLog())
 	}
-	c.scrubber = NewScrubber(append(settings.Secrets(), c.config.Token)...)
-	for file := range NodeFiles(ctx, c.config.File, settings) {
-		if err := c.addAll("local", []File{file}); err != nil {
+	c.scrubber = support.NewScrubber(append(settings.Secrets(), c.config.Token)...)
+	for file := range support.NodeFiles(ctx, c.config.File, settings) {
+		if err := c.addAll("local", []support.File{file}); err != nil {
 			return err
 		}
 	}
@@ -222,12 +225,12 @@ func (c *collector) addLog() error {
 	return c.add(c.logFile())
 }
 
-func (c *collector) logFile() File {
+func (c *collector) logFile() support.File {
 	const name = "local/log.txt"
 	if c.config.Log == "-" {
-		return TailOf(name, c.config.Input, bundledLog)
+		return support.TailOf(name, c.config.Input, bundledLog)
 	}
-	return Tail(name, c.config.Log, bundledLog)
+	return support.Tail(name, c.config.Log, bundledLog)
 }
 
 // samples asks the nodes that answered again, once in each interval.
@@ -242,7 +245,7 @@ func (c *collector) samples(ctx context.Context) error {
 		for _, id := range slices.Sorted(maps.Keys(c.asked)) {
 			_, files, err := ask(ctx, c.asked[id], true)
 			if err != nil {
-				files = append(files, File{Name: "the rest", Err: errors.New(client.Message(err))})
+				files = append(files, support.File{Name: "the rest", Err: errors.New(client.Message(err))})
 			}
 			if err := c.addAll(fmt.Sprintf("nodes/%s/samples/%03d", id, n), files); err != nil {
 				return err
@@ -252,7 +255,7 @@ func (c *collector) samples(ctx context.Context) error {
 	return nil
 }
 
-func (c *collector) addAll(below string, files []File) error {
+func (c *collector) addAll(below string, files []support.File) error {
 	for _, file := range files {
 		file.Name = below + "/" + file.Name
 		if err := c.add(file); err != nil {
@@ -265,7 +268,7 @@ func (c *collector) addAll(below string, files []File) error {
 // add writes a file. Nodes have already removed their own secrets. This removes
 // the secrets that are known here, and texts that look like secrets. Profiles
 // are binary and are not changed.
-func (c *collector) add(file File) error {
+func (c *collector) add(file support.File) error {
 	if path.Ext(file.Name) != ".pprof" {
 		file.Content = c.scrubber.Scrub(file.Content)
 	}

@@ -23,7 +23,7 @@ func TestNodeAndImportFitTheCgroup(t *testing.T) {
 }
 
 func TestKilledChildDoesNotStopTheSystemdUnit(t *testing.T) {
-	unit, err := os.ReadFile("../../deploy/systemd/honua.service")
+	unit, err := os.ReadFile("../../../../deploy/systemd/honua.service")
 	if err != nil {
 		t.Fatal(err)
 	}

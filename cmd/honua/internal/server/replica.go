@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/web"
-	"github.com/honua-io/honua-gitops/internal/replica"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/replica"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
