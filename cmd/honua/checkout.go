@@ -10,7 +10,7 @@ import (
 
 // openCheckout opens the configuration in a folder, with the limits that a node would take from the environment
 // variables. The caller closes it.
-func (*session) openCheckout(dir string) (*checkout.Checkout, error) {
+func openCheckout(dir string) (*checkout.Checkout, error) {
 	limits, err := config.LimitsFrom(os.Environ())
 	if err != nil {
 		return nil, err

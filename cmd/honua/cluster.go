@@ -188,10 +188,11 @@ func (s *session) members(ctx context.Context) (list view.MemberList, err error)
 
 func newClusterTransferCommand(s *session) *cobra.Command {
 	return &cobra.Command{
-		Use:     "transfer-leader [NODE]",
-		Short:   "Transfer leadership to a node, or to the most up-to-date one",
-		Example: "  honua cluster transfer-leader node2",
-		Args:    cobra.MaximumNArgs(1),
+		Use:         "transfer-leader [NODE]",
+		Short:       "Transfer leadership to a node, or to the most up-to-date one",
+		Example:     "  honua cluster transfer-leader node2",
+		Args:        cobra.MaximumNArgs(1),
+		Annotations: markChangesCluster(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.checkFormat(); err != nil {
 				return err

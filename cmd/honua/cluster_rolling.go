@@ -44,6 +44,7 @@ func newRollingRestartCommand(s *session) *cobra.Command {
 		Use: "rolling-restart [NODE…] --command COMMAND", Short: "Restart nodes one at a time", Long: rollingLong,
 		Example: "  honua cluster rolling-restart --command 'ssh \"$HONUA_HOST\" sudo systemctl restart honua'\n" +
 			"  honua cluster rolling-restart node2 --within 5m --command './restart.sh \"$HONUA_NODE\"'",
+		Annotations: markChangesCluster(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.nodes = args
 			return r.run(cmd.Context())

@@ -3,6 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/internal/config"
@@ -11,7 +13,7 @@ import (
 
 // checkWorkloads adds to a report which issuers of jobs do not show their keys.
 func checkWorkloads(ctx context.Context, file string, c *config.Config, to *doctor.Report) {
-	for _, name := range sortedKeys(c.Auth.Workloads) {
+	for _, name := range slices.Sorted(maps.Keys(c.Auth.Workloads)) {
 		w, key := c.Auth.Workloads[name], "Auth.Workloads."+name
 		authorities, fileErr := auth.Authorities(w.CAFile)
 		issuer, err := auth.NewOIDC(auth.OIDCConfig{

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -36,7 +37,7 @@ func newContextListCommand(s *session) *cobra.Command {
 				return err
 			}
 			views := []contextView{}
-			for _, name := range sortedKeys(all.ByName) {
+			for _, name := range slices.Sorted(maps.Keys(all.ByName)) {
 				views = append(views, contextView{name, name == s.contextName(all), all.ByName[name].Addresses, all.ByName[name].Credential()})
 			}
 			return s.print(map[string]any{"contexts": views}, func(w io.Writer) error {

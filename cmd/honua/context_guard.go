@@ -9,14 +9,17 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 )
 
+// annotationChangesCluster is the key in cobra.Command.Annotations that markChangesCluster sets.
+const annotationChangesCluster = "changesCluster"
+
+// markChangesCluster returns the annotations of a command that changes a cluster, but has no --request-id.
+func markChangesCluster() map[string]string {
+	return map[string]string{annotationChangesCluster: "true"}
+}
+
 // changesCluster reports whether a command changes the cluster that it calls.
 func changesCluster(cmd *cobra.Command) bool {
-	switch strings.TrimPrefix(cmd.CommandPath(), "honua ") {
-	case "cluster gossip-key install", "cluster gossip-key remove", "cluster gossip-key use", "cluster rolling-restart",
-		"cluster transfer-leader", "notification test", "token create":
-		return true
-	}
-	return cmd.Flags().Lookup("request-id") != nil
+	return cmd.Annotations[annotationChangesCluster] != "" || cmd.Flags().Lookup("request-id") != nil
 }
 
 // guardContext names the context of a command that changes a cluster. While a development cluster runs, a person who

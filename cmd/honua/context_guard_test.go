@@ -87,7 +87,7 @@ func TestEveryOperatingCommandIsClassified(t *testing.T) {
 	var check func(*cobra.Command)
 	check = func(cmd *cobra.Command) {
 		if !cmd.HasSubCommands() && changesCluster(cmd) == slices.Contains(harmless, cmd.Name()) {
-			t.Errorf("%s: list it either in changesCluster or as harmless", cmd.CommandPath())
+			t.Errorf("%s: either annotate it with cli.MarkChangesCluster, or list it as harmless", cmd.CommandPath())
 		}
 		for _, child := range cmd.Commands() {
 			check(child)

@@ -77,7 +77,8 @@ func (s *session) bundle(ctx context.Context, f collector.Config, path, root str
 	var index support.Index
 	err = durable.Write(path, func(file durable.File) error {
 		archive := support.NewArchive(file, root, now, support.Index{Version: buildinfo.Get().Version, Addresses: target.Addresses})
-		f.Addresses, f.Connect, f.Token, f.Cluster, f.Input = target.Addresses, s.clientOf, target.Token, s.clusterParts, s.in
+	parts := func(ctx context.Context) ([]collector.Server, []collector.Part, error) { return s.clusterParts(ctx) }
+		f.Addresses, f.Connect, f.Token, f.Cluster, f.Input = target.Addresses, s.clientOf, target.Token, parts, s.in
 		if err := collector.Collect(ctx, archive, f); err != nil {
 			return err
 		}

@@ -172,7 +172,10 @@ func TestDebugBundleWithoutANode(t *testing.T) {
 	if !strings.Contains(problemWith(index, "local/journal.jsonl"), "open ") || !strings.Contains(found["local/log.txt"], "noise") {
 		t.Errorf("%+v", index.Problems)
 	}
-	var shown bundleView
+	var shown struct {
+		File string `json:"file"`
+		support.Index
+	}
 	if err := json.Unmarshal([]byte(r.out), &shown); err != nil || shown.File != path || len(shown.Files) != len(index.Files) {
 		t.Errorf("%v: %s", err, r.out)
 	}

@@ -52,7 +52,7 @@ func (s *session) watchOne(ctx context.Context, request *pb.WatchDeploymentsRequ
 			return nil
 		}
 		last = m.GetDeployment()
-		display.deployment(last)
+		showDeployment(display, last)
 		if ended(last) {
 			return errSettled
 		}
@@ -67,7 +67,9 @@ func (s *session) watchOne(ctx context.Context, request *pb.WatchDeploymentsRequ
 
 // watchAll prints every event until the command is interrupted, which is its normal end.
 func (s *session) watchAll(ctx context.Context, request *pb.WatchDeploymentsRequest) error {
-	err := s.watchEvents(ctx, request, s.printEvent)
+	err := s.watchEvents(ctx, request, func(m *pb.WatchDeploymentsResponse) error {
+		return s.printEvent(m)
+	})
 	if errors.Is(ctx.Err(), context.Canceled) && errors.Is(err, context.Canceled) {
 		err = nil
 	}

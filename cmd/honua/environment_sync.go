@@ -95,7 +95,7 @@ func (s *session) untilSynced(ctx context.Context, name string, answer *pb.SyncE
 		end.result, end.message = syncOutcome(end.environment, m.GetPollGeneration(), answer.GetGeneration())
 		if d := end.environment.GetCurrentDeployment(); d != nil && (inFlight(end.environment) || d.GetId() == followed) {
 			followed = d.GetId()
-			display.deployment(d)
+			showDeployment(display, d)
 		} else if end.result == syncRunning {
 			display.show([]string{end.message})
 		}

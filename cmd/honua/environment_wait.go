@@ -54,7 +54,7 @@ func (s *session) waitFor(ctx context.Context, name, commit string) error {
 	}
 	last, err := c.WaitForCommit(bounded, name, commit, func(e *pb.Environment) {
 		if inFlight(e) {
-			display.deployment(e.GetCurrentDeployment())
+			showDeployment(display, e.GetCurrentDeployment())
 		}
 	})
 	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))

@@ -25,14 +25,14 @@ func (s *session) untilSettled(ctx context.Context, from decided) (*pb.Deploymen
 	display := s.newProgress()
 	defer display.close()
 	last := from.deployment
-	display.deployment(last)
+	showDeployment(display, last)
 	request := &pb.WatchDeploymentsRequest{Id: last.GetId(), AfterIndex: from.index, Progress: true}
 	err = connection.Each(c.WatchDeployments(bounded, request), func(m *pb.WatchDeploymentsResponse) error {
 		if m.GetDeployment() == nil {
 			return nil
 		}
 		last = m.GetDeployment()
-		display.deployment(last)
+		showDeployment(display, last)
 		if settled(last) {
 			return errSettled
 		}

@@ -87,6 +87,7 @@ func newGossipKeyStepCommand(s *session, step, short, long string) *cobra.Comman
 	}
 	return &cobra.Command{
 		Use: use, Short: short, Long: long, Args: args,
+		Annotations: markChangesCluster(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.checkFormat(); err != nil {
 				return err

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -63,7 +65,7 @@ func healthLines(w io.Writer, check string, body map[string]any) error {
 	noticeLines(w, body)
 	components, _ := body["components"].(map[string]any)
 	t := newTable(w, "COMPONENT", "STATUS")
-	for _, name := range sortedKeys(components) {
+	for _, name := range slices.Sorted(maps.Keys(components)) {
 		t.row(name, componentText(components[name]))
 	}
 	if len(components) == 0 {

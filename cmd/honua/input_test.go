@@ -23,6 +23,10 @@ func TestInputIsBounded(t *testing.T) {
 	if _, err := readInput("/dev/zero"); err == nil || !strings.Contains(err.Error(), "more than") {
 		t.Errorf("without end: %v", err)
 	}
+}
+
+func TestLongAnswerIsNotAConfirmation(t *testing.T) {
+	t.Parallel()
 	long := honuaWith(t.Context(), t, strings.Repeat("y", 1<<20), "cluster", "remove", "n1", "--address", "127.0.0.1:1")
 	if long.code == 0 {
 		t.Error("a megabyte is a yes")

@@ -133,7 +133,7 @@ func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.S
 
 // withEditor calls a function with the configuration in a folder.
 func (s *session) withEditor(ctx context.Context, dir, environment string, use func(*layeredit.Editor) error) error {
-	tree, err := s.openCheckout(dir)
+	tree, err := openCheckout(dir)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os/exec"
 	"runtime"
 	"slices"
@@ -77,7 +78,7 @@ func (s *session) loginContext(name string) (string, *connection.Context, error)
 	if err != nil {
 		return "", nil, err
 	}
-	for _, other := range sortedKeys(all.ByName) {
+	for _, other := range slices.Sorted(maps.Keys(all.ByName)) {
 		if known := all.ByName[other]; name == "" && known.Cert+known.Token == "" && slices.Equal(known.Addresses, c.Addresses) {
 			name = other
 		}
@@ -106,7 +107,7 @@ func (s *session) login(ctx context.Context, flags loginFlags) error {
 	if err != nil {
 		return err
 	}
-	s.resolving.Do(func() { s.resolved = target })
+	s.useTarget(target)
 	saved.Login, err = s.signIn(ctx, flags)
 	if err != nil {
 		return err

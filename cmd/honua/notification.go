@@ -87,7 +87,8 @@ func newNotificationTestCommand(s *session) *cobra.Command {
 		Long: `Send a test notification from the node that you call. Real notifications are sent by the leader, and any voter can
 become the leader, so test each node with --address to confirm that it has the secrets. For commit-status, the node
 only looks up the repository on the Git host, and sets no status.`,
-		Example: "  honua notification test chat\n  honua notification test chat --address 10.0.0.2:7700",
+		Example:     "  honua notification test chat\n  honua notification test chat --address 10.0.0.2:7700",
+		Annotations: markChangesCluster(),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.checkFormat(); err != nil {
 				return err

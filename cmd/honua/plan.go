@@ -57,7 +57,7 @@ staging, at one revision. Policies are not compared.`,
 			if between.set {
 				dir, other = between.split(args)
 			}
-			local, err := s.openCheckout(dir)
+			local, err := openCheckout(dir)
 			if err != nil {
 				return err
 			}

@@ -56,8 +56,8 @@ func (p *progress) tick() {
 	}
 }
 
-// deployment shows a deployment's newest state.
-func (p *progress) deployment(d *pb.Deployment) {
+// showDeployment shows a deployment's newest state.
+func showDeployment(p *progress, d *pb.Deployment) {
 	p.show(progressLines(view.NewDeployment(d)))
 }
 

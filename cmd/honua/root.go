@@ -38,13 +38,38 @@ func newRootCommand(s *session) *cobra.Command {
 		&cobra.Group{ID: groupOperate, Title: "Operate a cluster:"},
 		&cobra.Group{ID: groupAuthor, Title: "Write configuration:"},
 	)
-	root.AddCommand(serverCommands(s)...)
-	root.AddCommand(grouped(groupRun, newDevCommand(s), newHealthCommand(s), newConfigCommand(s), newTLSCommand(s))...)
+	root.AddCommand(grouped(groupRun,
+		newServerCommand(s),
+		newDevCommand(s),
+		newHealthCommand(s),
+		newConfigCommand(s),
+		newTLSCommand(s),
+	)...)
 	root.AddCommand(grouped(groupOperate,
-		newStatusCommand(s), newUICommand(s), newDeploymentCommand(s), newEnvironmentCommand(s), newClusterCommand(s), newSettingsCommand(s),
-		newNotificationCommand(s), newAuditCommand(s), newDataCommand(s), newTokenCommand(s), newDebugCommand(s))...)
-	root.AddCommand(grouped(groupAuthor, newInitCommand(s), newLayerCommand(s), newValidateCommand(s), newPlanCommand(s), newSchemaCommand(s))...)
-	root.AddCommand(grouped(groupOperate, newLoginCommand(s), newLogoutCommand(s), newWhoamiCommand(s), newContextCommand(s))...)
+		newStatusCommand(s),
+		newUICommand(s),
+		newDeploymentCommand(s),
+		newEnvironmentCommand(s),
+		newNotificationCommand(s),
+		newAuditCommand(s),
+		newClusterCommand(s),
+		newSettingsCommand(s),
+		newDataCommand(s),
+		newDebugCommand(s),
+		newTokenCommand(s),
+		newLoginCommand(s),
+		newLogoutCommand(s),
+		newWhoamiCommand(s),
+		newContextCommand(s),
+	)...)
+	root.AddCommand(grouped(groupAuthor,
+		newInitCommand(s),
+		newLayerCommand(s),
+		newValidateCommand(s),
+		newPlanCommand(s),
+		newSchemaCommand(s),
+	)...)
+	root.AddCommand(workerCommands()...)
 	root.AddCommand(newVersionCommand(s))
 	explainUsage(root)
 	return root

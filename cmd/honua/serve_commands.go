@@ -10,10 +10,9 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// serverCommands returns the command that runs a node, and the hidden commands
-// that a node starts as separate processes to read what is not trusted.
-func serverCommands(s *session) []*cobra.Command {
-	return []*cobra.Command{newServerCommand(s), newGitWorkerCommand(), newDataWorkerCommand(), newImportWorkerCommand()}
+// workerCommands returns the hidden commands that a node starts as child processes to read untrusted input.
+func workerCommands() []*cobra.Command {
+	return []*cobra.Command{newGitWorkerCommand(), newDataWorkerCommand(), newImportWorkerCommand()}
 }
 
 // newImportWorkerCommand returns the command that builds the index of data files.

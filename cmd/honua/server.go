@@ -15,7 +15,7 @@ as GitOps__Watcher__PollIntervalSeconds=60. honua config check FILE checks both.
 func newServerCommand(s *session) *cobra.Command {
 	var file string
 	command := &cobra.Command{
-		Use: "server --config FILE", Short: "Run one node", Long: serverLong, GroupID: groupRun,
+		Use: "server --config FILE", Short: "Run one node", Long: serverLong,
 		Args:    cobra.NoArgs,
 		Example: "  honua server --config /etc/honua/appsettings.Production.json",
 		RunE: func(cmd *cobra.Command, _ []string) error {

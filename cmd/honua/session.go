@@ -66,6 +66,12 @@ func (s *session) target() (connection.Target, error) {
 	return s.resolved, s.resolveErr
 }
 
+// useTarget makes the session call other nodes than flags, variables and the context name. It has no effect once the
+// target has been resolved.
+func (s *session) useTarget(target connection.Target) {
+	s.resolving.Do(func() { s.resolved = target })
+}
+
 // nameContext says once which context a command uses.
 func (s *session) nameContext() {
 	s.naming.Do(func() {

@@ -219,7 +219,7 @@ func serves(server view.Server, environments []view.Environment) string {
 		}
 	}
 	text := ""
-	for _, name := range sortedKeys(byEnvironment) {
+	for _, name := range slices.Sorted(maps.Keys(byEnvironment)) {
 		if text != "" {
 			text += ", "
 		}
@@ -227,5 +227,3 @@ func serves(server view.Server, environments []view.Environment) string {
 	}
 	return text
 }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -196,7 +197,7 @@ func readGrants(roles, environments []string) (auth.Grants, error) {
 
 func roleURIs(cluster string, grants auth.Grants) []*url.URL {
 	var uris []*url.URL
-	for _, environment := range sortedKeys(grants) {
+	for _, environment := range slices.Sorted(maps.Keys(grants)) {
 		uris = append(uris, tlsfiles.RoleURI(cluster, grants[environment].String(), environment))
 	}
 	return uris

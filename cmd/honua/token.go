@@ -41,6 +41,7 @@ func newTokenCreateCommand(s *session) *cobra.Command {
 The reader role can only read private layers. You can limit it to one service: reader@production/staff.`,
 		Example: "  honua token create --role approver --environment production --ttl 720h\n" +
 			"  honua token create --identity ci --role deployer@staging --role viewer -o json",
+		Annotations: markChangesCluster(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.checkFormat(); err != nil {
 				return err

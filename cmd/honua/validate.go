@@ -68,7 +68,7 @@ FOLDER, all layers are.`,
 				return err
 			}
 			dir := directoryOf(args)
-			local, err := s.openCheckout(dir)
+			local, err := openCheckout(dir)
 			if err != nil {
 				return err
 			}
@@ -199,7 +199,7 @@ func (s *session) printValidations(value any, job validator, results ...validati
 				printed[p] = true
 			}
 			if v.Valid {
-				v.printSummary(w)
+				printSummary(w, v)
 			} else if len(results) > 1 {
 				fmt.Fprintf(w, "%s is not valid\n", terminal.Sanitize(v.Environment))
 			}
@@ -226,7 +226,7 @@ func (job validator) describe(p problemView) string {
 	return text
 }
 
-func (v validation) printSummary(w io.Writer) {
+func printSummary(w io.Writer, v validation) {
 	fmt.Fprintf(w, "%s is valid: %s, %s\n", v.Environment, count(v.Services, "service"), count(v.Layers, "layer"))
 	if v.unchecked > 0 {
 		fmt.Fprintf(w, "The data of %s are not in the repository and were not checked: --data FOLDER compares tables and columns, and names layers that get slower from page to page.\n",

@@ -41,10 +41,14 @@ type identityView struct {
 }
 
 func (s *session) identity(ctx context.Context) (who identityView, err error) {
+	target, err := s.target()
+	if err != nil {
+		return who, err
+	}
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) error {
 		answer, err := c.Identity().GetIdentity(ctx, &pb.GetIdentityRequest{})
 		who = identityView{
-			Name: answer.GetName(), Authentication: answer.GetAuthentication(), Context: s.resolved.Context, Addresses: s.resolved.Addresses,
+			Name: answer.GetName(), Authentication: answer.GetAuthentication(), Context: target.Context, Addresses: target.Addresses,
 			Roles: append([]string{}, answer.GetRoles()...), Groups: append([]string{}, answer.GetGroups()...),
 		}
 		return err
