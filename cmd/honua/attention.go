@@ -13,9 +13,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// attention returns the entries of a status. Nodes before 0.5.0 send none, so for them it applies the node's rules to what
+// attentionEntries returns the entries of a status. Nodes before 0.5.0 send none, so for them it applies the node's rules to what
 // their API returns. If that fails, the entries are incomplete and come with an error.
-func (s *session) attention(ctx context.Context, status *pb.GetStatusResponse) ([]view.AttentionEntry, error) {
+func attentionEntries(ctx context.Context, s *session, status *pb.GetStatusResponse) ([]view.AttentionEntry, error) {
 	if status.GetAttention() != nil {
 		return view.NewAttentionEntries(status.GetAttention().GetEntries()), nil
 	}

@@ -29,11 +29,11 @@ func newAuditListCommand(s *session) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			request := &pb.ListAuditRecordsRequest{Environment: environment, Consistency: read.consistency(), Ascending: ascending}
-			list, err := s.auditRecords(cmd.Context(), request, limit)
+			list, err := listAuditRecords(cmd.Context(), s, request, limit)
 			if err != nil {
 				return err
 			}
-			return s.print(list, func(w io.Writer) error { return s.auditTable(w, list.Records) })
+			return s.print(list, func(w io.Writer) error { return auditTable(s, w, list.Records) })
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "only what concerns this environment")
@@ -43,7 +43,7 @@ func newAuditListCommand(s *session) *cobra.Command {
 	return command
 }
 
-func (s *session) auditRecords(ctx context.Context, request *pb.ListAuditRecordsRequest, limit uint32) (view.AuditList, error) {
+func listAuditRecords(ctx context.Context, s *session, request *pb.ListAuditRecordsRequest, limit uint32) (view.AuditList, error) {
 	if err := s.checkFormat(); err != nil {
 		return view.AuditList{}, err
 	}
@@ -66,7 +66,7 @@ func (s *session) auditRecords(ctx context.Context, request *pb.ListAuditRecords
 	}
 }
 
-func (s *session) auditTable(w io.Writer, records []view.AuditRecord) error {
+func auditTable(s *session, w io.Writer, records []view.AuditRecord) error {
 	const narrow = 7
 	t := newTable(w, s.columns(narrow, "SEQ", "AT", "ACTOR", "ACTION", "ENVIRONMENT", "OBJECT", "REASON",
 		"DETAIL", "SOURCE", "AUTHENTICATION", "REQUEST", "HASH")...)
@@ -95,12 +95,12 @@ func newAuditVerifyCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return s.printChain(view.NewAuditChain(answer))
+			return printChain(s, view.NewAuditChain(answer))
 		},
 	}
 }
 
-func (s *session) printChain(chain view.AuditChain) error {
+func printChain(s *session, chain view.AuditChain) error {
 	err := s.print(chain, func(w io.Writer) error {
 		if !chain.Intact {
 			_, err := fmt.Fprintf(w, "The chain is broken at record %d of %d.\n", chain.BrokenAt, chain.Records)

@@ -27,7 +27,7 @@ line as --after. The command fails if the records in between are no longer retai
 			if s.flags.output != formatTable && s.flags.output != formatJSON {
 				return errors.New("an export is always JSON lines")
 			}
-			return s.exportAudit(cmd.Context(), &pb.ListAuditRecordsRequest{
+			return exportAudit(cmd.Context(), s, &pb.ListAuditRecordsRequest{
 				Environment: environment, Consistency: read.consistency(), Ascending: true, PageSize: maxPage,
 			}, after)
 		},
@@ -40,8 +40,8 @@ line as --after. The command fails if the records in between are no longer retai
 
 // exportAudit writes the records page by page, so that they never have to fit
 // into memory.
-func (s *session) exportAudit(ctx context.Context, request *pb.ListAuditRecordsRequest, after uint64) error {
-	if err := s.keptSince(ctx, after); err != nil {
+func exportAudit(ctx context.Context, s *session, request *pb.ListAuditRecordsRequest, after uint64) error {
+	if err := keptSince(ctx, s, after); err != nil {
 		return err
 	}
 	for first := true; first || request.GetPageToken() != ""; first = false {
@@ -53,7 +53,7 @@ func (s *session) exportAudit(ctx context.Context, request *pb.ListAuditRecordsR
 		if err != nil {
 			return err
 		}
-		if err := s.exportPage(page.GetRecords(), after); err != nil {
+		if err := exportPage(s, page.GetRecords(), after); err != nil {
 			return err
 		}
 		request.PageToken = page.GetNextPageToken()
@@ -61,7 +61,7 @@ func (s *session) exportAudit(ctx context.Context, request *pb.ListAuditRecordsR
 	return nil
 }
 
-func (s *session) exportPage(records []*pb.AuditRecord, after uint64) error {
+func exportPage(s *session, records []*pb.AuditRecord, after uint64) error {
 	for _, r := range records {
 		if r.GetSequence() <= after {
 			continue
@@ -75,7 +75,7 @@ func (s *session) exportPage(records []*pb.AuditRecord, after uint64) error {
 
 // keptSince returns an error if the cluster has already deleted some of the
 // records after a sequence number.
-func (s *session) keptSince(ctx context.Context, after uint64) error {
+func keptSince(ctx context.Context, s *session, after uint64) error {
 	if after == 0 {
 		return nil
 	}

@@ -41,10 +41,10 @@ func newClusterStatusCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			answer, err := s.getStatus(cmd.Context(), read)
+			answer, err := getStatus(cmd.Context(), s, read)
 			if errors.Is(err, client.ErrNoLeader) || errors.Is(err, client.ErrTimeout) {
 				// Without a leader the status is needed most, so show what one node knows.
-				answer, err = s.getStatus(cmd.Context(), readFlags{stale: true})
+				answer, err = getStatus(cmd.Context(), s, readFlags{stale: true})
 			}
 			if err != nil {
 				return err
@@ -52,10 +52,10 @@ func newClusterStatusCommand(s *session) *cobra.Command {
 			status := view.NewClusterStatus(answer)
 			return s.print(status, func(w io.Writer) error {
 				leaderLine(w, status)
-				if err := s.serverTable(w, status.Servers); err != nil {
+				if err := serverTable(s, w, status.Servers); err != nil {
 					return err
 				}
-				entries, err := s.attention(cmd.Context(), answer)
+				entries, err := attentionEntries(cmd.Context(), s, answer)
 				printLines(w, "", "! ", attentionLines(entries, false))
 				printLines(w, "", "- ", attentionLines(entries, true))
 				if err != nil {
@@ -69,31 +69,31 @@ func newClusterStatusCommand(s *session) *cobra.Command {
 	return command
 }
 
-func (s *session) clusterStatus(ctx context.Context, read readFlags) (view.ClusterStatus, error) {
-	answer, err := s.getStatus(ctx, read)
+func clusterStatus(ctx context.Context, s *session, read readFlags) (view.ClusterStatus, error) {
+	answer, err := getStatus(ctx, s, read)
 	return view.NewClusterStatus(answer), err
 }
 
-func (s *session) getStatus(ctx context.Context, read readFlags) (status *pb.GetStatusResponse, err error) {
+func getStatus(ctx context.Context, s *session, read readFlags) (status *pb.GetStatusResponse, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) error {
 		status, err = c.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: read.consistency()})
 		return err
 	})
 	if err == nil && !view.NewClusterStatus(status).Led() {
-		return s.anyLed(ctx, status), nil
+		return anyLed(ctx, s, status), nil
 	}
 	return status, err
 }
 
 // anyLed is called if one node knows no leader. It asks the other nodes of --address, because that node may have been
 // removed or cut off while the cluster works.
-func (s *session) anyLed(ctx context.Context, status *pb.GetStatusResponse) *pb.GetStatusResponse {
+func anyLed(ctx context.Context, s *session, status *pb.GetStatusResponse) *pb.GetStatusResponse {
 	target, err := s.target()
 	if err != nil || len(target.Addresses) < 2 {
 		return status
 	}
 	for _, address := range target.Addresses {
-		other, err := s.statusOf(ctx, address)
+		other, err := statusOf(ctx, s, address)
 		if err == nil && view.NewClusterStatus(other).Led() {
 			return other
 		}
@@ -102,7 +102,7 @@ func (s *session) anyLed(ctx context.Context, status *pb.GetStatusResponse) *pb.
 }
 
 // statusOf asks the node at an address for the status of the cluster.
-func (s *session) statusOf(ctx context.Context, address string) (*pb.GetStatusResponse, error) {
+func statusOf(ctx context.Context, s *session, address string) (*pb.GetStatusResponse, error) {
 	c, err := s.clientOf([]string{address})
 	if err != nil {
 		return nil, err
@@ -130,7 +130,7 @@ func leaderLine(w io.Writer, status view.ClusterStatus) {
 	}
 }
 
-func (s *session) serverTable(w io.Writer, servers []view.Server) error {
+func serverTable(s *session, w io.Writer, servers []view.Server) error {
 	const narrow = 8
 	t := newTable(w, s.columns(narrow, "NODE", "ROLE", s.paint("HEALTHY"), "GRPC", "HTTP", "APPLIED", "VERSION", "FORMAT",
 		"RAFT", "GOSSIP", "INCARNATION", "STATE HASH")...)
@@ -162,7 +162,7 @@ func newClusterMembersCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			list, err := s.members(cmd.Context())
+			list, err := listMembers(cmd.Context(), s)
 			if err != nil {
 				return err
 			}
@@ -177,7 +177,7 @@ func newClusterMembersCommand(s *session) *cobra.Command {
 	}
 }
 
-func (s *session) members(ctx context.Context) (list view.MemberList, err error) {
+func listMembers(ctx context.Context, s *session) (list view.MemberList, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) error {
 		answer, err := c.Cluster().ListMembers(ctx, &pb.ListMembersRequest{})
 		list = view.NewMemberList(answer.GetMembers())

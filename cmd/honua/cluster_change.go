@@ -32,7 +32,7 @@ Cluster.Join; use this command for a node without that setting.`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			request := &pb.AddServerRequest{RequestId: write.id(), Address: args[0]}
-			return s.reconfigure(cmd.Context(), args[0], "has joined", func(ctx context.Context, c *client.Client) (uint64, error) {
+			return reconfigure(cmd.Context(), s, args[0], "has joined", func(ctx context.Context, c *client.Client) (uint64, error) {
 				answer, err := c.Cluster().AddServer(ctx, request)
 				return answer.GetAppliedIndex(), err
 			})
@@ -54,12 +54,12 @@ how many failures the cluster tolerates, so the command asks for confirmation.`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !yes {
-				if err := s.confirmRemoval(cmd.Context(), args[0]); err != nil {
+				if err := confirmRemoval(cmd.Context(), s, args[0]); err != nil {
 					return err
 				}
 			}
 			request := &pb.RemoveServerRequest{RequestId: write.id(), Id: args[0], Force: force}
-			return s.reconfigure(cmd.Context(), args[0], "was removed", func(ctx context.Context, c *client.Client) (uint64, error) {
+			return reconfigure(cmd.Context(), s, args[0], "was removed", func(ctx context.Context, c *client.Client) (uint64, error) {
 				answer, err := c.Cluster().RemoveServer(ctx, request)
 				return answer.GetAppliedIndex(), err
 			})
@@ -73,8 +73,8 @@ how many failures the cluster tolerates, so the command asks for confirmation.`,
 
 // confirmRemoval asks before a voter is removed. Other nodes are removed
 // without a question.
-func (s *session) confirmRemoval(ctx context.Context, id string) error {
-	status, err := s.clusterStatus(ctx, readFlags{})
+func confirmRemoval(ctx context.Context, s *session, id string) error {
+	status, err := clusterStatus(ctx, s, readFlags{})
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (s *session) confirm(question string) error {
 	return errNotConfirmed
 }
 
-func (s *session) reconfigure(ctx context.Context, node, verb string, change func(context.Context, *client.Client) (uint64, error)) error {
+func reconfigure(ctx context.Context, s *session, node, verb string, change func(context.Context, *client.Client) (uint64, error)) error {
 	if err := s.checkFormat(); err != nil {
 		return err
 	}

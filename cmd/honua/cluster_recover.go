@@ -66,13 +66,13 @@ the value to pass. Run it on every node, then start them.`,
 				return err
 			}
 			if skip != "" {
-				return s.skipEntry(settings, skip, yes)
+				return skipEntry(s, settings, skip, yes)
 			}
 			if settings.Cluster.Ephemeral {
 				return errors.New("this node is an ephemeral read replica, which lacks the data files of older versions and cannot become a voter: " +
 					"recover on a voter, or restore a backup")
 			}
-			logger, err := s.warnings(settings)
+			logger, err := offlineLogger(s, settings)
 			if err != nil {
 				return err
 			}
@@ -81,7 +81,7 @@ the value to pass. Run it on every node, then start them.`,
 					return err
 				}
 			}
-			return s.recoverCluster(settings, logger, yes)
+			return recoverCluster(s, settings, logger, yes)
 		},
 	}
 	command.Flags().StringVar(&file, "config", "", "the node's appsettings.json (required)")
@@ -92,9 +92,9 @@ the value to pass. Run it on every node, then start them.`,
 	return command
 }
 
-// warnings returns a logger for commands that work on the data directory of a
+// offlineLogger returns a logger for commands that work on the data directory of a
 // stopped node.
-func (s *session) warnings(settings *config.Config) (*slog.Logger, error) {
+func offlineLogger(s *session, settings *config.Config) (*slog.Logger, error) {
 	levels, err := logging.NewLevels("Warning", nil)
 	if err != nil {
 		return nil, err
@@ -134,7 +134,7 @@ type askingTLS struct{ client *tls.Config }
 func (askingTLS) ServerConfig() *tls.Config         { return nil }
 func (t askingTLS) ClientConfig(string) *tls.Config { return t.client.Clone() }
 
-func (s *session) recoverCluster(settings *config.Config, logger *slog.Logger, yes bool) error {
+func recoverCluster(s *session, settings *config.Config, logger *slog.Logger, yes bool) error {
 	id, directory := settings.Cluster.NodeID, settings.Cluster.DataDirectory
 	plan, err := cluster.PlanRecovery(id, directory, logger)
 	if err != nil {
@@ -187,7 +187,7 @@ If a removed node starts with its old data directory, it sets its log aside and 
 	})
 }
 
-func (s *session) skipEntry(settings *config.Config, entry string, yes bool) error {
+func skipEntry(s *session, settings *config.Config, entry string, yes bool) error {
 	if !yes {
 		if err := s.confirm(fmt.Sprintf("Skip entry %s on %s? Every node has to do the same, or their states differ.", entry, settings.Cluster.NodeID)); err != nil {
 			return err

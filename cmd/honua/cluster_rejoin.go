@@ -36,7 +36,7 @@ it stays in a folder of Cluster.DataDirectory.`,
 			if err != nil {
 				return err
 			}
-			return s.rejoin(settings, yes)
+			return rejoin(s, settings, yes)
 		},
 	}
 	command.Flags().StringVar(&file, "config", "", "the node's appsettings.json (required)")
@@ -45,7 +45,7 @@ it stays in a folder of Cluster.DataDirectory.`,
 	return command
 }
 
-func (s *session) rejoin(settings *config.Config, yes bool) error {
+func rejoin(s *session, settings *config.Config, yes bool) error {
 	directory := settings.Cluster.DataDirectory
 	if len(settings.Cluster.Join) == 0 {
 		return errAlone
@@ -58,7 +58,7 @@ func (s *session) rejoin(settings *config.Config, yes bool) error {
 			return err
 		}
 	}
-	logger, err := s.warnings(settings)
+	logger, err := offlineLogger(s, settings)
 	if err != nil {
 		return err
 	}

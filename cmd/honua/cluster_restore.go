@@ -58,7 +58,7 @@ Afterwards, the newest commit in Git is deployed as usual. To prevent that, firs
 			if err != nil {
 				return err
 			}
-			s.warnOfMissingData(shown)
+			warnOfMissingData(s, shown)
 			if !yes {
 				question := fmt.Sprintf("Replace everything that this cluster decided since by the state of %s (cluster %s, index %d)?", shown.Time, shown.ClusterName, shown.Index)
 				if err := s.confirm(question); err != nil {
@@ -69,7 +69,7 @@ Afterwards, the newest commit in Git is deployed as usual. To prevent that, firs
 			if write.requestID != "" {
 				tries = 1 // a repetition with the same id would get the same answer
 			}
-			return s.restoreSnapshot(cmd.Context(), args[0], tries, &pb.RestoreSnapshotHeader{
+			return restoreSnapshot(cmd.Context(), s, args[0], tries, &pb.RestoreSnapshotHeader{
 				Force: force, Reason: write.reason, Actor: write.approver, RequestId: write.id(),
 			})
 		},
@@ -82,7 +82,7 @@ Afterwards, the newest commit in Git is deployed as usual. To prevent that, firs
 	return command
 }
 
-func (s *session) restoreSnapshot(ctx context.Context, path string, tries int, header *pb.RestoreSnapshotHeader) error {
+func restoreSnapshot(ctx context.Context, s *session, path string, tries int, header *pb.RestoreSnapshotHeader) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
@@ -94,11 +94,11 @@ func (s *session) restoreSnapshot(ctx context.Context, path string, tries int, h
 		return err
 	}
 	header.Digest, header.Size = hex.EncodeToString(sum.Sum(nil)), uint64(size)
-	answer, err := s.sendSnapshot(ctx, file, header)
+	answer, err := sendSnapshot(ctx, s, file, header)
 	for ; droppedUpload(err) && tries > 1; tries-- {
 		fmt.Fprintf(s.err, "the leader changed while %s was on its way: sending it again\n", path)
 		header.RequestId = client.NewRequestID(time.Now())
-		answer, err = s.sendSnapshot(ctx, file, header)
+		answer, err = sendSnapshot(ctx, s, file, header)
 	}
 	if err != nil {
 		return err
@@ -125,7 +125,7 @@ func droppedUpload(err error) bool {
 }
 
 // sendSnapshot sends the whole file.
-func (s *session) sendSnapshot(ctx context.Context, file io.ReadSeeker, header *pb.RestoreSnapshotHeader) (*pb.RestoreSnapshotResponse, error) {
+func sendSnapshot(ctx context.Context, s *session, file io.ReadSeeker, header *pb.RestoreSnapshotHeader) (*pb.RestoreSnapshotResponse, error) {
 	c, err := s.client()
 	if err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (s *session) sendSnapshot(ctx context.Context, file io.ReadSeeker, header *
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return nil, err
 	}
-	ctx, extend, cancel := s.whileProgressing(ctx)
+	ctx, extend, cancel := whileProgressing(ctx, s)
 	defer cancel()
 	stream, err := c.Cluster().RestoreSnapshot(ctx)
 	if err != nil {

@@ -160,7 +160,7 @@ func (r *rolling) until(ctx context.Context, problem func(view.ClusterStatus) st
 }
 
 func (r *rolling) status(ctx context.Context) (view.ClusterStatus, error) {
-	return r.session.clusterStatus(ctx, readFlags{stale: true})
+	return clusterStatus(ctx, r.session, readFlags{stale: true})
 }
 
 // unwell returns the reason why no node may be restarted now, or "".

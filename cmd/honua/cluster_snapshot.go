@@ -56,25 +56,25 @@ configuration, so protect it like the repository.`,
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			if err := s.saveSnapshot(cmd.Context(), args[0], read); err != nil {
+			if err := saveSnapshot(cmd.Context(), s, args[0], read); err != nil {
 				return err
 			}
-			if err := s.inspectSnapshot(args[0]); !errors.Is(err, fsm.ErrSnapshotFormat) {
+			if err := inspectSnapshot(s, args[0]); !errors.Is(err, fsm.ErrSnapshotFormat) {
 				return err
 			}
-			return s.printLaterSnapshot(args[0])
+			return printLaterSnapshot(s, args[0])
 		},
 	}
 	read.register(command.Flags())
 	return command
 }
 
-func (s *session) saveSnapshot(ctx context.Context, path string, read readFlags) error {
+func saveSnapshot(ctx context.Context, s *session, path string, read readFlags) error {
 	c, err := s.client()
 	if err != nil {
 		return err
 	}
-	ctx, extend, cancel := s.whileProgressing(ctx)
+	ctx, extend, cancel := whileProgressing(ctx, s)
 	defer cancel()
 	stream, err := c.Cluster().SaveSnapshot(ctx, &pb.SaveSnapshotRequest{Consistency: read.consistency()})
 	if err != nil {
@@ -118,7 +118,7 @@ func checkSnapshot(file io.ReadSeeker) error {
 }
 
 // printLaterSnapshot says what is known of a file that checkSnapshot has accepted by its checksum.
-func (s *session) printLaterSnapshot(path string) error {
+func printLaterSnapshot(s *session, path string) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return err
@@ -131,7 +131,7 @@ func (s *session) printLaterSnapshot(path string) error {
 
 // whileProgressing bounds the transfer of a backup, which may have any size. Unless --timeout is given, each call of
 // extend grants the usual time again, and some more.
-func (s *session) whileProgressing(ctx context.Context) (_ context.Context, extend func(more time.Duration), cancel func()) {
+func whileProgressing(ctx context.Context, s *session) (_ context.Context, extend func(more time.Duration), cancel func()) {
 	if s.flags.timeout > 0 {
 		ctx, cancel = context.WithTimeout(ctx, s.flags.timeout)
 		return ctx, func(time.Duration) {}, cancel
@@ -159,17 +159,17 @@ func newSnapshotInspectCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			return s.inspectSnapshot(args[0])
+			return inspectSnapshot(s, args[0])
 		},
 	}
 }
 
-func (s *session) inspectSnapshot(path string) error {
+func inspectSnapshot(s *session, path string) error {
 	shown, err := readSnapshotFile(path)
 	if err != nil {
 		return err
 	}
-	s.warnOfMissingData(shown)
+	warnOfMissingData(s, shown)
 	return s.print(shown, func(w io.Writer) error {
 		fmt.Fprintf(w, "%s is whole: %d bytes, format %d\n", path, shown.Size, shown.StateFormat)
 		pair(w, "Cluster", shown.ClusterName+" "+shown.ClusterID)
@@ -184,7 +184,7 @@ func (s *session) inspectSnapshot(path string) error {
 	})
 }
 
-func (s *session) warnOfMissingData(shown snapshotView) {
+func warnOfMissingData(s *session, shown snapshotView) {
 	if len(shown.MissingData) > 0 {
 		fmt.Fprintf(s.err, "warning: %s lacks %s, which a restore cannot bring back:\n", shown.File, count(len(shown.MissingData), "data file"))
 	}

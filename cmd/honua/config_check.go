@@ -40,7 +40,7 @@ its settings, history and configuration. It changes nothing.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if installation != "" {
-				return s.migrate(cmd.Context(), installation)
+				return migrate(cmd.Context(), s, installation)
 			}
 			loaded, err := config.Load(args[0], os.Environ())
 			var shown doctor.Report
@@ -54,7 +54,7 @@ its settings, history and configuration. It changes nothing.`,
 				shown = doctor.Examine(cmd.Context(), args[0], s.env("HOME"), loaded)
 				checkIssuer(cmd.Context(), args[0], loaded, &shown)
 			}
-			if err := s.printConfig(shown); err != nil || !git {
+			if err := printConfig(s, shown); err != nil || !git {
 				return err
 			}
 			findings, err := checkGit(cmd.Context(), loaded)
@@ -69,7 +69,7 @@ its settings, history and configuration. It changes nothing.`,
 	return command
 }
 
-func (s *session) printConfig(shown doctor.Report) error {
+func printConfig(s *session, shown doctor.Report) error {
 	err := s.print(shown, func(w io.Writer) error {
 		for _, flaw := range shown.Problems {
 			fmt.Fprintln(w, terminal.Sanitize(config.Problem(flaw).String()))

@@ -62,7 +62,7 @@ const aloneJSON = `add "Cluster": { "DataDirectory": "/var/honua/cluster", "Raft
 	`"Api": { "GrpcAddress": "127.0.0.1:7700" }`
 
 // migrate examines an installation, and changes nothing.
-func (s *session) migrate(ctx context.Context, dir string) error {
+func migrate(ctx context.Context, s *session, dir string) error {
 	m := &migration{Directory: dir, Ready: true, Findings: []migrating{}}
 	files, err := settingsFiles(dir)
 	if err != nil {

@@ -38,7 +38,7 @@ func newContextListCommand(s *session) *cobra.Command {
 			}
 			views := []contextView{}
 			for _, name := range slices.Sorted(maps.Keys(all.ByName)) {
-				views = append(views, contextView{name, name == s.contextName(all), all.ByName[name].Addresses, all.ByName[name].Credential()})
+				views = append(views, contextView{name, name == contextName(s, all), all.ByName[name].Addresses, all.ByName[name].Credential()})
 			}
 			return s.print(map[string]any{"contexts": views}, func(w io.Writer) error {
 				t := newTable(w, "NAME", "CURRENT", "ADDRESSES", "CREDENTIAL")
@@ -52,7 +52,7 @@ func newContextListCommand(s *session) *cobra.Command {
 }
 
 // contextName returns the name of the context that a command means, or "".
-func (s *session) contextName(all *connection.Contexts) string {
+func contextName(s *session, all *connection.Contexts) string {
 	return cmp.Or(s.flags.Context, s.env(connection.EnvContext), all.Current)
 }
 
@@ -66,7 +66,7 @@ func newContextUseCommand(s *session) *cobra.Command {
 				return err
 			})
 			if err == nil {
-				s.announceCurrent(args[0])
+				announceCurrent(s, args[0])
 			}
 			return err
 		},
@@ -74,7 +74,7 @@ func newContextUseCommand(s *session) *cobra.Command {
 }
 
 // announceCurrent names the new current context, and the variables that would keep it from being used.
-func (s *session) announceCurrent(name string) {
+func announceCurrent(s *session, name string) {
 	fmt.Fprintf(s.err, "The current context is %s.\n", name)
 	for _, variable := range []string{connection.EnvContext, connection.EnvAddress, connection.EnvToken, connection.EnvCert} {
 		if s.env(variable) != "" {
@@ -114,7 +114,7 @@ becomes the current one.`,
 			switch {
 			case err != nil:
 			case first:
-				s.announceCurrent(name)
+				announceCurrent(s, name)
 			default:
 				fmt.Fprintf(s.err, "Added. To switch to it: honua context use %s\n", name)
 			}
@@ -175,7 +175,7 @@ func newContextRemoveCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s.revoke(cmd.Context(), removed.Login)
+			revoke(cmd.Context(), s, removed.Login)
 			fmt.Fprintf(s.err, "The context %s is removed.\n", args[0])
 			return nil
 		},

@@ -70,7 +70,7 @@ func newDataListCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			answer, err := s.listData(cmd.Context())
+			answer, err := listData(cmd.Context(), s)
 			if err != nil {
 				return err
 			}
@@ -109,7 +109,7 @@ func printDataFiles(w io.Writer, files []dataFileView) error {
 	return t.flush()
 }
 
-func (s *session) listData(ctx context.Context) (answer *pb.ListDataFilesResponse, err error) {
+func listData(ctx context.Context, s *session) (answer *pb.ListDataFilesResponse, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		answer, err = c.DataFiles().ListDataFiles(ctx, &pb.ListDataFilesRequest{})
 		return err

@@ -58,7 +58,7 @@ replaced first. Deployments that had the file cannot be rolled back to any more.
 			if err != nil {
 				return err
 			}
-			return s.removedData(cmd.Context(), args[0], write.async, unknown)
+			return removedData(cmd.Context(), s, args[0], write.async, unknown)
 		},
 	}
 	command.Flags().StringVar(&write.reason, "reason", "", "why the file is removed (required)")
@@ -72,18 +72,18 @@ replaced first. Deployments that had the file cannot be rolled back to any more.
 const erasePoll = 500 * time.Millisecond
 
 // removedData waits until no node has the file any more, and says what the command cannot reach.
-func (s *session) removedData(ctx context.Context, hash string, async, unknown bool) error {
+func removedData(ctx context.Context, s *session, hash string, async, unknown bool) error {
 	var remains []dataRemainsView
 	if !async {
-		if err := s.untilErased(ctx, hash); err != nil {
+		if err := untilErased(ctx, s, hash); err != nil {
 			return err
 		}
-	} else if answer, err := s.listData(ctx); err == nil {
+	} else if answer, err := listData(ctx, s); err == nil {
 		remains = remainsOf(answer)
 	}
 	return s.print(removedDataView{SHA256: hash, Unknown: unknown, Remains: append([]dataRemainsView{}, remains...)}, func(w io.Writer) error {
 		if unknown {
-			return s.printUnknownData(ctx, w, hash)
+			return printUnknownData(ctx, s, w, hash)
 		}
 		done := "no node has it any more"
 		if async {
@@ -95,8 +95,8 @@ func (s *session) removedData(ctx context.Context, hash string, async, unknown b
 }
 
 // printUnknownData helps to find the right hash. That of a working copy differs if Git changed its line endings.
-func (s *session) printUnknownData(ctx context.Context, w io.Writer, hash string) error {
-	answer, err := s.listData(ctx)
+func printUnknownData(ctx context.Context, s *session, w io.Writer, hash string) error {
+	answer, err := listData(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -105,14 +105,14 @@ func (s *session) printUnknownData(ctx context.Context, w io.Writer, hash string
 	return printDataFiles(w, slices.DeleteFunc(newDataView(answer).Files, func(f dataFileView) bool { return f.RemovedAt != "" }))
 }
 
-func (s *session) untilErased(ctx context.Context, hash string) error {
+func untilErased(ctx context.Context, s *session, hash string) error {
 	bounded, cancel := context.WithTimeout(ctx, s.flags.forOutcome())
 	defer cancel()
 	display := s.newProgress()
 	defer display.close()
 	state := "the file is refused from now on"
 	for {
-		answer, err := s.listData(bounded)
+		answer, err := listData(bounded, s)
 		if err == nil {
 			lines := []string{"removing " + hash}
 			for _, r := range remainsOf(answer) {
@@ -126,7 +126,7 @@ func (s *session) untilErased(ctx context.Context, hash string) error {
 		}
 		select {
 		case <-bounded.Done():
-			return s.watched(ctx, bounded.Err(), state)
+			return watchError(ctx, s, bounded.Err(), state)
 		case <-time.After(erasePoll):
 		}
 	}

@@ -54,7 +54,7 @@ func newDebugBundleCommand(s *session) *cobra.Command {
 			if len(args) == 1 {
 				path = args[0]
 			}
-			return s.bundle(cmd.Context(), f, path, root, now)
+			return writeBundle(cmd.Context(), s, f, path, root, now)
 		},
 	}
 	flags := command.Flags()
@@ -65,8 +65,8 @@ func newDebugBundleCommand(s *session) *cobra.Command {
 	return command
 }
 
-// bundle writes a support bundle, and prints what could not be collected.
-func (s *session) bundle(ctx context.Context, f collector.Config, path, root string, now time.Time) error {
+// writeBundle writes a support bundle, and prints what could not be collected.
+func writeBundle(ctx context.Context, s *session, f collector.Config, path, root string, now time.Time) error {
 	if _, err := os.Lstat(path); err == nil {
 		return fmt.Errorf("%s is there already: name another file", path)
 	}
@@ -77,8 +77,11 @@ func (s *session) bundle(ctx context.Context, f collector.Config, path, root str
 	var index support.Index
 	err = durable.Write(path, func(file durable.File) error {
 		archive := support.NewArchive(file, root, now, support.Index{Version: buildinfo.Get().Version, Addresses: target.Addresses})
-	parts := func(ctx context.Context) ([]collector.Server, []collector.Part, error) { return s.clusterParts(ctx) }
-		f.Addresses, f.Connect, f.Token, f.Cluster, f.Input = target.Addresses, s.clientOf, target.Token, parts, s.in
+		f.Cluster = func(ctx context.Context) ([]collector.Server, []collector.Part, error) { return clusterParts(ctx, s) }
+		f.Addresses = target.Addresses
+		f.Token = target.Token
+		f.Connect = s.clientOf
+		f.Input = s.in
 		if err := collector.Collect(ctx, archive, f); err != nil {
 			return err
 		}

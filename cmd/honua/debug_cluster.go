@@ -16,8 +16,8 @@ const (
 
 // clusterParts asks any node for the cluster's servers, and returns the parts of a support bundle that describe the
 // whole cluster.
-func (s *session) clusterParts(ctx context.Context) ([]collector.Server, []collector.Part, error) {
-	status, err := s.clusterStatus(ctx, readFlags{stale: true})
+func clusterParts(ctx context.Context, s *session) ([]collector.Server, []collector.Part, error) {
+	status, err := clusterStatus(ctx, s, readFlags{stale: true})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -25,21 +25,21 @@ func (s *session) clusterParts(ctx context.Context) ([]collector.Server, []colle
 	for _, server := range status.Servers {
 		servers = append(servers, collector.Server{ID: server.ID, Address: server.GRPCAddress})
 	}
-	list, failed := s.environments(ctx, pb.Consistency_CONSISTENCY_STALE)
+	list, failed := listEnvironments(ctx, s, pb.Consistency_CONSISTENCY_STALE)
 	parts := []collector.Part{
 		{Name: "status", Read: func(context.Context) (any, error) { return status, nil }},
 		{Name: "environments", Read: func(context.Context) (any, error) { return list, failed }},
-		{Name: "members", Read: func(ctx context.Context) (any, error) { return s.members(ctx) }},
+		{Name: "members", Read: func(ctx context.Context) (any, error) { return listMembers(ctx, s) }},
 		{Name: "deployments", Read: func(ctx context.Context) (any, error) {
-			return s.deployments(ctx, "", bundledDeployments, pb.Consistency_CONSISTENCY_STALE)
+			return listDeployments(ctx, s, "", bundledDeployments, pb.Consistency_CONSISTENCY_STALE)
 		}},
 		{Name: "audit", Read: func(ctx context.Context) (any, error) {
-			return s.auditRecords(ctx, &pb.ListAuditRecordsRequest{Consistency: pb.Consistency_CONSISTENCY_STALE}, bundledAudit)
+			return listAuditRecords(ctx, s, &pb.ListAuditRecordsRequest{Consistency: pb.Consistency_CONSISTENCY_STALE}, bundledAudit)
 		}},
 	}
 	for _, e := range list.Environments {
 		parts = append(parts, collector.Part{Name: "activations/" + e.Name, Read: func(ctx context.Context) (any, error) {
-			return s.activations(ctx, e.Name, bundledActivations, pb.Consistency_CONSISTENCY_STALE)
+			return listActivations(ctx, s, e.Name, bundledActivations, pb.Consistency_CONSISTENCY_STALE)
 		}})
 	}
 	return servers, parts, nil

@@ -37,11 +37,11 @@ script cannot approve a commit that arrived a second ago.`,
 			choice.undecided = !override
 			if len(args) > 0 {
 				request.Id = args[0]
-			} else if err := s.chooseApproval(cmd.Context(), choice, request); err != nil {
+			} else if err := chooseApproval(cmd.Context(), s, choice, request); err != nil {
 				return err
 			}
 			request.RequestId = write.id() // it has the time, and the question may have been open for long
-			return s.decide(cmd.Context(), &write, func(ctx context.Context, c *client.Client) (decided, error) {
+			return decide(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (decided, error) {
 				answer, err := c.Deployments().ApproveDeployment(ctx, request)
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
 			})
@@ -59,11 +59,11 @@ script cannot approve a commit that arrived a second ago.`,
 }
 
 // chooseApproval makes a request name the deployment that waits in an environment, and what the person has seen of it.
-func (s *session) chooseApproval(ctx context.Context, choice deploymentChoice, request *pb.ApproveDeploymentRequest) error {
+func chooseApproval(ctx context.Context, s *session, choice deploymentChoice, request *pb.ApproveDeploymentRequest) error {
 	if choice.commit != "" && len(choice.commit) < 7 {
 		return errors.New("--commit needs at least 7 digits")
 	}
-	d, e, err := s.waitingDeployment(ctx, choice, readFlags{})
+	d, e, err := waitingDeployment(ctx, s, choice, readFlags{})
 	if err != nil {
 		return err
 	}
@@ -72,13 +72,13 @@ func (s *session) chooseApproval(ctx context.Context, choice deploymentChoice, r
 	case choice.commit != "" || choice.plan != "":
 		return nil
 	case !s.interactive:
-		return s.listWaiting("without a terminal, -e needs --commit or --plan", []*pb.Deployment{d})
+		return listWaiting(s, "without a terminal, -e needs --commit or --plan", []*pb.Deployment{d})
 	}
 	asked, question := &pb.PlanDeploymentRequest{Id: d.GetId()}, "Approve "+d.GetId()+"?"
 	if op := e.GetOperation(); op.GetAwaitingApproval() && op.GetDeploymentId() == d.GetId() {
 		asked, question = &pb.PlanDeploymentRequest{Id: op.GetTargetId(), Against: d.GetId()}, "Approve the rollback to "+op.GetTargetId()+"?"
 	}
-	answer, err := s.planOf(ctx, asked)
+	answer, err := planOf(ctx, s, asked)
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func newDeploymentRetryCommand(s *session) *cobra.Command {
 			request := &pb.RetryDeploymentRequest{
 				RequestId: write.id(), Id: args[0], Override: override, Reason: write.reason, Actor: write.approver,
 			}
-			return s.decide(cmd.Context(), &write, func(ctx context.Context, c *client.Client) (decided, error) {
+			return decide(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (decided, error) {
 				answer, err := c.Deployments().RetryDeployment(ctx, request)
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
 			})

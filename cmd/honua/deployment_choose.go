@@ -39,24 +39,24 @@ func (c *deploymentChoice) register(command *cobra.Command) {
 }
 
 // chosenID returns the id of the deployment that a command line names.
-func (s *session) chosenID(ctx context.Context, c deploymentChoice, args []string, read readFlags) (string, error) {
+func chosenID(ctx context.Context, s *session, c deploymentChoice, args []string, read readFlags) (string, error) {
 	if len(args) > 0 {
 		return args[0], nil
 	}
-	d, _, err := s.waitingDeployment(ctx, c, read)
+	d, _, err := waitingDeployment(ctx, s, c, read)
 	return d.GetId(), err
 }
 
 // waitingDeployment returns the one deployment that fits a choice, with its environment. Otherwise its error lists those that wait.
-func (s *session) waitingDeployment(ctx context.Context, c deploymentChoice, read readFlags) (*pb.Deployment, *pb.Environment, error) {
-	answer, err := s.environmentWith(ctx, &pb.GetEnvironmentRequest{Name: c.environment, Consistency: read.consistency()})
+func waitingDeployment(ctx context.Context, s *session, c deploymentChoice, read readFlags) (*pb.Deployment, *pb.Environment, error) {
+	answer, err := environmentWith(ctx, s, &pb.GetEnvironmentRequest{Name: c.environment, Consistency: read.consistency()})
 	if err != nil {
 		return nil, nil, err
 	}
 	e := answer.GetEnvironment()
 	waiting := e.GetWaiting()
 	if op := e.GetOperation(); op.GetAwaitingApproval() {
-		rolledBack, err := s.deployment(ctx, op.GetDeploymentId(), read.consistency())
+		rolledBack, err := getDeployment(ctx, s, op.GetDeploymentId(), read.consistency())
 		if err != nil {
 			return nil, nil, err
 		}
@@ -77,13 +77,13 @@ func (s *session) waitingDeployment(ctx context.Context, c deploymentChoice, rea
 	case len(waiting) == 0:
 		return nil, nil, fmt.Errorf("no deployment waits in %s", c.environment)
 	case len(fits) == 0:
-		return nil, nil, s.listWaiting("no deployment with that commit or plan waits in "+c.environment+"; look again", waiting)
+		return nil, nil, listWaiting(s, "no deployment with that commit or plan waits in "+c.environment+"; look again", waiting)
 	}
-	return nil, nil, s.listWaiting("several deployments wait in "+c.environment+"; name one", fits)
+	return nil, nil, listWaiting(s, "several deployments wait in "+c.environment+"; name one", fits)
 }
 
 // listWaiting prints an error with a line for each deployment.
-func (s *session) listWaiting(problem string, list []*pb.Deployment) error {
+func listWaiting(s *session, problem string, list []*pb.Deployment) error {
 	fmt.Fprintf(s.err, "Error: %s:\n", terminal.Sanitize(problem))
 	for _, d := range list {
 		fmt.Fprintf(s.err, "  %s  %s  commit %s  plan %s  %s\n", d.GetId(), stateName(d), view.Short(d.GetCommit()), cmp.Or(d.GetPlanId(), "-"), terminal.Sanitize(view.FirstLine(d.GetMessage())))

@@ -16,7 +16,7 @@ type decided struct {
 	index      uint64
 }
 
-func (s *session) change(ctx context.Context, change decision) (after decided, err error) {
+func requestChange(ctx context.Context, s *session, change decision) (after decided, err error) {
 	if err := s.checkFormat(); err != nil {
 		return decided{}, err
 	}
@@ -29,26 +29,26 @@ func (s *session) change(ctx context.Context, change decision) (after decided, e
 
 // decide makes a change after which the deployment continues, and waits for the
 // outcome.
-func (s *session) decide(ctx context.Context, write *writeFlags, change decision) error {
-	after, err := s.change(ctx, change)
+func decide(ctx context.Context, s *session, write *writeFlags, change decision) error {
+	after, err := requestChange(ctx, s, change)
 	if err != nil {
 		return err
 	}
 	if write.async || settled(after.deployment) {
-		return s.deploymentOutcome(after.deployment, write.exitCode, write.async)
+		return deploymentOutcome(s, after.deployment, write.exitCode, write.async)
 	}
-	last, err := s.untilSettled(ctx, after)
+	last, err := untilSettled(ctx, s, after)
 	if err != nil {
 		return err
 	}
-	return s.deploymentOutcome(last, write.exitCode, false)
+	return deploymentOutcome(s, last, write.exitCode, false)
 }
 
-// end makes a change that ends a deployment.
-func (s *session) end(ctx context.Context, change decision) error {
-	after, err := s.change(ctx, change)
+// endDeployment makes a change that ends a deployment.
+func endDeployment(ctx context.Context, s *session, change decision) error {
+	after, err := requestChange(ctx, s, change)
 	if err != nil {
 		return err
 	}
-	return s.printDeployment(after.deployment)
+	return printDeployment(s, after.deployment)
 }

@@ -24,11 +24,11 @@ func newDeploymentListCommand(s *session) *cobra.Command {
 		Example: "  honua deployment list -e production\n  honua deployment list --limit 0 -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := s.deployments(cmd.Context(), environment, limit, read.consistency())
+			list, err := listDeployments(cmd.Context(), s, environment, limit, read.consistency())
 			if err != nil {
 				return err
 			}
-			return s.print(list, func(w io.Writer) error { return s.deploymentTable(w, list.Deployments) })
+			return s.print(list, func(w io.Writer) error { return deploymentTable(s, w, list.Deployments) })
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "only this environment's")
@@ -47,7 +47,7 @@ func newDeploymentHistoryCommand(s *session) *cobra.Command {
 		Example: "  honua deployment history -e production",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := s.deployments(cmd.Context(), environment, limit, read.consistency())
+			list, err := listDeployments(cmd.Context(), s, environment, limit, read.consistency())
 			if err != nil {
 				return err
 			}
@@ -56,8 +56,8 @@ func newDeploymentHistoryCommand(s *session) *cobra.Command {
 					if i > 0 {
 						newline(w)
 					}
-					s.deploymentSummary(w, d)
-					s.transitions(w, d)
+					deploymentSummary(s, w, d)
+					printTransitions(s, w, d)
 				}
 				return nil
 			})
@@ -70,9 +70,9 @@ func newDeploymentHistoryCommand(s *session) *cobra.Command {
 	return command
 }
 
-// deployments reads pages until it has limit deployments, or all of them if
+// listDeployments reads pages until it has limit deployments, or all of them if
 // limit is 0.
-func (s *session) deployments(ctx context.Context, environment string, limit uint32, consistency pb.Consistency) (view.DeploymentList, error) {
+func listDeployments(ctx context.Context, s *session, environment string, limit uint32, consistency pb.Consistency) (view.DeploymentList, error) {
 	if err := s.checkFormat(); err != nil {
 		return view.DeploymentList{}, err
 	}
@@ -104,7 +104,7 @@ func pageSize(limit uint32, have int) uint32 {
 	return min(limit-uint32(have), maxPage)
 }
 
-func (s *session) deploymentTable(w io.Writer, list []view.Deployment) error {
+func deploymentTable(s *session, w io.Writer, list []view.Deployment) error {
 	const narrow = 7
 	t := newTable(w, s.columns(narrow, "ID", s.paint("STATE"), s.paint("HEALTH"), "COMMIT", "AUTHOR", "STARTED", "MESSAGE",
 		"ENVIRONMENT", "PHASE", "SYNC", "RISK", "INITIATED BY", "COMPLETED")...)

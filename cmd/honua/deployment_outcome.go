@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func (s *session) printDeployment(d *pb.Deployment) error {
+func printDeployment(s *session, d *pb.Deployment) error {
 	shown := view.NewDeployment(d)
 	return s.print(shown, func(w io.Writer) error {
 		fmt.Fprintf(w, "%s: %s%s\n", shown.ID, s.paint(shown.State), because(shown))
@@ -34,8 +34,8 @@ func because(d view.Deployment) string {
 }
 
 // deploymentOutcome prints the state of a deployment, and returns the error that decides the exit code.
-func (s *session) deploymentOutcome(d *pb.Deployment, exitCode, accepted bool) error {
-	if err := s.printDeployment(d); err != nil {
+func deploymentOutcome(s *session, d *pb.Deployment, exitCode, accepted bool) error {
+	if err := printDeployment(s, d); err != nil {
 		return err
 	}
 	switch d.GetState() {

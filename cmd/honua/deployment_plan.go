@@ -30,7 +30,7 @@ func newDeploymentPlanCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(formatMarkdown); err != nil {
 				return err
 			}
-			answer, err := s.planOf(cmd.Context(), &pb.PlanDeploymentRequest{Environment: environment, Id: id, Consistency: read.consistency()})
+			answer, err := planOf(cmd.Context(), s, &pb.PlanDeploymentRequest{Environment: environment, Id: id, Consistency: read.consistency()})
 			if err != nil {
 				return err
 			}
@@ -53,7 +53,7 @@ func newDeploymentPlanCommand(s *session) *cobra.Command {
 	return command
 }
 
-func (s *session) planOf(ctx context.Context, request *pb.PlanDeploymentRequest) (answer *pb.PlanDeploymentResponse, err error) {
+func planOf(ctx context.Context, s *session, request *pb.PlanDeploymentRequest) (answer *pb.PlanDeploymentResponse, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		answer, err = c.Deployments().PlanDeployment(ctx, request)
 		return err

@@ -17,12 +17,12 @@ func newDeploymentRejectCommand(s *session) *cobra.Command {
 		Short:   "Reject a deployment that awaits approval; its files are then on hold",
 		Example: `  honua deployment reject production-20261121-143022 --reason "wrong table"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			id, err := s.chosenID(cmd.Context(), choice, args, readFlags{})
+			id, err := chosenID(cmd.Context(), s, choice, args, readFlags{})
 			if err != nil {
 				return err
 			}
 			request := &pb.RejectDeploymentRequest{RequestId: write.id(), Id: id, Reason: write.reason, Approver: write.approver}
-			return s.end(cmd.Context(), func(ctx context.Context, c *client.Client) (decided, error) {
+			return endDeployment(cmd.Context(), s, func(ctx context.Context, c *client.Client) (decided, error) {
 				answer, err := c.Deployments().RejectDeployment(ctx, request)
 				s.warn(answer.GetWarnings())
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
@@ -45,7 +45,7 @@ func newDeploymentCancelCommand(s *session) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			request := &pb.CancelDeploymentRequest{RequestId: write.id(), Id: args[0], Reason: write.reason, Actor: write.approver}
-			return s.end(cmd.Context(), func(ctx context.Context, c *client.Client) (decided, error) {
+			return endDeployment(cmd.Context(), s, func(ctx context.Context, c *client.Client) (decided, error) {
 				answer, err := c.Deployments().CancelDeployment(ctx, request)
 				s.warn(answer.GetWarnings())
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err

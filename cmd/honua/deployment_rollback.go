@@ -36,12 +36,12 @@ deployed again until someone retries that deployment or syncs with --lift-hold.`
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dryRun {
-				return s.rollbackDryRun(cmd.Context(), environment, to)
+				return rollbackDryRun(cmd.Context(), s, environment, to)
 			}
 			request := &pb.RollbackDeploymentRequest{
 				RequestId: write.id(), Environment: environment, ToId: to, Reason: write.reason, Actor: write.approver,
 			}
-			return s.rollback(cmd.Context(), &write, request)
+			return rollback(cmd.Context(), s, &write, request)
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (required)")
@@ -57,13 +57,13 @@ deployed again until someone retries that deployment or syncs with --lift-hold.`
 // rollbackPlanWait is how long a rollback waits for its plan. Comparing large files must not delay an emergency.
 const rollbackPlanWait = 3 * time.Second
 
-func (s *session) rollbackDryRun(ctx context.Context, environment, to string) error {
+func rollbackDryRun(ctx context.Context, s *session, environment, to string) error {
 	if err := s.checkFormat(formatMarkdown); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.flags.forOutcome())
 	defer cancel()
-	plan, err := s.rollbackPlan(ctx, environment, to)
+	plan, err := rollbackPlan(ctx, s, environment, to)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (s *session) rollbackDryRun(ctx context.Context, environment, to string) er
 }
 
 // rollbackPlan returns what a rollback would change, and names its target.
-func (s *session) rollbackPlan(ctx context.Context, environment, to string) (catalog.Plan, error) {
+func rollbackPlan(ctx context.Context, s *session, environment, to string) (catalog.Plan, error) {
 	c, err := s.client()
 	if err != nil {
 		return catalog.Plan{}, err
@@ -89,13 +89,13 @@ func (s *session) rollbackPlan(ctx context.Context, environment, to string) (cat
 	return view.NewPlan(answer.GetPlan()), nil
 }
 
-func (s *session) rollback(ctx context.Context, write *writeFlags, request *pb.RollbackDeploymentRequest) error {
+func rollback(ctx context.Context, s *session, write *writeFlags, request *pb.RollbackDeploymentRequest) error {
 	if err := s.checkFormat(); err != nil {
 		return err
 	}
 	if !s.structured() {
 		brief, cancel := context.WithTimeout(ctx, rollbackPlanWait)
-		if plan, err := s.rollbackPlan(brief, request.GetEnvironment(), request.GetToId()); err == nil { // else the rollback says what is wrong
+		if plan, err := rollbackPlan(brief, s, request.GetEnvironment(), request.GetToId()); err == nil { // else the rollback says what is wrong
 			_ = catalog.WriteText(s.err, plan)
 		}
 		cancel()
@@ -109,25 +109,25 @@ func (s *session) rollback(ctx context.Context, write *writeFlags, request *pb.R
 		return err
 	}
 	if !write.async {
-		if err := s.untilRolledBack(ctx, request.GetEnvironment(), answer); err != nil {
+		if err := untilRolledBack(ctx, s, request.GetEnvironment(), answer); err != nil {
 			return err
 		}
 	}
-	target, err := s.deployment(ctx, answer.GetTargetId(), pb.Consistency_CONSISTENCY_UNSPECIFIED)
+	target, err := getDeployment(ctx, s, answer.GetTargetId(), pb.Consistency_CONSISTENCY_UNSPECIFIED)
 	if err != nil {
 		return err
 	}
-	return s.deploymentOutcome(target, write.exitCode, true)
+	return deploymentOutcome(s, target, write.exitCode, true)
 }
 
 // untilRolledBack waits until the rollback has ended or needs an approval.
-func (s *session) untilRolledBack(ctx context.Context, environment string, answer *pb.RollbackDeploymentResponse) error {
+func untilRolledBack(ctx context.Context, s *session, environment string, answer *pb.RollbackDeploymentResponse) error {
 	bounded, cancel := context.WithTimeout(ctx, s.flags.forOutcome())
 	defer cancel()
 	display := s.newProgress()
 	defer display.close()
 	target, state := answer.GetTargetId(), ""
-	err := s.watchEnvironment(bounded, environment, func(m *pb.WatchEnvironmentsResponse) error {
+	err := watchEnvironment(bounded, s, environment, func(m *pb.WatchEnvironmentsResponse) error {
 		e := m.GetEnvironment()
 		state = fmt.Sprintf("rolling back %s to %s", environment, target)
 		display.show(rollbackLines(state, e, answer.GetOperationId()))
@@ -137,7 +137,7 @@ func (s *session) untilRolledBack(ctx context.Context, environment string, answe
 		}
 		return err
 	})
-	return s.watched(ctx, err, state)
+	return watchError(ctx, s, err, state)
 }
 
 // rollbackLines returns a line for the rollback, and one for each node below

@@ -28,21 +28,21 @@ func newDeploymentShowCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			id, err := s.chosenID(cmd.Context(), choice, args, read)
+			id, err := chosenID(cmd.Context(), s, choice, args, read)
 			if err != nil {
 				return err
 			}
-			found, err := s.deployment(cmd.Context(), id, read.consistency())
+			found, err := getDeployment(cmd.Context(), s, id, read.consistency())
 			if err != nil {
 				return err
 			}
 			d := view.NewDeployment(found)
-			d.Warnings, err = s.checkWarnings(cmd.Context(), d, read.consistency())
+			d.Warnings, err = checkWarnings(cmd.Context(), s, d, read.consistency())
 			if err != nil {
 				return err
 			}
 			return s.print(d, func(w io.Writer) error {
-				s.deploymentDetails(w, d)
+				deploymentDetails(s, w, d)
 				return nil
 			})
 		},
@@ -52,7 +52,7 @@ func newDeploymentShowCommand(s *session) *cobra.Command {
 	return command
 }
 
-func (s *session) deployment(ctx context.Context, id string, consistency pb.Consistency) (found *pb.Deployment, err error) {
+func getDeployment(ctx context.Context, s *session, id string, consistency pb.Consistency) (found *pb.Deployment, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) error {
 		answer, err := c.Deployments().GetDeployment(ctx, &pb.GetDeploymentRequest{Id: id, Consistency: consistency})
 		found = answer.GetDeployment()
@@ -62,7 +62,7 @@ func (s *session) deployment(ctx context.Context, id string, consistency pb.Cons
 }
 
 // checkWarnings returns the warnings of the checks, which are stored in the deployment's plan.
-func (s *session) checkWarnings(ctx context.Context, d view.Deployment, consistency pb.Consistency) (warnings []string, err error) {
+func checkWarnings(ctx context.Context, s *session, d view.Deployment, consistency pb.Consistency) (warnings []string, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) error {
 		answer, err := c.Deployments().PlanDeployment(ctx, &pb.PlanDeploymentRequest{Environment: d.Environment, Id: d.ID, Consistency: consistency})
 		warnings = answer.GetPlan().GetWarnings()
@@ -75,7 +75,7 @@ func (s *session) checkWarnings(ctx context.Context, d view.Deployment, consiste
 }
 
 // deploymentSummary prints the commit and the state of a deployment.
-func (s *session) deploymentSummary(w io.Writer, d view.Deployment) {
+func deploymentSummary(s *session, w io.Writer, d view.Deployment) {
 	state := d.State
 	if d.Phase != "" {
 		state += " (" + d.Phase + ")"
@@ -85,8 +85,8 @@ func (s *session) deploymentSummary(w io.Writer, d view.Deployment) {
 	pair(w, "Author", d.Author)
 }
 
-func (s *session) deploymentDetails(w io.Writer, d view.Deployment) {
-	s.deploymentSummary(w, d)
+func deploymentDetails(s *session, w io.Writer, d view.Deployment) {
+	deploymentSummary(s, w, d)
 	pair(w, "Environment", d.Environment)
 	if d.Tag != "" {
 		pair(w, "Tag", d.Tag)
@@ -123,7 +123,7 @@ func (s *session) deploymentDetails(w io.Writer, d view.Deployment) {
 		nodeTable(w, d)
 		newline(w)
 	}
-	s.transitions(w, d)
+	printTransitions(s, w, d)
 }
 
 // signature prints who signed the commit or what is wrong with the signature.
@@ -218,8 +218,8 @@ func nodeTable(w io.Writer, d view.Deployment) {
 	_ = t.flush()
 }
 
-// transitions prints a deployment's history, the oldest step first.
-func (s *session) transitions(w io.Writer, d view.Deployment) {
+// printTransitions prints a deployment's history, the oldest step first.
+func printTransitions(s *session, w io.Writer, d view.Deployment) {
 	if len(d.StateHistory) == 0 {
 		return
 	}

@@ -32,9 +32,9 @@ If the node stops, the command continues at another one, without a gap. With -o 
 			request := &pb.WatchDeploymentsRequest{Environment: environment, AfterIndex: after, Progress: !s.structured()}
 			if len(args) == 1 {
 				request.Id = args[0]
-				return s.watchOne(cmd.Context(), request)
+				return watchOne(cmd.Context(), s, request)
 			}
-			return s.watchAll(cmd.Context(), request)
+			return watchAll(cmd.Context(), s, request)
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "only this environment's")
@@ -44,10 +44,10 @@ If the node stops, the command continues at another one, without a gap. With -o 
 
 // watchOne follows a deployment to its end, even if it waits for an approval or a window. Without --timeout it has no
 // time limit.
-func (s *session) watchOne(ctx context.Context, request *pb.WatchDeploymentsRequest) error {
+func watchOne(ctx context.Context, s *session, request *pb.WatchDeploymentsRequest) error {
 	var last *pb.Deployment
 	display := s.newProgress()
-	err := s.watchEvents(ctx, request, func(m *pb.WatchDeploymentsResponse) error {
+	err := watchEvents(ctx, s, request, func(m *pb.WatchDeploymentsResponse) error {
 		if m.GetDeployment() == nil {
 			return nil
 		}
@@ -59,26 +59,26 @@ func (s *session) watchOne(ctx context.Context, request *pb.WatchDeploymentsRequ
 		return nil
 	})
 	display.close()
-	if err := s.watched(ctx, err, request.GetId()+" is "+stateName(last)); err != nil {
+	if err := watchError(ctx, s, err, request.GetId()+" is "+stateName(last)); err != nil {
 		return err
 	}
-	return s.deploymentOutcome(last, false, false)
+	return deploymentOutcome(s, last, false, false)
 }
 
 // watchAll prints every event until the command is interrupted, which is its normal end.
-func (s *session) watchAll(ctx context.Context, request *pb.WatchDeploymentsRequest) error {
-	err := s.watchEvents(ctx, request, func(m *pb.WatchDeploymentsResponse) error {
-		return s.printEvent(m)
+func watchAll(ctx context.Context, s *session, request *pb.WatchDeploymentsRequest) error {
+	err := watchEvents(ctx, s, request, func(m *pb.WatchDeploymentsResponse) error {
+		return printEvent(s, m)
 	})
 	if errors.Is(ctx.Err(), context.Canceled) && errors.Is(err, context.Canceled) {
 		err = nil
 	}
-	return s.watched(ctx, err, "the watch")
+	return watchError(ctx, s, err, "the watch")
 }
 
 // watchEvents passes events to handle. If the cluster no longer has the next ones, it tells the user, and continues
 // with the present state.
-func (s *session) watchEvents(ctx context.Context, request *pb.WatchDeploymentsRequest, handle func(*pb.WatchDeploymentsResponse) error) error {
+func watchEvents(ctx context.Context, s *session, request *pb.WatchDeploymentsRequest, handle func(*pb.WatchDeploymentsResponse) error) error {
 	c, err := s.client()
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ type eventView struct {
 	Deployment view.Deployment   `json:"deployment"`
 }
 
-func (s *session) printEvent(m *pb.WatchDeploymentsResponse) error {
+func printEvent(s *session, m *pb.WatchDeploymentsResponse) error {
 	if t := m.GetTransfer(); t != nil {
 		var nodes []string
 		for _, n := range t.GetNodes() {

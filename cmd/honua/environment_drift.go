@@ -49,7 +49,7 @@ serves another version, or a layer whose table was dropped. Nodes repair their o
 			if err != nil {
 				return err
 			}
-			return s.printDrift(newDrift(view.NewEnvironment(answer.GetEnvironment()), view.NewNodeDrifts(answer.GetNodes())), exitCode)
+			return printDrift(s, newDrift(view.NewEnvironment(answer.GetEnvironment()), view.NewNodeDrifts(answer.GetNodes())), exitCode)
 		},
 	}
 	command.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there is drift")
@@ -127,7 +127,7 @@ func prefixed(prefix, text string) string {
 	return prefix + text
 }
 
-func (s *session) printDrift(d driftView, exitCode bool) error {
+func printDrift(s *session, d driftView, exitCode bool) error {
 	err := s.print(d, func(w io.Writer) error {
 		if !d.Drift {
 			fmt.Fprintf(w, "%s: no drift, every node serves %s\n", d.Environment, view.Short(d.DeployedCommit))

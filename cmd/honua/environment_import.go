@@ -55,21 +55,21 @@ If the file names another deployed commit than the one that the cluster serves, 
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			return s.importFile(cmd.Context(), args[0], write)
+			return importFile(cmd.Context(), s, args[0], write)
 		},
 	}
 	write.register(command.Flags())
 	return command
 }
 
-func (s *session) importFile(ctx context.Context, path string, write writeFlags) error {
+func importFile(ctx context.Context, s *session, path string, write writeFlags) error {
 	content, err := readInput(path)
 	if err != nil {
 		return fmt.Errorf("the state file cannot be read: %w", err)
 	}
 	file, problems := catalog.ParseStateFile(catalog.File{Path: path, Content: content})
 	if catalog.HasErrors(problems) {
-		return s.refuseFile(problems)
+		return refuseFile(s, problems)
 	}
 	sum := sha256.Sum256(content)
 	request := &pb.ImportEnvironmentRequest{
@@ -93,7 +93,7 @@ func (s *session) importFile(ctx context.Context, path string, write writeFlags)
 
 // refuseFile prints the problems of a state file, and returns an error that
 // says that nothing was imported.
-func (s *session) refuseFile(problems []catalog.Problem) error {
+func refuseFile(s *session, problems []catalog.Problem) error {
 	for _, p := range problems {
 		text := p.Error()
 		if p.Severity != catalog.Error {

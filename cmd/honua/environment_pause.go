@@ -37,7 +37,7 @@ func newEnvironmentPauseCommand(s *session) *cobra.Command {
 			request := &pb.PauseEnvironmentRequest{
 				RequestId: write.id(), Environment: name, All: all, Reason: write.reason, Until: end, Actor: write.approver,
 			}
-			return s.steer(cmd.Context(), name, "paused", func(ctx context.Context, c *client.Client) (*pb.Environment, error) {
+			return steer(cmd.Context(), s, name, "paused", func(ctx context.Context, c *client.Client) (*pb.Environment, error) {
 				answer, err := c.Environments().PauseEnvironment(ctx, request)
 				return answer.GetEnvironment(), err
 			})
@@ -67,7 +67,7 @@ func newEnvironmentResumeCommand(s *session) *cobra.Command {
 			request := &pb.ResumeEnvironmentRequest{
 				RequestId: write.id(), Environment: name, All: all, Reason: write.reason, Actor: write.approver,
 			}
-			return s.steer(cmd.Context(), name, "resumed", func(ctx context.Context, c *client.Client) (*pb.Environment, error) {
+			return steer(cmd.Context(), s, name, "resumed", func(ctx context.Context, c *client.Client) (*pb.Environment, error) {
 				answer, err := c.Environments().ResumeEnvironment(ctx, request)
 				return answer.GetEnvironment(), err
 			})
@@ -107,7 +107,7 @@ func parseUntil(text string, now time.Time) (*timestamppb.Timestamp, error) {
 
 // steer changes one environment, or all of them if name is empty, and prints
 // the result.
-func (s *session) steer(ctx context.Context, name, verb string, change func(context.Context, *client.Client) (*pb.Environment, error)) error {
+func steer(ctx context.Context, s *session, name, verb string, change func(context.Context, *client.Client) (*pb.Environment, error)) error {
 	if err := s.checkFormat(); err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (s *session) steer(ctx context.Context, name, verb string, change func(cont
 		return err
 	}
 	if name == "" {
-		list, err := s.environments(ctx, pb.Consistency_CONSISTENCY_UNSPECIFIED)
+		list, err := listEnvironments(ctx, s, pb.Consistency_CONSISTENCY_UNSPECIFIED)
 		if err != nil {
 			return err
 		}

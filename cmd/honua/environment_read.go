@@ -25,13 +25,13 @@ func newEnvironmentListCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			list, err := s.environments(cmd.Context(), read.consistency())
+			list, err := listEnvironments(cmd.Context(), s, read.consistency())
 			if err != nil {
 				return err
 			}
 			return s.print(list, func(w io.Writer) error {
 				freezeLine(w, list.Freeze)
-				return s.environmentTable(w, list.Environments)
+				return environmentTable(s, w, list.Environments)
 			})
 		},
 	}
@@ -39,7 +39,7 @@ func newEnvironmentListCommand(s *session) *cobra.Command {
 	return command
 }
 
-func (s *session) environments(ctx context.Context, consistency pb.Consistency) (list view.EnvironmentList, err error) {
+func listEnvironments(ctx context.Context, s *session, consistency pb.Consistency) (list view.EnvironmentList, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) error {
 		answer, err := c.Environments().ListEnvironments(ctx, &pb.ListEnvironmentsRequest{Consistency: consistency})
 		list = view.NewEnvironmentList(answer.GetEnvironments(), answer.GetFreeze(), answer.GetAppliedIndex())
@@ -48,7 +48,7 @@ func (s *session) environments(ctx context.Context, consistency pb.Consistency) 
 	return list, err
 }
 
-func (s *session) environmentTable(w io.Writer, list []view.Environment) error {
+func environmentTable(s *session, w io.Writer, list []view.Environment) error {
 	const narrow = 7
 	t := newTable(w, s.columns(narrow, "NAME", s.paint("HEALTH"), s.paint("SYNC"), "DEPLOYED", "LATEST", "DEPLOYMENT", "POLLED",
 		"BRANCH", "ACTIVATION", "DIGEST", "HOLDS", "PAUSED")...)
@@ -88,7 +88,7 @@ value that it overrides. The table omits defaults.`,
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			answer, err := s.environmentWith(cmd.Context(), &pb.GetEnvironmentRequest{
+			answer, err := environmentWith(cmd.Context(), s, &pb.GetEnvironmentRequest{
 				Name: args[0], Consistency: read.consistency(), IncludeConfiguration: true,
 			})
 			if err != nil {
@@ -97,10 +97,10 @@ value that it overrides. The table omits defaults.`,
 			e := shownEnvironment{view.NewEnvironment(answer.GetEnvironment()), view.NewConfiguration(answer.GetConfiguration())}
 			return s.print(e, func(w io.Writer) error {
 				freezeLine(w, view.NewPause(answer.GetFreeze()))
-				if err := s.environmentDetails(w, e.Environment); err != nil {
+				if err := environmentDetails(s, w, e.Environment); err != nil {
 					return err
 				}
-				return s.configurationTable(w, e.Configuration)
+				return configurationTable(s, w, e.Configuration)
 			})
 		},
 	}
@@ -116,7 +116,7 @@ type shownEnvironment struct {
 
 // configurationTable prints the settings that are in a file. The JSON output
 // also has the defaults.
-func (s *session) configurationTable(w io.Writer, c *view.Configuration) error {
+func configurationTable(s *session, w io.Writer, c *view.Configuration) error {
 	if c == nil {
 		return nil
 	}
@@ -133,7 +133,7 @@ func (s *session) configurationTable(w io.Writer, c *view.Configuration) error {
 	return t.flush()
 }
 
-func (s *session) environmentDetails(w io.Writer, e view.Environment) error {
+func environmentDetails(s *session, w io.Writer, e view.Environment) error {
 	fmt.Fprintf(w, "%s  %s  %s\n", e.Name, s.paint(e.Health), s.paint(e.SyncStatus))
 	pair(w, "Health", e.HealthMessage)
 	pair(w, "Branch", e.Branch)
@@ -159,7 +159,7 @@ func (s *session) environmentDetails(w io.Writer, e view.Environment) error {
 	printPending(w, e.Waiting)
 	if d := e.CurrentDeployment; d != nil {
 		newline(w)
-		s.deploymentSummary(w, *d)
+		deploymentSummary(s, w, *d)
 		failure(w, *d)
 		approvals(w, *d)
 	}
@@ -180,7 +180,7 @@ func newEnvironmentHistoryCommand(s *session) *cobra.Command {
 		Example: "  honua environment history production",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			list, err := s.activations(cmd.Context(), args[0], limit, read.consistency())
+			list, err := listActivations(cmd.Context(), s, args[0], limit, read.consistency())
 			if err != nil {
 				return err
 			}
@@ -199,7 +199,7 @@ func newEnvironmentHistoryCommand(s *session) *cobra.Command {
 	return command
 }
 
-func (s *session) activations(ctx context.Context, environment string, limit uint32, consistency pb.Consistency) (view.ActivationList, error) {
+func listActivations(ctx context.Context, s *session, environment string, limit uint32, consistency pb.Consistency) (view.ActivationList, error) {
 	if err := s.checkFormat(); err != nil {
 		return view.ActivationList{}, err
 	}

@@ -29,7 +29,7 @@ commit awaits approval, has failed or is on hold. With --lift-hold, it also depl
 			request := &pb.SyncEnvironmentRequest{
 				RequestId: write.id(), Environment: args[0], LiftHold: liftHold, Actor: write.approver,
 			}
-			return s.sync(cmd.Context(), &write, request)
+			return syncEnvironment(cmd.Context(), s, &write, request)
 		},
 	}
 	command.Flags().BoolVar(&liftHold, "lift-hold", false, "deploy what was rejected, failed or rolled back before")
@@ -50,7 +50,7 @@ func (r syncResult) String() string {
 	return [...]string{"Running", "Synced", "AwaitingApproval", "Waiting", "Failed", "Held", "Unreadable"}[r]
 }
 
-func (s *session) sync(ctx context.Context, write *writeFlags, request *pb.SyncEnvironmentRequest) error {
+func syncEnvironment(ctx context.Context, s *session, write *writeFlags, request *pb.SyncEnvironmentRequest) error {
 	if err := s.checkFormat(); err != nil {
 		return err
 	}
@@ -63,13 +63,13 @@ func (s *session) sync(ctx context.Context, write *writeFlags, request *pb.SyncE
 		return err
 	}
 	if write.async {
-		return s.printSync(syncView{Generation: answer.GetGeneration(), Outcome: syncRunning.String(), Message: "a poll was asked for"})
+		return printSync(s, syncView{Generation: answer.GetGeneration(), Outcome: syncRunning.String(), Message: "a poll was asked for"})
 	}
-	end, err := s.untilSynced(ctx, request.GetEnvironment(), answer)
+	end, err := untilSynced(ctx, s, request.GetEnvironment(), answer)
 	if err != nil {
 		return err
 	}
-	return s.syncEnded(end, answer.GetGeneration(), write.exitCode)
+	return syncEnded(s, end, answer.GetGeneration(), write.exitCode)
 }
 
 // syncEnd is the outcome of a sync.
@@ -79,7 +79,7 @@ type syncEnd struct {
 	environment *pb.Environment
 }
 
-func (s *session) untilSynced(ctx context.Context, name string, answer *pb.SyncEnvironmentResponse) (syncEnd, error) {
+func untilSynced(ctx context.Context, s *session, name string, answer *pb.SyncEnvironmentResponse) (syncEnd, error) {
 	bounded, cancel := context.WithTimeout(ctx, s.flags.forOutcome())
 	defer cancel()
 	watching, enough := context.WithCancelCause(bounded)
@@ -90,7 +90,7 @@ func (s *session) untilSynced(ctx context.Context, name string, answer *pb.SyncE
 	defer display.close()
 	var end syncEnd
 	followed := "" // the id of the deployment whose progress is shown until it ends
-	err := s.watchEnvironment(watching, name, func(m *pb.WatchEnvironmentsResponse) error {
+	err := watchEnvironment(watching, s, name, func(m *pb.WatchEnvironmentsResponse) error {
 		end.environment = m.GetEnvironment()
 		end.result, end.message = syncOutcome(end.environment, m.GetPollGeneration(), answer.GetGeneration())
 		if d := end.environment.GetCurrentDeployment(); d != nil && (inFlight(end.environment) || d.GetId() == followed) {
@@ -109,18 +109,18 @@ func (s *session) untilSynced(ctx context.Context, name string, answer *pb.SyncE
 		end.result, end.message = syncHeld, heldText(end.environment)
 		return end, nil
 	}
-	return end, s.watched(ctx, err, end.message)
+	return end, watchError(ctx, s, err, end.message)
 }
 
 // syncEnded prints the outcome of a sync, and returns the error that decides
 // the exit code.
-func (s *session) syncEnded(end syncEnd, generation uint64, exitCode bool) error {
+func syncEnded(s *session, end syncEnd, generation uint64, exitCode bool) error {
 	e := view.NewEnvironment(end.environment)
 	shown := syncView{Generation: generation, Outcome: end.result.String(), Message: end.message, Environment: &e}
 	if end.result != syncDone && end.result != syncAwaiting && end.result != syncWaiting {
-		return s.syncFailed(end, shown)
+		return reportSyncFailure(s, end, shown)
 	}
-	if err := s.printSync(shown); err != nil {
+	if err := printSync(s, shown); err != nil {
 		return err
 	}
 	if exitCode && end.result != syncDone {
@@ -129,11 +129,11 @@ func (s *session) syncEnded(end syncEnd, generation uint64, exitCode bool) error
 	return nil
 }
 
-// syncFailed prints why the newest commit is not served, and what to do about
+// reportSyncFailure prints why the newest commit is not served, and what to do about
 // it.
-func (s *session) syncFailed(end syncEnd, shown syncView) error {
+func reportSyncFailure(s *session, end syncEnd, shown syncView) error {
 	if s.structured() {
-		if err := s.printSync(shown); err != nil {
+		if err := printSync(s, shown); err != nil {
 			return err
 		}
 	}
@@ -154,7 +154,7 @@ func (s *session) syncFailed(end syncEnd, shown syncView) error {
 	return errSaid
 }
 
-func (s *session) printSync(shown syncView) error {
+func printSync(s *session, shown syncView) error {
 	return s.print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintln(w, terminal.Sanitize(shown.Message))
 		return err

@@ -35,7 +35,7 @@ replica. It exits with 1 if the deployment fails or is rolled back, and with 3 a
 			if len(commit) < shortestCommit || strings.Trim(strings.ToLower(commit), "0123456789abcdef") != "" {
 				return fmt.Errorf("--commit %q is not a commit: at least %d hexadecimal digits", commit, shortestCommit)
 			}
-			return s.waitFor(cmd.Context(), args[0], commit)
+			return waitFor(cmd.Context(), s, args[0], commit)
 		},
 	}
 	command.Flags().StringVar(&commit, "commit", "", "the commit's hash, or a prefix of it (required)")
@@ -43,7 +43,7 @@ replica. It exits with 1 if the deployment fails or is rolled back, and with 3 a
 	return command
 }
 
-func (s *session) waitFor(ctx context.Context, name, commit string) error {
+func waitFor(ctx context.Context, s *session, name, commit string) error {
 	bounded, cancel := context.WithTimeout(ctx, s.flags.forOutcome())
 	defer cancel()
 	display := s.newProgress()
@@ -61,7 +61,7 @@ func (s *session) waitFor(ctx context.Context, name, commit string) error {
 	if behind, ok := errors.AsType[*client.ReplicasBehindError](err); ok {
 		state += ", but these read replicas are behind: " + strings.Join(behind.Replicas, ", ")
 	}
-	if err := s.watched(ctx, err, state+waitingFor(last)); err != nil {
+	if err := watchError(ctx, s, err, state+waitingFor(last)); err != nil {
 		return err
 	}
 	commit = strings.ToLower(commit)

@@ -15,7 +15,7 @@ var errSettled = errors.New("settled")
 
 // untilSettled follows a deployment until it has settled, and shows its progress. The watch begins at the index of the
 // change, because a node that is behind could otherwise show the state before the change.
-func (s *session) untilSettled(ctx context.Context, from decided) (*pb.Deployment, error) {
+func untilSettled(ctx context.Context, s *session, from decided) (*pb.Deployment, error) {
 	c, err := s.client()
 	if err != nil {
 		return nil, err
@@ -38,12 +38,12 @@ func (s *session) untilSettled(ctx context.Context, from decided) (*pb.Deploymen
 		}
 		return nil
 	})
-	return last, s.watched(ctx, err, fmt.Sprintf("%s is %s", last.GetId(), stateName(last)))
+	return last, watchError(ctx, s, err, fmt.Sprintf("%s is %s", last.GetId(), stateName(last)))
 }
 
-// watched converts the end of a watch to the error that decides the exit code. state describes the last state, for the
+// watchError converts the end of a watch to the error that decides the exit code. state describes the last state, for the
 // message.
-func (s *session) watched(ctx context.Context, err error, state string) error {
+func watchError(ctx context.Context, s *session, err error, state string) error {
 	switch {
 	case err == nil, errors.Is(err, errSettled):
 		return nil
@@ -57,7 +57,7 @@ func (s *session) watched(ctx context.Context, err error, state string) error {
 
 // watchEnvironment follows an environment until done returns an error. errSettled is the normal end, and any other
 // error ends the command.
-func (s *session) watchEnvironment(ctx context.Context, name string, done func(*pb.WatchEnvironmentsResponse) error) error {
+func watchEnvironment(ctx context.Context, s *session, name string, done func(*pb.WatchEnvironmentsResponse) error) error {
 	c, err := s.client()
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func (s *session) watchEnvironment(ctx context.Context, name string, done func(*
 }
 
 // environmentWith reads one environment.
-func (s *session) environmentWith(ctx context.Context, request *pb.GetEnvironmentRequest) (answer *pb.GetEnvironmentResponse, err error) {
+func environmentWith(ctx context.Context, s *session, request *pb.GetEnvironmentRequest) (answer *pb.GetEnvironmentResponse, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) (err error) {
 		answer, err = c.Environments().GetEnvironment(ctx, request)
 		return err

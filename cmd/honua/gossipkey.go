@@ -97,18 +97,18 @@ func newGossipKeyStepCommand(s *session, step, short, long string) *cobra.Comman
 				"use":     pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE,
 				"remove":  pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_REMOVE,
 			}[step]}
-			made, err := s.gossipKey(args, request)
+			made, err := gossipKey(s, args, request)
 			if err != nil {
 				return err
 			}
-			return s.changeGossipKey(cmd.Context(), request, made)
+			return changeGossipKey(cmd.Context(), s, request, made)
 		},
 	}
 }
 
 // gossipKey reads the key or the fingerprint from the arguments. Without
 // arguments, it creates a key and returns it in made.
-func (s *session) gossipKey(args []string, to *pb.ChangeGossipKeyRequest) (made string, err error) {
+func gossipKey(s *session, args []string, to *pb.ChangeGossipKeyRequest) (made string, err error) {
 	if len(args) == 0 {
 		to.Key = make([]byte, 32)
 		_, err := rand.Read(to.Key)
@@ -133,7 +133,7 @@ func (s *session) gossipKey(args []string, to *pb.ChangeGossipKeyRequest) (made 
 	return "", nil
 }
 
-func (s *session) changeGossipKey(ctx context.Context, request *pb.ChangeGossipKeyRequest, made string) error {
+func changeGossipKey(ctx context.Context, s *session, request *pb.ChangeGossipKeyRequest, made string) error {
 	shown := gossipKeysView{Key: made}
 	err := s.call(ctx, func(ctx context.Context, c *client.Client) error {
 		answer, err := c.Cluster().ChangeGossipKey(ctx, request)

@@ -30,14 +30,14 @@ respond.`,
 			if len(args) == 1 {
 				check = args[0]
 			}
-			return s.health(cmd.Context(), address, check)
+			return checkHealth(cmd.Context(), s, address, check)
 		},
 	}
 	command.Flags().StringVar(&address, "http-address", "127.0.0.1:5000", "the node's HTTP host:port")
 	return command
 }
 
-func (s *session) health(ctx context.Context, address, check string) error {
+func checkHealth(ctx context.Context, s *session, address, check string) error {
 	if err := s.checkFormat(); err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ the author.`,
 				return err
 			}
 			if entries, _ := os.ReadDir(args[0]); len(entries) > 0 {
-				return s.initExisting(args[0])
+				return initExisting(s, args[0])
 			}
 			commit, err := scaffold.CreateRepository(args[0], scaffold.Author{
 				Name:  cmp.Or(s.env("GIT_AUTHOR_NAME"), "honua"),
@@ -57,7 +57,7 @@ the author.`,
 }
 
 // initExisting adds a configuration to a folder that has files.
-func (s *session) initExisting(dir string) error {
+func initExisting(s *session, dir string) error {
 	root, _, err := gitsync.Locate(dir)
 	if err == nil {
 		_, err = os.Stat(filepath.Join(root, ".git")) // a bare repository has no working tree

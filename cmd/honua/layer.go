@@ -55,7 +55,7 @@ changes that setting, an empty value removes it, and a FILE replaces the layer's
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			layers, err := s.editLayers(cmd.Context(), o, o.settings(cmd.Flags(), args), args)
+			layers, err := editLayers(cmd.Context(), s, o, o.settings(cmd.Flags(), args), args)
 			if err != nil {
 				return err
 			}
@@ -132,7 +132,7 @@ func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.S
 }
 
 // withEditor calls a function with the configuration in a folder.
-func (s *session) withEditor(ctx context.Context, dir, environment string, use func(*layeredit.Editor) error) error {
+func withEditor(ctx context.Context, s *session, dir, environment string, use func(*layeredit.Editor) error) error {
 	tree, err := openCheckout(dir)
 	if err != nil {
 		return err
@@ -146,8 +146,8 @@ func (s *session) withEditor(ctx context.Context, dir, environment string, use f
 	return use(editor)
 }
 
-func (s *session) editLayers(ctx context.Context, o layerAddFlags, given layeredit.Settings, args []string) (layers []layeredit.Result, err error) {
-	err = s.withEditor(ctx, o.dir, o.environment, func(editor *layeredit.Editor) error {
+func editLayers(ctx context.Context, s *session, o layerAddFlags, given layeredit.Settings, args []string) (layers []layeredit.Result, err error) {
+	err = withEditor(ctx, s, o.dir, o.environment, func(editor *layeredit.Editor) error {
 		if o.update != "" {
 			layers, err = editor.Update(ctx, o.update, given, o.Columns)
 		} else {

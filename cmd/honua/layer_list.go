@@ -30,9 +30,9 @@ No cluster is needed. A layer that differs between environments has a row for ea
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			return s.withEditor(cmd.Context(), dir, environment, func(editor *layeredit.Editor) error {
+			return withEditor(cmd.Context(), s, dir, environment, func(editor *layeredit.Editor) error {
 				layers := editor.List()
-				return s.print(layerListView{layers}, func(w io.Writer) error { return s.layerTable(w, layers) })
+				return s.print(layerListView{layers}, func(w io.Writer) error { return layerTable(s, w, layers) })
 			})
 		},
 	}
@@ -41,7 +41,7 @@ No cluster is needed. A layer that differs between environments has a row for ea
 	return command
 }
 
-func (s *session) layerTable(w io.Writer, layers []layeredit.Listed) error {
+func layerTable(s *session, w io.Writer, layers []layeredit.Listed) error {
 	if len(layers) == 0 {
 		_, err := io.WriteString(w, "There are no layers. `honua layer add FILE` adds one.\n")
 		return err

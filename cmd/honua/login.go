@@ -45,7 +45,7 @@ context again.`,
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), s.flags.forOutcome())
 			defer cancel()
-			return s.login(ctx, flags)
+			return logIn(ctx, s, flags)
 		},
 	}
 	command.Flags().StringVar(&flags.name, "name", "", "name of the context (default: the first ADDRESS)")
@@ -56,7 +56,7 @@ context again.`,
 }
 
 // loginContext returns the context to sign in to. It has the earlier sign-in, if there was one.
-func (s *session) loginContext(name string) (string, *connection.Context, error) {
+func loginContext(s *session, name string) (string, *connection.Context, error) {
 	all, err := connection.NewStore(s.env).Load()
 	if err != nil {
 		return "", nil, err
@@ -64,7 +64,7 @@ func (s *session) loginContext(name string) (string, *connection.Context, error)
 	o := s.flags.WithEnvironment(s.env)
 	name = cmp.Or(name, s.flags.Context)
 	if o.Address == "" {
-		name = cmp.Or(name, s.contextName(all))
+		name = cmp.Or(name, contextName(s, all))
 		if name == "" {
 			return "", nil, errors.New("name the cluster: honua login ADDRESS")
 		}
@@ -93,8 +93,8 @@ func (s *session) loginContext(name string) (string, *connection.Context, error)
 	return name, c, checkContextName(name)
 }
 
-func (s *session) login(ctx context.Context, flags loginFlags) error {
-	name, saved, err := s.loginContext(flags.name)
+func logIn(ctx context.Context, s *session, flags loginFlags) error {
+	name, saved, err := loginContext(s, flags.name)
 	if err != nil {
 		return err
 	}
@@ -108,12 +108,12 @@ func (s *session) login(ctx context.Context, flags loginFlags) error {
 		return err
 	}
 	s.useTarget(target)
-	saved.Login, err = s.signIn(ctx, flags)
+	saved.Login, err = signIn(ctx, s, flags)
 	if err != nil {
 		return err
 	}
 	token = saved.Login.Token
-	who, err := s.identity(ctx)
+	who, err := getIdentity(ctx, s)
 	if err == nil {
 		err = connection.NewStore(s.env).Update(func(all *connection.Contexts) error {
 			all.Current, all.ByName[name] = name, saved
@@ -121,15 +121,15 @@ func (s *session) login(ctx context.Context, flags loginFlags) error {
 		})
 	}
 	if err != nil {
-		s.revoke(ctx, saved.Login)
+		revoke(ctx, s, saved.Login)
 		return err
 	}
-	s.announceCurrent(name)
+	announceCurrent(s, name)
 	return s.print(who, who.print)
 }
 
 // signIn asks the cluster for its issuer, and sends the person there.
-func (s *session) signIn(ctx context.Context, flags loginFlags) (*login.Session, error) {
+func signIn(ctx context.Context, s *session, flags loginFlags) (*login.Session, error) {
 	c, err := s.client()
 	if err != nil {
 		return nil, err
@@ -153,12 +153,12 @@ func (s *session) signIn(ctx context.Context, flags loginFlags) (*login.Session,
 	}
 	return issuer.WithBrowser(ctx, cmp.Or(flags.port, uint16(config.GetCallbackPort())), func(page string) {
 		fmt.Fprintf(s.err, "Sign in on this page, with a browser on this machine (or use --device):\n\n  %s\n\n", terminal.Sanitize(page))
-		s.openBrowser(ctx, page)
+		openBrowser(ctx, s, page)
 	})
 }
 
 // openBrowser shows a page to a person at a terminal, or with the program in BROWSER. It may fail: the address is printed too.
-func (s *session) openBrowser(ctx context.Context, page string) {
+func openBrowser(ctx context.Context, s *session, page string) {
 	program := strings.Fields(s.env("BROWSER"))
 	switch {
 	case len(program) > 0:
@@ -184,7 +184,7 @@ func newLogoutCommand(s *session) *cobra.Command {
 			var name string
 			var before *connection.Context
 			err := connection.NewStore(s.env).Update(func(all *connection.Contexts) (err error) {
-				name = s.contextName(all)
+				name = contextName(s, all)
 				if name == "" {
 					return errors.New("there is no current context: name one with --context")
 				}
@@ -197,7 +197,7 @@ func newLogoutCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s.revoke(cmd.Context(), before.Login)
+			revoke(cmd.Context(), s, before.Login)
 			fmt.Fprintf(s.err, "Signed out of %s.\n", name)
 			return nil
 		},
@@ -205,7 +205,7 @@ func newLogoutCommand(s *session) *cobra.Command {
 }
 
 // revoke ends a sign-in that is not stored any more. It may be nil.
-func (s *session) revoke(ctx context.Context, ended *login.Session) {
+func revoke(ctx context.Context, s *session, ended *login.Session) {
 	if ended == nil {
 		return
 	}

@@ -29,18 +29,18 @@ func newNotificationListCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			list, err := s.notifications(cmd.Context(), read.consistency())
+			list, err := listNotifications(cmd.Context(), s, read.consistency())
 			if err != nil {
 				return err
 			}
-			return s.print(list, func(w io.Writer) error { return s.notificationTable(w, list.Notifications) })
+			return s.print(list, func(w io.Writer) error { return notificationTable(s, w, list.Notifications) })
 		},
 	}
 	read.register(command.Flags())
 	return command
 }
 
-func (s *session) notifications(ctx context.Context, consistency pb.Consistency) (list view.NotificationList, err error) {
+func listNotifications(ctx context.Context, s *session, consistency pb.Consistency) (list view.NotificationList, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) error {
 		answer, err := c.Notifications().ListNotifications(ctx, &pb.ListNotificationsRequest{Consistency: consistency})
 		list = view.NewNotificationList(answer)
@@ -49,7 +49,7 @@ func (s *session) notifications(ctx context.Context, consistency pb.Consistency)
 	return list, err
 }
 
-func (s *session) notificationTable(w io.Writer, list []view.Notification) error {
+func notificationTable(s *session, w io.Writer, list []view.Notification) error {
 	if len(list) == 0 {
 		_, err := fmt.Fprintln(w, "nobody gets messages: name targets under Notifications in the nodes' settings")
 		return err
@@ -123,7 +123,7 @@ type notificationChanged struct {
 }
 
 func newNotificationRetryCommand(s *session) *cobra.Command {
-	return s.newDeliveryCommand("retry", "Send all waiting and refused messages now", "tried again",
+	return newDeliveryCommand(s, "retry", "Send all waiting and refused messages now", "tried again",
 		func(ctx context.Context, c *client.Client, name string, write *writeFlags) (uint64, uint64, error) {
 			answer, err := c.Notifications().RetryNotification(ctx, &pb.RetryNotificationRequest{
 				RequestId: write.id(), Name: name, Reason: write.reason, Actor: write.approver,
@@ -133,7 +133,7 @@ func newNotificationRetryCommand(s *session) *cobra.Command {
 }
 
 func newNotificationSkipCommand(s *session) *cobra.Command {
-	return s.newDeliveryCommand("skip", "Delete all waiting and refused messages", "given up",
+	return newDeliveryCommand(s, "skip", "Delete all waiting and refused messages", "given up",
 		func(ctx context.Context, c *client.Client, name string, write *writeFlags) (uint64, uint64, error) {
 			answer, err := c.Notifications().SkipNotification(ctx, &pb.SkipNotificationRequest{
 				RequestId: write.id(), Name: name, Reason: write.reason, Actor: write.approver,
@@ -146,7 +146,7 @@ func newNotificationSkipCommand(s *session) *cobra.Command {
 // applies to, and the index of the change.
 type changeOfDelivery func(ctx context.Context, c *client.Client, name string, write *writeFlags) (events, index uint64, err error)
 
-func (s *session) newDeliveryCommand(use, short, done string, ask changeOfDelivery) *cobra.Command {
+func newDeliveryCommand(s *session, use, short, done string, ask changeOfDelivery) *cobra.Command {
 	var write writeFlags
 	command := &cobra.Command{
 		Use: use + " NAME", Short: short, Args: cobra.ExactArgs(1),

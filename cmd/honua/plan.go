@@ -68,11 +68,11 @@ staging, at one revision. Policies are not compared.`,
 			var plan catalog.Plan
 			switch {
 			case between.set:
-				plan, err = s.planBetween(cmd.Context(), local, to, between.environment, other)
+				plan, err = planBetween(cmd.Context(), s, local, to, between.environment, other)
 			case cmd.Flags().Changed("environment"):
-				plan, err = s.planSince(cmd.Context(), local, from, to, environment)
+				plan, err = planSince(cmd.Context(), s, local, from, to, environment)
 			default:
-				return s.planAll(cmd.Context(), local, from, to, exitCode)
+				return planAll(cmd.Context(), s, local, from, to, exitCode)
 			}
 			if err != nil {
 				return err
@@ -158,29 +158,29 @@ func uncommitted(ctx context.Context, local *checkout.Checkout, environment stri
 }
 
 // planSince compares two revisions of an environment.
-func (s *session) planSince(ctx context.Context, local *checkout.Checkout, from, to, environment string) (catalog.Plan, error) {
+func planSince(ctx context.Context, s *session, local *checkout.Checkout, from, to, environment string) (catalog.Plan, error) {
 	if to == "HEAD" && uncommitted(ctx, local, environment) {
 		fmt.Fprintf(s.err, "%s has uncommitted changes, which this plan leaves out. To see them, leave out --from.\n", terminal.Sanitize(environment))
 	}
-	before, err := s.revision(ctx, local, from, environment)
+	before, err := readRevision(ctx, s, local, from, environment)
 	if err != nil {
 		return catalog.Plan{}, err
 	}
-	after, err := s.revision(ctx, local, to, environment)
+	after, err := readRevision(ctx, s, local, to, environment)
 	deleted := errors.Is(err, gitsync.ErrNoEnvironment) && before.Model != nil && local.HasWorkingTree()
 	if err != nil && !deleted {
 		return catalog.Plan{}, err
 	}
 	plan, problems := planning.Make(planning.Request{Environment: environment, Before: before, After: after, Compare: features(ctx, local)})
-	return plan, s.refuseRevision(environment, to, problems)
+	return plan, refuseRevision(s, environment, to, problems)
 }
 
 // planBetween compares two environments at one revision.
-func (s *session) planBetween(ctx context.Context, local *checkout.Checkout, at, source, target string) (catalog.Plan, error) {
+func planBetween(ctx context.Context, s *session, local *checkout.Checkout, at, source, target string) (catalog.Plan, error) {
 	var found [2]planning.Version
 	for i, environment := range []string{source, target} {
 		var err error
-		found[i], err = s.revision(ctx, local, at, environment)
+		found[i], err = readRevision(ctx, s, local, at, environment)
 		if err != nil {
 			return catalog.Plan{}, err
 		}
@@ -189,7 +189,7 @@ func (s *session) planBetween(ctx context.Context, local *checkout.Checkout, at,
 		}
 	}
 	plan, problems := planning.Promotion(planning.Request{Environment: target, Before: found[1], After: found[0], Compare: features(ctx, local)})
-	return plan, s.refuseRevision(source, at, problems)
+	return plan, refuseRevision(s, source, at, problems)
 }
 
 // features returns a function that checks and compares the data files that were read.
@@ -204,7 +204,7 @@ func features(ctx context.Context, local *checkout.Checkout) func(before, after 
 }
 
 // refuseRevision prints the errors among some problems, and returns errSaid if there are any.
-func (s *session) refuseRevision(environment, name string, problems []catalog.Problem) error {
+func refuseRevision(s *session, environment, name string, problems []catalog.Problem) error {
 	if !catalog.HasErrors(problems) {
 		return nil
 	}
@@ -221,8 +221,8 @@ func (s *session) refuseRevision(environment, name string, problems []catalog.Pr
 	return errSaid
 }
 
-// revision reads and parses an environment. If it has errors, it prints them and returns errSaid.
-func (s *session) revision(ctx context.Context, local *checkout.Checkout, name, environment string) (planning.Version, error) {
+// readRevision reads and parses an environment. If it has errors, it prints them and returns errSaid.
+func readRevision(ctx context.Context, s *session, local *checkout.Checkout, name, environment string) (planning.Version, error) {
 	version, err := local.Read(ctx, name, environment)
 	if err != nil {
 		return planning.Version{}, err
@@ -236,7 +236,7 @@ func (s *session) revision(ctx context.Context, local *checkout.Checkout, name, 
 	model, problems := parsed.Model, parsed.Problems
 	rules, more := normalisedPolicy(environment, reading.Policy)
 	problems = append(problems, more...)
-	if err := s.refuseRevision(environment, name, problems); err != nil {
+	if err := refuseRevision(s, environment, name, problems); err != nil {
 		return planning.Version{}, err
 	}
 	found.Model, found.Policy, found.Exposures = model, rules, local.Exposures(ctx, name, version)

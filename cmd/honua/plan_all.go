@@ -20,7 +20,7 @@ type allPlans struct {
 
 // planAll prints the plan of every environment that exists at either revision. An invalid environment does not hide the
 // plans of the others, but makes the command fail.
-func (s *session) planAll(ctx context.Context, local *checkout.Checkout, from, to string, exitCode bool) error {
+func planAll(ctx context.Context, s *session, local *checkout.Checkout, from, to string, exitCode bool) error {
 	environments, err := local.Environments(ctx, from, to)
 	if err != nil {
 		return err
@@ -28,7 +28,7 @@ func (s *session) planAll(ctx context.Context, local *checkout.Checkout, from, t
 	all := allPlans{Environments: []catalog.Plan{}, Failed: []string{}}
 	changes := false
 	for _, environment := range environments {
-		plan, err := s.planSince(ctx, local, from, to, environment)
+		plan, err := planSince(ctx, s, local, from, to, environment)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -42,7 +42,7 @@ func (s *session) planAll(ctx context.Context, local *checkout.Checkout, from, t
 		all.Environments = append(all.Environments, plan)
 		changes = changes || !plan.Empty()
 	}
-	if err := s.printAllPlans(all); err != nil {
+	if err := printAllPlans(s, all); err != nil {
 		return err
 	}
 	switch {
@@ -55,7 +55,7 @@ func (s *session) planAll(ctx context.Context, local *checkout.Checkout, from, t
 }
 
 // printAllPlans prints the plans that have changes, and then names the other environments in one line.
-func (s *session) printAllPlans(all allPlans) error {
+func printAllPlans(s *session, all allPlans) error {
 	if s.structured() {
 		return s.print(all, nil)
 	}

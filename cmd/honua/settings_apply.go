@@ -53,7 +53,7 @@ with other changed settings.`,
 			if err != nil {
 				return err
 			}
-			return s.applySettings(cmd.Context(), &pb.ApplySettingsRequest{
+			return applySettings(cmd.Context(), s, &pb.ApplySettingsRequest{
 				RequestId: write.id(), Settings: wanted, Reason: write.reason, Actor: write.approver,
 			}, dryRun, write.exitCode)
 		},
@@ -117,8 +117,8 @@ func settingsMessage(v *pb.SettingsValue) *pb.Settings {
 	return m
 }
 
-func (s *session) applySettings(ctx context.Context, request *pb.ApplySettingsRequest, dryRun, exitCode bool) error {
-	inForce, err := s.settingsInForce(ctx, pb.Consistency_CONSISTENCY_LINEARIZABLE)
+func applySettings(ctx context.Context, s *session, request *pb.ApplySettingsRequest, dryRun, exitCode bool) error {
+	inForce, err := settingsInForce(ctx, s, pb.Consistency_CONSISTENCY_LINEARIZABLE)
 	if err != nil {
 		return err
 	}

@@ -27,18 +27,18 @@ Policies in the repository take precedence over these.`,
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			inForce, err := s.settingsInForce(cmd.Context(), read.consistency())
+			inForce, err := settingsInForce(cmd.Context(), s, read.consistency())
 			if err != nil {
 				return err
 			}
-			return s.printSettings(inForce)
+			return printSettings(s, inForce)
 		},
 	}
 	read.register(command.Flags())
 	return command
 }
 
-func (s *session) settingsInForce(ctx context.Context, consistency pb.Consistency) (inForce view.Settings, err error) {
+func settingsInForce(ctx context.Context, s *session, consistency pb.Consistency) (inForce view.Settings, err error) {
 	err = s.call(ctx, func(ctx context.Context, c *client.Client) error {
 		answer, err := c.Settings().GetSettings(ctx, &pb.GetSettingsRequest{Consistency: consistency})
 		inForce = view.NewSettings(answer.GetSettings())
@@ -48,7 +48,7 @@ func (s *session) settingsInForce(ctx context.Context, consistency pb.Consistenc
 	return inForce, err
 }
 
-func (s *session) printSettings(shown view.Settings) error {
+func printSettings(s *session, shown view.Settings) error {
 	flat, err := shown.Flat()
 	if err != nil {
 		return err

@@ -32,11 +32,11 @@ func newStatusCommand(s *session) *cobra.Command {
 			if !s.structured() {
 				s.nameContext()
 			}
-			o, err := s.overview(cmd.Context(), read)
+			o, err := getOverview(cmd.Context(), s, read)
 			if err != nil {
 				return err
 			}
-			err = s.print(o, func(w io.Writer) error { return s.printOverview(w, o) })
+			err = s.print(o, func(w io.Writer) error { return printOverview(s, w, o) })
 			switch {
 			case err != nil || !withExitCode:
 				return err
@@ -69,24 +69,24 @@ type overview struct {
 	AttentionEntries []view.AttentionEntry `json:"attentionEntries"`
 }
 
-// overview reads everything that status shows. Without a leader it shows what one node knows, because that is when
+// getOverview reads everything that status shows. Without a leader it shows what one node knows, because that is when
 // status is needed most.
-func (s *session) overview(ctx context.Context, read readFlags) (overview, error) {
-	status, err := s.getStatus(ctx, readFlags{stale: true})
+func getOverview(ctx context.Context, s *session, read readFlags) (overview, error) {
+	status, err := getStatus(ctx, s, readFlags{stale: true})
 	if err != nil {
 		return overview{}, err
 	}
 	o := overview{Stale: read.stale || !status.GetHasQuorum(), AwaitingApproval: []view.Deployment{}, BeginsByItself: []view.Deployment{}}
-	list, err := s.environments(ctx, readFlags{stale: o.Stale}.consistency())
+	list, err := listEnvironments(ctx, s, readFlags{stale: o.Stale}.consistency())
 	if errors.Is(err, client.ErrNoLeader) || errors.Is(err, client.ErrTimeout) {
 		o.Stale = true
-		list, err = s.environments(ctx, pb.Consistency_CONSISTENCY_STALE)
+		list, err = listEnvironments(ctx, s, pb.Consistency_CONSISTENCY_STALE)
 	}
 	if err != nil {
 		return overview{}, err
 	}
 	if !o.Stale && status.GetAppliedIndex() < list.AppliedIndex { // the entries must not be older than the table
-		if newer, err := s.getStatus(ctx, read); err == nil {
+		if newer, err := getStatus(ctx, s, read); err == nil {
 			status = newer
 		} else {
 			o.Stale = true
@@ -104,7 +104,7 @@ func (s *session) overview(ctx context.Context, read readFlags) (overview, error
 			}
 		}
 	}
-	o.AttentionEntries, err = s.attention(ctx, status)
+	o.AttentionEntries, err = attentionEntries(ctx, s, status)
 	if err != nil {
 		return overview{}, err
 	}
@@ -118,7 +118,7 @@ func (s *session) overview(ctx context.Context, read readFlags) (overview, error
 	return o, nil
 }
 
-func (s *session) printOverview(w io.Writer, o overview) error {
+func printOverview(s *session, w io.Writer, o overview) error {
 	leaderLine(w, o.Cluster)
 	t := newTable(w, "NODE", "ROLE", s.paint("HEALTHY"), "GRPC", "HTTP", "SERVES")
 	for _, server := range o.Cluster.Servers {
@@ -128,7 +128,7 @@ func (s *session) printOverview(w io.Writer, o overview) error {
 		return err
 	}
 	newline(w)
-	if err := s.environmentTable(w, o.Environments); err != nil {
+	if err := environmentTable(s, w, o.Environments); err != nil {
 		return err
 	}
 	if len(o.AwaitingApproval) > 0 {

@@ -85,7 +85,7 @@ func newTLSAuthorityCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return s.issued(f, pair, "ca", now)
+			return saveCertificate(s, f, pair, "ca", now)
 		},
 	}
 	f.register(command, 10*365*day)
@@ -118,7 +118,7 @@ other (mTLS), for localhost, and for the DNS names and IP addresses that you pas
 			if err != nil {
 				return err
 			}
-			return s.issued(f, pair, name, now)
+			return saveCertificate(s, f, pair, name, now)
 		},
 	}
 	f.register(command, 365*day)
@@ -161,7 +161,7 @@ them.`,
 			if err != nil {
 				return err
 			}
-			return s.issued(f, pair, name, now)
+			return saveCertificate(s, f, pair, name, now)
 		},
 	}
 	f.register(command, 365*day)
@@ -226,8 +226,8 @@ func openAuthority(f tlsFlags, now time.Time) (*tlsfiles.Authority, error) {
 	return tlsfiles.OpenAuthority(tlsfiles.Pair{Cert: cert, Key: key}, now)
 }
 
-// issued writes a new certificate and its key to files, and prints their names.
-func (s *session) issued(f tlsFlags, pair tlsfiles.Pair, name string, now time.Time) error {
+// saveCertificate writes a new certificate and its key to files, and prints their names.
+func saveCertificate(s *session, f tlsFlags, pair tlsfiles.Pair, name string, now time.Time) error {
 	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		return err
 	}

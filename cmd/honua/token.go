@@ -58,7 +58,7 @@ The reader role can only read private layers. You can limit it to one service: r
 			}
 			request.ExpiresAt = timestamppb.New(time.Now().Add(life))
 			request.Grants = admin.Identity{Roles: grants}.Grants()
-			return s.createToken(cmd.Context(), &request)
+			return createToken(cmd.Context(), s, &request)
 		},
 	}
 	command.Flags().StringVar(&request.Identity, "identity", "", "name under which the token acts (default you)")
@@ -69,7 +69,7 @@ The reader role can only read private layers. You can limit it to one service: r
 	return command
 }
 
-func (s *session) createToken(ctx context.Context, request *pb.CreateTokenRequest) error {
+func createToken(ctx context.Context, s *session, request *pb.CreateTokenRequest) error {
 	secret, err := auth.NewToken()
 	if err != nil {
 		return err
@@ -125,14 +125,14 @@ func newTokenListCommand(s *session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return s.print(list, func(w io.Writer) error { return s.tokenTable(w, list.Tokens) })
+			return s.print(list, func(w io.Writer) error { return tokenTable(s, w, list.Tokens) })
 		},
 	}
 	read.register(command.Flags())
 	return command
 }
 
-func (s *session) tokenTable(w io.Writer, tokens []view.Token) error {
+func tokenTable(s *session, w io.Writer, tokens []view.Token) error {
 	const narrow = 5
 	t := newTable(w, s.columns(narrow, "ID", "IDENTITY", "ROLES", "EXPIRES", "DESCRIPTION", "CREATED", "BY")...)
 	for _, token := range tokens {

@@ -75,9 +75,9 @@ FOLDER, all layers are.`,
 			defer local.Close()
 			job := validator{local: local, dir: dir, revision: revision, data: data}
 			if cmd.Flags().Changed("environment") {
-				return s.validateOne(cmd.Context(), job, environment)
+				return validateOne(cmd.Context(), s, job, environment)
 			}
-			return s.validateAll(cmd.Context(), job)
+			return validateAll(cmd.Context(), s, job)
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (default: all)")
@@ -92,7 +92,7 @@ type validator struct {
 	dir, revision, data string
 }
 
-func (s *session) validateOne(ctx context.Context, job validator, environment string) error {
+func validateOne(ctx context.Context, s *session, job validator, environment string) error {
 	v, err := job.run(ctx, environment)
 	rejected, isRejected := rejection(environment, err)
 	switch {
@@ -101,10 +101,10 @@ func (s *session) validateOne(ctx context.Context, job validator, environment st
 	case err != nil:
 		return err
 	}
-	return s.printValidations(v, job, v)
+	return printValidations(s, v, job, v)
 }
 
-func (s *session) validateAll(ctx context.Context, job validator) error {
+func validateAll(ctx context.Context, s *session, job validator) error {
 	environments, err := job.local.Environments(ctx, job.revision)
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (s *session) validateAll(ctx context.Context, job validator) error {
 		all.Valid = all.Valid && v.Valid
 		all.Environments = append(all.Environments, v)
 	}
-	return s.printValidations(all, job, all.Environments...)
+	return printValidations(s, all, job, all.Environments...)
 }
 
 // rejection returns the result for an environment with a file that nodes refuse to read, such as a symbolic link. Other
@@ -188,7 +188,7 @@ func problemViews(problems []catalog.Problem) []problemView {
 }
 
 // printValidations prints value for programs, or the results for people. It returns errSaid if one of them is invalid.
-func (s *session) printValidations(value any, job validator, results ...validation) error {
+func printValidations(s *session, value any, job validator, results ...validation) error {
 	err := s.print(value, func(w io.Writer) error {
 		printed := map[problemView]bool{} // environments share files, and so their problems
 		for _, v := range results {

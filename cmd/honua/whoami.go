@@ -21,7 +21,7 @@ func newWhoamiCommand(s *session) *cobra.Command {
 			if err := s.checkFormat(); err != nil {
 				return err
 			}
-			who, err := s.identity(cmd.Context())
+			who, err := getIdentity(cmd.Context(), s)
 			if err != nil {
 				return err
 			}
@@ -40,7 +40,7 @@ type identityView struct {
 	Addresses      []string `json:"addresses"`
 }
 
-func (s *session) identity(ctx context.Context) (who identityView, err error) {
+func getIdentity(ctx context.Context, s *session) (who identityView, err error) {
 	target, err := s.target()
 	if err != nil {
 		return who, err
