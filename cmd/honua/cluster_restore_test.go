@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -33,9 +34,9 @@ func TestRestoreBeginsAgain(t *testing.T) {
 		"taken at once":             {sent: 1},
 		"refused at the end":        {reasons: []string{lost}, sent: 2},
 		"refused in the middle":     {reasons: []string{"CHUNK_OUT_OF_ORDER", lost}, sent: 3},
-		"again and again":           {reasons: []string{lost, lost, lost, lost}, sent: 3, code: exitError},
-		"under an id of the caller": {reasons: []string{lost}, flags: []string{"--request-id", "r-1"}, sent: 1, code: exitError},
-		"for another reason":        {reasons: []string{"BACKUP_NEWER"}, sent: 1, code: exitError},
+		"again and again":           {reasons: []string{lost, lost, lost, lost}, sent: 3, code: cli.ExitError},
+		"under an id of the caller": {reasons: []string{lost}, flags: []string{"--request-id", "r-1"}, sent: 1, code: cli.ExitError},
+		"for another reason":        {reasons: []string{"BACKUP_NEWER"}, sent: 1, code: cli.ExitError},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var ids []string

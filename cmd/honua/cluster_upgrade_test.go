@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -15,10 +16,10 @@ func TestFinishUpgradeThroughAnOldNode(t *testing.T) {
 		code    int
 		want    string
 	}{
-		"only the CLI is new":       {[]uint32{4, 4, 4}, exitDone, "Format 4 is enabled"},
-		"the leader is old":         {[]uint32{5, 4, 5}, exitError, "format 4 instead of 5; upgrade node2, and"},
-		"two nodes are old":         {[]uint32{4, 4, 5}, exitError, "upgrade node1, node2, and"},
-		"it was upgraded meanwhile": {[]uint32{5, 5, 5}, exitError, "5; run this command again"},
+		"only the CLI is new":       {[]uint32{4, 4, 4}, cli.ExitDone, "Format 4 is enabled"},
+		"the leader is old":         {[]uint32{5, 4, 5}, cli.ExitError, "format 4 instead of 5; upgrade node2, and"},
+		"two nodes are old":         {[]uint32{4, 4, 5}, cli.ExitError, "upgrade node1, node2, and"},
+		"it was upgraded meanwhile": {[]uint32{5, 5, 5}, cli.ExitError, "5; run this command again"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			api := &fakeAPI{finishedFormat: 4, status: &pb.GetStatusResponse{}}

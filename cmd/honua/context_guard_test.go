@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -67,12 +68,12 @@ func TestAChangeThroughAnImplicitContextAsksWhileDevRuns(t *testing.T) {
 			unmark()
 		}
 		var out strings.Builder
-		s := newSession(strings.NewReader(test.answer), &out, &out, env)
-		s.interactive = !test.script
+		s := cli.NewSession(strings.NewReader(test.answer), &out, &out, env)
+		s.Interactive = !test.script
 		code := run(t.Context(), s, strings.Fields(test.line))
 		asked, named := strings.Contains(out.String(), "honua dev is running"), strings.Contains(out.String(), "Context: production")
 		declined := test.asks && test.changes == 0
-		if changed := changes.Swap(0); asked != test.asks || changed != test.changes || !named || (code != exitDone) != declined {
+		if changed := changes.Swap(0); asked != test.asks || changed != test.changes || !named || (code != cli.ExitDone) != declined {
 			t.Errorf("%s: exit code %d, %d changes:\n%s", name, code, changed, &out)
 		}
 	}
@@ -86,7 +87,7 @@ func TestEveryOperatingCommandIsClassified(t *testing.T) {
 	}
 	var check func(*cobra.Command)
 	check = func(cmd *cobra.Command) {
-		if !cmd.HasSubCommands() && changesCluster(cmd) == slices.Contains(harmless, cmd.Name()) {
+		if !cmd.HasSubCommands() && cli.ChangesCluster(cmd) == slices.Contains(harmless, cmd.Name()) {
 			t.Errorf("%s: either annotate it with cli.MarkChangesCluster, or list it as harmless", cmd.CommandPath())
 		}
 		for _, child := range cmd.Commands() {
@@ -107,7 +108,7 @@ func TestDevWarnsIfCommandsGoElsewhere(t *testing.T) {
 		"": {nil, withContext(t, "localhost:8700")},
 	} {
 		for _, one := range variables {
-			got := newSession(nil, nil, nil, lookupIn(one)).elsewhereWarning([]string{"127.0.0.1:8700"})
+			got := cli.NewSession(nil, nil, nil, lookupIn(one)).ElsewhereWarning([]string{"127.0.0.1:8700"})
 			if !strings.Contains(got, want) || (got == "") != (want == "") {
 				t.Errorf("got %q, want %q", got, want)
 			}

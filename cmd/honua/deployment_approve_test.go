@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -25,8 +26,8 @@ func TestApproveAsksAtATerminal(t *testing.T) {
 			},
 		}
 		var out strings.Builder
-		s := newSession(strings.NewReader(answer), &out, &out, func(string) string { return "" })
-		s.interactive = true
+		s := cli.NewSession(strings.NewReader(answer), &out, &out, func(string) string { return "" })
+		s.Interactive = true
 		code := run(t.Context(), s, []string{"deployment", "approve", "-e", "production", "--async", "--address", f.serve(t)})
 		var got []string
 		if len(approved) > 0 {

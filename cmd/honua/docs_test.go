@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 )
 
 // documentedCommand is a command line of this program in the documentation.
@@ -147,6 +149,6 @@ func TestUnknownCommandsAreFound(t *testing.T) {
 }
 
 // testSession returns a session without streams and environment variables.
-func testSession() *session {
-	return newSession(strings.NewReader(""), io.Discard, io.Discard, func(string) string { return "" })
+func testSession() *cli.Session {
+	return cli.NewSession(strings.NewReader(""), io.Discard, io.Discard, func(string) string { return "" })
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 )
 
 // The output for people and for scripts is the same as in the golden files.
@@ -33,7 +35,7 @@ func TestGoldens(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			got := honua(t, append(strings.Fields(test.args), "--address", address)...)
-			if got.code != exitDone || got.err != "" {
+			if got.code != cli.ExitDone || got.err != "" {
 				t.Fatalf("exit code %d: %s", got.code, got.err)
 			}
 			golden(t, test.name, got.out)

@@ -14,6 +14,8 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 )
 
 func main() {
@@ -26,15 +28,15 @@ func mainWithSignals() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
-	return run(ctx, newSession(os.Stdin, os.Stdout, os.Stderr, os.Getenv), os.Args[1:])
+	return run(ctx, cli.NewSession(os.Stdin, os.Stdout, os.Stderr, os.Getenv), os.Args[1:])
 }
 
 // run executes a command line and returns its exit code.
-func run(ctx context.Context, s *session, args []string) int {
-	defer s.close()
+func run(ctx context.Context, s *cli.Session, args []string) int {
+	defer s.Close()
 	root := newRootCommand(s)
 	root.SetArgs(args)
 	err := root.ExecuteContext(ctx)
-	s.report(err)
-	return exitCode(err)
+	s.Report(err)
+	return cli.ExitCode(err)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -44,7 +45,7 @@ func honuaWith(ctx context.Context, t *testing.T, input string, args ...string) 
 	ctx, cancel := context.WithTimeout(ctx, wait.Limit) // commands that wait would otherwise hang the test
 	defer cancel()
 	var out, err bytes.Buffer
-	s := newSession(strings.NewReader(input), &out, &err, func(string) string { return "" })
+	s := cli.NewSession(strings.NewReader(input), &out, &err, func(string) string { return "" })
 	code := run(ctx, s, args)
 	return outcome{code, out.String(), err.String()}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra/doc"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
 )
 
@@ -34,7 +35,7 @@ func document(args []string) error {
 	if err != nil {
 		return fmt.Errorf("SOURCE_DATE_EPOCH has to be the time of the commit: %w", err)
 	}
-	root := newRootCommand(newSession(strings.NewReader(""), os.Stdout, os.Stderr, func(string) string { return "" }))
+	root := newRootCommand(cli.NewSession(strings.NewReader(""), os.Stdout, os.Stderr, func(string) string { return "" }))
 	root.DisableAutoGenTag = true
 	pages := filepath.Join(args[0], "man")
 	if err := os.MkdirAll(pages, 0o755); err != nil {

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 )
 
 // SQLite opens files by URI, which differs between operating systems. So do separators, and when files can be deleted.
@@ -13,7 +15,7 @@ func TestAGeoPackageIsAddedByItsNativePath(t *testing.T) {
 	dir, temporary := filepath.Join(t.TempDir(), "GIS data"), t.TempDir()
 	t.Setenv("TMPDIR", temporary)
 	t.Setenv("TMP", temporary)
-	if got := honua(t, "init", dir); got.code != exitDone {
+	if got := honua(t, "init", dir); got.code != cli.ExitDone {
 		t.Fatal(got.err)
 	}
 	file := filepath.Join(dir, "environments", "common", "data", "wells.gpkg")
@@ -33,10 +35,10 @@ func TestAGeoPackageIsAddedByItsNativePath(t *testing.T) {
 	if closeErr := db.Close(); err != nil || closeErr != nil {
 		t.Fatal(err, closeErr)
 	}
-	if got := honua(t, "layer", "add", file, "--dir", dir); got.code != exitDone {
+	if got := honua(t, "layer", "add", file, "--dir", dir); got.code != cli.ExitDone {
 		t.Fatal(got.err)
 	}
-	if got := honua(t, "validate", dir, "-e", "development"); got.code != exitDone {
+	if got := honua(t, "validate", dir, "-e", "development"); got.code != cli.ExitDone {
 		t.Error(got.out, got.err)
 	}
 	if got := honua(t, "plan", dir, "-e", "development"); !strings.Contains(got.out, "1 added") {

@@ -8,13 +8,15 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 )
 
 const commandsPage = "../../docs/reference/commands.md"
 
 // The page of the commands is what the code says. go test ./cmd/honua -run TestCommandsPage -update rewrites it.
 func TestCommandsPage(t *testing.T) {
-	root := newRootCommand(newSession(strings.NewReader(""), nil, nil, func(string) string { return "" }))
+	root := newRootCommand(cli.NewSession(strings.NewReader(""), nil, nil, func(string) string { return "" }))
 	var page strings.Builder
 	page.WriteString(`# Commands
 

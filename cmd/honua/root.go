@@ -2,6 +2,13 @@ package main
 
 import (
 	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/command/auth"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/command/author"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/command/cluster"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/command/deploy"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/command/node"
 )
 
 const rootLong = `Honua GitOps deploys map layers from Git to a Raft cluster, and serves them over OGC API Features.
@@ -16,7 +23,7 @@ Exit codes: 0 done, 1 error, 2 changes, approval or attention needed (with --exi
 4 denied, 5 no leader, 6 outcome unknown (the error names the request id to retry with).`
 
 // newRootCommand returns the root command with all others.
-func newRootCommand(s *session) *cobra.Command {
+func newRootCommand(s *cli.Session) *cobra.Command {
 	root := &cobra.Command{
 		Use:               "honua",
 		Short:             "Configuration from Git for a cluster of geospatial servers",
@@ -27,51 +34,51 @@ func newRootCommand(s *session) *cobra.Command {
 		Args:              cobra.NoArgs,
 		RunE:              func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	root.SetIn(s.in)
-	root.SetOut(s.out)
-	root.SetErr(s.err)
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return &usageError{cmd, err} })
-	s.flags.register(root.PersistentFlags())
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return s.guardContext(cmd) }
+	root.SetIn(s.In)
+	root.SetOut(s.Out)
+	root.SetErr(s.Err)
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return &cli.UsageError{Command: cmd, Err: err} })
+	s.Flags.Register(root.PersistentFlags())
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return s.GuardContext(cmd) }
 	root.AddGroup(
 		&cobra.Group{ID: groupRun, Title: "Run:"},
 		&cobra.Group{ID: groupOperate, Title: "Operate a cluster:"},
 		&cobra.Group{ID: groupAuthor, Title: "Write configuration:"},
 	)
 	root.AddCommand(grouped(groupRun,
-		newServerCommand(s),
-		newDevCommand(s),
-		newHealthCommand(s),
-		newConfigCommand(s),
-		newTLSCommand(s),
+		node.NewServerCommand(s),
+		node.NewDevCommand(s),
+		node.NewHealthCommand(s),
+		node.NewConfigCommand(s),
+		auth.NewTLSCommand(s),
 	)...)
 	root.AddCommand(grouped(groupOperate,
-		newStatusCommand(s),
-		newUICommand(s),
-		newDeploymentCommand(s),
-		newEnvironmentCommand(s),
-		newNotificationCommand(s),
-		newAuditCommand(s),
-		newClusterCommand(s),
-		newSettingsCommand(s),
-		newDataCommand(s),
-		newDebugCommand(s),
-		newTokenCommand(s),
-		newLoginCommand(s),
-		newLogoutCommand(s),
-		newWhoamiCommand(s),
-		newContextCommand(s),
+		deploy.NewStatusCommand(s),
+		deploy.NewUICommand(s),
+		deploy.NewDeploymentCommand(s),
+		deploy.NewEnvironmentCommand(s),
+		deploy.NewNotificationCommand(s),
+		deploy.NewAuditCommand(s),
+		cluster.NewClusterCommand(s),
+		cluster.NewSettingsCommand(s),
+		cluster.NewDataCommand(s),
+		cluster.NewDebugCommand(s),
+		auth.NewTokenCommand(s),
+		auth.NewLoginCommand(s),
+		auth.NewLogoutCommand(s),
+		auth.NewWhoamiCommand(s),
+		auth.NewContextCommand(s),
 	)...)
 	root.AddCommand(grouped(groupAuthor,
-		newInitCommand(s),
-		newLayerCommand(s),
-		newValidateCommand(s),
-		newPlanCommand(s),
-		newSchemaCommand(s),
+		author.NewInitCommand(s),
+		author.NewLayerCommand(s),
+		author.NewValidateCommand(s),
+		author.NewPlanCommand(s),
+		author.NewSchemaCommand(s),
 	)...)
-	root.AddCommand(workerCommands()...)
+	root.AddCommand(node.WorkerCommands()...)
 	root.AddCommand(newVersionCommand(s))
-	explainUsage(root)
+	cli.ExplainUsage(root)
 	return root
 }
 
@@ -87,14 +94,4 @@ func grouped(id string, commands ...*cobra.Command) []*cobra.Command {
 		command.GroupID = id
 	}
 	return commands
-}
-
-// newGroup returns a command that only contains other commands.
-func newGroup(use, short string, commands ...*cobra.Command) *cobra.Command {
-	group := &cobra.Command{
-		Use: use, Short: short, Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, args []string) error { return cmd.Help() },
-	}
-	group.AddCommand(commands...)
-	return group
 }

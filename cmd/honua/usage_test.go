@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 )
 
 // Who types a command wrongly learns what is wrong, and how the command is used.
@@ -23,7 +25,7 @@ func TestWrongCommandLines(t *testing.T) {
 		"deployment approve --reason why": "an argument is missing",
 	} {
 		got := honua(t, strings.Fields(line)...)
-		if got.code != exitError || !strings.HasPrefix(got.err, "Error: "+want) || !strings.HasSuffix(got.err, " --help'.\n") {
+		if got.code != cli.ExitError || !strings.HasPrefix(got.err, "Error: "+want) || !strings.HasSuffix(got.err, " --help'.\n") {
 			t.Errorf("honua %s: exit code %d\n%s\nwant %s", line, got.code, got.err, want)
 		}
 	}

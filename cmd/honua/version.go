@@ -6,10 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
 )
 
-func newVersionCommand(s *session) *cobra.Command {
+func newVersionCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version",
@@ -17,7 +18,7 @@ func newVersionCommand(s *session) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			info := buildinfo.Get()
-			return s.print(info, func(w io.Writer) error {
+			return s.Print(info, func(w io.Writer) error {
 				_, err := fmt.Fprintf(w, "honua %s\n", info)
 				return err
 			})

@@ -1,0 +1,26 @@
+package cli
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// Confirm asks a question. Every answer except "yes" means no.
+func (s *Session) Confirm(question string) error {
+	fmt.Fprintf(s.Err, "%s\nType yes to continue: ", question)
+	line, err := bufio.NewReader(io.LimitReader(s.In, 1024)).ReadString('\n')
+	if strings.TrimSpace(line) == "yes" {
+		return nil
+	}
+	if err != nil {
+		fmt.Fprintln(s.Err)
+		return fmt.Errorf("%w; --yes answers it in scripts", ErrNotConfirmed)
+	}
+	return ErrNotConfirmed
+}
+
+// ErrNotConfirmed means that the operator did not answer yes.
+var ErrNotConfirmed = errors.New("not done: it was not confirmed")

@@ -1,0 +1,133 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+)
+
+// These are the output formats.
+const (
+	FormatTable = "table"
+	formatWide  = "wide"
+	FormatJSON  = "json"
+	FormatYAML  = "yaml"
+)
+
+// CheckFormat refuses an unknown output format. Commands call it before they do anything.
+func (s *Session) CheckFormat(more ...string) error {
+	known := append([]string{FormatTable, formatWide, FormatJSON, FormatYAML}, more...)
+	for _, format := range known {
+		if s.Flags.Output == format {
+			return nil
+		}
+	}
+	return fmt.Errorf("unknown output format %q: it is one of %s", s.Flags.Output, strings.Join(known, ", "))
+}
+
+// Structured reports whether the output is in a format for programs.
+func (s *Session) Structured() bool {
+	return s.Flags.Output == FormatJSON || s.Flags.Output == FormatYAML
+}
+
+// wide reports whether tables have all columns.
+func (s *Session) wide() bool { return s.Flags.Output == formatWide }
+
+// Print writes value as JSON or YAML. For the other formats it calls people,
+// which writes text.
+func (s *Session) Print(value any, people func(io.Writer) error) error {
+	if err := s.CheckFormat(); err != nil {
+		return err
+	}
+	switch s.Flags.Output {
+	case FormatJSON:
+		return WriteJSON(s.Out, value)
+	case FormatYAML:
+		return WriteYAML(s.Out, value)
+	}
+	return people(s.Out)
+}
+
+func WriteJSON(w io.Writer, value any) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetEscapeHTML(false)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(value)
+}
+
+// WriteYAML converts the JSON, so that both formats have the same names in the same order.
+func WriteYAML(w io.Writer, value any) error {
+	var buffer bytes.Buffer
+	if err := WriteJSON(&buffer, value); err != nil {
+		return err
+	}
+	var document yaml.Node
+	if err := yaml.Unmarshal(buffer.Bytes(), &document); err != nil {
+		return fmt.Errorf("convert to YAML: %w", err)
+	}
+	blockStyle(&document)
+	encoder := yaml.NewEncoder(w)
+	encoder.SetIndent(2)
+	if err := encoder.Encode(&document); err != nil {
+		return fmt.Errorf("write YAML: %w", err)
+	}
+	return encoder.Close()
+}
+
+func blockStyle(node *yaml.Node) {
+	if len(node.Content) > 0 || node.Kind == yaml.ScalarNode {
+		node.Style = 0
+	}
+	for _, child := range node.Content {
+		blockStyle(child)
+	}
+}
+
+// Table writes aligned columns.
+type Table struct{ writer *tabwriter.Writer }
+
+func NewTable(w io.Writer, header ...string) *Table {
+	t := &Table{tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)}
+	t.Row(header...)
+	return t
+}
+
+func (t *Table) Row(cells ...string) {
+	for i, cell := range cells {
+		if cell == "" {
+			cells[i] = "-"
+		}
+	}
+	fmt.Fprintln(t.writer, strings.Join(cells, "\t"))
+}
+
+func (t *Table) Flush() error { return t.writer.Flush() }
+
+// Columns returns the first n cells, or all of them for a wide table.
+func (s *Session) Columns(n int, cells ...string) []string {
+	if s.wide() {
+		return cells
+	}
+	return cells[:n]
+}
+
+// WriteJSONLine writes a value as JSON on one line, for streams.
+func WriteJSONLine(w io.Writer, value any) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetEscapeHTML(false)
+	return encoder.Encode(value)
+}
+
+// Warn prints the warnings of an answer.
+func (s *Session) Warn(warnings []string) {
+	for _, warning := range warnings {
+		fmt.Fprintf(s.Err, "Warning: %s\n", terminal.Sanitize(warning))
+	}
+}

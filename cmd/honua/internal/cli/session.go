@@ -1,0 +1,137 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+
+	"golang.org/x/term"
+	"google.golang.org/grpc"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
+)
+
+// Session has the streams and environment variables of one command line, and the flags that all commands share.
+type Session struct {
+	In       io.Reader
+	Out, Err io.Writer
+	Env      func(string) string
+	// Live is set if err is a terminal, on which progress may be redrawn.
+	Live bool
+	// Interactive is set if in is a terminal, at which somebody can answer.
+	Interactive bool
+	// colour is set if out is a terminal, and colours are not turned off.
+	colour bool
+	Flags  GlobalFlags
+
+	resolving, naming sync.Once
+	Resolved          connection.Target
+	resolveErr        error
+	connection        *client.Client
+}
+
+func NewSession(in io.Reader, out, err io.Writer, env func(string) string) *Session {
+	dumb := env("TERM") == "dumb"
+	return &Session{
+		In: in, Out: out, Err: err, Env: env, Interactive: isTerminal(in),
+		Live:   showsANSI(err) && !dumb,
+		colour: showsANSI(out) && !dumb && env("NO_COLOR") == "",
+	}
+}
+
+func isTerminal(stream any) bool {
+	file, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(file.Fd()))
+}
+
+// showsANSI reports whether a stream is a terminal that interprets escape sequences.
+func showsANSI(stream io.Writer) bool {
+	file, ok := stream.(*os.File)
+	return ok && isTerminal(file) && enableANSI(file)
+}
+
+// Target returns the nodes and credentials that flags, variables and the context name.
+func (s *Session) Target() (connection.Target, error) {
+	s.resolving.Do(func() {
+		s.Resolved, s.resolveErr = connection.Resolve(s.Flags.Options, s.Env)
+		if s.Resolved.Ignored != "" {
+			fmt.Fprintf(s.Err, "Warning: the context %s is not used, because --address or %s names %s.\n",
+				s.Resolved.Ignored, connection.EnvAddress, strings.Join(s.Resolved.Addresses, ","))
+		}
+	})
+	return s.Resolved, s.resolveErr
+}
+
+// UseTarget makes the session call other nodes than flags, variables and the context name. It has no effect once the
+// target has been resolved.
+func (s *Session) UseTarget(target connection.Target) {
+	s.resolving.Do(func() { s.Resolved = target })
+}
+
+// NameContext says once which context a command uses.
+func (s *Session) NameContext() {
+	s.naming.Do(func() {
+		if target, err := s.Target(); err == nil && target.Context != "" {
+			fmt.Fprintf(s.Err, "Context: %s (%s)\n", target.Context, strings.Join(target.Addresses, ","))
+		}
+	})
+}
+
+// Client returns the client for the target. It is created once.
+func (s *Session) Client() (*client.Client, error) {
+	if s.connection != nil {
+		return s.connection, nil
+	}
+	target, err := s.Target()
+	if err != nil {
+		return nil, err
+	}
+	s.connection, err = s.connect(target)
+	return s.connection, err
+}
+
+// ClientOf returns a new client for the nodes at these addresses.
+func (s *Session) ClientOf(addresses []string) (*client.Client, error) {
+	target, err := s.Target()
+	if err == nil {
+		target, err = target.At(addresses)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.connect(target)
+}
+
+func (s *Session) connect(target connection.Target) (*client.Client, error) {
+	beforeChange := func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+		if !connection.ReadOnly(method) {
+			s.NameContext()
+		}
+		return invoke(ctx, method, request, reply, conn, options...)
+	}
+	return client.New(client.Config{
+		Addresses: target.Addresses, TLS: target.TLS, CertFile: target.CertFile, Token: target.Token, TokenSource: target.TokenSource,
+		Timeout: s.Flags.ForCall(), DialOptions: []grpc.DialOption{grpc.WithUnaryInterceptor(beforeChange)},
+	})
+}
+
+// Call runs one request against the cluster.
+func (s *Session) Call(ctx context.Context, request func(context.Context, *client.Client) error) error {
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.Flags.ForCall())
+	defer cancel()
+	return request(ctx, c)
+}
+
+func (s *Session) Close() {
+	if s.connection != nil {
+		s.connection.Close()
+	}
+}

@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+)
+
+// Clip cuts a text to one line of at most length characters.
+func Clip(text string, length int) string {
+	runes := []rune(strings.Join(strings.Fields(terminal.Sanitize(text)), " "))
+	if len(runes) <= length {
+		return string(runes)
+	}
+	return string(runes[:length-1]) + "…"
+}
+
+// Clip is like the function clip, but does not shorten texts in a wide table.
+func (s *Session) Clip(text string, length int) string {
+	if s.wide() {
+		length = 1 << 20
+	}
+	return Clip(text, length)
+}
+
+// UTC formats a time for tables, in seconds.
+func UTC(t *view.Time) string {
+	if t == nil || t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format("2006-01-02 15:04:05Z")
+}
+
+// elapsed formats a duration for progress displays.
+func elapsed(d time.Duration) string { return fmt.Sprintf("%.1fs", d.Seconds()) }
+
+func YesNo(yes bool) string {
+	if yes {
+		return "yes"
+	}
+	return "no"
+}
+
+func Number(n uint64) string { return strconv.FormatUint(n, 10) }
+
+func Newline(w io.Writer) { fmt.Fprintln(w) }
+
+// PrintField prints one line "name: value". It prints nothing if the value is empty.
+func PrintField(w io.Writer, name, value string) {
+	if value != "" {
+		fmt.Fprintf(w, "%-14s %s\n", name+":", terminal.Sanitize(value))
+	}
+}
+
+func Count(n int, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
+}

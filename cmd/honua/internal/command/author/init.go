@@ -1,0 +1,95 @@
+package author
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
+)
+
+// initView is the answer of `init`.
+type initView struct {
+	Directory    string   `json:"directory"`
+	Branch       string   `json:"branch"`
+	Commit       string   `json:"commit"`
+	Environments []string `json:"environments"`
+	// Files were added to a repository that existed. Commit is empty then.
+	Files []string `json:"files,omitempty"`
+}
+
+func NewInitCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:   "init DIR",
+		Short: "Add a configuration to a repository, or create an example repository",
+		Long: `Create the environments development, staging and production, and a deployment policy.
+
+In a Git working tree that already has files, nothing is overwritten or committed. An empty or missing folder becomes
+a new repository with an example layer, a README and a first commit on main. GIT_AUTHOR_NAME and GIT_AUTHOR_EMAIL set
+the author.`,
+		Example: "  honua init .\n  honua init my-config\n  honua dev --repo my-config",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			if entries, _ := os.ReadDir(args[0]); len(entries) > 0 {
+				return initExisting(s, args[0])
+			}
+			commit, err := scaffold.CreateRepository(args[0], scaffold.Author{
+				Name:  cmp.Or(s.Env("GIT_AUTHOR_NAME"), "honua"),
+				Email: cmp.Or(s.Env("GIT_AUTHOR_EMAIL"), "honua@localhost"),
+			}, scaffold.Files)
+			if err != nil {
+				return err
+			}
+			made := initView{Directory: args[0], Branch: scaffold.Branch, Commit: commit, Environments: scaffold.Environments()}
+			return s.Print(made, func(w io.Writer) error { return initNext(w, made) })
+		},
+	}
+}
+
+// initExisting adds a configuration to a folder that has files.
+func initExisting(s *cli.Session, dir string) error {
+	root, _, err := gitsync.Locate(dir)
+	if err == nil {
+		_, err = os.Stat(filepath.Join(root, ".git")) // a bare repository has no working tree
+	}
+	if err != nil {
+		return fmt.Errorf("%s is not empty: name a new folder, or run `git init` there first", dir)
+	}
+	made := initView{Directory: dir, Environments: scaffold.Environments()}
+	made.Branch, _ = gitsync.CheckedOutBranch(root)
+	made.Files, err = scaffold.Extend(dir)
+	if err != nil {
+		return err
+	}
+	flag := ""
+	if filepath.Clean(dir) != "." {
+		flag = " --dir " + dir
+	}
+	return s.Print(made, func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "Added, and not committed yet:\n  %s\n\nNext:\n  honua layer add FILE%s\n  git add -A && git commit -m Publish\n  honua dev --repo %s\n",
+			strings.Join(made.Files, "\n  "), flag, dir)
+		return err
+	})
+}
+
+func initNext(w io.Writer, made initView) error {
+	_, err := fmt.Fprintf(w, `Made %[1]s with a first commit %[2]s on %[3]s.
+
+Next:
+  honua validate %[1]s -e development    check an environment; for CI, too
+  honua dev --repo %[1]s                 a cluster on this machine that follows it
+  edit %[1]s/environments/development/metadata.json, git commit, and watch: honua deployment watch
+`, made.Directory, view.Short(made.Commit), made.Branch)
+	return err
+}

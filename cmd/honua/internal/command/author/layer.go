@@ -1,0 +1,204 @@
+package author
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// layersView is the answer of `layer add`.
+type layersView struct {
+	Layers []layeredit.Result `json:"layers"`
+}
+
+// layerAddFlags are the flags of `layer add`.
+type layerAddFlags struct {
+	layeredit.Options
+
+	dir, environment, update string
+}
+
+func NewLayerCommand(s *cli.Session) *cobra.Command {
+	return cli.NewGroup("layer", "Publish files and tables", newLayerAddCommand(s), newLayerListCommand(s))
+}
+
+func newLayerAddCommand(s *cli.Session) *cobra.Command {
+	var o layerAddFlags
+	command := &cobra.Command{
+		Use:   "add FILE|PATTERN...",
+		Short: "Write a layer for a file of the repository, or for a table",
+		Long: `Write environments/common/layers/ID.yaml for each GeoJSON, CSV, Shapefile (.shp or .zip) or GeoPackage
+file, or for a table of PostGIS. All files of a pattern in quotes are one layer. The files stay where
+they are, nothing is committed, and no cluster is needed. What no flag says is detected.
+
+The layer lists its columns, so that a new one is not published automatically. When the data have changed,
+--update removes columns that are gone, corrects types, and adds those that you name with --column. It
+detects the delimiter, coordinates, encoding and srid again if the old ones no longer work. Any other flag
+changes that setting, an empty value removes it, and a FILE replaces the layer's data.`,
+		Example: `  honua layer add data/stations.csv wards.zip 'trails/**/*.geojson'
+  honua layer add --datasource gis --table public.roads
+  honua layer add --update stations --column platforms`,
+		Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := o.check(args); err != nil {
+				return &cli.UsageError{Command: cmd, Err: err}
+			}
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			layers, err := editLayers(cmd.Context(), s, o, o.settings(cmd.Flags(), args), args)
+			if err != nil {
+				return err
+			}
+			return s.Print(layersView{layers}, func(w io.Writer) error { return printLayers(w, layers, o.update != "") })
+		},
+	}
+	flags := command.Flags()
+	flags.StringVar(&o.dir, "dir", ".", "the folder of the configuration")
+	flags.StringVarP(&o.environment, "environment", "e", "", "only for this environment, in its folder")
+	flags.StringVar(&o.update, "update", "", "bring the layer with this `ID` up to date")
+	flags.StringArrayVar(&o.Columns, "column", nil, "publish only this column, or with --update also this one; can be repeated")
+	flags.StringVar(&o.ID, "id", "", "the id of the layer, instead of the name of its file or table")
+	flags.StringVar(&o.Title, "title", "", "the title of the layer")
+	flags.StringVar(&o.Service, "service", "", `the id of its service (default "data")`)
+	flags.BoolVar(&o.Private, "private", false, "serve it only to readers who sign in")
+	flags.StringVar(&o.License, "license", "", "an SPDX id, or the URL of a licence")
+	flags.StringVar(&o.Attribution, "attribution", "", "who has to be credited")
+	flags.StringVar(&o.DataSource, "datasource", "", "the id of the database that has --table")
+	flags.StringVar(&o.Table, "table", "", "the table of a database or GeoPackage, or the Shapefile in an archive")
+	flags.StringVar(&o.GeometryColumn, "geometry-column", "", "the column with the geometries, if a table has several")
+	flags.StringVar(&o.IDColumn, "id-column", "", "the column with the ids")
+	flags.IntVar(&o.SRID, "srid", 0, "the EPSG code of data that do not declare their CRS")
+	flags.StringVar(&o.Type, "type", "", "GeoJSON, CSV, Shapefile or GeoPackage")
+	flags.StringVar(&o.X, "x", "", "CSV: the column with the longitude or easting")
+	flags.StringVar(&o.Y, "y", "", "CSV: the column with the latitude or northing")
+	flags.StringVar(&o.WKT, "wkt", "", "CSV: the column with geometries as well-known text")
+	flags.StringVar(&o.Delimiter, "delimiter", "", "CSV: one character, or tab")
+	flags.StringVar(&o.Encoding, "encoding", "", "CSV and Shapefile: a name such as windows-1252 or shift_jis")
+	flags.StringVar(&o.FileColumn, "file-column", "", "add a column of this name with the path of each feature's file")
+	return command
+}
+
+// check refuses flags that would have no effect.
+func (o layerAddFlags) check(args []string) error {
+	switch {
+	case len(args) > 0 && o.DataSource != "":
+		return errors.New("--datasource takes no files")
+	case o.update != "" && len(args) > 1:
+		return errors.New("--update takes one file or pattern; put a pattern into quotes")
+	case o.update != "":
+	case o.DataSource != "" && (o.Table == "" || o.Type != "" || o.FileOptions != catalog.FileOptions{}):
+		return errors.New("--datasource needs --table, and takes no options of files")
+	case o.DataSource == "" && len(args) == 0:
+		return errors.New("name a file, a table with --datasource and --table, or a layer with --update")
+	case o.ID != "" && len(args) > 1:
+		return errors.New("--id names one layer; to make one layer of several files, put their pattern into quotes")
+	}
+	return nil
+}
+
+// settings returns what the flags and the argument of an update say. Flags that are not given change nothing.
+func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.Settings {
+	keys := map[string]string{
+		"id": "id", "title": "title", "service": "service", "license": "license", "attribution": "attribution", "datasource": "datasource",
+		"table": "table", "geometry-column": "geometryColumn", "id-column": "idColumn",
+		"type": "type", "x": "x", "y": "y", "wkt": "wkt", "delimiter": "delimiter", "encoding": "encoding", "file-column": "fileColumn",
+	}
+	given := layeredit.Settings{}
+	for flag, key := range keys {
+		if flags.Changed(flag) {
+			given[key] = flags.Lookup(flag).Value.String()
+		}
+	}
+	if flags.Changed("srid") {
+		given["srid"] = layeredit.SRIDSetting(o.SRID)
+	}
+	if flags.Changed("private") {
+		given["access"] = layeredit.Access(o.Private)
+	}
+	if len(args) > 0 {
+		given["path"] = args[0]
+	}
+	return given
+}
+
+// withEditor calls a function with the configuration in a folder.
+func withEditor(ctx context.Context, s *cli.Session, dir, environment string, use func(*layeredit.Editor) error) error {
+	tree, err := openCheckout(dir)
+	if err != nil {
+		return err
+	}
+	defer tree.Close()
+	editor, err := layeredit.Open(ctx, tree, dir, environment)
+	if err != nil {
+		return err
+	}
+	defer editor.Close()
+	return use(editor)
+}
+
+func editLayers(ctx context.Context, s *cli.Session, o layerAddFlags, given layeredit.Settings, args []string) (layers []layeredit.Result, err error) {
+	err = withEditor(ctx, s, o.dir, o.environment, func(editor *layeredit.Editor) error {
+		if o.update != "" {
+			layers, err = editor.Update(ctx, o.update, given, o.Columns)
+		} else {
+			layers, err = editor.Add(ctx, args, o.Options)
+		}
+		return err
+	})
+	return layers, err
+}
+
+func printLayers(w io.Writer, layers []layeredit.Result, updated bool) error {
+	var out strings.Builder
+	row := func(label string, values ...string) {
+		if text := strings.Join(values, ", "); text != "" {
+			fmt.Fprintf(&out, "  %-15s%s\n", label+":", terminal.Sanitize(text))
+		}
+	}
+	for i, layer := range layers {
+		verb, features := "Added", cli.Count(layer.Features, "feature")
+		if updated && len(layer.Changes) > 0 {
+			verb = "Updated"
+		} else if updated {
+			verb = "Nothing changes for"
+		}
+		if layer.Estimated {
+			features = "about " + features
+		}
+		if i > 0 {
+			out.WriteByte('\n')
+		}
+		fmt.Fprintf(&out, "%s %s in %s\n", verb, layer.ID, terminal.Sanitize(layer.File))
+		row("Changes", layer.Changes...)
+		row("Data", features, layer.GeometryType)
+		if box := layer.Extent; box != nil {
+			row("Extent", fmt.Sprintf("%.4f, %.4f, %.4f, %.4f", box[0], box[1], box[2], box[3]))
+		}
+		row("Id column", layer.IDColumn)
+		row("Publishes", layer.Columns...)
+		if len(layer.Listable) > 0 {
+			row("Not published", strings.Join(layer.Listable, ", ")+" (honua layer add --update "+layer.ID+" --column NAME)")
+		}
+		if len(layer.Samples) > 0 {
+			row("Sample words", strings.Join(layer.Samples, ", ")+" (if they look wrong: honua layer add --update "+layer.ID+" --encoding NAME)")
+		}
+		row("Environments", layer.Environments...)
+		row("Private in", layer.Private...)
+		for _, warning := range layer.Warnings {
+			row("Warning", warning)
+		}
+	}
+	_, err := io.WriteString(w, out.String())
+	return err
+}

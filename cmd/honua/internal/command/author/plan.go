@@ -1,0 +1,273 @@
+package author
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+func NewPlanCommand(s *cli.Session) *cobra.Command {
+	var environment, from, to string
+	var exitCode bool
+	var between between
+	command := &cobra.Command{
+		Use:   "plan [DIR] [-e ENVIRONMENT] [--from REV [--to REV] | --between ENVIRONMENT ENVIRONMENT [--to REV]]",
+		Short: "Show what a commit would change; needs no cluster",
+		Long: `Show what changes between two revisions of a configuration repository: layers, services, data
+sources and settings, what breaks clients, and the risk. For pull requests: -o markdown.
+Revisions are anything that Git accepts: branches, tags, HEAD~2, commit hashes.
+Without --from, compare the working tree with HEAD. DIR defaults to the current directory.
+Without -e, plan every environment; -o json then prints {"environments": [PLAN...], "failed": [NAME...]}.
+
+With --between staging production, show what production would get if it had the configuration of
+staging, at one revision. Policies are not compared.`,
+		Example: `  honua plan
+  honua plan --from origin/main -e production
+  honua plan gis --from v1.2 --to v1.3 -e production -o markdown --exit-code
+  honua plan --between staging production`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if between.set && between.argumentIndex == len(args) {
+				return errors.New("--between needs two environments")
+			}
+			return cobra.RangeArgs(between.second(), 1+between.second())(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkPlanFlags(cmd); err != nil {
+				return err
+			}
+			if err := s.CheckFormat(cli.FormatMarkdown); err != nil {
+				return err
+			}
+			dir, other := directoryOf(args), ""
+			if between.set {
+				dir, other = between.split(args)
+			}
+			local, err := openCheckout(dir)
+			if err != nil {
+				return err
+			}
+			defer local.Close()
+			if !between.set && !cmd.Flags().Changed("from") {
+				from, to = "HEAD", workingTree
+			}
+			var plan catalog.Plan
+			switch {
+			case between.set:
+				plan, err = planBetween(cmd.Context(), s, local, to, between.environment, other)
+			case cmd.Flags().Changed("environment"):
+				plan, err = planSince(cmd.Context(), s, local, from, to, environment)
+			default:
+				return planAll(cmd.Context(), s, local, from, to, exitCode)
+			}
+			if err != nil {
+				return err
+			}
+			return s.PrintPlan(plan, exitCode)
+		},
+	}
+	between.count = command.Flags().NArg
+	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (default: all)")
+	command.Flags().StringVar(&from, "from", "", "the revision to compare with; without it, the working tree is compared with HEAD")
+	command.Flags().StringVar(&to, "to", "HEAD", "the revision to look at")
+	command.Flags().Var(&between, "between", "compare two `ENVIRONMENTS` at one revision, such as: --between staging production")
+	command.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if something changes")
+	return command
+}
+
+// between is the flag for two environments. The first one is the flag's value, and the second one is the argument that
+// follows it.
+type between struct {
+	set         bool
+	environment string
+	// argumentIndex is the number of the second environment among the arguments, and count returns how many have been read.
+	argumentIndex int
+	count         func() int
+}
+
+func (b *between) String() string { return b.environment }
+
+func (b *between) Type() string { return "string" }
+
+func (b *between) Set(environment string) error {
+	b.set, b.environment, b.argumentIndex = true, environment, b.count()
+	return nil
+}
+
+// second returns how many arguments belong to the flag.
+func (b *between) second() int {
+	if b.set {
+		return 1
+	}
+	return 0
+}
+
+// split returns the folder and the second environment of the arguments.
+func (b *between) split(args []string) (dir, environment string) {
+	if b.argumentIndex == 0 {
+		return directoryOf(args[1:]), args[0]
+	}
+	return args[0], args[1]
+}
+
+// checkPlanFlags refuses flags that miss others or exclude each other.
+func checkPlanFlags(cmd *cobra.Command) error {
+	compares := cmd.Flags().Changed("between")
+	for _, name := range []string{"from", "to"} { // a job whose variable is not set must not get the plan of something else
+		if flag := cmd.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
+			return &cli.UsageError{Command: cmd, Err: fmt.Errorf("--%s names no revision", name)}
+		}
+	}
+	for _, name := range []string{"environment", "from"} {
+		if compares && cmd.Flags().Changed(name) {
+			return &cli.UsageError{Command: cmd, Err: fmt.Errorf("--between names both environments, and compares them at one revision (--to): leave out --%s", name)}
+		}
+	}
+	if !compares && cmd.Flags().Changed("to") && !cmd.Flags().Changed("from") {
+		return cli.MissingFlagsError(cmd, []string{"from"})
+	}
+	return nil
+}
+
+// workingTree is the revision that stands for the files on disk.
+const workingTree = ""
+
+// uncommitted reports whether the files of an environment on disk are known to differ from those of HEAD.
+func uncommitted(ctx context.Context, local *checkout.Checkout, environment string) bool {
+	disk, err := local.Read(ctx, workingTree, environment)
+	if err != nil || disk.Reading.NoEnvironment { // as in a bare repository
+		return false
+	}
+	head, err := local.Read(ctx, "HEAD", environment)
+	sameFile := func(a, b catalog.File) bool { return a.Path == b.Path && bytes.Equal(a.Content, b.Content) }
+	return err == nil &&
+		!(slices.EqualFunc(disk.Files, head.Files, sameFile) && slices.Equal(disk.Data, head.Data) && bytes.Equal(disk.Reading.Policy, head.Reading.Policy))
+}
+
+// planSince compares two revisions of an environment.
+func planSince(ctx context.Context, s *cli.Session, local *checkout.Checkout, from, to, environment string) (catalog.Plan, error) {
+	if to == "HEAD" && uncommitted(ctx, local, environment) {
+		fmt.Fprintf(s.Err, "%s has uncommitted changes, which this plan leaves out. To see them, leave out --from.\n", terminal.Sanitize(environment))
+	}
+	before, err := readRevision(ctx, s, local, from, environment)
+	if err != nil {
+		return catalog.Plan{}, err
+	}
+	after, err := readRevision(ctx, s, local, to, environment)
+	deleted := errors.Is(err, gitsync.ErrNoEnvironment) && before.Model != nil && local.HasWorkingTree()
+	if err != nil && !deleted {
+		return catalog.Plan{}, err
+	}
+	plan, problems := planning.Make(planning.Request{Environment: environment, Before: before, After: after, Compare: features(ctx, local)})
+	return plan, refuseRevision(s, environment, to, problems)
+}
+
+// planBetween compares two environments at one revision.
+func planBetween(ctx context.Context, s *cli.Session, local *checkout.Checkout, at, source, target string) (catalog.Plan, error) {
+	var found [2]planning.Version
+	for i, environment := range []string{source, target} {
+		var err error
+		found[i], err = readRevision(ctx, s, local, at, environment)
+		if err != nil {
+			return catalog.Plan{}, err
+		}
+		if found[i].Model == nil {
+			return catalog.Plan{}, fmt.Errorf("there is no environment %q at %s: it has no folder environments/%s", environment, at, environment)
+		}
+	}
+	plan, problems := planning.Promotion(planning.Request{Environment: target, Before: found[1], After: found[0], Compare: features(ctx, local)})
+	return plan, refuseRevision(s, source, at, problems)
+}
+
+// features returns a function that checks and compares the data files that were read.
+func features(ctx context.Context, local *checkout.Checkout) func(before, after *catalog.Model) []catalog.LayerData {
+	return func(before, after *catalog.Model) []catalog.LayerData {
+		indexes := dataset.NewCache(dataset.Config{Directory: filepath.Join(local.DataDirectory(), "index")})
+		defer indexes.Close()
+		return (&compare.Comparer{Indexes: indexes, CheckAll: true}).Models(ctx, before, after, func(sha256 string) io.WriterTo {
+			return compare.File(local.Locate(catalog.DataFile{SHA256: sha256}))
+		})
+	}
+}
+
+// refuseRevision prints the errors among some problems, and returns errSaid if there are any.
+func refuseRevision(s *cli.Session, environment, name string, problems []catalog.Problem) error {
+	if !catalog.HasErrors(problems) {
+		return nil
+	}
+	where := "at " + name
+	if name == workingTree {
+		where = "in the working tree"
+	}
+	fmt.Fprintf(s.Err, "Error: %s is not valid %s:\n", environment, where)
+	for _, problem := range problems {
+		if problem.Severity == catalog.Error {
+			fmt.Fprintf(s.Err, "  %s\n", terminal.Sanitize(problem.Error()))
+		}
+	}
+	return cli.ErrReported
+}
+
+// readRevision reads and parses an environment. If it has errors, it prints them and returns errSaid.
+func readRevision(ctx context.Context, s *cli.Session, local *checkout.Checkout, name, environment string) (planning.Version, error) {
+	version, err := local.Read(ctx, name, environment)
+	if err != nil {
+		return planning.Version{}, err
+	}
+	reading := version.Reading
+	found := planning.Version{Commit: reading.Commit.SHA}
+	if reading.NoEnvironment {
+		return found, nil
+	}
+	parsed := version.Parse()
+	model, problems := parsed.Model, parsed.Problems
+	rules, more := normalisedPolicy(environment, reading.Policy)
+	problems = append(problems, more...)
+	if err := refuseRevision(s, environment, name, problems); err != nil {
+		return planning.Version{}, err
+	}
+	found.Model, found.Policy, found.Exposures = model, rules, local.Exposures(ctx, name, version)
+	if reading.Policy != nil {
+		found.PolicyFile, _ = policy.Parse(policy.File, reading.Policy) // its problems were reported above
+	}
+	for _, problem := range problems { // only warnings are left here
+		found.Warnings = append(found.Warnings, problem.Error())
+	}
+	return found, nil
+}
+
+// normalisedPolicy returns the entry of a policy file for an environment, or nil if there is none.
+func normalisedPolicy(environment string, file []byte) ([]byte, []catalog.Problem) {
+	if file == nil {
+		return nil, nil
+	}
+	document, problems := policy.Parse(policy.File, file)
+	if document == nil || document.For(environment) == nil {
+		return nil, problems
+	}
+	at := catalog.Position{File: policy.File, Line: 1, Column: 1}
+	resolved, err := policy.Resolve(policy.LongName(environment), document.For(environment), nil)
+	if err != nil {
+		return nil, append(problems, catalog.Problem{Position: at, Message: err.Error(), Severity: catalog.Error})
+	}
+	normalised, err := resolved.Normalise()
+	if err != nil {
+		return nil, append(problems, catalog.Problem{Position: at, Message: err.Error(), Severity: catalog.Error})
+	}
+	return normalised, problems
+}

@@ -1,0 +1,81 @@
+package author
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// allPlans is the output of `plan` without -e.
+type allPlans struct {
+	Environments []catalog.Plan `json:"environments"`
+	// Failed are the environments that have no plan. Their errors go to stderr.
+	Failed []string `json:"failed"`
+}
+
+// planAll prints the plan of every environment that exists at either revision. An invalid environment does not hide the
+// plans of the others, but makes the command fail.
+func planAll(ctx context.Context, s *cli.Session, local *checkout.Checkout, from, to string, exitCode bool) error {
+	environments, err := local.Environments(ctx, from, to)
+	if err != nil {
+		return err
+	}
+	all := allPlans{Environments: []catalog.Plan{}, Failed: []string{}}
+	changes := false
+	for _, environment := range environments {
+		plan, err := planSince(ctx, s, local, from, to, environment)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			if !errors.Is(err, cli.ErrReported) {
+				s.Report(fmt.Errorf("%s: %w", terminal.Sanitize(environment), err))
+			}
+			all.Failed = append(all.Failed, environment)
+			continue
+		}
+		all.Environments = append(all.Environments, plan)
+		changes = changes || !plan.Empty()
+	}
+	if err := printAllPlans(s, all); err != nil {
+		return err
+	}
+	switch {
+	case len(all.Failed) > 0:
+		return cli.ErrReported
+	case changes && exitCode:
+		return cli.ErrPending
+	}
+	return nil
+}
+
+// printAllPlans prints the plans that have changes, and then names the other environments in one line.
+func printAllPlans(s *cli.Session, all allPlans) error {
+	if s.Structured() {
+		return s.Print(all, nil)
+	}
+	var unchanged []string
+	separator := ""
+	for _, plan := range all.Environments {
+		if plan.Empty() {
+			unchanged = append(unchanged, terminal.Sanitize(plan.Environment))
+			continue
+		}
+		fmt.Fprint(s.Out, separator)
+		separator = "\n"
+		if err := s.PrintPlan(plan, false); err != nil {
+			return err
+		}
+	}
+	if len(unchanged) == 0 {
+		return nil
+	}
+	_, err := fmt.Fprintf(s.Out, "%sNo changes in %s.\n", separator, strings.Join(unchanged, ", "))
+	return err
+}

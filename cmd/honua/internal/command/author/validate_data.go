@@ -1,0 +1,84 @@
+package author
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
+	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
+)
+
+// compareWithData checks every layer against its data, as a node does at staging, and runs its checks. It reads files in a folder, and
+// databases that this machine can reach. Without a folder, it only checks the layers whose data are in the repository, and
+// returns how many others there are. committed has the data files of the repository, under their hashes.
+func compareWithData(ctx context.Context, model *catalog.Model, folder, committed string) (problems []catalog.Problem, others int, err error) {
+	if folder == "" {
+		others = keepCommitted(model)
+	}
+	quiet := slog.New(slog.DiscardHandler) // the problems contain everything that would be logged
+	if folder == "" {
+		folder = committed // the drivers want one, and no layer that is left reads it
+	}
+	scratch, err := os.MkdirTemp("", "honua-index-")
+	if err != nil {
+		return nil, 0, err
+	}
+	defer func() { _ = os.RemoveAll(scratch) }() // a folder for temporary files
+	indexes := dataset.NewCache(dataset.Config{Directory: scratch, Locate: func(file catalog.DataFile) string { return filepath.Join(committed, file.SHA256) }})
+	defer indexes.Close()
+	defer context.AfterFunc(ctx, indexes.Close)() // an import does not end with the check that asked for it
+	texts, textErr := geojson.New(geojson.Config{DataDirectory: folder, Indexes: indexes, Logger: quiet})
+	packages, packageErr := geopackage.New(geopackage.Config{DataDirectory: folder, Logger: quiet})
+	tables, tableErr := geopackage.NewSQLite(geopackage.Config{DataDirectory: folder, Logger: quiet})
+	databases, databaseErr := postgis.New(postgis.Config{Logger: quiet})
+	for _, err := range []error{textErr, packageErr, tableErr, databaseErr} {
+		if err != nil {
+			return nil, 0, err
+		}
+	}
+	sources, err := registry.New(registry.Config{
+		Drivers: map[string]registry.Driver{
+			catalog.TypeGeoJSON: texts, catalog.TypeGeoPackage: packages, catalog.TypeSQLite: tables, catalog.TypePostgreSQL: databases,
+		},
+		Importer: texts, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet, QuoteFeatures: true,
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	built, found := sources.Build(ctx, registry.BuildInput{Environment: model.Environment, Model: model, Checks: registry.Strict})
+	if built != nil {
+		built.Release()
+	}
+	failed := (&compare.Comparer{Indexes: indexes}).Check(ctx, model, func(sha256 string) io.WriterTo {
+		return compare.File(filepath.Join(committed, sha256))
+	})
+	return append(found, failed...), others, nil
+}
+
+// keepCommitted removes the layers whose data are not in the repository, and returns how many they were.
+func keepCommitted(model *catalog.Model) (removed int) {
+	for s := range model.Services {
+		var kept []catalog.Layer
+		for l, layer := range model.Services[s].Layers {
+			if source, ok := model.DataSource(layer.DataSource); !ok || source.Data.SHA256 == "" {
+				removed++
+				continue
+			}
+			if layer.Field == "" { // problems name the place in the whole file
+				layer.Field = fmt.Sprintf("services[%d].layers[%d]", s, l)
+			}
+			kept = append(kept, layer)
+		}
+		model.Services[s].Layers = kept
+	}
+	return removed
+}

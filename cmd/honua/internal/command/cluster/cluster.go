@@ -1,0 +1,156 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func NewClusterCommand(s *cli.Session) *cobra.Command {
+	return cli.NewGroup("cluster", "Show and change the members of the cluster",
+		newClusterStatusCommand(s),
+		newClusterMembersCommand(s),
+		newClusterJoinCommand(s),
+		newClusterRemoveCommand(s),
+		newClusterTransferCommand(s),
+		newRollingRestartCommand(s),
+		newFinishUpgradeCommand(s),
+		newGossipKeyCommand(s),
+		newClusterSnapshotCommand(s),
+		newClusterRecoverCommand(s),
+		newClusterRejoinCommand(s),
+	)
+}
+
+func newClusterStatusCommand(s *cli.Session) *cobra.Command {
+	var read cli.ReadFlags
+	command := &cobra.Command{
+		Use:     "status",
+		Short:   "Show the members of the cluster; needs no quorum",
+		Example: "  honua cluster status\n  honua cluster status -o json | jq -r .leaderId",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			answer, err := cli.GetStatus(cmd.Context(), s, read)
+			if errors.Is(err, client.ErrNoLeader) || errors.Is(err, client.ErrTimeout) {
+				// Without a leader the status is needed most, so show what one node knows.
+				answer, err = cli.GetStatus(cmd.Context(), s, cli.ReadFlags{Stale: true})
+			}
+			if err != nil {
+				return err
+			}
+			status := view.NewClusterStatus(answer)
+			return s.Print(status, func(w io.Writer) error {
+				cli.PrintLeaderLine(w, status)
+				if err := serverTable(s, w, status.Servers); err != nil {
+					return err
+				}
+				entries, err := cli.AttentionEntries(cmd.Context(), s, answer)
+				cli.PrintLines(w, "", "! ", cli.AttentionLines(entries, false))
+				cli.PrintLines(w, "", "- ", cli.AttentionLines(entries, true))
+				if err != nil {
+					cli.PrintLines(w, "", "! ", []string{"the environments cannot be read: " + err.Error()})
+				}
+				return nil
+			})
+		},
+	}
+	read.Register(command.Flags())
+	return command
+}
+
+func clusterStatus(ctx context.Context, s *cli.Session, read cli.ReadFlags) (view.ClusterStatus, error) {
+	answer, err := cli.GetStatus(ctx, s, read)
+	return view.NewClusterStatus(answer), err
+}
+
+func serverTable(s *cli.Session, w io.Writer, servers []view.Server) error {
+	const narrow = 8
+	t := cli.NewTable(w, s.Columns(narrow, "NODE", "ROLE", s.Paint("HEALTHY"), "GRPC", "HTTP", "APPLIED", "VERSION", "FORMAT",
+		"RAFT", "GOSSIP", "INCARNATION", "STATE HASH")...)
+	for _, server := range servers {
+		t.Row(s.Columns(narrow, server.ID, cli.Role(server), s.Paint(cli.YesNo(server.Healthy)), server.GRPCAddress, server.HTTPAddress,
+			cli.Number(server.AppliedIndex), server.Version, cli.Number(uint64(server.Format)),
+			server.RaftAddress, server.GossipAddress, server.Incarnation, view.Short(server.StateHash))...)
+	}
+	return t.Flush()
+}
+
+func newClusterMembersCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:     "members",
+		Short:   "List the nodes that gossip sees",
+		Example: "  honua cluster members",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			list, err := listMembers(cmd.Context(), s)
+			if err != nil {
+				return err
+			}
+			return s.Print(list, func(w io.Writer) error {
+				t := cli.NewTable(w, "NODE", s.Paint("STATUS"), "ADDRESS", "GRPC", "HTTP", "VOTER", "VERSION")
+				for _, m := range list.Members {
+					t.Row(m.ID, s.Paint(m.Status), m.Address, m.GRPCAddress, m.HTTPAddress, cli.YesNo(m.Voter), m.Version)
+				}
+				return t.Flush()
+			})
+		},
+	}
+}
+
+func listMembers(ctx context.Context, s *cli.Session) (list view.MemberList, err error) {
+	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
+		answer, err := c.Cluster().ListMembers(ctx, &pb.ListMembersRequest{})
+		list = view.NewMemberList(answer.GetMembers())
+		return err
+	})
+	return list, err
+}
+
+func newClusterTransferCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use:         "transfer-leader [NODE]",
+		Short:       "Transfer leadership to a node, or to the most up-to-date one",
+		Example:     "  honua cluster transfer-leader node2",
+		Args:        cobra.MaximumNArgs(1),
+		Annotations: cli.MarkChangesCluster(),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			request := &pb.TransferLeadershipRequest{}
+			if len(args) == 1 {
+				request.Id = args[0]
+			}
+			var answer *pb.TransferLeadershipResponse
+			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
+				answer, err = c.Cluster().TransferLeadership(ctx, request)
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			shown := struct {
+				LeaderID string `json:"leaderId"`
+				Term     uint64 `json:"term"`
+			}{answer.GetLeaderId(), answer.GetTerm()}
+			return s.Print(shown, func(w io.Writer) error {
+				_, err := fmt.Fprintf(w, "%s leads in term %d\n", shown.LeaderID, shown.Term)
+				return err
+			})
+		},
+	}
+}

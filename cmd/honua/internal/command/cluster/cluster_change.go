@@ -1,0 +1,110 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// appliedView is the answer of commands that add or remove members of the cluster.
+type appliedView struct {
+	Node         string `json:"node"`
+	AppliedIndex uint64 `json:"appliedIndex"`
+}
+
+func newClusterJoinCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	command := &cobra.Command{
+		Use:   "join ADDRESS",
+		Short: "Add a running node to the cluster; ADDRESS is its gossip host:port",
+		Long: `Add a running node to the cluster. ADDRESS is its gossip host:port. A node normally joins automatically through
+Cluster.Join; use this command for a node without that setting.`,
+		Example: "  honua cluster join 10.0.0.4:7702",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			request := &pb.AddServerRequest{RequestId: write.ID(), Address: args[0]}
+			return reconfigure(cmd.Context(), s, args[0], "has joined", func(ctx context.Context, c *client.Client) (uint64, error) {
+				answer, err := c.Cluster().AddServer(ctx, request)
+				return answer.GetAppliedIndex(), err
+			})
+		},
+	}
+	write.Register(command.Flags())
+	return command
+}
+
+func newClusterRemoveCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	var yes, force bool
+	command := &cobra.Command{
+		Use:   "remove NODE",
+		Short: "Remove a node from the cluster",
+		Long: `Remove a node from the cluster permanently. It can rejoin only with an empty data directory. Removing a voter changes
+how many failures the cluster tolerates, so the command asks for confirmation.`,
+		Example: "  honua cluster remove node3\n  honua cluster remove node3 --yes",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !yes {
+				if err := confirmRemoval(cmd.Context(), s, args[0]); err != nil {
+					return err
+				}
+			}
+			request := &pb.RemoveServerRequest{RequestId: write.ID(), Id: args[0], Force: force}
+			return reconfigure(cmd.Context(), s, args[0], "was removed", func(ctx context.Context, c *client.Client) (uint64, error) {
+				answer, err := c.Cluster().RemoveServer(ctx, request)
+				return answer.GetAppliedIndex(), err
+			})
+		},
+	}
+	command.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	command.Flags().BoolVar(&force, "force", false, "remove it even if no other node has some of its data files")
+	write.Register(command.Flags())
+	return command
+}
+
+// confirmRemoval asks before a voter is removed. Other nodes are removed
+// without a question.
+func confirmRemoval(ctx context.Context, s *cli.Session, id string) error {
+	status, err := clusterStatus(ctx, s, cli.ReadFlags{})
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(status.Servers, func(server view.Server) bool { return server.ID == id })
+	if i >= 0 && !status.Servers[i].Voter {
+		return nil
+	}
+	voters := 0
+	for _, server := range status.Servers {
+		if server.Voter {
+			voters++
+		}
+	}
+	left := max(voters-1, 0)
+	return s.Confirm(fmt.Sprintf("Remove the voter %s? %d voters are left, of which %d may fail.", id, left, max(left-1, 0)/2))
+}
+
+func reconfigure(ctx context.Context, s *cli.Session, node, verb string, change func(context.Context, *client.Client) (uint64, error)) error {
+	if err := s.CheckFormat(); err != nil {
+		return err
+	}
+	shown := appliedView{Node: node}
+	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		shown.AppliedIndex, err = change(ctx, c)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return s.Print(shown, func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "%s %s at index %d\n", node, verb, shown.AppliedIndex)
+		return err
+	})
+}

@@ -1,0 +1,165 @@
+package cluster
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// restoreTries is how often a restore is tried. If the leader changes while the file is sent, the new leader drops the
+// parts that have arrived. Nothing has changed then, and the file can be sent again.
+const restoreTries = 3
+
+// slowestSpread is how many bytes of a backup reach the other nodes in a second, at the least.
+const slowestSpread = 100 << 10
+
+// restoredView is the answer of `cluster snapshot restore`.
+type restoredView struct {
+	File         string `json:"file"`
+	Epoch        uint64 `json:"epoch"`
+	Environments uint32 `json:"environments"`
+	AppliedIndex uint64 `json:"appliedIndex"`
+	// MissingData names the data files that active versions need and do not get.
+	MissingData []string `json:"missingData,omitempty"`
+	// PublicLayers are those of environments that served nothing before, as environment/layer.
+	PublicLayers []string `json:"publicLayers,omitempty"`
+}
+
+func newSnapshotRestoreCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	var yes, force bool
+	command := &cobra.Command{
+		Use:   "restore FILE --reason WHY",
+		Short: "Restore a snapshot, and serve its layers",
+		Long: `Restore a snapshot into a running cluster. The cluster must be new, or the one that took the snapshot; --force allows
+any other. Everything since the snapshot is lost, including deployments, approvals and audit records. Each environment
+then serves what it served when the snapshot was taken. Cluster membership does not change.
+
+Afterwards, the newest commit in Git is deployed as usual. To prevent that, first run honua environment pause --all.`,
+		Example: `  honua cluster snapshot restore backup.snap --reason "the disks were lost"`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			shown, err := readSnapshotFile(args[0])
+			if err != nil {
+				return err
+			}
+			warnOfMissingData(s, shown)
+			if !yes {
+				question := fmt.Sprintf("Replace everything that this cluster decided since by the state of %s (cluster %s, index %d)?", shown.Time, shown.ClusterName, shown.Index)
+				if err := s.Confirm(question); err != nil {
+					return err
+				}
+			}
+			tries := restoreTries
+			if write.RequestID != "" {
+				tries = 1 // a repetition with the same id would get the same answer
+			}
+			return restoreSnapshot(cmd.Context(), s, args[0], tries, &pb.RestoreSnapshotHeader{
+				Force: force, Reason: write.Reason, Actor: write.Approver, RequestId: write.ID(),
+			})
+		},
+	}
+	command.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	command.Flags().BoolVar(&force, "force", false, "restore the snapshot of another cluster, too")
+	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
+	cli.RequireFlag(command, "reason")
+	write.Register(command.Flags())
+	return command
+}
+
+func restoreSnapshot(ctx context.Context, s *cli.Session, path string, tries int, header *pb.RestoreSnapshotHeader) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close() //nolint:errcheck // it is only read
+	sum := sha256.New()
+	size, err := io.Copy(sum, file)
+	if err != nil {
+		return err
+	}
+	header.Digest, header.Size = hex.EncodeToString(sum.Sum(nil)), uint64(size)
+	answer, err := sendSnapshot(ctx, s, file, header)
+	for ; droppedUpload(err) && tries > 1; tries-- {
+		fmt.Fprintf(s.Err, "the leader changed while %s was on its way: sending it again\n", path)
+		header.RequestId = client.NewRequestID(time.Now())
+		answer, err = sendSnapshot(ctx, s, file, header)
+	}
+	if err != nil {
+		return err
+	}
+	shown := restoredView{File: path, Epoch: answer.GetEpoch(), Environments: answer.GetEnvironments(), AppliedIndex: answer.GetAppliedIndex()}
+	shown.MissingData = answer.GetMissingData()
+	shown.PublicLayers = answer.GetPublicLayers()
+	return s.Print(shown, func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "%s is restored at index %d: epoch %d, %s activated again\n", path, shown.AppliedIndex, shown.Epoch, cli.Count(int(shown.Environments), "environment"))
+		if len(shown.PublicLayers) > 0 {
+			fmt.Fprintf(w, "These layers are public, even if they were made private after the backup: %s\n", terminal.Sanitize(strings.Join(shown.PublicLayers, ", ")))
+		}
+		for _, missing := range shown.MissingData {
+			fmt.Fprintln(w, terminal.Sanitize(missing))
+		}
+		return err
+	})
+}
+
+// droppedUpload reports whether a restore was refused because the leader has lost parts of its file.
+func droppedUpload(err error) bool {
+	reason := client.ReasonOf(err)
+	return reason == "backup_incomplete" || reason == "chunk_out_of_order"
+}
+
+// sendSnapshot sends the whole file.
+func sendSnapshot(ctx context.Context, s *cli.Session, file io.ReadSeeker, header *pb.RestoreSnapshotHeader) (*pb.RestoreSnapshotResponse, error) {
+	c, err := s.Client()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := file.Seek(0, io.SeekStart); err != nil {
+		return nil, err
+	}
+	ctx, extend, cancel := whileProgressing(ctx, s)
+	defer cancel()
+	stream, err := c.Cluster().RestoreSnapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	message := &pb.RestoreSnapshotRequest{Header: header}
+	part := make([]byte, 64<<10)
+	for {
+		// If the leader refuses the restore, it ends the stream early, and the answer has the reason.
+		if err := stream.Send(message); errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return nil, err
+		}
+		extend(0)
+		n, err := file.Read(part)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		message = &pb.RestoreSnapshotRequest{Data: part[:n]}
+	}
+	extend(time.Duration(header.GetSize()/slowestSpread) * time.Second)
+	answer, err := stream.CloseAndRecv()
+	return answer, stalled(ctx, err)
+}

@@ -1,0 +1,134 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// removedDataView is the answer of `data remove`.
+type removedDataView struct {
+	SHA256 string `json:"sha256"`
+	// Unknown means that the cluster kept no such file.
+	Unknown bool `json:"unknown,omitempty"`
+	// Remains are the nodes that still have the file. It is empty unless the command did not wait for them.
+	Remains []dataRemainsView `json:"remains"`
+}
+
+// notErased is what the command says of the copies that it cannot reach.
+const notErased = `This command does not reach:
+  the Git repository: rewrite its history, then run this command again, because nodes clone what is there
+  backups, and what they bring back when they are restored into another cluster
+  copies in browsers, proxies and API clients
+  blocks of the disks that the file system has not used again yet
+`
+
+func newDataRemoveCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	command := &cobra.Command{
+		Use: "remove SHA256 --reason REASON", Short: "Take a data file out of the cluster, and refuse it from then on", Args: cobra.ExactArgs(1),
+		Long: `Delete a data file that was committed by mistake from every node: from the state, the Raft log, the
+snapshots, the folders and the clones, with all old copies. A node that is offline deletes it when it
+restarts. The command waits until every node is done, and says where the file still is.
+
+A commit that brings the same file again is refused. A file that is served, deployed or waiting has to be
+replaced first. Deployments that had the file cannot be rolled back to any more.
+
+` + notErased,
+		Example: `  honua data remove 05c4003cc8cfea672cf3082465b3f2c4c898b2aa8dfba5135c8be291c4458b49 --reason "personal data"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			request := &pb.RemoveDataFileRequest{RequestId: write.ID(), Sha256: args[0], Reason: write.Reason}
+			unknown := false
+			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) error {
+				answer, err := c.DataFiles().RemoveDataFile(ctx, request)
+				unknown = answer.GetUnknown()
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			return removedData(cmd.Context(), s, args[0], write.Async, unknown)
+		},
+	}
+	command.Flags().StringVar(&write.Reason, "reason", "", "why the file is removed (required)")
+	command.Flags().StringVar(&write.RequestID, "request-id", "", "request id for retrying a removal whose outcome was unknown")
+	command.Flags().BoolVar(&write.Async, "async", false, "return as soon as the file is refused, do not wait for the nodes")
+	cli.RequireFlag(command, "reason")
+	return command
+}
+
+// erasePoll is the pause between two questions to the nodes.
+const erasePoll = 500 * time.Millisecond
+
+// removedData waits until no node has the file any more, and says what the command cannot reach.
+func removedData(ctx context.Context, s *cli.Session, hash string, async, unknown bool) error {
+	var remains []dataRemainsView
+	if !async {
+		if err := untilErased(ctx, s, hash); err != nil {
+			return err
+		}
+	} else if answer, err := listData(ctx, s); err == nil {
+		remains = remainsOf(answer)
+	}
+	return s.Print(removedDataView{SHA256: hash, Unknown: unknown, Remains: append([]dataRemainsView{}, remains...)}, func(w io.Writer) error {
+		if unknown {
+			return printUnknownData(ctx, s, w, hash)
+		}
+		done := "no node has it any more"
+		if async {
+			done = "the nodes take it off their disks (honua data list)"
+		}
+		_, err := fmt.Fprintf(w, "Removed %s: it is refused from now on, and %s.\n%s", terminal.Sanitize(hash), done, notErased)
+		return err
+	})
+}
+
+// printUnknownData helps to find the right hash. That of a working copy differs if Git changed its line endings.
+func printUnknownData(ctx context.Context, s *cli.Session, w io.Writer, hash string) error {
+	answer, err := listData(ctx, s)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(w, "Nothing was removed: the cluster keeps no file with the SHA-256 %s. Such a file is refused from now on.\n"+
+		"A working copy may have other line endings than the commit. The cluster keeps these files:\n", terminal.Sanitize(hash))
+	return printDataFiles(w, slices.DeleteFunc(newDataView(answer).Files, func(f dataFileView) bool { return f.RemovedAt != "" }))
+}
+
+func untilErased(ctx context.Context, s *cli.Session, hash string) error {
+	bounded, cancel := context.WithTimeout(ctx, s.Flags.ForOutcome())
+	defer cancel()
+	display := s.NewProgress()
+	defer display.Close()
+	state := "the file is refused from now on"
+	for {
+		answer, err := listData(bounded, s)
+		if err == nil {
+			lines := []string{"removing " + hash}
+			for _, r := range remainsOf(answer) {
+				lines = append(lines, "  "+terminal.Sanitize(r.String()))
+			}
+			if len(lines) == 1 {
+				return nil
+			}
+			display.Show(lines)
+			state = lines[1][2:]
+		}
+		select {
+		case <-bounded.Done():
+			return cli.WatchError(ctx, s, bounded.Err(), state)
+		case <-time.After(erasePoll):
+		}
+	}
+}

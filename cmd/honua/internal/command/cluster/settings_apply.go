@@ -1,0 +1,176 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/server"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// settingsApplied is the answer of `settings apply`.
+type settingsApplied struct {
+	Applied bool                 `json:"applied"`
+	Changes []view.SettingChange `json:"changes"`
+	// AppliedIndex is 0 if nothing was applied.
+	AppliedIndex uint64 `json:"appliedIndex"`
+}
+
+func newSettingsApplyCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	var dryRun bool
+	command := &cobra.Command{
+		Use:   "apply FILE",
+		Short: "Apply the shared settings of an appsettings.json to all nodes at once",
+		Long: `Apply the shared settings of an appsettings.json to all nodes at once: Notifications, and everything under GitOps
+except paths and credentials. As on a node, this shell's environment variables override the file. The command shows
+each key that changes. Environments that the file omits get no more deployments, but keep their history.
+
+Update the settings files on all nodes too. Otherwise the change is lost as soon as a majority of the nodes restarts
+with other changed settings.`,
+		Example: "  honua settings apply /etc/honua/appsettings.Production.json --dry-run --exit-code\n" +
+			"  honua settings apply /etc/honua/appsettings.Production.json --reason 'poll every minute'",
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			wanted, err := settingsFromFile(args[0])
+			if err != nil {
+				return err
+			}
+			return applySettings(cmd.Context(), s, &pb.ApplySettingsRequest{
+				RequestId: write.ID(), Settings: wanted, Reason: write.Reason, Actor: write.Approver,
+			}, dryRun, write.ExitCode)
+		},
+	}
+	command.Flags().BoolVar(&dryRun, "dry-run", false, "show what would change, and change nothing")
+	command.Flags().StringVar(&write.Reason, "reason", "", "why, for the record")
+	command.Flags().BoolVar(&write.ExitCode, "exit-code", false, "exit with 2 if something changes")
+	write.Register(command.Flags())
+	return command
+}
+
+// settingsFromFile reads the shared settings from a node's file.
+func settingsFromFile(path string) (*pb.Settings, error) {
+	loaded, err := config.Load(path, os.Environ())
+	if err != nil {
+		return nil, err
+	}
+	repository := loaded.GitOps.RepositoryURL
+	if repository == "" {
+		_, repository, err = gitsync.Place(loaded.GitOps.RepositoryPath, filepath.Join(loaded.Cluster.DataDirectory, "mirror"))
+		if err != nil {
+			return nil, err
+		}
+	}
+	repository, _, _, err = gitsync.SplitLogin(repository)
+	if err != nil { // each node has its own login
+		return nil, fmt.Errorf("GitOps.RepositoryUrl: %w", err)
+	}
+	found, err := server.ClusterSettings(loaded, repository)
+	if err != nil {
+		return nil, err
+	}
+	return settingsMessage(found), nil
+}
+
+func settingsMessage(v *pb.SettingsValue) *pb.Settings {
+	m := &pb.Settings{
+		RepositoryUrl: v.GetRepositoryUrl(), PollInterval: fromMilliseconds(v.GetPollIntervalMs()), HistoryLimit: v.GetHistoryLimit(),
+		DryRun: v.GetDryRun(), MaxFileBytes: v.GetMaxFileBytes(), MaxBundleBytes: v.GetMaxBundleBytes(), MaxFiles: v.GetMaxFiles(), MaxDataBytes: v.GetMaxDataBytes(),
+		Directory: v.GetDirectory(), MaxDataFileBytes: v.GetMaxDataFileBytes(), MaxMirrorBytes: v.GetMaxMirrorBytes(), MaxHistoryBytes: v.GetMaxHistoryBytes(),
+		FetchTimeout: fromMilliseconds(v.GetFetchTimeoutMs()), FetchMemoryBytes: v.GetFetchMemoryBytes(), Identities: v.GetIdentities(),
+	}
+	for _, e := range v.GetEnvironments() {
+		branch, tag := tagrange.Split(e.GetBranch())
+		own := &pb.EnvironmentSettings{
+			Name: e.GetName(), Branch: branch, Tag: tag, PolicyJson: string(e.GetPolicy().GetCanonical()),
+			VerificationMode: e.GetVerification().GetMode(), VerifyEveryCommit: e.GetVerification().GetEveryCommit(),
+		}
+		if own.VerificationMode == "" {
+			own.VerificationMode = "none"
+		}
+		m.Environments = append(m.Environments, own)
+	}
+	for _, n := range v.GetNotifications() {
+		m.Notifications = append(m.Notifications, &pb.NotificationSettings{
+			Name: n.GetName(), Type: n.GetType(), Url: n.GetUrl(), Secret: n.GetSecret(), Token: n.GetToken(), Channel: n.GetChannel(),
+			Provider: n.GetProvider(), Server: n.GetServer(), Username: n.GetUsername(), From: n.GetFrom(), To: n.GetTo(),
+			Environments: n.GetEnvironments(), Events: n.GetEvents(), OnUnknown: n.GetOnUnknown(),
+		})
+	}
+	return m
+}
+
+func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySettingsRequest, dryRun, exitCode bool) error {
+	inForce, err := settingsInForce(ctx, s, pb.Consistency_CONSISTENCY_LINEARIZABLE)
+	if err != nil {
+		return err
+	}
+	wanted := view.NewSettings(request.GetSettings())
+	if limit := &wanted.GitOps.Limits.MaxDataBytes; *limit == 0 && inForce.GitOps.Limits.MaxDataBytes == fsm.InitialMaxDataBytes {
+		*limit = fsm.InitialMaxDataBytes // the cluster has stored the default
+	}
+	shown := settingsApplied{}
+	shown.Changes, err = inForce.Changes(wanted)
+	if err != nil {
+		return err
+	}
+	if !dryRun && len(shown.Changes) > 0 {
+		err := s.Call(ctx, func(ctx context.Context, c *client.Client) error {
+			answer, err := c.Settings().ApplySettings(ctx, request)
+			shown.Applied, shown.AppliedIndex = err == nil, answer.GetAppliedIndex()
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if err := s.Print(shown, func(w io.Writer) error { return settingsText(w, shown) }); err != nil {
+		return err
+	}
+	if exitCode && len(shown.Changes) > 0 {
+		return cli.ErrPending
+	}
+	return nil
+}
+
+func settingsText(w io.Writer, shown settingsApplied) error {
+	if len(shown.Changes) == 0 {
+		_, err := fmt.Fprintln(w, "nothing changes: these settings are in effect")
+		return err
+	}
+	t := cli.NewTable(w, "KEY", "IN EFFECT", "IN THE FILE")
+	for _, change := range shown.Changes {
+		t.Row(terminal.Sanitize(change.Key), terminal.Sanitize(change.Before), terminal.Sanitize(change.After))
+	}
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	verdict := "nothing was changed: --dry-run"
+	if shown.Applied {
+		verdict = fmt.Sprintf("the settings are in effect at index %d", shown.AppliedIndex)
+	}
+	_, err := fmt.Fprintln(w, verdict)
+	return err
+}
+
+func fromMilliseconds(ms int64) *durationpb.Duration {
+	return durationpb.New(time.Duration(ms) * time.Millisecond)
+}

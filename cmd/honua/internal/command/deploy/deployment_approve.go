@@ -1,0 +1,124 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+func newDeploymentApproveCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	var override bool
+	var comment string
+	var choice deploymentChoice
+	command := &cobra.Command{
+		Use:   "approve ID | -e ENVIRONMENT",
+		Short: "Approve a deployment, and wait until it is done",
+		Long: `Approve a deployment, and wait for its outcome. With -e, the command prints the plan of the deployment that awaits
+approval in that environment, and asks for confirmation. Without a terminal, -e needs --commit or --plan, so that a
+script cannot approve a commit that arrived a second ago.`,
+		Example: `  honua deployment approve -e production
+  honua deployment approve production-20261121-143022
+  honua deployment approve production-20261121-143022 --override --reason "fixes the outage"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if override && write.Reason == "" {
+				return errors.New("--override needs a --reason; it is written to the audit trail")
+			}
+			request := &pb.ApproveDeploymentRequest{
+				Comment: comment, ExpectedCommit: choice.commit, ExpectedPlanId: choice.plan,
+				Override: override, Reason: write.Reason, Approver: write.Approver,
+			}
+			choice.undecided = !override
+			if len(args) > 0 {
+				request.Id = args[0]
+			} else if err := chooseApproval(cmd.Context(), s, choice, request); err != nil {
+				return err
+			}
+			request.RequestId = write.ID() // it has the time, and the question may have been open for long
+			return decide(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (decided, error) {
+				answer, err := c.Deployments().ApproveDeployment(ctx, request)
+				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
+			})
+		},
+	}
+	command.Flags().StringVar(&comment, "comment", "", "a comment for the audit")
+	command.Flags().StringVar(&choice.commit, "commit", "", "approve only if the deployment is of this commit (40 digits; with -e, 7 are enough)")
+	command.Flags().StringVar(&choice.plan, "plan", "", "approve only if this is still its plan (planId in JSON)")
+	choice.register(command)
+	command.Flags().BoolVar(&override, "override", false, "start despite missing approvals, a gate, the deployment window or a pause (for admins; audited)")
+	command.Flags().StringVar(&write.Reason, "reason", "", "why; required with --override")
+	write.Register(command.Flags())
+	write.RegisterWait(command.Flags())
+	return command
+}
+
+// chooseApproval makes a request name the deployment that waits in an environment, and what the person has seen of it.
+func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice, request *pb.ApproveDeploymentRequest) error {
+	if choice.commit != "" && len(choice.commit) < 7 {
+		return errors.New("--commit needs at least 7 digits")
+	}
+	d, e, err := waitingDeployment(ctx, s, choice, cli.ReadFlags{})
+	if err != nil {
+		return err
+	}
+	request.Id, request.ExpectedCommit = d.GetId(), d.GetCommit()
+	switch {
+	case choice.commit != "" || choice.plan != "":
+		return nil
+	case !s.Interactive:
+		return listWaiting(s, "without a terminal, -e needs --commit or --plan", []*pb.Deployment{d})
+	}
+	asked, question := &pb.PlanDeploymentRequest{Id: d.GetId()}, "Approve "+d.GetId()+"?"
+	if op := e.GetOperation(); op.GetAwaitingApproval() && op.GetDeploymentId() == d.GetId() {
+		asked, question = &pb.PlanDeploymentRequest{Id: op.GetTargetId(), Against: d.GetId()}, "Approve the rollback to "+op.GetTargetId()+"?"
+	}
+	answer, err := planOf(ctx, s, asked)
+	if err != nil {
+		return err
+	}
+	if err := catalog.WriteText(s.Err, view.NewPlan(answer.GetPlan())); err != nil {
+		return err
+	}
+	cli.Newline(s.Err)
+	beforeApproval(s.Err, view.NewDeployment(answer.GetDeployment()))
+	if s.Confirm(question) != nil {
+		return cli.ErrNotConfirmed
+	}
+	request.ExpectedPlanId = answer.GetDeployment().GetPlanId()
+	return nil
+}
+
+func newDeploymentRetryCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	var override bool
+	command := &cobra.Command{
+		Use:     "retry ID",
+		Short:   "Retry a failed or rolled-back deployment, and wait for its outcome",
+		Example: "  honua deployment retry production-20261121-143022",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if override && write.Reason == "" {
+				return errors.New("--override needs a --reason; it is written to the audit trail")
+			}
+			request := &pb.RetryDeploymentRequest{
+				RequestId: write.ID(), Id: args[0], Override: override, Reason: write.Reason, Actor: write.Approver,
+			}
+			return decide(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (decided, error) {
+				answer, err := c.Deployments().RetryDeployment(ctx, request)
+				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
+			})
+		},
+	}
+	command.Flags().BoolVar(&override, "override", false, "start despite missing approvals, a gate, the deployment window or a pause (for admins; audited)")
+	command.Flags().StringVar(&write.Reason, "reason", "", "why; required with --override")
+	write.Register(command.Flags())
+	write.RegisterWait(command.Flags())
+	return command
+}

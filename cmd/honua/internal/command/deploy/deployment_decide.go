@@ -1,0 +1,55 @@
+package deploy
+
+import (
+	"context"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// decision is a call that changes one deployment.
+type decision func(context.Context, *client.Client) (decided, error)
+
+// decided is a deployment right after a change, and the index of that change.
+type decided struct {
+	deployment *pb.Deployment
+	index      uint64
+}
+
+func requestChange(ctx context.Context, s *cli.Session, change decision) (after decided, err error) {
+	if err := s.CheckFormat(); err != nil {
+		return decided{}, err
+	}
+	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
+		after, err = change(ctx, c)
+		return err
+	})
+	return after, err
+}
+
+// decide makes a change after which the deployment continues, and waits for the
+// outcome.
+func decide(ctx context.Context, s *cli.Session, write *cli.WriteFlags, change decision) error {
+	after, err := requestChange(ctx, s, change)
+	if err != nil {
+		return err
+	}
+	if write.Async || settled(after.deployment) {
+		return deploymentOutcome(s, after.deployment, write.ExitCode, write.Async)
+	}
+	last, err := untilSettled(ctx, s, after)
+	if err != nil {
+		return err
+	}
+	return deploymentOutcome(s, last, write.ExitCode, false)
+}
+
+// endDeployment makes a change that ends a deployment.
+func endDeployment(ctx context.Context, s *cli.Session, change decision) error {
+	after, err := requestChange(ctx, s, change)
+	if err != nil {
+		return err
+	}
+	return printDeployment(s, after.deployment)
+}

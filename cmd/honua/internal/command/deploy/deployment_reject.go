@@ -1,0 +1,59 @@
+package deploy
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func newDeploymentRejectCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	choice := deploymentChoice{undecided: true}
+	command := &cobra.Command{
+		Use:     "reject ID | -e ENVIRONMENT --reason WHY",
+		Short:   "Reject a deployment that awaits approval; its files are then on hold",
+		Example: `  honua deployment reject production-20261121-143022 --reason "wrong table"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			id, err := chosenID(cmd.Context(), s, choice, args, cli.ReadFlags{})
+			if err != nil {
+				return err
+			}
+			request := &pb.RejectDeploymentRequest{RequestId: write.ID(), Id: id, Reason: write.Reason, Approver: write.Approver}
+			return endDeployment(cmd.Context(), s, func(ctx context.Context, c *client.Client) (decided, error) {
+				answer, err := c.Deployments().RejectDeployment(ctx, request)
+				s.Warn(answer.GetWarnings())
+				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
+			})
+		},
+	}
+	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
+	cli.RequireFlag(command, "reason")
+	choice.register(command)
+	write.Register(command.Flags())
+	return command
+}
+
+func newDeploymentCancelCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	command := &cobra.Command{
+		Use:     "cancel ID",
+		Short:   "Cancel a deployment that has not been activated",
+		Example: `  honua deployment cancel production-20261121-143022 --reason "not today"`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			request := &pb.CancelDeploymentRequest{RequestId: write.ID(), Id: args[0], Reason: write.Reason, Actor: write.Approver}
+			return endDeployment(cmd.Context(), s, func(ctx context.Context, c *client.Client) (decided, error) {
+				answer, err := c.Deployments().CancelDeployment(ctx, request)
+				s.Warn(answer.GetWarnings())
+				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
+			})
+		},
+	}
+	command.Flags().StringVar(&write.Reason, "reason", "", "why")
+	write.Register(command.Flags())
+	return command
+}

@@ -1,0 +1,150 @@
+package deploy
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// driftView is the answer of `environment drift`.
+type driftView struct {
+	Environment    string   `json:"environment"`
+	Drift          bool     `json:"drift"`
+	DeployedCommit string   `json:"deployedCommit"`
+	LatestCommit   string   `json:"latestCommit"`
+	SyncStatus     string   `json:"syncStatus"`
+	Health         string   `json:"health"`
+	Findings       []string `json:"findings"`
+	// Corrected has the differences that nodes repaired during this check.
+	Corrected []string         `json:"corrected"`
+	Nodes     []view.NodeDrift `json:"nodes"`
+}
+
+func newEnvironmentDriftCommand(s *cli.Session) *cobra.Command {
+	var exitCode bool
+	command := &cobra.Command{
+		Use:   "drift ENVIRONMENT",
+		Short: "Compare what each node serves with what was deployed, and with Git",
+		Long: `Detect drift. Each node compares what it serves, its files and its data sources with what was deployed, and the nodes'
+data files are compared with each other. The command reports differences such as an undeployed commit, a node that
+serves another version, or a layer whose table was dropped. Nodes repair their own files. Nothing is rolled back.`,
+		Example: "  honua environment drift production\n  honua environment drift production --exit-code -o json",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			var answer *pb.CheckDriftResponse
+			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
+				answer, err = c.Environments().CheckDrift(ctx, &pb.CheckDriftRequest{Environment: args[0]})
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			return printDrift(s, newDrift(view.NewEnvironment(answer.GetEnvironment()), view.NewNodeDrifts(answer.GetNodes())), exitCode)
+		},
+	}
+	command.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there is drift")
+	return command
+}
+
+func newDrift(e view.Environment, nodes []view.NodeDrift) driftView {
+	d := driftView{
+		Environment: e.Name, DeployedCommit: e.DeployedCommit, LatestCommit: e.LatestCommit,
+		SyncStatus: e.SyncStatus, Health: e.Health, Findings: []string{}, Corrected: []string{}, Nodes: nodes,
+	}
+	if p := e.Planning; p != nil {
+		d.found("Git asks for %s, deployed is %s: %s", view.Short(p.Commit), orNothing(view.Short(e.DeployedCommit)), p.Description)
+	} else if e.SyncStatus == "OutOfSync" {
+		d.found("Git asks for %s, deployed is %s%s", view.Short(e.LatestCommit), orNothing(view.Short(e.DeployedCommit)), whyOutOfSync(e))
+	}
+	for _, n := range nodes {
+		d.node(e, n)
+	}
+	d.Drift = len(d.Findings) > 0
+	return d
+}
+
+func (d *driftView) found(format string, args ...any) {
+	d.Findings = append(d.Findings, fmt.Sprintf(format, args...))
+}
+
+func (d *driftView) node(e view.Environment, n view.NodeDrift) {
+	switch {
+	case n.Error != "":
+		d.found("node %s does not say: %s", n.NodeID, n.Error)
+		return
+	case n.ActivationIndex != e.ActivationIndex:
+		d.found("node %s serves activation %d, decided is %d", n.NodeID, n.ActivationIndex, e.ActivationIndex)
+	case n.Digest != e.ActiveDigest && n.Digest != "":
+		d.found("node %s serves digest %s, decided is %s", n.NodeID, view.Short(n.Digest), view.Short(e.ActiveDigest))
+	}
+	for _, f := range n.Findings {
+		text := fmt.Sprintf("node %s: %s %s: %s", n.NodeID, driftObject(f.Kind), f.Object, f.Message)
+		if f.Corrected {
+			d.Corrected = append(d.Corrected, text)
+			continue
+		}
+		d.Findings = append(d.Findings, text)
+	}
+}
+
+// driftObject returns the name for the object with this kind of drift.
+func driftObject(kind string) string {
+	if kind == "source" {
+		return "layer"
+	}
+	return kind
+}
+
+// whyOutOfSync returns the reason why Git's newest commit is not deployed, if it is known.
+func whyOutOfSync(e view.Environment) string {
+	if e.Pause != nil {
+		return ": paused" + pauseText(*e.Pause)
+	}
+	if hold := e.HoldOfLatest(); hold != nil {
+		return ": on hold: " + hold.Reason
+	}
+	if d := e.CurrentDeployment; d != nil && d.Commit == e.LatestCommit {
+		return fmt.Sprintf(": %s is %s%s", d.ID, d.State, prefixed(": ", d.ErrorMessage))
+	}
+	return ""
+}
+
+// prefixed puts a prefix before a text, unless the text is empty.
+func prefixed(prefix, text string) string {
+	if text == "" {
+		return ""
+	}
+	return prefix + text
+}
+
+func printDrift(s *cli.Session, d driftView, exitCode bool) error {
+	err := s.Print(d, func(w io.Writer) error {
+		if !d.Drift {
+			fmt.Fprintf(w, "%s: no drift, every node serves %s\n", d.Environment, view.Short(d.DeployedCommit))
+		} else {
+			fmt.Fprintf(w, "%s: %s\n", d.Environment, cli.Count(len(d.Findings), "difference"))
+		}
+		for _, finding := range d.Findings {
+			fmt.Fprintf(w, "  - %s\n", terminal.Sanitize(finding))
+		}
+		for _, corrected := range d.Corrected {
+			fmt.Fprintf(w, "  - put right: %s\n", terminal.Sanitize(corrected))
+		}
+		return nil
+	})
+	if err == nil && exitCode && d.Drift {
+		return cli.ErrPending
+	}
+	return err
+}

@@ -1,0 +1,137 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func newEnvironmentPauseCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	var all bool
+	var until string
+	command := &cobra.Command{
+		Use:   "pause ENVIRONMENT|--all --reason WHY",
+		Short: "Stop new deployments; the layers stay online",
+		Example: `  honua environment pause production --reason "census night" --until 2026-11-22T06:00:00Z
+  honua environment pause --all --reason "moving the databases" --until 2h`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			name, err := oneOrAll(args, all)
+			if err != nil {
+				return err
+			}
+			end, err := parseUntil(until, time.Now())
+			if err != nil {
+				return err
+			}
+			request := &pb.PauseEnvironmentRequest{
+				RequestId: write.ID(), Environment: name, All: all, Reason: write.Reason, Until: end, Actor: write.Approver,
+			}
+			return steer(cmd.Context(), s, name, "paused", func(ctx context.Context, c *client.Client) (*pb.Environment, error) {
+				answer, err := c.Environments().PauseEnvironment(ctx, request)
+				return answer.GetEnvironment(), err
+			})
+		},
+	}
+	command.Flags().BoolVar(&all, "all", false, "every environment, present and future")
+	command.Flags().StringVar(&until, "until", "", "when the pause expires: a time (RFC 3339) or a duration such as 2h")
+	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
+	cli.RequireFlag(command, "reason")
+	write.Register(command.Flags())
+	return command
+}
+
+func newEnvironmentResumeCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	var all bool
+	command := &cobra.Command{
+		Use:     "resume ENVIRONMENT|--all",
+		Short:   "Resume deployments after a pause",
+		Example: "  honua environment resume production\n  honua environment resume --all",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			name, err := oneOrAll(args, all)
+			if err != nil {
+				return err
+			}
+			request := &pb.ResumeEnvironmentRequest{
+				RequestId: write.ID(), Environment: name, All: all, Reason: write.Reason, Actor: write.Approver,
+			}
+			return steer(cmd.Context(), s, name, "resumed", func(ctx context.Context, c *client.Client) (*pb.Environment, error) {
+				answer, err := c.Environments().ResumeEnvironment(ctx, request)
+				return answer.GetEnvironment(), err
+			})
+		},
+	}
+	command.Flags().BoolVar(&all, "all", false, "resume all environments")
+	command.Flags().StringVar(&write.Reason, "reason", "", "why")
+	write.Register(command.Flags())
+	return command
+}
+
+func oneOrAll(args []string, all bool) (string, error) {
+	if all == (len(args) == 1) {
+		return "", errors.New("name one environment, or --all")
+	}
+	if all {
+		return "", nil
+	}
+	return args[0], nil
+}
+
+// parseUntil reads a time, or a duration from now. It returns nil if the text
+// is empty.
+func parseUntil(text string, now time.Time) (*timestamppb.Timestamp, error) {
+	if text == "" {
+		return nil, nil
+	}
+	if d, err := time.ParseDuration(text); err == nil {
+		return timestamppb.New(now.Add(d)), nil
+	}
+	moment, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return nil, fmt.Errorf("--until %q is neither a time like 2026-11-22T06:00:00Z nor a duration like 2h", text)
+	}
+	return timestamppb.New(moment), nil
+}
+
+// steer changes one environment, or all of them if name is empty, and prints
+// the result.
+func steer(ctx context.Context, s *cli.Session, name, verb string, change func(context.Context, *client.Client) (*pb.Environment, error)) error {
+	if err := s.CheckFormat(); err != nil {
+		return err
+	}
+	var environment *pb.Environment
+	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		environment, err = change(ctx, c)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if name == "" {
+		list, err := cli.ListEnvironments(ctx, s, pb.Consistency_CONSISTENCY_UNSPECIFIED)
+		if err != nil {
+			return err
+		}
+		return s.Print(list, func(w io.Writer) error {
+			_, err := fmt.Fprintf(w, "all environments are %s\n", verb)
+			return err
+		})
+	}
+	return s.Print(view.NewEnvironment(environment), func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "%s is %s\n", name, verb)
+		return err
+	})
+}

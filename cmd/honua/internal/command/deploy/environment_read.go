@@ -1,0 +1,190 @@
+package deploy
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func newEnvironmentListCommand(s *cli.Session) *cobra.Command {
+	var read cli.ReadFlags
+	command := &cobra.Command{
+		Use:     "list",
+		Short:   "List environments",
+		Example: "  honua environment list\n  honua environment list -o wide",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			list, err := cli.ListEnvironments(cmd.Context(), s, read.Consistency())
+			if err != nil {
+				return err
+			}
+			return s.Print(list, func(w io.Writer) error {
+				freezeLine(w, list.Freeze)
+				return environmentTable(s, w, list.Environments)
+			})
+		},
+	}
+	read.Register(command.Flags())
+	return command
+}
+
+func environmentTable(s *cli.Session, w io.Writer, list []view.Environment) error {
+	const narrow = 7
+	t := cli.NewTable(w, s.Columns(narrow, "NAME", s.Paint("HEALTH"), s.Paint("SYNC"), "DEPLOYED", "LATEST", "DEPLOYMENT", "POLLED",
+		"BRANCH", "ACTIVATION", "DIGEST", "HOLDS", "PAUSED")...)
+	for _, e := range list {
+		t.Row(s.Columns(narrow, e.Name, s.Paint(e.Health), s.Paint(e.SyncStatus), view.Short(e.DeployedCommit),
+			view.Short(e.LatestCommit), e.ActiveDeploymentID, cli.UTC(e.LastUpdated),
+			e.Branch, cli.Number(e.ActivationIndex), view.Short(e.ActiveDigest), cli.Number(uint64(len(e.Holds))), cli.YesNo(e.Pause != nil))...)
+	}
+	return t.Flush()
+}
+
+func freezeLine(w io.Writer, freeze *view.Pause) {
+	if freeze != nil {
+		fmt.Fprintf(w, "All environments are paused%s\n\n", pauseText(*freeze))
+	}
+}
+
+func pauseText(p view.Pause) string {
+	text := fmt.Sprintf(" by %s since %s: %s", terminal.Sanitize(p.Actor), cli.UTC(p.Since), terminal.Sanitize(p.Reason))
+	if p.Until != nil {
+		text += ", until " + cli.UTC(p.Until)
+	}
+	return text
+}
+
+func newEnvironmentShowCommand(s *cli.Session) *cobra.Command {
+	var read cli.ReadFlags
+	command := &cobra.Command{
+		Use:   "show ENVIRONMENT",
+		Short: "Show one environment: what it serves, on which nodes, and what newer commits wait for",
+		Long: `Show what an environment serves, on which nodes, and what newer commits are waiting for. With -o json or yaml, it also
+shows the effective configuration: each server setting and data source, with the file and line that set it and the
+value that it overrides. The table omits defaults.`,
+		Example: "  honua environment show production\n  honua environment show production -o json",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			answer, err := environmentWith(cmd.Context(), s, &pb.GetEnvironmentRequest{
+				Name: args[0], Consistency: read.Consistency(), IncludeConfiguration: true,
+			})
+			if err != nil {
+				return err
+			}
+			e := shownEnvironment{view.NewEnvironment(answer.GetEnvironment()), view.NewConfiguration(answer.GetConfiguration())}
+			return s.Print(e, func(w io.Writer) error {
+				freezeLine(w, view.NewPause(answer.GetFreeze()))
+				if err := environmentDetails(s, w, e.Environment); err != nil {
+					return err
+				}
+				return configurationTable(s, w, e.Configuration)
+			})
+		},
+	}
+	read.Register(command.Flags())
+	return command
+}
+
+// shownEnvironment is the answer of `environment show`.
+type shownEnvironment struct {
+	view.Environment
+	Configuration *view.Configuration `json:"configuration"`
+}
+
+// configurationTable prints the settings that are in a file. The JSON output
+// also has the defaults.
+func configurationTable(s *cli.Session, w io.Writer, c *view.Configuration) error {
+	if c == nil {
+		return nil
+	}
+	cli.Newline(w)
+	t := cli.NewTable(w, "CONFIGURATION", "VALUE", "FROM", "OVERRIDES")
+	for _, setting := range c.Settings {
+		if setting.Source != "" {
+			t.Row(terminal.Sanitize(setting.Name), s.Clip(string(setting.Value), 40), terminal.Sanitize(setting.Source), terminal.Sanitize(setting.Overrides))
+		}
+	}
+	for _, source := range c.DataSources {
+		t.Row("data source "+terminal.Sanitize(source.ID), terminal.Sanitize(source.Type), terminal.Sanitize(source.Source), terminal.Sanitize(source.Overrides))
+	}
+	return t.Flush()
+}
+
+func environmentDetails(s *cli.Session, w io.Writer, e view.Environment) error {
+	fmt.Fprintf(w, "%s  %s  %s\n", e.Name, s.Paint(e.Health), s.Paint(e.SyncStatus))
+	cli.PrintField(w, "Health", e.HealthMessage)
+	cli.PrintField(w, "Branch", e.Branch)
+	cli.PrintField(w, "Deployed", view.Short(e.DeployedCommit))
+	cli.PrintField(w, "Latest", view.Short(e.LatestCommit))
+	if e.Planning != nil {
+		cli.PrintField(w, "In progress", e.Planning.Description)
+	}
+	cli.PrintField(w, "Digest", e.ActiveDigest)
+	cli.PrintField(w, "Deployment", e.ActiveDeploymentID)
+	cli.PrintField(w, "Polled", cli.UTC(e.LastUpdated))
+	cli.PrintField(w, "Poll error", e.PollError)
+	cli.PrintField(w, "Kept private", strings.Join(e.KeptPrivate, ", "))
+	if e.Pause != nil {
+		fmt.Fprintf(w, "Paused%s. Next: honua environment resume %s\n", pauseText(*e.Pause), e.Name)
+	}
+	for _, hold := range e.Holds {
+		fmt.Fprintf(w, "On hold: %s: %s\n", view.Short(hold.Commit), terminal.Sanitize(hold.Reason))
+	}
+	if len(e.Holds) > 0 {
+		fmt.Fprintf(w, "Next: fix it with a new commit, or honua environment sync %s --lift-hold\n", e.Name)
+	}
+	printPending(w, e.Waiting)
+	if d := e.CurrentDeployment; d != nil {
+		cli.Newline(w)
+		deploymentSummary(s, w, *d)
+		failure(w, *d)
+		approvals(w, *d)
+	}
+	cli.Newline(w)
+	t := cli.NewTable(w, "NODE", "SERVES", "DIGEST", "AVAILABLE", "NOTE")
+	for _, served := range e.ServedBy {
+		t.Row(served.NodeID, cli.Number(served.ActivationIndex), view.Short(served.Digest), cli.YesNo(served.Available), terminal.Sanitize(served.Message))
+	}
+	return t.Flush()
+}
+
+func newEnvironmentHistoryCommand(s *cli.Session) *cobra.Command {
+	var read cli.ReadFlags
+	var limit uint32
+	command := &cobra.Command{
+		Use:     "history ENVIRONMENT",
+		Short:   "List what an environment served, the newest first",
+		Example: "  honua environment history production",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			list, err := cli.ListActivations(cmd.Context(), s, args[0], limit, read.Consistency())
+			if err != nil {
+				return err
+			}
+			return s.Print(list, func(w io.Writer) error {
+				t := cli.NewTable(w, "INDEX", "KIND", "DEPLOYMENT", "COMMIT", "DIGEST", "AT", "ACTOR", "REASON")
+				for _, a := range list.Activations {
+					t.Row(cli.Number(a.Index), a.Kind, a.DeploymentID, view.Short(a.Commit), view.Short(a.Digest), cli.UTC(a.At),
+						terminal.Sanitize(a.Actor), s.Clip(a.Reason, 60))
+				}
+				return t.Flush()
+			})
+		},
+	}
+	command.Flags().Uint32Var(&limit, "limit", 50, "maximum number of rows; 0 shows all")
+	read.Register(command.Flags())
+	return command
+}

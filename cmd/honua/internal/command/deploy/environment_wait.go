@@ -1,0 +1,97 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// shortestCommit is the smallest number of digits that identify a commit.
+const shortestCommit = 4
+
+func newEnvironmentWaitCommand(s *cli.Session) *cobra.Command {
+	var commit string
+	command := &cobra.Command{
+		Use:   "wait ENVIRONMENT --commit SHA",
+		Short: "Wait until an environment serves the files of a commit",
+		Long: `Block until a commit is live, for example in a CI job. The command exits with 0 once the environment serves that
+commit, a commit with the same files, or a later one that contains its change. It also waits for every ready read
+replica. It exits with 1 if the deployment fails or is rolled back, and with 3 after --timeout.`,
+		Example: "  honua environment wait production --commit $(git rev-parse HEAD) --timeout 2m",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			if len(commit) < shortestCommit || strings.Trim(strings.ToLower(commit), "0123456789abcdef") != "" {
+				return fmt.Errorf("--commit %q is not a commit: at least %d hexadecimal digits", commit, shortestCommit)
+			}
+			return waitFor(cmd.Context(), s, args[0], commit)
+		},
+	}
+	command.Flags().StringVar(&commit, "commit", "", "the commit's hash, or a prefix of it (required)")
+	cli.RequireFlag(command, "commit")
+	return command
+}
+
+func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
+	bounded, cancel := context.WithTimeout(ctx, s.Flags.ForOutcome())
+	defer cancel()
+	display := s.NewProgress()
+	defer display.Close()
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	last, err := c.WaitForCommit(bounded, name, commit, func(e *pb.Environment) {
+		if inFlight(e) {
+			showDeployment(display, e.GetCurrentDeployment())
+		}
+	})
+	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))
+	if behind, ok := errors.AsType[*client.ReplicasBehindError](err); ok {
+		state += ", but these read replicas are behind: " + strings.Join(behind.Replicas, ", ")
+	}
+	if err := cli.WatchError(ctx, s, err, state+waitingFor(last)); err != nil {
+		return err
+	}
+	commit = strings.ToLower(commit)
+	if !strings.HasPrefix(last.GetDeployedCommit(), commit) && !strings.HasPrefix(last.GetSyncedCommit(), commit) {
+		state += ", a later commit that includes " + view.Short(commit)
+	}
+	return s.Print(view.NewEnvironment(last), func(w io.Writer) error {
+		_, err := fmt.Fprintln(w, state)
+		return err
+	})
+}
+
+// waitingFor says why the deployments of an environment have not started, as the continuation of a sentence.
+func waitingFor(e *pb.Environment) string {
+	var text strings.Builder
+	for _, d := range view.NewEnvironment(e).Waiting {
+		switch {
+		case d.State == "AwaitingApproval":
+			fmt.Fprintf(&text, "; %s awaits approval", d.ID)
+		case d.WaitingFor != "":
+			fmt.Fprintf(&text, "; %s %s", d.ID, terminal.Sanitize(d.WaitingFor))
+		}
+	}
+	return text.String()
+}
+
+func orNothing(text string) string {
+	if text == "" {
+		return "nothing"
+	}
+	return text
+}

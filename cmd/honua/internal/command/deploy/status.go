@@ -1,0 +1,230 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func NewStatusCommand(s *cli.Session) *cobra.Command {
+	var read cli.ReadFlags
+	var withExitCode bool
+	command := &cobra.Command{
+		Use:     "status",
+		Short:   "Show the leader, nodes, environments, pending approvals and problems",
+		Example: "  honua status\n  honua status --address node1:7700,node2:7700,node3:7700 -o json",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			if !s.Structured() {
+				s.NameContext()
+			}
+			o, err := getOverview(cmd.Context(), s, read)
+			if err != nil {
+				return err
+			}
+			err = s.Print(o, func(w io.Writer) error { return printOverview(s, w, o) })
+			switch {
+			case err != nil || !withExitCode:
+				return err
+			case !o.Cluster.Led() || (o.Stale && !read.Stale):
+				return errors.Join(client.ErrNoLeader, cli.ErrReported)
+			case len(o.Attention) > 0:
+				return cli.ErrPending
+			}
+			return nil
+		},
+	}
+	read.Register(command.Flags())
+	command.Flags().BoolVar(&withExitCode, "exit-code", false, "exit with 2 if something needs attention, and with 5 if there is no leader")
+	return command
+}
+
+// overview is the answer of `status`.
+type overview struct {
+	Cluster          view.ClusterStatus `json:"cluster"`
+	Environments     []view.Environment `json:"environments"`
+	Freeze           *view.Pause        `json:"freeze"`
+	AwaitingApproval []view.Deployment  `json:"awaitingApproval"`
+	// BeginsByItself are the deployments that need no more decision, and wait for a time or another deployment.
+	BeginsByItself []view.Deployment `json:"beginsByItself"`
+	// Stale means that the environments are shown as one node knows them, for example because there is no leader.
+	Stale bool `json:"stale"`
+	// Attention lists problems, each with a command that helps.
+	Attention []string `json:"attention"`
+	// AttentionEntries has the same problems as fields, and informational entries too.
+	AttentionEntries []view.AttentionEntry `json:"attentionEntries"`
+}
+
+// getOverview reads everything that status shows. Without a leader it shows what one node knows, because that is when
+// status is needed most.
+func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overview, error) {
+	status, err := cli.GetStatus(ctx, s, cli.ReadFlags{Stale: true})
+	if err != nil {
+		return overview{}, err
+	}
+	o := overview{Stale: read.Stale || !status.GetHasQuorum(), AwaitingApproval: []view.Deployment{}, BeginsByItself: []view.Deployment{}}
+	list, err := cli.ListEnvironments(ctx, s, cli.ReadFlags{Stale: o.Stale}.Consistency())
+	if errors.Is(err, client.ErrNoLeader) || errors.Is(err, client.ErrTimeout) {
+		o.Stale = true
+		list, err = cli.ListEnvironments(ctx, s, pb.Consistency_CONSISTENCY_STALE)
+	}
+	if err != nil {
+		return overview{}, err
+	}
+	if !o.Stale && status.GetAppliedIndex() < list.AppliedIndex { // the entries must not be older than the table
+		if newer, err := cli.GetStatus(ctx, s, read); err == nil {
+			status = newer
+		} else {
+			o.Stale = true
+		}
+	}
+	o.Cluster = view.NewClusterStatus(status)
+	o.Environments, o.Freeze = list.Environments, list.Freeze
+	for _, e := range o.Environments {
+		for _, d := range e.Waiting {
+			switch {
+			case d.State == "AwaitingApproval":
+				o.AwaitingApproval = append(o.AwaitingApproval, d)
+			case d.BeginsByItself():
+				o.BeginsByItself = append(o.BeginsByItself, d)
+			}
+		}
+	}
+	o.AttentionEntries, err = cli.AttentionEntries(ctx, s, status)
+	if err != nil {
+		return overview{}, err
+	}
+	if notice := s.Resolved.CertificateNotice(); notice != "" { // only the client knows its own certificate
+		o.AttentionEntries = append(o.AttentionEntries, view.AttentionEntry{
+			Code: "client_certificate", Subject: "client", Nodes: []string{}, Environments: []string{},
+			Message: "your own " + strings.TrimPrefix(notice, "the "), Remedy: "issue a new one with honua tls client",
+		})
+	}
+	o.Attention = cli.AttentionLines(o.AttentionEntries, false)
+	return o, nil
+}
+
+func printOverview(s *cli.Session, w io.Writer, o overview) error {
+	cli.PrintLeaderLine(w, o.Cluster)
+	t := cli.NewTable(w, "NODE", "ROLE", s.Paint("HEALTHY"), "GRPC", "HTTP", "SERVES")
+	for _, server := range o.Cluster.Servers {
+		t.Row(server.ID, cli.Role(server), s.Paint(cli.YesNo(server.Healthy)), server.GRPCAddress, server.HTTPAddress, serves(server, o.Environments))
+	}
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	cli.Newline(w)
+	if err := environmentTable(s, w, o.Environments); err != nil {
+		return err
+	}
+	if len(o.AwaitingApproval) > 0 {
+		fmt.Fprintln(w, "\nAwaiting approval:")
+	}
+	for _, d := range o.AwaitingApproval {
+		fmt.Fprintf(w, "  %s  %s  %s  risk %s, %d of %d approvals, expires %s\n    honua deployment plan -e %s · honua deployment approve %s\n",
+			d.ID, view.Short(d.Commit), cli.Clip(view.FirstLine(d.Message), 50), d.Risk, len(d.Approvals), d.RequiredApprovers,
+			cli.UTC(d.ApprovalExpiresAt), d.Environment, d.ID)
+		decisionNotes(w, d)
+		for _, person := range unidentified(d) {
+			fmt.Fprintf(w, "    %s\n", person)
+		}
+	}
+	printPending(w, o.BeginsByItself)
+	cli.PrintLines(w, "\nInformation:\n", "  - ", cli.AttentionLines(o.AttentionEntries, true))
+	cli.PrintLines(w, "\nNeeds attention:\n", "  ! ", o.Attention)
+	return nil
+}
+
+// printPending lists the deployments that begin by themselves, and apart from them those at a closed gate.
+func printPending(w io.Writer, deployments []view.Deployment) {
+	section := func(heading string, closed bool) {
+		listed := slices.DeleteFunc(slices.Clone(deployments), func(d view.Deployment) bool { return !d.BeginsByItself() || d.AtClosedGate() != closed })
+		if len(listed) > 0 {
+			fmt.Fprintf(w, "\n%s:\n", heading)
+		}
+		for _, d := range listed {
+			scheduled(w, d)
+			decisionNotes(w, d)
+		}
+	}
+	section("Starts automatically", false)
+	section("Stopped at the gate", true)
+}
+
+// decisionNotes prints why people are asked again about a deployment, and what its gate does not vouch for.
+func decisionNotes(w io.Writer, d view.Deployment) {
+	if d.AskedAgain != "" {
+		fmt.Fprintf(w, "    asked again: %s\n", terminal.Sanitize(d.AskedAgain))
+	}
+	if d.Gate != nil {
+		for _, warning := range d.Gate.Warnings {
+			fmt.Fprintf(w, "    %s\n", terminal.Sanitize(warning))
+		}
+	}
+}
+
+// scheduled prints a deployment that begins by itself, with the time and the way to stop it.
+func scheduled(w io.Writer, d view.Deployment) {
+	begins := "begins as soon as it can"
+	switch {
+	case d.MayBeginAt != nil:
+		begins = "begins " + cli.UTC(d.MayBeginAt)
+	case d.AtClosedGate():
+		begins = "does not begin before somebody acts"
+	}
+	fmt.Fprintf(w, "  %s  %s  %s  %s: %s\n    to stop it: honua deployment cancel %s --reason WHY\n",
+		d.ID, view.Short(d.Commit), cli.Clip(view.FirstLine(d.Message), 50), begins, terminal.Sanitize(d.WaitingFor), d.ID)
+}
+
+// unidentified names the contributors whose approval would count because nobody knows who they are here.
+func unidentified(d view.Deployment) []string {
+	var lines []string
+	for _, c := range d.Contributions {
+		line := fmt.Sprintf("nobody here is known as %s, who contributed: add the e-mail address to GitOps.Identities, or this person can approve their own change", terminal.Sanitize(c.Person()))
+		if c.Unidentified && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// serves lists what a node serves, as "environment@commit" if the commit of its content is known.
+func serves(server view.Server, environments []view.Environment) string {
+	byEnvironment := map[string]string{}
+	for _, e := range environments {
+		for _, served := range e.ServedBy {
+			switch {
+			case served.NodeID != server.ID || served.Digest == "":
+			case served.Digest == e.ActiveDigest:
+				byEnvironment[e.Name] = e.Name + "@" + view.Short(e.DeployedCommit)
+			case served.Commit == "":
+				byEnvironment[e.Name] = e.Name + " (behind)" // the cluster no longer has a record of the commit
+			default:
+				byEnvironment[e.Name] = fmt.Sprintf("%s@%s (behind)", e.Name, view.Short(served.Commit))
+			}
+		}
+	}
+	text := ""
+	for _, name := range slices.Sorted(maps.Keys(byEnvironment)) {
+		if text != "" {
+			text += ", "
+		}
+		text += byEnvironment[name]
+	}
+	return text
+}

@@ -1,0 +1,74 @@
+package validation
+
+import (
+	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/checkout"
+	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// Result is the answer of `validate`.
+type Result struct {
+	Environment string    `json:"environment"`
+	Valid       bool      `json:"valid"`
+	Services    int       `json:"services"`
+	Layers      int       `json:"layers"`
+	Problems    []Problem `json:"problems"`
+
+	// Unchecked is the number of layers that were not compared with their data.
+	Unchecked int `json:"-"`
+}
+
+// Problem is one problem in a file.
+type Problem struct {
+	File     string `json:"file"`
+	Line     int    `json:"line"`
+	Column   int    `json:"column"`
+	Field    string `json:"field"`
+	Message  string `json:"message"`
+	Severity string `json:"severity"`
+	Code     string `json:"code"`
+}
+
+// Check checks an environment's files, and the policy file of the repository.
+func Check(version *checkout.Version) Result {
+	reading, parsed := version.Reading, version.Parse()
+	model, problems := parsed.Model, parsed.Problems
+	if reading.Policy != nil {
+		rules, more := policy.Parse(policy.File, reading.Policy)
+		problems = append(problems, more...)
+		if reading.Environments != nil {
+			problems = append(problems, rules.Unknown(reading.Environments)...)
+		}
+	}
+	if model != nil {
+		problems = append(problems, registry.CheckFilters(model)...)
+	}
+	v := Result{Environment: version.Environment, Valid: !catalog.HasErrors(problems)}
+	if model != nil {
+		v.Services, v.Layers = len(model.Services), model.LayerCount()
+	}
+	v.Problems = Problems(problems)
+	return v
+}
+
+func Problems(problems []catalog.Problem) []Problem {
+	views := []Problem{}
+	for _, p := range problems {
+		views = append(views, Problem{
+			File: p.File, Line: p.Line, Column: p.Column, Field: p.Field, Message: p.Message,
+			Severity: p.Severity.String(), Code: p.Code,
+		})
+	}
+	return views
+}
+
+// ReadLimits returns the limits that matter without a fetch.
+func ReadLimits(l config.Limits) gitsync.Limits {
+	return gitsync.Limits{
+		MaxFileBytes: l.MaxFileBytes, MaxBundleBytes: l.MaxBundleBytes, MaxFiles: l.MaxFiles,
+		MaxDataFileBytes: l.MaxDataFileBytes, MaxHistoryBytes: l.MaxHistoryBytes,
+	}
+}

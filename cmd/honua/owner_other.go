@@ -1,6 +1,0 @@
-//go:build !unix
-
-package main
-
-// actAsOwner does nothing on this system, which has no root user.
-func actAsOwner(string) error { return nil }
