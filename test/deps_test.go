@@ -63,6 +63,8 @@ func folderRules() []folderRule {
 		{"cmd/honua/internal/layeredit", []string{"gitsync", "reconciler/catalog", "reconciler/registry"}, "layers are written offline, with the code that nodes read them with"},
 		{"internal/planning", []string{"fsm", "reconciler/catalog", "reconciler/content", "reconciler/policy"}, "a plan follows from two versions, with or without a cluster"},
 		{"cmd/honua/internal/server", []string{anything}, "the parts of a node are wired here, and only here"},
+		{"cmd/honua/internal/cli", []string{"api/client", "cmd/honua/internal/terminal", "cmd/honua/view", "proto", "reconciler/catalog"},
+			"all commands import it, so it knows none of them"},
 		{"cmd", []string{anything}, "commands drive all of it"},
 		{"deploy", []string{anything}, "checks of what is deployed look at all of it"},
 		{"test", []string{anything}, "tests drive all of it"},
@@ -141,6 +143,16 @@ func TestInternalDoesNotDependOnAPIOrCluster(t *testing.T) {
 			above := inFolder(path, module+"api") || inFolder(path, module+"cluster")
 			if above && inFolder(p.ImportPath, module+"internal") {
 				t.Errorf("%s must not depend on %s: move it below cmd/honua/internal", p.ImportPath, path)
+			}
+		}
+	}
+}
+
+func TestOnlyMainImportsCommands(t *testing.T) {
+	for _, p := range listPackages(t) {
+		for _, path := range p.Imports {
+			if inFolder(path, module+"cmd/honua/internal/command") && p.ImportPath != module+"cmd/honua" {
+				t.Errorf("%s must not import %s: move the shared code to package cli", p.ImportPath, path)
 			}
 		}
 	}

@@ -2,11 +2,7 @@
 
 // Command honua is the Honua GitOps server and its command line, in one static binary.
 //
-// newRootCommand puts the commands together. A command calls the cluster through its session, which has the streams,
-// the common flags and the connection. It prints types of package view, as a table for people or as JSON or YAML.
-//
-// A command that starts a deployment or a rollback follows it to its outcome, unless --async is given. Commands return
-// errors, and exitCode converts an error to the exit code on which scripts rely.
+// newRootCommand assembles the commands of the packages in internal/command. Package cli has the parts that they share.
 package main
 
 import (

@@ -22,7 +22,7 @@ func RequireFlag(command *cobra.Command, flag string) {
 	}
 }
 
-// annotationChangesCluster is the key in cobra.Command.Annotations that markChangesCluster sets.
+// annotationChangesCluster is the key in cobra.Command.Annotations that MarkChangesCluster sets.
 const annotationChangesCluster = "changesCluster"
 
 // MarkChangesCluster returns the annotations of a command that changes a cluster, but has no --request-id.

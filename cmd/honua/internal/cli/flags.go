@@ -17,6 +17,7 @@ type GlobalFlags struct {
 	Timeout time.Duration
 }
 
+// Register adds the flags to a set.
 func (g *GlobalFlags) Register(flags *pflag.FlagSet) {
 	flags.StringVar(&g.Context, "context", "", "the cluster, by its name in honua context list ($"+connection.EnvContext+")")
 	flags.StringVar(&g.Address, "address", "", "gRPC endpoints of nodes, host:port[,host:port…] ($"+connection.EnvAddress+", or else the context's)")
@@ -54,10 +55,12 @@ func (g *GlobalFlags) ForOutcome() time.Duration {
 // ReadFlags are the flags of commands that read.
 type ReadFlags struct{ Stale bool }
 
+// Register adds the flags to a set.
 func (r *ReadFlags) Register(flags *pflag.FlagSet) {
 	flags.BoolVar(&r.Stale, "stale", false, "read the node's local state, which may be stale, without asking the leader")
 }
 
+// Consistency returns the consistency that the flags ask for.
 func (r ReadFlags) Consistency() pb.Consistency {
 	if r.Stale {
 		return pb.Consistency_CONSISTENCY_STALE

@@ -19,6 +19,7 @@ func pageSize(limit uint32, have int) uint32 {
 	return min(limit-uint32(have), MaxPage)
 }
 
+// ListAuditRecords reads pages until it has limit records, or all of them if limit is 0.
 func ListAuditRecords(ctx context.Context, s *Session, request *pb.ListAuditRecordsRequest, limit uint32) (view.AuditList, error) {
 	if err := s.CheckFormat(); err != nil {
 		return view.AuditList{}, err
@@ -68,6 +69,7 @@ func ListDeployments(ctx context.Context, s *Session, environment string, limit 
 	}
 }
 
+// ListEnvironments returns the environments that the caller may see.
 func ListEnvironments(ctx context.Context, s *Session, consistency pb.Consistency) (list view.EnvironmentList, err error) {
 	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
 		answer, err := c.Environments().ListEnvironments(ctx, &pb.ListEnvironmentsRequest{Consistency: consistency})
@@ -77,6 +79,7 @@ func ListEnvironments(ctx context.Context, s *Session, consistency pb.Consistenc
 	return list, err
 }
 
+// ListActivations reads pages until it has limit activations, or all of them if limit is 0.
 func ListActivations(ctx context.Context, s *Session, environment string, limit uint32, consistency pb.Consistency) (view.ActivationList, error) {
 	if err := s.CheckFormat(); err != nil {
 		return view.ActivationList{}, err

@@ -55,6 +55,7 @@ func (s *Session) Print(value any, people func(io.Writer) error) error {
 	return people(s.Out)
 }
 
+// WriteJSON writes a value as indented JSON.
 func WriteJSON(w io.Writer, value any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
@@ -93,12 +94,14 @@ func blockStyle(node *yaml.Node) {
 // Table writes aligned columns.
 type Table struct{ writer *tabwriter.Writer }
 
+// NewTable starts a table with its header. The caller calls Flush.
 func NewTable(w io.Writer, header ...string) *Table {
 	t := &Table{tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)}
 	t.Row(header...)
 	return t
 }
 
+// Row adds a row. An empty cell is shown as a dash.
 func (t *Table) Row(cells ...string) {
 	for i, cell := range cells {
 		if cell == "" {
@@ -108,6 +111,7 @@ func (t *Table) Row(cells ...string) {
 	fmt.Fprintln(t.writer, strings.Join(cells, "\t"))
 }
 
+// Flush aligns the rows and writes them.
 func (t *Table) Flush() error { return t.writer.Flush() }
 
 // Columns returns the first n cells, or all of them for a wide table.

@@ -9,7 +9,7 @@ import (
 // FormatMarkdown prints a plan as a comment for a pull request.
 const FormatMarkdown = "markdown"
 
-// PrintPlan prints a plan in the requested format. With exitCode, it returns errPending if the plan has changes.
+// PrintPlan prints a plan in the requested format. With exitCode, it returns ErrPending if the plan has changes.
 func (s *Session) PrintPlan(plan catalog.Plan, exitCode bool) error {
 	var err error
 	switch s.Flags.Output {

@@ -20,11 +20,11 @@ type Session struct {
 	In       io.Reader
 	Out, Err io.Writer
 	Env      func(string) string
-	// Live is set if err is a terminal, on which progress may be redrawn.
+	// Live is set if Err is a terminal, on which progress may be redrawn.
 	Live bool
-	// Interactive is set if in is a terminal, at which somebody can answer.
+	// Interactive is set if In is a terminal, at which somebody can answer.
 	Interactive bool
-	// colour is set if out is a terminal, and colours are not turned off.
+	// colour is set if Out is a terminal, and colours are not turned off.
 	colour bool
 	Flags  GlobalFlags
 
@@ -34,6 +34,7 @@ type Session struct {
 	connection        *client.Client
 }
 
+// NewSession returns a session that connects on its first call. The caller calls Close.
 func NewSession(in io.Reader, out, err io.Writer, env func(string) string) *Session {
 	dumb := env("TERM") == "dumb"
 	return &Session{
@@ -130,6 +131,7 @@ func (s *Session) Call(ctx context.Context, request func(context.Context, *clien
 	return request(ctx, c)
 }
 
+// Close closes the connection, if there is one.
 func (s *Session) Close() {
 	if s.connection != nil {
 		s.connection.Close()

@@ -11,6 +11,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// GetStatus returns the status of the cluster, preferably from a node that knows a leader.
 func GetStatus(ctx context.Context, s *Session, read ReadFlags) (status *pb.GetStatusResponse, err error) {
 	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
 		status, err = c.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: read.Consistency()})
@@ -50,6 +51,7 @@ func statusOf(ctx context.Context, s *Session, address string) (*pb.GetStatusRes
 	return c.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_STALE})
 }
 
+// PrintLeaderLine prints which node leads, or why none does.
 func PrintLeaderLine(w io.Writer, status view.ClusterStatus) {
 	switch {
 	case status.Starting():
@@ -64,6 +66,7 @@ func PrintLeaderLine(w io.Writer, status view.ClusterStatus) {
 	}
 }
 
+// Role returns a node's role in Raft, as tables show it.
 func Role(server view.Server) string {
 	switch {
 	case server.Leader:

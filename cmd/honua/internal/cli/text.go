@@ -20,7 +20,7 @@ func Clip(text string, length int) string {
 	return string(runes[:length-1]) + "…"
 }
 
-// Clip is like the function clip, but does not shorten texts in a wide table.
+// Clip is like the function Clip, but does not shorten texts in a wide table.
 func (s *Session) Clip(text string, length int) string {
 	if s.wide() {
 		length = 1 << 20
@@ -39,6 +39,7 @@ func UTC(t *view.Time) string {
 // elapsed formats a duration for progress displays.
 func elapsed(d time.Duration) string { return fmt.Sprintf("%.1fs", d.Seconds()) }
 
+// YesNo formats a boolean for tables.
 func YesNo(yes bool) string {
 	if yes {
 		return "yes"
@@ -46,8 +47,10 @@ func YesNo(yes bool) string {
 	return "no"
 }
 
+// Number formats an integer for tables.
 func Number(n uint64) string { return strconv.FormatUint(n, 10) }
 
+// Newline prints an empty line.
 func Newline(w io.Writer) { fmt.Fprintln(w) }
 
 // PrintField prints one line "name: value". It prints nothing if the value is empty.
@@ -57,6 +60,7 @@ func PrintField(w io.Writer, name, value string) {
 	}
 }
 
+// Count formats a count with a noun whose plural ends in s, such as "2 layers".
 func Count(n int, what string) string {
 	if n == 1 {
 		return "1 " + what

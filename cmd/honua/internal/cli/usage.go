@@ -92,6 +92,7 @@ func missingFlags(cmd *cobra.Command) []string {
 	return missing
 }
 
+// MissingFlagsError returns the UsageError for required flags that are not set.
 func MissingFlagsError(cmd *cobra.Command, flags []string) error {
 	verb := "is"
 	if len(flags) > 1 {

@@ -1,3 +1,4 @@
+// Package validation checks a configuration without a cluster, for the commands that report problems in files.
 package validation
 
 import (
@@ -54,6 +55,7 @@ func Check(version *checkout.Version) Result {
 	return v
 }
 
+// Problems converts problems for output. The result is never nil.
 func Problems(problems []catalog.Problem) []Problem {
 	views := []Problem{}
 	for _, p := range problems {

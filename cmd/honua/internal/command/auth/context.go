@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 )
 
+// NewContextCommand returns `honua context`.
 func NewContextCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("context", "Manage named connections to clusters",
 		newContextListCommand(s), newContextUseCommand(s), newContextAddCommand(s), newContextRemoveCommand(s))

@@ -28,6 +28,7 @@ type loginFlags struct {
 	port           uint16
 }
 
+// NewLoginCommand returns `honua login`.
 func NewLoginCommand(s *cli.Session) *cobra.Command {
 	var flags loginFlags
 	command := &cobra.Command{
@@ -178,6 +179,7 @@ func openBrowser(ctx context.Context, s *cli.Session, page string) {
 	}
 }
 
+// NewLogoutCommand returns `honua logout`.
 func NewLogoutCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "logout", Short: "Sign out, and delete the context's credentials", Example: "  honua logout\n  honua logout --context staging", Args: cobra.NoArgs,

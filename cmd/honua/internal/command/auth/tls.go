@@ -52,6 +52,7 @@ const (
 	authorityKey  = "ca.key"
 )
 
+// NewTLSCommand returns `honua tls`.
 func NewTLSCommand(s *cli.Session) *cobra.Command {
 	group := cli.NewGroup("tls", "Create a cluster's certificates", newTLSAuthorityCommand(s), newTLSServerCommand(s), newTLSClientCommand(s))
 	group.Long = `Create a cluster's certificates for mTLS: a CA, a certificate for each node, and one for each user or API client. Keys

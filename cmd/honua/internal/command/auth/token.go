@@ -20,6 +20,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// NewTokenCommand returns `honua token`.
 func NewTokenCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("token", "Create and revoke access tokens",
 		newTokenCreateCommand(s), newTokenListCommand(s), newTokenRevokeCommand(s))

@@ -15,6 +15,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// NewWhoamiCommand returns `honua whoami`.
 func NewWhoamiCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "whoami", Short: "Show your identity and roles", Example: "  honua whoami", Args: cobra.NoArgs,

@@ -26,6 +26,7 @@ type initView struct {
 	Files []string `json:"files,omitempty"`
 }
 
+// NewInitCommand returns `honua init`.
 func NewInitCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "init DIR",

@@ -28,6 +28,7 @@ type layerAddFlags struct {
 	dir, environment, update string
 }
 
+// NewLayerCommand returns `honua layer`.
 func NewLayerCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("layer", "Publish files and tables", newLayerAddCommand(s), newLayerListCommand(s))
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
+// NewPlanCommand returns `honua plan`.
 func NewPlanCommand(s *cli.Session) *cobra.Command {
 	var environment, from, to string
 	var exitCode bool
@@ -205,7 +206,7 @@ func features(ctx context.Context, local *checkout.Checkout) func(before, after 
 	}
 }
 
-// refuseRevision prints the errors among some problems, and returns errSaid if there are any.
+// refuseRevision prints the errors among some problems, and returns cli.ErrReported if there are any.
 func refuseRevision(s *cli.Session, environment, name string, problems []catalog.Problem) error {
 	if !catalog.HasErrors(problems) {
 		return nil
@@ -223,7 +224,7 @@ func refuseRevision(s *cli.Session, environment, name string, problems []catalog
 	return cli.ErrReported
 }
 
-// readRevision reads and parses an environment. If it has errors, it prints them and returns errSaid.
+// readRevision reads and parses an environment. If it has errors, it prints them and returns cli.ErrReported.
 func readRevision(ctx context.Context, s *cli.Session, local *checkout.Checkout, name, environment string) (planning.Version, error) {
 	version, err := local.Read(ctx, name, environment)
 	if err != nil {

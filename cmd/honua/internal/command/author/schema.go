@@ -33,6 +33,7 @@ func settingsSchema() catalog.Schema {
 	return whole
 }
 
+// NewSchemaCommand returns `honua schema`.
 func NewSchemaCommand(s *cli.Session) *cobra.Command {
 	names := slices.Sorted(maps.Keys(schemas()))
 	return &cobra.Command{

@@ -24,6 +24,7 @@ type allValidations struct {
 	Environments []validation.Result `json:"environments"`
 }
 
+// NewValidateCommand returns `honua validate`.
 func NewValidateCommand(s *cli.Session) *cobra.Command {
 	var environment, revision, data string
 	command := &cobra.Command{
@@ -131,7 +132,7 @@ func (job validator) run(ctx context.Context, environment string) (validation.Re
 	return v, nil
 }
 
-// printValidations prints value for programs, or the results for people. It returns errSaid if one of them is invalid.
+// printValidations prints value for programs, or the results for people. It returns cli.ErrReported if one of them is invalid.
 func printValidations(s *cli.Session, value any, job validator, results ...validation.Result) error {
 	err := s.Print(value, func(w io.Writer) error {
 		printed := map[validation.Problem]bool{} // environments share files, and so their problems

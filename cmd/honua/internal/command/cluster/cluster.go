@@ -14,6 +14,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// NewClusterCommand returns `honua cluster`.
 func NewClusterCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("cluster", "Show and change the members of the cluster",
 		newClusterStatusCommand(s),

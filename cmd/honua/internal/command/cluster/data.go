@@ -58,6 +58,7 @@ type dataFileView struct {
 	Reason    string `json:"reason,omitempty"`
 }
 
+// NewDataCommand returns `honua data`.
 func NewDataCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("data", "Show and remove the data files that came with commits", newDataListCommand(s), newDataRemoveCommand(s))
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/support"
 )
 
+// NewDebugCommand returns `honua debug`.
 func NewDebugCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("debug", "Collect diagnostics", newDebugBundleCommand(s))
 }

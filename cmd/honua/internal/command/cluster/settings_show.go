@@ -13,6 +13,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// NewSettingsCommand returns `honua settings`.
 func NewSettingsCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("settings", "Show and change the settings that all nodes share", newSettingsShowCommand(s), newSettingsApplyCommand(s))
 }

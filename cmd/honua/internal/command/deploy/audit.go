@@ -14,6 +14,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// NewAuditCommand returns `honua audit`.
 func NewAuditCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("audit", "Read the audit log", newAuditListCommand(s), newAuditExportCommand(s), newAuditVerifyCommand(s))
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 )
 
+// NewDeploymentCommand returns `honua deployment`.
 func NewDeploymentCommand(s *cli.Session) *cobra.Command {
 	group := cli.NewGroup("deployment", "Show deployments; approve, reject and roll them back",
 		newDeploymentListCommand(s),

@@ -6,6 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 )
 
+// NewEnvironmentCommand returns `honua environment`.
 func NewEnvironmentCommand(s *cli.Session) *cobra.Command {
 	group := cli.NewGroup("environment", "Show environments; sync, pause and resume them",
 		newEnvironmentListCommand(s),

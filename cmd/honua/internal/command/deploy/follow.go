@@ -38,7 +38,7 @@ func untilSettled(ctx context.Context, s *cli.Session, from decided) (*pb.Deploy
 	return last, cli.WatchError(ctx, s, err, fmt.Sprintf("%s is %s", last.GetId(), stateName(last)))
 }
 
-// watchEnvironment follows an environment until done returns an error. errSettled is the normal end, and any other
+// watchEnvironment follows an environment until done returns an error. cli.ErrSettled is the normal end, and any other
 // error ends the command.
 func watchEnvironment(ctx context.Context, s *cli.Session, name string, done func(*pb.WatchEnvironmentsResponse) error) error {
 	c, err := s.Client()

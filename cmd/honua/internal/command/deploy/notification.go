@@ -16,6 +16,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// NewNotificationCommand returns `honua notification`.
 func NewNotificationCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("notification", "Inspect, test and retry notifications",
 		newNotificationListCommand(s), newNotificationTestCommand(s), newNotificationRetryCommand(s), newNotificationSkipCommand(s))

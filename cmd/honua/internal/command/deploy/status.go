@@ -18,6 +18,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// NewStatusCommand returns `honua status`.
 func NewStatusCommand(s *cli.Session) *cobra.Command {
 	var read cli.ReadFlags
 	var withExitCode bool

@@ -21,6 +21,7 @@ type consoleAddress struct {
 	URL string `json:"url"`
 }
 
+// NewUICommand returns `honua ui`.
 func NewUICommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "ui", Short: "Print the URL of the web console", Args: cobra.NoArgs,

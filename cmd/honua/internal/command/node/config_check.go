@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/doctor"
 )
 
+// NewConfigCommand returns `honua config`.
 func NewConfigCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("config", "Check a node's appsettings.json", newConfigCheckCommand(s))
 }

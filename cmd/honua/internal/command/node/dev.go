@@ -22,6 +22,7 @@ const devDatabase = "Host=127.0.0.1;Port=15432;Database=honua;Username=honua;Pas
 // restartAfter is the pause before a node that died is started again.
 const restartAfter = 3 * time.Second
 
+// NewDevCommand returns `honua dev`.
 func NewDevCommand(s *cli.Session) *cobra.Command {
 	var o devcluster.Options
 	var noRestart bool

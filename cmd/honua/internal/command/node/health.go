@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 )
 
+// NewHealthCommand returns `honua health`.
 func NewHealthCommand(s *cli.Session) *cobra.Command {
 	var address string
 	command := &cobra.Command{

@@ -13,6 +13,7 @@ configuration over OGC API Features, and answers the gRPC admin API.
 FILE is an appsettings.json. An environment variable with double underscores overrides a value, such
 as GitOps__Watcher__PollIntervalSeconds=60. honua config check FILE checks both.`
 
+// NewServerCommand returns `honua server`.
 func NewServerCommand(s *cli.Session) *cobra.Command {
 	var file string
 	command := &cobra.Command{
