@@ -47,25 +47,6 @@ COMMIT  := $(shell git describe --always --abbrev=40 --exclude '*' --dirty 2>/de
 DATE    := $(shell git log -1 --format=%cI 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X $(INFO).version=$(VERSION) -X $(INFO).commit=$(COMMIT) -X $(INFO).date=$(DATE)
 
-.PHONY: help
-help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | while IFS=$$'\t' read -r t h; do printf '  %-14s %s\n' "$$t" "$$h"; done
-
-.PHONY: run
-run: ## build honua and run a three-node cluster on this machine; the first run has a change to approve (DEV_FLAGS=…)
-	@echo "building $(BIN); from nothing this takes a minute or two"
-	@$(MAKE) --no-print-directory --silent build
-	@exec $(BIN) dev $(or $(DEV_FLAGS),$(if $(wildcard .honua-dev),,--demo))
-
-.PHONY: dev-postgis
-dev-postgis: ## run PostgreSQL with PostGIS and sample cities on port 15432, for DEV_FLAGS=--postgis; Debian packages needed
-	@go run ./test/postgres/dev .honua-postgis
-
-.PHONY: build
-build: ## build the static binary bin/honua
-	@mkdir -p $(dir $(BIN))
-	CGO_ENABLED=0 bash $(TOOLS)/build.sh -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/honua
-
 # Without this, each package that starts the program links its own.
 test test-long test-system: export HONUA_TEST_BINARY = $(CURDIR)/$(TEST_BIN)
 
@@ -73,32 +54,52 @@ test test-long test-system: export HONUA_TEST_BINARY = $(CURDIR)/$(TEST_BIN)
 $(TEST_BIN):
 	@CGO_ENABLED=0 go build -o $@ ./cmd/honua
 
+##@ Everyday
+
+.PHONY: run
+run: ## build honua and run a three-node cluster on this machine; the first run has a change to approve (DEV_FLAGS=…)
+	@echo "building $(BIN); from nothing this takes a minute or two"
+	@$(MAKE) --no-print-directory --silent build
+	@exec $(BIN) dev $(or $(DEV_FLAGS),$(if $(wildcard .honua-dev),,--demo))
+
+.PHONY: build
+build: ## build the static binary bin/honua
+	@mkdir -p $(dir $(BIN))
+	CGO_ENABLED=0 bash $(TOOLS)/build.sh -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/honua
+
 .PHONY: test
 test: $(TEST_BIN) ## the tests for every change: each package, 2,000 simulated clusters, 100 lost leaders, one real cluster
 	@bash $(TOOLS)/test.sh short
 
+.PHONY: lint
+lint: ## the check for dense lines, golangci-lint (with its gofmt check), buf lint, and buf breaking against the released API
+	cd $(TOOLS) && go test ./density && go run ./density $(CURDIR)
+	$(LINTER) run ./...
+	$(BUF) lint
+	$(BUF) breaking --against $(RELEASED_API)
+
+.PHONY: proto
+proto: ## generate the Go beside proto/honua/gitops/v1
+	$(BUF) lint
+	$(BUF) generate
+
+.PHONY: dev-postgis
+dev-postgis: ## run PostgreSQL with PostGIS and sample cities on port 15432, for DEV_FLAGS=--postgis; Debian packages needed
+	@go run ./test/postgres/dev .honua-postgis
+
+.PHONY: clean
+clean: ## remove what was built
+	rm -rf bin dist
+
+.PHONY: help
+help: ## list the targets
+	@awk -F ':.*## ' '/^##@ / { printf "%s%s:\n", gap, substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-24s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+##@ Further checks
+
 .PHONY: test-long
 test-long: $(TEST_BIN) ## the other real clusters, and the released builds beside this one
 	@bash $(TOOLS)/test.sh long
-
-.PHONY: test-release
-test-release: ## before a release: random seeds, runs in bulk, the race detector for all packages, installed packages; needs root
-	@export HONUA_TEST_SEED=$${HONUA_TEST_SEED:-$$((RANDOM * 32768 + RANDOM + 1))}; echo "HONUA_TEST_SEED=$$HONUA_TEST_SEED"; \
-	bash $(TOOLS)/test.sh release; \
-	$(MAKE) --no-print-directory test test-long sim losses stories test-system test-packages FROM=$$HONUA_TEST_SEED
-
-.PHONY: stories
-stories: ## play STORIES random stories against real nodes, and compare each plan with what readers get
-	go test -count=1 -timeout=0 ./test/stories -stories=$(STORIES)
-
-.PHONY: sim
-sim: ## the deterministic simulation over SEEDS seeds from FROM on, without the race detector; with two builds: TAGS=honua_next_format
-	go test -count=1 -timeout=0 $(if $(TAGS),-tags $(TAGS)) ./test/sim -run '^TestSeeds$$' -from=$(FROM) -seeds=$(SEEDS)
-
-.PHONY: losses
-losses: ## clusters in one process that lose LOSSES leaders, and one that loses MESSAGE_LOSSES while they send messages, without the race detector; FROM is the first cluster's seed
-	go test -count=1 -timeout=0 ./cluster -run '^TestLeaderLosses$$' -losses=$(LOSSES) -losses-from=$(FROM) -v | grep -v '^ *\(=== \|--- PASS: TestLeaderLosses/\)'
-	go test -count=1 -timeout=0 ./cluster -run '^TestMessagesOutliveLeaders$$' -message-losses=$(MESSAGE_LOSSES) -v | grep -v '^ *=== '
 
 .PHONY: test-system
 test-system: $(TEST_BIN) ## tests that need root and Debian packages; a missing capability fails them (LEADERS=…, PARTITIONS=…; LEADERS=0: nothing in bulk)
@@ -109,6 +110,68 @@ ifneq ($(LEADERS),0)
 	go test -count=1 -vet=off -tags system -run '^TestEveryProjectedCRS$$' ./test/system -timeout 30m -crs-step 1
 	go test -count=1 -vet=off -run '^TestSecondExport$$' ./cmd/honua/internal/layeredit -exports 2000
 endif
+
+.PHONY: test-compat
+test-compat: ## the tests that compare this build with the released one; they need the whole history
+	go test -count=1 ./test/compat/...
+	go test -count=1 -run '^TestRollingUpgradeFromTheReleasedBuildAndBack$$' ./test/recovery
+
+.PHONY: test-kubernetes
+test-kubernetes: ## render the Kubernetes manifests and check them against the API's types
+	cd deploy/kubernetes/checks && go vet ./... && go test -count=1 ./...
+
+.PHONY: lint-js
+lint-js: ## ESLint and tsc --checkJs on the console's JavaScript; Debian packages needed
+	@bash $(TOOLS)/javascript/check.sh
+
+.PHONY: lint-workflows
+lint-workflows: ## actionlint on this project's GitHub workflows, and on those that it offers to users
+	$(ACTIONLINT) -shellcheck= -pyflakes= .github/workflows/*.yml deploy/ci/github*.yml
+
+.PHONY: lint-cross
+lint-cross: ## type-check the program for Windows and macOS, in seconds
+	cd $(TOOLS) && go test ./crosscheck && go run ./crosscheck $(CURDIR)/cmd/honua windows darwin
+
+.PHONY: cross
+cross: ## build and vet the program for each of TARGETS; the first run takes minutes for each
+	@for target in $(TARGETS); do \
+		echo "$$target"; \
+		export GOOS=$${target%/*} GOARCH=$${target#*/}; \
+		go build -o /dev/null ./cmd/honua; \
+		bash $(TOOLS)/cli.sh vet; \
+	done
+
+.PHONY: proto-check
+proto-check: ## fail when the committed generated code is not what proto would write
+	@bash $(TOOLS)/proto-check.sh
+
+.PHONY: tidy-check
+tidy-check: ## fail when go.mod or go.sum of the program, or of the manifests' checks that build on it, is not tidy
+	go mod tidy -diff
+	cd deploy/kubernetes/checks && go mod tidy -diff
+
+.PHONY: mutants
+mutants: ## remove the checks in the lines changed SINCE=origin/main, or those of PACKAGES, one at a time, and list what no test notices (CHECKS=… TESTS=… SAMPLE=…)
+	@go run ./test/mutants $(if $(SINCE)$(PACKAGES),$(if $(SINCE),-since $(SINCE)),-since origin/main) $(if $(CHECKS),-run '$(CHECKS)') $(if $(TESTS),-tests '$(TESTS)') $(if $(SAMPLE),-sample $(SAMPLE) -seed $(FROM)) $(PACKAGES)
+
+##@ Bulk runs and benchmarks
+
+.PHONY: sim
+sim: ## the deterministic simulation over SEEDS seeds from FROM on, without the race detector; with two builds: TAGS=honua_next_format
+	go test -count=1 -timeout=0 $(if $(TAGS),-tags $(TAGS)) ./test/sim -run '^TestSeeds$$' -from=$(FROM) -seeds=$(SEEDS)
+
+.PHONY: losses
+losses: ## clusters in one process that lose LOSSES leaders, and one that loses MESSAGE_LOSSES while they send messages, without the race detector; FROM is the first cluster's seed
+	go test -count=1 -timeout=0 ./cluster -run '^TestLeaderLosses$$' -losses=$(LOSSES) -losses-from=$(FROM) -v | grep -v '^ *\(=== \|--- PASS: TestLeaderLosses/\)'
+	go test -count=1 -timeout=0 ./cluster -run '^TestMessagesOutliveLeaders$$' -message-losses=$(MESSAGE_LOSSES) -v | grep -v '^ *=== '
+
+.PHONY: stories
+stories: ## play STORIES random stories against real nodes, and compare each plan with what readers get
+	go test -count=1 -timeout=0 ./test/stories -stories=$(STORIES)
+
+.PHONY: fuzz
+fuzz: ## run each fuzz target for FUZZTIME
+	@bash $(TOOLS)/fuzz.sh $(FUZZTIME)
 
 .PHONY: chaos
 chaos: ## ten minutes of kills, partitions, power losses and the like on real clusters, checked offline; needs root (CHAOS_FLAGS='--seed 7')
@@ -135,26 +198,6 @@ test-swaps: ## 100 clients read from PostGIS while 200 commits are deployed; Deb
 corruptions: ## damage CORRUPTIONS files of the nodes of a running cluster, one after the other; Debian packages needed
 	go test -count=1 -tags system -run '^TestCorruptions$$' -timeout 0 ./test/system -v -corruptions $(CORRUPTIONS) | grep -v '^ *\(=== \|--- the end\)'
 
-.PHONY: mutants
-mutants: ## remove the checks in the lines changed SINCE=origin/main, or those of PACKAGES, one at a time, and list what no test notices (CHECKS=… TESTS=… SAMPLE=…)
-	@go run ./test/mutants $(if $(SINCE)$(PACKAGES),$(if $(SINCE),-since $(SINCE)),-since origin/main) $(if $(CHECKS),-run '$(CHECKS)') $(if $(TESTS),-tests '$(TESTS)') $(if $(SAMPLE),-sample $(SAMPLE) -seed $(FROM)) $(PACKAGES)
-
-.PHONY: test-docker
-test-docker: ## a cluster of containers, deployed to, killed and cut off; needs Docker, docker-compose, curl and jq
-	deploy/docker/test.sh
-
-.PHONY: test-systemd
-test-systemd: ## a cluster on three hosts with systemd, installed by the docs, killed and out of room; needs root, Docker, debootstrap and jq
-	deploy/systemd/test.sh
-
-.PHONY: test-kubernetes
-test-kubernetes: ## render the Kubernetes manifests and check them against the API's types
-	cd deploy/kubernetes/checks && go vet ./... && go test -count=1 ./...
-
-.PHONY: test-kubernetes-cluster
-test-kubernetes-cluster: ## install on a real Kubernetes with three nodes, restart and upgrade there; needs root, Docker and Debian packages, and 20 minutes of CPU time to build Kubernetes once
-	test/kubernetes/test.sh
-
 .PHONY: bench
 bench: ## measure real clusters on this machine; about 15 minutes, results in dist/bench (BENCH_FLAGS='-run failover -n 20')
 	go run ./test/bench $(BENCH_FLAGS)
@@ -170,70 +213,35 @@ bench-compare: ## compare dist/bench/results.txt with an earlier one (BASE=…)
 	@test -n '$(BASE)' || { echo 'name the earlier results: make bench-compare BASE=old/results.txt' >&2; exit 1; }
 	go tool -modfile=$(TOOLS)/go.mod benchstat '$(BASE)' dist/bench/results.txt
 
-.PHONY: fuzz
-fuzz: ## run each fuzz target for FUZZTIME
-	@bash $(TOOLS)/fuzz.sh $(FUZZTIME)
+##@ Releases
 
-.PHONY: lint
-lint: ## the check for dense lines, golangci-lint (with its gofmt check), buf lint, and buf breaking against the released API
-	cd $(TOOLS) && go test ./density && go run ./density $(CURDIR)
-	$(LINTER) run ./...
-	$(BUF) lint
-	$(BUF) breaking --against $(RELEASED_API)
+.PHONY: test-release
+test-release: ## before a release: random seeds, runs in bulk, the race detector for all packages, installed packages; needs root
+	@export HONUA_TEST_SEED=$${HONUA_TEST_SEED:-$$((RANDOM * 32768 + RANDOM + 1))}; echo "HONUA_TEST_SEED=$$HONUA_TEST_SEED"; \
+	bash $(TOOLS)/test.sh release; \
+	$(MAKE) --no-print-directory test test-long sim losses stories test-system test-packages FROM=$$HONUA_TEST_SEED
 
-.PHONY: lint-workflows
-lint-workflows: ## actionlint on this project's GitHub workflows, and on those that it offers to users
-	$(ACTIONLINT) -shellcheck= -pyflakes= .github/workflows/*.yml deploy/ci/github*.yml
+.PHONY: test-docker
+test-docker: ## a cluster of containers, deployed to, killed and cut off; needs Docker, docker-compose, curl and jq
+	deploy/docker/test.sh
 
-.PHONY: lint-cross
-lint-cross: ## type-check the program for Windows and macOS, in seconds
-	cd $(TOOLS) && go test ./crosscheck && go run ./crosscheck $(CURDIR)/cmd/honua windows darwin
+.PHONY: test-systemd
+test-systemd: ## a cluster on three hosts with systemd, installed by the docs, killed and out of room; needs root, Docker, debootstrap and jq
+	deploy/systemd/test.sh
 
-.PHONY: cross
-cross: ## build and vet the program for each of TARGETS; the first run takes minutes for each
-	@for target in $(TARGETS); do \
-		echo "$$target"; \
-		export GOOS=$${target%/*} GOARCH=$${target#*/}; \
-		go build -o /dev/null ./cmd/honua; \
-		bash $(TOOLS)/cli.sh vet; \
-	done
-
-.PHONY: lint-js
-lint-js: ## ESLint and tsc --checkJs on the console's JavaScript; Debian packages needed
-	@bash $(TOOLS)/javascript/check.sh
-
-.PHONY: proto
-proto: ## generate the Go beside proto/honua/gitops/v1
-	$(BUF) lint
-	$(BUF) generate
-
-.PHONY: proto-check
-proto-check: ## fail when the committed generated code is not what proto would write
-	@bash $(TOOLS)/proto-check.sh
-
-.PHONY: tidy-check
-tidy-check: ## fail when go.mod or go.sum of the program, or of the manifests' checks that build on it, is not tidy
-	go mod tidy -diff
-	cd deploy/kubernetes/checks && go mod tidy -diff
-
-.PHONY: packages
-packages: ## write archives for Linux, macOS and Windows, .deb and .rpm to dist, for amd64 and arm64, with checksums and SBOMs
-	LDFLAGS='$(LDFLAGS)' deploy/packages/build.sh dist
+.PHONY: test-kubernetes-cluster
+test-kubernetes-cluster: ## install on a real Kubernetes with three nodes, restart and upgrade there; needs root, Docker and Debian packages, and 20 minutes of CPU time to build Kubernetes once
+	test/kubernetes/test.sh
 
 .PHONY: test-packages
 test-packages: ## make the packages and install them on three fresh Debian hosts; needs root, debootstrap and rpm
 	LDFLAGS='$(LDFLAGS)' deploy/packages/test.sh
 
-.PHONY: test-compat
-test-compat: ## the tests that compare this build with the released one; they need the whole history
-	go test -count=1 ./test/compat/...
-	go test -count=1 -run '^TestRollingUpgradeFromTheReleasedBuildAndBack$$' ./test/recovery
+.PHONY: packages
+packages: ## write archives for Linux, macOS and Windows, .deb and .rpm to dist, for amd64 and arm64, with checksums and SBOMs
+	LDFLAGS='$(LDFLAGS)' deploy/packages/build.sh dist
 
 .PHONY: sbom
 sbom: build ## write what bin/honua is built from to dist/honua.spdx.json, and check the licences
 	@mkdir -p dist
 	cd $(TOOLS) && go run ./sbom -check -version "$$($(CURDIR)/$(BIN) version | cut -d' ' -f2)" -o $(CURDIR)/dist/honua.spdx.json $(CURDIR)/$(BIN)
-
-.PHONY: clean
-clean: ## remove what was built
-	rm -rf bin dist
