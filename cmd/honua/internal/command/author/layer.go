@@ -134,7 +134,7 @@ func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.S
 }
 
 // withEditor calls a function with the configuration in a folder.
-func withEditor(ctx context.Context, s *cli.Session, dir, environment string, use func(*layeredit.Editor) error) error {
+func withEditor(ctx context.Context, dir, environment string, use func(*layeredit.Editor) error) error {
 	tree, err := openCheckout(dir)
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func withEditor(ctx context.Context, s *cli.Session, dir, environment string, us
 }
 
 func editLayers(ctx context.Context, s *cli.Session, o layerAddFlags, given layeredit.Settings, args []string) (layers []layeredit.Result, err error) {
-	err = withEditor(ctx, s, o.dir, o.environment, func(editor *layeredit.Editor) error {
+	err = withEditor(ctx, o.dir, o.environment, func(editor *layeredit.Editor) error {
 		if o.update != "" {
 			layers, err = editor.Update(ctx, o.update, given, o.Columns)
 		} else {

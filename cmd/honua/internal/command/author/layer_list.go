@@ -31,7 +31,7 @@ No cluster is needed. A layer that differs between environments has a row for ea
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			return withEditor(cmd.Context(), s, dir, environment, func(editor *layeredit.Editor) error {
+			return withEditor(cmd.Context(), dir, environment, func(editor *layeredit.Editor) error {
 				layers := editor.List()
 				return s.Print(layerListView{layers}, func(w io.Writer) error { return layerTable(s, w, layers) })
 			})
