@@ -79,6 +79,9 @@ func testersOf(ctx context.Context, p pkg) ([]pkg, error) {
 	case "api/admin":
 		others = []string{"./api/auth", "./api/console", "./cmd/honua"}
 	}
+	if strings.HasPrefix(p.relative(""), "cmd/honua/") {
+		others = []string{"./cmd/honua"} // its tests run whole command lines
+	}
 	if len(others) == 0 {
 		return []pkg{p}, nil
 	}

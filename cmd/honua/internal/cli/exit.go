@@ -109,7 +109,7 @@ func (s *Session) Report(err error) {
 		return
 	}
 	fmt.Fprintf(s.Err, "Error: %s\n", client.Message(err))
-	for _, hint := range hints(err, strings.Join(s.Resolved.Addresses, ",")) {
+	for _, hint := range hints(err, strings.Join(s.resolved.Addresses, ",")) {
 		fmt.Fprintf(s.Err, "%s\n", hint)
 	}
 }

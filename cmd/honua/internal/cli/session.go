@@ -29,7 +29,7 @@ type Session struct {
 	Flags  GlobalFlags
 
 	resolving, naming sync.Once
-	Resolved          connection.Target
+	resolved          connection.Target
 	resolveErr        error
 	connection        *client.Client
 }
@@ -58,19 +58,19 @@ func showsANSI(stream io.Writer) bool {
 // Target returns the nodes and credentials that flags, variables and the context name.
 func (s *Session) Target() (connection.Target, error) {
 	s.resolving.Do(func() {
-		s.Resolved, s.resolveErr = connection.Resolve(s.Flags.Options, s.Env)
-		if s.Resolved.Ignored != "" {
+		s.resolved, s.resolveErr = connection.Resolve(s.Flags.Options, s.Env)
+		if s.resolved.Ignored != "" {
 			fmt.Fprintf(s.Err, "Warning: the context %s is not used, because --address or %s names %s.\n",
-				s.Resolved.Ignored, connection.EnvAddress, strings.Join(s.Resolved.Addresses, ","))
+				s.resolved.Ignored, connection.EnvAddress, strings.Join(s.resolved.Addresses, ","))
 		}
 	})
-	return s.Resolved, s.resolveErr
+	return s.resolved, s.resolveErr
 }
 
 // UseTarget makes the session call other nodes than flags, variables and the context name. It has no effect once the
 // target has been resolved.
 func (s *Session) UseTarget(target connection.Target) {
-	s.resolving.Do(func() { s.Resolved = target })
+	s.resolving.Do(func() { s.resolved = target })
 }
 
 // NameContext says once which context a command uses.

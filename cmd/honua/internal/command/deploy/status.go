@@ -110,7 +110,8 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 	if err != nil {
 		return overview{}, err
 	}
-	if notice := s.Resolved.CertificateNotice(); notice != "" { // only the client knows its own certificate
+	target, _ := s.Target()                                 // the calls above have reported any error
+	if notice := target.CertificateNotice(); notice != "" { // only the client knows its own certificate
 		o.AttentionEntries = append(o.AttentionEntries, view.AttentionEntry{
 			Code: "client_certificate", Subject: "client", Nodes: []string{}, Environments: []string{},
 			Message: "your own " + strings.TrimPrefix(notice, "the "), Remedy: "issue a new one with honua tls client",
