@@ -80,3 +80,17 @@ func TestGroupPairsMainFilesWithTheirSidecars(t *testing.T) {
 		{GeoPackage, 5, "a.gpkg a.gpkg-wal", "[[0 1]]"},
 	}, func(f Format, dialect int, paths []string) any { return f.Group(dialect, paths) })
 }
+
+func TestByPathKnowsMainFilesAndArchives(t *testing.T) {
+	for name, want := range map[string]string{"data/a.TSV": CSV, "a.zip": Shapefile, "a.dbf": "", "a.csv/readme": ""} {
+		if got, found := ByPath(name); got.Name != want || found != (want != "") {
+			t.Errorf("%s: got %q, want %q", name, got.Name, want)
+		}
+	}
+}
+
+func TestWithOptionListsOnlyTheFormatsThatHaveIt(t *testing.T) {
+	if got, want := WithOption("encoding"), []string{CSV, Shapefile}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

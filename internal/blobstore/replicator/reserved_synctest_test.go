@@ -1,11 +1,13 @@
 package replicator
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -26,5 +28,43 @@ func TestI22BulkTransferDelaysNoOtherEnvironment(t *testing.T) {
 		}
 		l.commit(parcels)
 		l.heldBy(parcels, "a", "b")
+	})
+}
+
+func TestSmallReservationIsFetchedWithinTheStep(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.commit(parcels)
+		l.heldBy(parcels, "a", "b")
+		fetcher := ReservationFetcher{
+			Replicator: l.third(func(c *Config) { c.Room = func() int64 { return 0 } }),
+			BulkBytes:  int64(len(parcels)),
+			Background: func(BulkTransfer) { l.t.Error("a bulk transfer was started") },
+		}
+		if err := fetcher.Step(l.t.Context()); !errors.Is(err, blobstore.ErrNoRoom) {
+			l.t.Errorf("got %v, want %v", err, blobstore.ErrNoRoom)
+		}
+	})
+}
+
+func TestBulkTransferStartsOnceAndEndsWithItsReservation(t *testing.T) {
+	inLab(t, func(l *lab) {
+		l.commit(parcels)
+		var started []BulkTransfer
+		fetcher := ReservationFetcher{
+			Replicator: l.third(func(*Config) {}),
+			Background: func(transfer BulkTransfer) { started = append(started, transfer) },
+		}
+		l.must(fetcher.Step(l.t.Context()))
+		l.must(fetcher.Step(l.t.Context()))
+		if len(started) != 1 {
+			l.t.Fatalf("%d transfers were started, want 1", len(started))
+		}
+
+		file := bundle.Reference{Path: parcels, SHA256: hashOf(parcels), Size: int64(len(parcels))}
+		l.apply(fsm.ReserveData("prod", "newer", "commit", []bundle.Reference{file})[0])
+
+		if done, err := started[0](l.t.Context()); !done || err != nil {
+			l.t.Errorf("after a newer reservation, done is %t, and the error is %v", done, err)
+		}
 	})
 }
