@@ -57,7 +57,7 @@ changes that setting, an empty value removes it, and a FILE replaces the layer's
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			layers, err := editLayers(cmd.Context(), s, o, o.settings(cmd.Flags(), args), args)
+			layers, err := editLayers(cmd.Context(), o, o.settings(cmd.Flags(), args), args)
 			if err != nil {
 				return err
 			}
@@ -148,7 +148,7 @@ func withEditor(ctx context.Context, dir, environment string, use func(*layeredi
 	return use(editor)
 }
 
-func editLayers(ctx context.Context, s *cli.Session, o layerAddFlags, given layeredit.Settings, args []string) (layers []layeredit.Result, err error) {
+func editLayers(ctx context.Context, o layerAddFlags, given layeredit.Settings, args []string) (layers []layeredit.Result, err error) {
 	err = withEditor(ctx, o.dir, o.environment, func(editor *layeredit.Editor) error {
 		if o.update != "" {
 			layers, err = editor.Update(ctx, o.update, given, o.Columns)
