@@ -36,3 +36,11 @@ func TestStatusDisplaysTheEntriesOfTheNode(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusExitCodeReportsAMissingLeader(t *testing.T) {
+	api := sampleAPI()
+	api.status.LeaderId = ""
+	if got := honua(t, "status", "--exit-code", "--address", api.serve(t)); got.code != 5 {
+		t.Errorf("exit code %d, want 5:\n%s%s", got.code, got.out, got.err)
+	}
+}
