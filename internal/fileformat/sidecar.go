@@ -66,7 +66,8 @@ func (f Format) SidecarPaths(dialect int, main string) (paths []string) {
 	return paths
 }
 
-// spellings returns a.dbf, a.DBF and a.Dbf for a.shp. SQLite instead appends a fixed suffix to the name as it is spelled.
+// spellings returns the paths that the sidecar can have, such as a.dbf, a.DBF and a.Dbf for a.shp. A sidecar of SQLite
+// has only one: the main file's path with a suffix, such as a.GPKG-wal for a.GPKG.
 func (s Sidecar) spellings(main string) []string {
 	if suffix, appended := strings.CutPrefix(s.Extension, Extension(main)+"-"); appended {
 		return []string{main + "-" + suffix}

@@ -38,7 +38,7 @@ func NamedFiles(environment string, files []File) (configuration, data []string)
 
 // readPath finds the files that a data source names.
 func (p *parser) readPath(v value, s *DataSource) {
-	v.doc.problems.needFrom(DialectV3, v.position(), v.path(), "a data file in the repository")
+	v.needDialect(DialectV3, "a data file in the repository")
 	if !v.expectKind(kindString) {
 		return
 	}
@@ -56,7 +56,7 @@ func (p *parser) readPath(v value, s *DataSource) {
 		return
 	}
 	for _, place := range p.candidatePaths(name) {
-		// The type does not count here, so that honua layer add gets the sidecars before it has detected one.
+		// The extension decides which sidecars are fetched, because honua layer add does not know the type yet.
 		format, _ := fileformat.ByPath(place)
 		p.named = append(p.named, place)
 		p.named = append(p.named, format.SidecarPaths(int(p.problems.dialect), place)...)

@@ -11,7 +11,7 @@ import (
 // MaxPage is the largest page that the API returns.
 const MaxPage = 1000
 
-// pageSize returns how many deployments to request next.
+// pageSize returns how many items to request next.
 func pageSize(limit uint32, have int) uint32 {
 	if limit == 0 {
 		return MaxPage

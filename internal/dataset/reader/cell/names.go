@@ -2,6 +2,7 @@ package cell
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -63,9 +64,9 @@ func Key(position int, name string) []byte {
 // List quotes the first names of columns or tables for a message.
 func List(names []string) string {
 	const limit = 30
-	var quoted []string
-	for _, name := range names {
-		quoted = append(quoted, fmt.Sprintf("%.100q", name))
+	items := slices.Clone(quantity.Truncate(names, limit))
+	for i := range min(len(names), limit) {
+		items[i] = fmt.Sprintf("%.100q", names[i])
 	}
-	return strings.Join(quantity.Truncate(quoted, limit), ", ")
+	return strings.Join(items, ", ")
 }
