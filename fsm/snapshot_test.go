@@ -25,7 +25,7 @@ var update = flag.Bool("update", false, "write the newest golden files")
 // v1.snap never changes, because clusters have such files. The same is true for
 // this one once a release has written it. Until then, write it again (-update)
 // when records get a new field.
-const newestGolden = "v5.snap"
+const newestGolden = "v6.snap"
 
 // newestReleasedFormat is the newest format whose golden snapshot -update must leave alone.
 const newestReleasedFormat = FifthFormat
@@ -190,6 +190,7 @@ var goldenHashes = map[string]string{
 	"v3.snap": "e08884230749ccb98731dd4a86d0b7ac3626ad736201c158ff3490469a5c6e2c",
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
 	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
+	"v6.snap": "a6bb3c2a93468fed9f576a2c1885bfa6616cbd338df7a5adeb53f432ffc5e096",
 }
 
 func TestSnapshotInfo(t *testing.T) {
