@@ -1,7 +1,7 @@
 # Comments each pull request of a configuration repository with what it would change. Copy this file to
 # .gitea/workflows/honua-plan.yml (Forgejo: .forgejo/workflows) and comment-plan.sh to .gitea/comment-plan.sh.
 # The image of the runner needs curl and jq.
-# Set the variable HONUA_VERSION to the commit or version that the nodes run (honua version).
+# Set the variable HONUA_VERSION to the version that the nodes run (honua version), or to the commit of a -dev build.
 name: Honua plan
 on: pull_request
 jobs:
@@ -12,7 +12,9 @@ jobs:
         with: { fetch-depth: 0 } # plans compare commits
       - uses: actions/setup-go@v5
         with: { go-version: stable }
-      - run: go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
+      - run: |
+          case $HONUA_VERSION in [0-9]*.*) HONUA_VERSION=v$HONUA_VERSION ;; esac
+          go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
         env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
       - run: bash .gitea/comment-plan.sh
         env:

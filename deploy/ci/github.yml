@@ -1,7 +1,7 @@
 # Comments each pull request of a configuration repository with what it would change. Copy this file to
 # .github/workflows/honua-plan.yml and comment-plan.sh to .github/comment-plan.sh. GitHub lets the jobs of forks and of
 # Dependabot write no comments: their plans are in the summary of the job.
-# Set the variable HONUA_VERSION to the commit or version that the nodes run (honua version).
+# Set the variable HONUA_VERSION to the version that the nodes run (honua version), or to the commit of a -dev build.
 name: Honua plan
 on: pull_request
 permissions:
@@ -17,7 +17,9 @@ jobs:
         with: { go-version: stable, cache: false }
       - uses: actions/cache@v5
         with: { path: ~/go/bin/honua, key: "honua-${{ runner.arch }}-${{ vars.HONUA_VERSION }}" }
-      - run: test -x ~/go/bin/honua || go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
+      - run: |
+          case $HONUA_VERSION in [0-9]*.*) HONUA_VERSION=v$HONUA_VERSION ;; esac
+          test -x ~/go/bin/honua || go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
         env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
       - run: bash .github/comment-plan.sh
         env:
