@@ -131,7 +131,7 @@ func TestI15NothingLeavesBeforeTheDiskIsChecked(t *testing.T) {
 // Nothing begins at a node that is about to end, and whoever wanted it can go to another one.
 func TestNothingBeginsAtTheEnd(t *testing.T) {
 	cfg := validConfig()
-	cfg.DataDirectory, cfg.Network, cfg.RaftBind = t.TempDir(), tcpNetwork{}, "127.0.34.1:0"
+	cfg.DataDirectory, cfg.Network, cfg.RaftBind = t.TempDir(), tcpNetwork{}, "127.0.0.1:0"
 	n, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)

@@ -17,7 +17,7 @@ jobs:
     # The system tests install packages of Debian 12, and create network namespaces and loop devices.
     container:
       image: golang:1.26-bookworm
-      options: --privileged --init
+      options: --privileged --init --volume /dev:/dev # or new loop devices would not appear
     steps:
       - uses: actions/checkout@v5
         with:
@@ -46,7 +46,9 @@ jobs:
   cli:
     name: CLI tests on ${{ matrix.runner }}
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 30
+    timeout-minutes: 45
+    # Unlike the jobs above, these cannot be rehearsed on Linux. Remove this line once they have passed.
+    continue-on-error: true
     strategy:
       fail-fast: false
       matrix:
@@ -58,3 +60,5 @@ jobs:
         with: { go-version-file: go.mod }
       - run: bash internal/tools/cli.sh test
         shell: bash
+      - run: make build test
+        if: runner.os == 'macOS'

@@ -18,7 +18,7 @@ import (
 func TestDocumentedMapServer(t *testing.T) {
 	t.Parallel()
 	c, dir := harness.Start(t, harness.Options{Nodes: 1}), t.TempDir()
-	shell := pages.Shell{Dir: dir, Places: []string{"/etc/mapserver", dir, "localhost:5000", c.Nodes[0].HTTP}}
+	shell := pages.Shell{Dir: dir, Places: []string{"/etc/mapserver", dir, "127.0.0.1:5000", c.Nodes[0].HTTP}}
 	must(t, os.WriteFile(filepath.Join(dir, "honua.map"), []byte(shell.Here(pages.One(t, "text mapfile").Text)), 0o600))
 	var last string
 	for _, line := range pages.One(t, "console mapserver").Commands() {

@@ -85,11 +85,12 @@ func TestJoinsNobody(t *testing.T) {
 
 // It is enough if one of the seeds answers.
 func TestContactWithSeeds(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.34.1:0")
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, free := listener.Addr().String(), strings.Replace(listener.Addr().String(), "127.0.34.1", "127.0.34.2", 1)
+	own := listener.Addr().String()
+	const free = "127.0.0.1:0" // nothing can listen there
 	if err := listener.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -153,6 +154,9 @@ func TestLimits(t *testing.T) {
 		if found := c.Models(t.Context(), before, after, files.open); len(found) != 1 || found[0].Change.String() != want+"; publishes the column new" {
 			t.Errorf("%v, not %s", found, want)
 		}
+	}
+	if runtime.GOOS != "linux" {
+		return // only Linux enforces a child's memory limit
 	}
 	large := files.model(catalog.Layer{}, strings.Replace(three, `"Point","coordinates":[7,47]`, `"MultiPoint","coordinates":[`+strings.Repeat("[7,47],", 1<<20)+"[7,47]]", 1))
 	c := Comparer{Executable: smallWorker(t), Indexes: indexes, MaxMemory: 32 << 20}

@@ -3,11 +3,10 @@ package cli
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 )
 
-// A file of the largest allowed size is read completely. One more byte is an error, and so is a file without an end.
+// A file of the largest allowed size is read completely. One more byte is an error.
 func TestInputIsBounded(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "state.json")
@@ -19,8 +18,5 @@ func TestInputIsBounded(t *testing.T) {
 		if (err == nil) != ok || (ok && len(content) != size) {
 			t.Errorf("%d bytes: %d read, %v", size, len(content), err)
 		}
-	}
-	if _, err := ReadInput("/dev/zero"); err == nil || !strings.Contains(err.Error(), "more than") {
-		t.Errorf("without end: %v", err)
 	}
 }

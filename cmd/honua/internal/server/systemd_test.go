@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"net"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -18,7 +17,9 @@ import (
 // notifications of a service.
 func manager(t *testing.T) *net.UnixConn {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "notify")
+	// A socket's path is limited to about 100 bytes, which a temporary directory on macOS can exceed.
+	t.Chdir(t.TempDir())
+	const path = "notify"
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)

@@ -31,24 +31,48 @@ func (l *lockedBuffer) String() string {
 	return l.b.String()
 }
 
+// hostListener attributes each connection to the next of its hosts, because macOS has only one loopback address.
+type hostListener struct {
+	net.Listener
+	hosts <-chan string
+}
+
+func (l hostListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	remote := *conn.RemoteAddr().(*net.TCPAddr)
+	remote.IP = net.ParseIP(<-l.hosts)
+	return hostConn{conn, &remote}, nil
+}
+
+type hostConn struct {
+	net.Conn
+	remote net.Addr
+}
+
+func (c hostConn) RemoteAddr() net.Addr { return c.remote }
+
 // rig is a listener with limits on loopback. accepted has the connections that
 // it accepted.
 type rig struct {
 	t        *testing.T
 	address  string
+	hosts    chan string
 	accepted chan net.Conn
 	log      *lockedBuffer
 }
 
 func newRig(t *testing.T, c Config) *rig {
 	t.Helper()
-	r := &rig{t: t, accepted: make(chan net.Conn, 100), log: &lockedBuffer{}}
+	r := &rig{t: t, hosts: make(chan string, 100), accepted: make(chan net.Conn, 100), log: &lockedBuffer{}}
 	inner, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.Logger = slog.New(slog.NewTextHandler(r.log, nil))
-	bounded, err := New(inner, c)
+	bounded, err := New(hostListener{inner, r.hosts}, c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,8 +94,8 @@ func newRig(t *testing.T, c Config) *rig {
 
 func (r *rig) dial(from string) net.Conn {
 	r.t.Helper()
-	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from)}}
-	conn, err := dialer.DialContext(r.t.Context(), "tcp", r.address)
+	r.hosts <- from
+	conn, err := new(net.Dialer).DialContext(r.t.Context(), "tcp", r.address)
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -1,0 +1,32 @@
+package cluster
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"testing"
+)
+
+// A peer can connect even if another host opens any number of silent connections, because the handshakes of each host
+// are limited. The other host is a second loopback address, which macOS lacks.
+func TestOneStrangerKeepsNoPeerOut(t *testing.T) {
+	ca := newAuthority(t)
+	identity := ca.identityOf("server.tcp.honua")
+	node := tcpCluster(t, 1, func(c *Config) { c.TLS = identity })[0]
+	stranger := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 7)}}
+	for range 4 * waitingHandshakes {
+		conn, err := stranger.DialContext(t.Context(), "tcp", node.cfg.RaftAdvertise)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { conn.Close() })
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), handshakeTimeout)
+	defer cancel()
+	peer := tls.Dialer{Config: identity.ClientConfig("server.tcp.honua")}
+	conn, err := peer.DialContext(ctx, "tcp", node.cfg.RaftAdvertise)
+	if err != nil {
+		t.Fatalf("a peer is kept out: %v", err)
+	}
+	conn.Close()
+}
