@@ -57,7 +57,7 @@ $(TEST_BIN):
 ##@ Everyday
 
 .PHONY: run
-run: ## build honua and run a three-node cluster on this machine; the first run has a change to approve (DEV_FLAGS=…)
+run: ## build honua and run a three-node cluster on this machine; the first run holds back a broken export (DEV_FLAGS=…)
 	@echo "building $(BIN); from nothing this takes a minute or two"
 	@$(MAKE) --no-print-directory --silent build
 	@exec $(BIN) dev $(or $(DEV_FLAGS),$(if $(wildcard .honua-dev),,--demo))
@@ -199,7 +199,7 @@ corruptions: ## damage CORRUPTIONS files of the nodes of a running cluster, one 
 	go test -count=1 -tags system -run '^TestCorruptions$$' -timeout 0 ./test/system -v -corruptions $(CORRUPTIONS) | grep -v '^ *\(=== \|--- the end\)'
 
 .PHONY: bench
-bench: ## measure real clusters on this machine; about 15 minutes, results in dist/bench (BENCH_FLAGS='-run failover -n 20')
+bench: ## measure real clusters on this machine; results in dist/bench (BENCH_FLAGS='-run failover -n 20')
 	go run ./test/bench $(BENCH_FLAGS)
 
 .PHONY: bench-go
