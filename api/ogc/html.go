@@ -365,7 +365,7 @@ func (d *pageData) complete(query url.Values, properties []catalog.Property) {
 // layerFacts is what a page says about a layer beside its document.
 type layerFacts struct {
 	properties  []catalog.Property // in the order of the layer
-	web         bool               // pages of other sites may read it
+	web         bool               // pages of any origin may read it, as a saved sample must
 	catalog     string             // the title of all services
 	description string             // of all services
 	terms       catalog.Terms
@@ -378,7 +378,7 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 	x := &exchange{h: h, w: refusal, r: r.Clone(r.Context())}
 	x.r.URL.RawQuery = ""
 	x.resolve(r.Context(), func(ctx context.Context) {
-		facts.web = x.documents.cors.settings.Enabled
+		facts.web = x.documents.cors.settings.Enabled && x.documents.cors.any
 		about := x.documents.catalog.Model().About
 		facts.catalog, facts.description = about.Title, about.Description
 		if x.at.route == routeLanding {

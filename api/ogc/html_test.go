@@ -162,7 +162,7 @@ func TestConditionsOfThePage(t *testing.T) {
 func TestUseThisLayer(t *testing.T) {
 	b := pageBench(t)
 	base := b.server.URL + "/ogc"
-	b.get("/ogc/collections/towns?f=html").shows(t, "Use this layer", "Cors.Enabled",
+	b.get("/ogc/collections/towns?f=html").shows(t, "Use this layer", `"Cors": { "Enabled": true, "AllowedOrigins": ["*"] }`,
 		"curl '"+base+"/collections/towns/items?f=json&limit=100'", "ogr2ogr 'towns.gpkg' 'OAPIF:"+base+"' 'towns'", base+"/collections/towns/tiles/WebMercatorQuad?f=tilejson")
 	if got := Usages("http://h/ogc", `a'b"</script>`)[2].Text; got != `ogr2ogr 'a'\''b---script-.gpkg' 'OAPIF:http://h/ogc' 'a'\''b"</script>'` {
 		t.Error(got)

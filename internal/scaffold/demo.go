@@ -3,9 +3,9 @@ package scaffold
 import (
 	"bytes"
 	"path"
-	"slices"
-	"strings"
+	"regexp"
 	"time"
+	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/gitsync"
 )
@@ -17,9 +17,14 @@ const demoChecks = `          "checks": [
           ],
 `
 
-// DemoFiles returns the first commit of a demo. Its layer has checks, and its data have mistakes that CommitDemoChange corrects.
+// DemoFiles returns the first commit of a demo. Its layer has checks. Every environment has the settings of development:
+// with CORS the portal's web samples work, and without caching a decision shows at once.
 func DemoFiles() ([]File, error) {
 	files, err := Files()
+	if err != nil {
+		return nil, err
+	}
+	settings, err := templates.ReadFile("template/appsettings.development.json")
 	if err != nil {
 		return nil, err
 	}
@@ -28,27 +33,29 @@ func DemoFiles() ([]File, error) {
 		switch path.Base(file.Path) {
 		case "metadata.json":
 			files[i].Content = bytes.Replace(file.Content, []byte(properties), []byte(demoChecks+properties), 1)
-		case CitiesFile:
-			files[i].Content = citiesWithMistakes()
+		case "appsettings.json":
+			files[i].Content = settings
 		}
 	}
 	return files, nil
 }
 
-// citiesWithMistakes returns the sample data with two cities missing, one misplaced, and two wrong values.
-func citiesWithMistakes() []byte {
-	lines := slices.DeleteFunc(strings.SplitAfter(string(cities), "\n"), func(line string) bool {
-		return strings.Contains(line, `"Nairobi"`) || strings.Contains(line, `"Stockholm"`)
-	})
-	mistakes := strings.NewReplacer("[-3.7038,", "[3.7038,", `"Kyiv"`, `"Kiev"`, "16047000", "1604700")
-	return []byte(mistakes.Replace(strings.Join(lines, "")))
+// brokenExport returns the sample data with two common accidents: cities that a geocoder did not find are at 0,0, and
+// UTF-8 was read as Latin-1.
+func brokenExport() []byte {
+	notFound := regexp.MustCompile(`("(?:Toronto|Lima|Stockholm|Mumbai|Johannesburg)".*"coordinates": )\[.*?\]`)
+	var garbled []byte
+	for _, b := range notFound.ReplaceAll(cities, []byte("${1}[0, 0]")) {
+		garbled = utf8.AppendRune(garbled, rune(b))
+	}
+	return garbled
 }
 
-// CommitDemoChange corrects the data of a repository that was made from DemoFiles, and returns the commit. It fails with
+// CommitDemoChange commits a broken export to a repository that was made from DemoFiles, and returns the commit. It fails with
 // gitsync.ErrConfig if the repository has changed since its first commit.
 func CommitDemoChange(dir string, by Author, first string) (commit string, err error) {
 	return gitsync.AddCommit(dir, first, gitsync.FirstCommit{
-		Branch: Branch, Files: map[string][]byte{CitiesPath: Cities()}, Message: "Add two cities, and correct three",
+		Branch: Branch, Files: map[string][]byte{CitiesPath: brokenExport()}, Message: "Update the cities from the nightly export",
 		Author: by.Name, Email: by.Email, When: time.Now(),
 	})
 }

@@ -253,26 +253,35 @@ func (d *dev) checkCommit() {
 	}
 }
 
-// The demo is ready with a change that awaits approval, and prints its URL. A later run without the flag still has it.
+// The demo holds back a broken export from /ogc, and prints its URL. A later run without the flag still has it.
 func TestDevDemo(t *testing.T) {
 	t.Parallel()
 	d := &dev{t: t, dir: t.TempDir(), output: filepath.Join(t.TempDir(), "output"), ports: harness.TakePorts(t)}
 	d.start("--demo", "--base-http", strconv.Itoa(d.ports.HTTP()), "--base-port", strconv.Itoa(d.ports.Base()))
 	site := "http://" + d.nodes()[0].HTTPAddress
-	cities := func(environment string) int {
+	misplaced := func(base string) int {
 		var page struct{ NumberMatched int }
-		r, err := harness.Get(t.Context(), site+"/environments/"+environment+"/ogc/collections/cities/items")
+		r, err := harness.Get(t.Context(), site+base+"/collections/cities/items?bbox=-1,-1,1,1")
 		if err != nil || r.Decode(&page) != nil {
 			t.Fatalf("%v: %s", err, r.Body)
+		}
+		if r.Header.Get("Access-Control-Allow-Origin") != "*" {
+			t.Errorf("the portal's web samples cannot read %s", base)
 		}
 		return page.NumberMatched
 	}
 	before := d.deployments()
 	at := slices.IndexFunc(before, func(line string) bool { return strings.HasSuffix(line, " AwaitingApproval") })
-	if at < 0 || cities(development) != 60 || cities("production") != 58 {
+	if at < 0 || misplaced("/environments/development/ogc") != 5 || misplaced("/ogc") != 0 {
 		t.Fatalf("%v\n%s", before, d.said())
 	}
 	id, _, _ := strings.Cut(before[at], " ")
+	plan := d.cli("deployment", "plan", "-e", "production").Expect(t, 0).Out
+	for _, want := range []string{"Risk Level: High", "(outliers)", "(garbled-text)"} {
+		if !strings.Contains(plan, want) {
+			t.Errorf("the plan lacks %q:\n%s", want, plan)
+		}
+	}
 	d.stop()
 
 	d.start()
@@ -281,8 +290,8 @@ func TestDevDemo(t *testing.T) {
 	}
 	d.cli("deployment", "approve", id).Expect(t, 0)
 	harness.Eventually(t, harness.DeployWithin, func() error {
-		if n := cities("production"); n != 60 {
-			return fmt.Errorf("production has %d cities", n)
+		if n := misplaced("/ogc"); n != 5 {
+			return fmt.Errorf("production has %d cities at 0,0", n)
 		}
 		return nil
 	})

@@ -32,14 +32,6 @@ func (o Options) checkDemo(occupied bool) error {
 	return nil
 }
 
-// withDemoEnvironment adds the environment in which the demo's change waits.
-func withDemoEnvironment(environments []string) []string {
-	if slices.Contains(environments, demoEnvironment) {
-		return environments
-	}
-	return append(slices.Clip(environments), demoEnvironment)
-}
-
 // startDemo commits the demo's change once the first commit is deployed, and waits until every environment has deployed the
 // change or asks for an approval. It does nothing if an earlier run has made the commit.
 func (c *Cluster) startDemo(ctx context.Context) error {
@@ -70,7 +62,7 @@ func (c *Cluster) startDemo(ctx context.Context) error {
 		c.say("the demo's change is left out, because %s has been edited", l.repo)
 		return nil
 	}
-	c.say("committed a change to the cities")
+	c.say("committed a broken export of the cities")
 	return c.awaitEnvironments(ctx, cluster, func(e *pb.Environment) bool {
 		d := e.GetCurrentDeployment()
 		return d.GetCommit() == commit && (awaitsApproval(d) || isDeployed(e))
@@ -119,5 +111,6 @@ func (c *Cluster) demoInvitation(ctx context.Context) string {
 	if err != nil || !awaitsApproval(d) {
 		return ""
 	}
-	return fmt.Sprintf("A change to %s awaits your approval:\n  http://%s/ui/deployments/%s\n\n", demoEnvironment, c.layout.nodes[0].http, terminal.Sanitize(d.GetId()))
+	return fmt.Sprintf("A change to %s is held back. See why, and approve or reject it:\n  http://%s/ui/deployments/%s\n\n",
+		demoEnvironment, c.layout.nodes[0].http, terminal.Sanitize(d.GetId()))
 }

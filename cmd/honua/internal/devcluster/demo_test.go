@@ -2,6 +2,7 @@ package devcluster
 
 import (
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -80,6 +81,28 @@ func TestBaseMapReachesTheNodes(t *testing.T) {
 	for _, value := range []string{"OSM", "https://tiles.example.org/{z}/{x}", "tiles.example.org/{z}/{x}/{y}", "ftp://tiles.example.org/{z}/{x}/{y}"} {
 		if _, err := planWith(t, t.TempDir(), func(o *Options) { o.BaseMap = value }); err == nil {
 			t.Errorf("%q is accepted", value)
+		}
+	}
+}
+
+func TestDirectoryRemembersItsEnvironments(t *testing.T) {
+	type run struct{ flag, want string }
+	for demo, runs := range map[bool][]run{
+		false: {{"", "development"}, {"staging production", "staging production"}, {"", "staging production"}},
+		true:  {{"", "production development"}, {"staging", "staging production"}, {"", "staging production"}},
+	} {
+		dir := t.TempDir()
+		for i, run := range runs {
+			layout, err := planWith(t, dir, func(o *Options) {
+				o.Demo = demo && i == 0
+				o.Environments = strings.Fields(run.flag)
+			})
+			if err == nil {
+				err = New(layout, Config{Out: io.Discard}).prepare()
+			}
+			if got := strings.Join(layout.environments, " "); err != nil || got != run.want {
+				t.Fatalf("demo %t, run %d serves %q (%v), want %q", demo, i, got, err, run.want)
+			}
 		}
 	}
 }

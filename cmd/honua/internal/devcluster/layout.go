@@ -45,6 +45,8 @@ type record struct {
 	BaseHTTP   int    `json:"baseHttp"`
 	BasePort   int    `json:"basePort"`
 	Scaffolded string `json:"scaffoldedCommit"`
+	// Environments are those of the last run. Releases before 0.6.0 did not record them.
+	Environments []string `json:"environments,omitempty"`
 	// Demo means that the cluster was created with --demo, and DemoStarted that its change has been committed.
 	Demo        bool `json:"demo,omitempty"`
 	DemoStarted bool `json:"demoStarted,omitempty"`

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
@@ -16,14 +17,14 @@ type Options struct {
 	Dir string
 	// Repo is the Git working tree to follow, or the folder with the configuration in one. If it is "", the command creates one in Dir.
 	Repo string
-	// Environments are served, the first of them at /ogc.
+	// Environments are served, the first of them at /ogc. If there are none, those of the last run are served.
 	Environments []string
 	// BaseHTTP is the HTTP port of the first node, and the other nodes have the next ones. BasePort is the gRPC port of
 	// the first node.
 	BaseHTTP, BasePort int
 	// PostGIS makes an example that reads from a database.
 	PostGIS bool
-	// Demo adds an environment with a change that awaits approval. Later runs in the same directory keep that environment.
+	// Demo adds an environment that holds back a broken export. Later runs in the same directory keep that environment.
 	Demo bool
 	// BaseMap is the URL template of raster tiles for the background of maps, "osm" for OpenStreetMap's, or empty.
 	BaseMap string
@@ -36,6 +37,8 @@ const (
 	DefaultBaseHTTP = 5000
 	DefaultBasePort = 7700
 	maxNodes        = 9
+
+	defaultEnvironment = "development"
 )
 
 // Plan decides how to run the cluster, from the flags and from the record of an earlier run. changed reports whether a
@@ -45,7 +48,7 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 	if err != nil {
 		return Layout{}, fmt.Errorf("--dir: %w", err)
 	}
-	layout := Layout{dir: dir, environments: o.Environments, repo: filepath.Join(dir, "config"), branch: scaffold.Branch, ownRepo: true, postgis: o.PostGIS}
+	layout := Layout{dir: dir, repo: filepath.Join(dir, "config"), branch: scaffold.Branch, ownRepo: true, postgis: o.PostGIS}
 	earlier, found, err := readRecord(layout.recordFile())
 	if err != nil {
 		return Layout{}, err
@@ -60,9 +63,7 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 		return Layout{}, err
 	}
 	demo := o.Demo || (earlier.Demo && o.Repo == "")
-	if demo {
-		layout.environments = withDemoEnvironment(o.Environments)
-	}
+	layout.environments = o.chooseEnvironments(earlier, demo)
 	layout.baseMap, err = parseBaseMap(o.BaseMap)
 	if err != nil {
 		return Layout{}, err
@@ -84,7 +85,25 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 	}
 	layout.record = record{Nodes: o.Nodes, BaseHTTP: o.BaseHTTP, BasePort: o.BasePort, Scaffolded: layout.scaffolded}
 	layout.record.Demo, layout.record.DemoStarted = demo, earlier.DemoStarted
+	layout.record.Environments = layout.environments
 	return layout, nil
+}
+
+// chooseEnvironments returns the environments to serve: those of the flag, else those of the last run, else the defaults.
+func (o Options) chooseEnvironments(earlier record, demo bool) []string {
+	chosen := o.Environments
+	if len(chosen) == 0 && earlier.Demo == demo { // the user's own repository does not inherit the demo's
+		chosen = earlier.Environments
+	}
+	switch {
+	case len(chosen) == 0 && demo:
+		return []string{demoEnvironment, defaultEnvironment}
+	case len(chosen) == 0:
+		return []string{defaultEnvironment}
+	case demo && !slices.Contains(chosen, demoEnvironment):
+		return append(slices.Clip(chosen), demoEnvironment)
+	}
+	return chosen
 }
 
 // continueFrom uses the settings with which the cluster in the directory was made. It refuses flags that would change

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -42,7 +41,7 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 			if err := cli.CheckRunsNodes(cmd.CommandPath()); err != nil {
 				return err
 			}
-			o.Environments = strings.Split(environments.String(), ",")
+			o.Environments = environments
 			layout, err := devcluster.Plan(o, cmd.Flags().Changed)
 			if err != nil {
 				return err
@@ -64,11 +63,12 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 	flags.IntVar(&o.Nodes, "nodes", devcluster.DefaultNodes, "how many nodes, 1 to 9")
 	flags.StringVar(&o.Dir, "dir", devcluster.DefaultDir, "directory for the repository and the nodes' data")
 	flags.StringVar(&o.Repo, "repo", "", "follow the branch that is checked out in this Git working tree, instead of creating one")
-	flags.VarP(&environments, "environment", "e", "the environment to serve, or several with commas; the first is at /ogc")
+	flags.VarP(&environments, "environment", "e",
+		"the environments to serve, with commas; the first is at /ogc (default: as last time, or development)")
 	flags.IntVar(&o.BaseHTTP, "base-http", devcluster.DefaultBaseHTTP, "HTTP port of the first node; the others follow")
 	flags.IntVar(&o.BasePort, "base-port", devcluster.DefaultBasePort, "gRPC port of the first node; its Raft and gossip ports come next, and each further node is ten higher")
 	flags.BoolVar(&o.PostGIS, "postgis", false, "create an example whose cities are in PostGIS, in $DB_CONNECTION_STRING or the database of 'make dev-postgis'")
-	flags.BoolVar(&o.Demo, "demo", false, "add the environment production, with a change that awaits approval")
+	flags.BoolVar(&o.Demo, "demo", false, "serve production, which holds back a broken export for your decision")
 	flags.StringVar(&o.BaseMap, "base-map", "", "raster tiles for the background of maps: a URL with {z}, {x} and {y}, or osm for OpenStreetMap")
 	flags.BoolVar(&noRestart, "no-restart", false, "do not restart nodes that exit")
 	return command
@@ -77,7 +77,7 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 // environmentList is the value of a flag that can be repeated, or have commas.
 type environmentList []string
 
-func (l *environmentList) String() string { return cmp.Or(strings.Join(*l, ","), "development") }
+func (l *environmentList) String() string { return strings.Join(*l, ",") }
 
 func (l *environmentList) Type() string { return "string" }
 
