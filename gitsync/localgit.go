@@ -164,7 +164,9 @@ func fetchHint(dir, revision string) string {
 		shallow = exists(filepath.Join(found.Common, "shallow"))
 	}
 	branch, remote := strings.CutPrefix(revision, "origin/")
-	branch = strings.TrimRight(branch, "~^0123456789")
+	if suffix := strings.IndexAny(branch, "~^"); suffix >= 0 {
+		branch = branch[:suffix]
+	}
 	command := "git -C " + shell.QuoteIfNeeded(dir) + " fetch"
 	if shallow {
 		command += " --unshallow"

@@ -132,6 +132,8 @@ func TestShallowClone(t *testing.T) {
 	s.repo.Commit(gitserver.Change{Branch: "topic", Files: sample(nil)})
 	for revision, command := range map[string]string{
 		"HEAD~1": "fetch --unshallow", first: "fetch --unshallow", "origin/topic": "fetch --unshallow origin topic:refs/remotes/origin/topic",
+		"origin/v2026":    "fetch --unshallow origin v2026:refs/remotes/origin/v2026",
+		"origin/v2026~2^": "fetch --unshallow origin v2026:refs/remotes/origin/v2026",
 	} {
 		if _, err := ReadRevision(t.Context(), clone, revision, "production", Limits{}); err == nil || !strings.HasSuffix(err.Error(), "run git -C "+clone+" "+command) {
 			t.Errorf("%s: %v", revision, err)

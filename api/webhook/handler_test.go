@@ -29,6 +29,7 @@ func senders() []sender {
 		{"github", "github", githubDelivery(pushed)},
 		{"gitea", "gitea", giteaDelivery(pushed)},
 		{"forgejo", "forgejo", forgejoDelivery(pushed)},
+		{"gogs", "gitea", gogsDelivery(pushed)},
 		{"gitlab", "gitlab", gitlabDelivery(gitlab)},
 		{"gitlab", "gitlab", standardDelivery(gitlab, admintest.Epoch)},
 		{"bitbucket", "bitbucket", cloudDelivery(cloud)},

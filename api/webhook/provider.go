@@ -27,9 +27,9 @@ type provider struct {
 	barePings bool
 }
 
-// providers returns the kinds of hosts, in the order in which they are tried. Forgejo sends Gitea's headers too, and
-// both send GitHub's, so theirs come first. Both sign the payload before they put it into a form (go-gitea/gitea
-// services/webhook/deliver.go); GitHub signs the body as it is sent.
+// providers returns the kinds of hosts, in the order in which they are tried. Forgejo sends Gitea's headers too, Gitea
+// those of Gogs, and Gogs some of GitHub's. The first three sign the payload before they put it into a form
+// (go-gitea/gitea services/webhook/deliver.go); GitHub signs the body as it is sent.
 //
 // Bitbucket Data Center sends its connection test without a signature, whether a secret is set or not
 // (runatlantis/atlantis issue 474 shows the headers).
@@ -42,6 +42,10 @@ func providers() []provider {
 		{
 			name: "gitea", also: "forgejo", event: "X-Gitea-Event", pushes: []string{"push"}, delivery: []string{"X-Gitea-Delivery"},
 			verify: hmacHeaders("X-Gitea-Signature", "X-Hub-Signature-256"), read: readRef, forms: true, signsPayload: true,
+		},
+		{
+			name: "gogs", also: "gitea", event: "X-Gogs-Event", pushes: []string{"push"}, delivery: []string{"X-Gogs-Delivery"},
+			verify: hmacHeaders("X-Gogs-Signature"), read: readRef, forms: true, signsPayload: true,
 		},
 		{
 			name: "gitlab", event: "X-Gitlab-Event", pushes: []string{"push hook", "tag push hook", "system hook"},

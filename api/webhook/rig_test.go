@@ -156,6 +156,14 @@ func giteaDelivery(body string) delivery {
 	return githubDelivery(body).with("X-Gitea-Event", "push", "X-Gitea-Delivery", "f6266f16", "X-Gitea-Signature", hexOf(secret, body))
 }
 
+// gogsDelivery has GitHub's event header, but not its signature.
+func gogsDelivery(body string) delivery {
+	return delivery{body: body, header: map[string]string{
+		"Content-Type": "application/json", "X-GitHub-Event": "push",
+		"X-Gogs-Event": "push", "X-Gogs-Delivery": "b7266f16", "X-Gogs-Signature": hexOf(secret, body),
+	}}
+}
+
 func forgejoDelivery(body string) delivery {
 	return giteaDelivery(body).with("X-Forgejo-Event", "push", "X-Forgejo-Delivery", "a4266f16", "X-Forgejo-Signature", hexOf(secret, body))
 }

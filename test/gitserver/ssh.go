@@ -179,7 +179,7 @@ func (s *SSH) session(channel ssh.Channel, wishes <-chan *ssh.Request) {
 	var environment []string
 	for wish := range wishes {
 		switch wish.Type {
-		case "env":
+		case "env": // never answered, as by the server built into Gogs
 			var variable struct{ Name, Value string }
 			_ = ssh.Unmarshal(wish.Payload, &variable)
 			s.mu.Lock()
@@ -188,7 +188,6 @@ func (s *SSH) session(channel ssh.Channel, wishes <-chan *ssh.Request) {
 			if accepted {
 				environment = append(environment, variable.Name+"="+variable.Value)
 			}
-			_ = wish.Reply(accepted, nil)
 		case "exec":
 			var command struct{ Line string }
 			_ = ssh.Unmarshal(wish.Payload, &command)

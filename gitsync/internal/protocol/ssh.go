@@ -100,7 +100,11 @@ func (s *sshSession) start(auth *sshAuth, r Remote) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 	}
-	_ = s.session.Setenv("GIT_PROTOCOL", "version=2") // refused by many servers, which is fine
+	// Like OpenSSH, ask for no reply: many servers refuse the variable, which is fine, and some never answer.
+	variable := struct{ Name, Value string }{"GIT_PROTOCOL", "version=2"}
+	if _, err := s.session.SendRequest("env", false, ssh.Marshal(variable)); err != nil {
+		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
+	}
 	if err := s.session.Start("git-upload-pack " + shellQuote(r.Path)); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 	}
