@@ -57,7 +57,9 @@ func (o *OIDC) Examine(ctx context.Context, groups bool) []Finding {
 	if lacks(document.Claims, o.config.IdentityClaim) {
 		add("IdentityClaim", "is %s, which is not among the claims that the issuer lists: check that its ID tokens have it", o.config.IdentityClaim)
 	}
-	if groups && lacks(document.Claims, o.config.GroupsClaim) {
+	// Dex lists groups only as a scope, which adds the claim of that name.
+	byScope := slices.Contains(document.Scopes, o.config.GroupsClaim)
+	if groups && !byScope && lacks(document.Claims, o.config.GroupsClaim) {
 		add("GroupsClaim", "is %s, which is not among the claims that the issuer lists: check that its ID tokens have it, or groups have no role", o.config.GroupsClaim)
 	}
 	if o.config.ClientID == "" {

@@ -1,6 +1,10 @@
 package auth_test
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,6 +40,24 @@ func TestIssuerIsExamined(t *testing.T) {
 		}
 		if strings.Join(keys, " ") != test.want {
 			t.Errorf("%s: %+v", name, found)
+		}
+	}
+}
+
+func TestGroupsMayBeListedOnlyAsAScope(t *testing.T) {
+	for scope, warns := range map[string]bool{"groups": false, "profile": true} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			fmt.Fprintf(w, `{"issuer": "http://%s", "jwks_uri": "http://%[1]s/keys",
+				"claims_supported": ["sub", "email"], "scopes_supported": ["openid", %q]}`, r.Host, scope)
+		}))
+		t.Cleanup(server.Close)
+		issuer, err := auth.NewOIDC(auth.OIDCConfig{Issuer: server.URL, Audience: "honua"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		found := issuer.Examine(t.Context(), true)
+		if slices.ContainsFunc(found, func(f auth.Finding) bool { return f.Key == "GroupsClaim" }) != warns {
+			t.Errorf("with the scope %s: %+v", scope, found)
 		}
 	}
 }

@@ -100,3 +100,17 @@ func TestConfiguredScopesReplaceThoseThatTheIssuerLists(t *testing.T) {
 		t.Errorf("%s, %v", page, err)
 	}
 }
+
+func TestSessionSurvivesAnOutageBehindDex(t *testing.T) {
+	o := newOffice(t, authtest.Products()["Dex"])
+	session := o.signIn(0)
+	o.issuer.Alter(func(answer map[string]any) int {
+		answer["error"] = "invalid_request"
+		return http.StatusInternalServerError
+	})
+	o.pass(4 * time.Minute)
+	fresh, _, err := o.nodes[0].Fresh(t.Context(), session)
+	if asked, _ := o.issuer.Renewed(); err != nil || fresh != session || asked != 1 {
+		t.Errorf("after %d attempts to renew it, the session is lost: %v", asked, err)
+	}
+}

@@ -39,9 +39,14 @@ func TestASignInOutlivesItsTokenAndAnOutageButNotABlock(t *testing.T) {
 		t.Fatalf("%+v, %v", session, err)
 	}
 	ago.Store(0)
-	issuer.Alter(func(map[string]any) int { return http.StatusBadGateway })
-	if err := session.Renew(t.Context()); err == nil || errors.Is(err, login.ErrEnded) {
-		t.Errorf("during an outage: %v", err)
+	for status, code := range map[int]string{502: "", 500: "invalid_request", 429: "access_denied"} {
+		issuer.Alter(func(answer map[string]any) int {
+			answer["error"] = code
+			return status
+		})
+		if err := session.Renew(t.Context()); err == nil || errors.Is(err, login.ErrEnded) {
+			t.Errorf("during an outage with status %d: %v", status, err)
+		}
 	}
 	issuer.Alter(nil)
 	if err := session.Renew(t.Context()); err != nil || session.Due() {
@@ -53,7 +58,7 @@ func TestASignInOutlivesItsTokenAndAnOutageButNotABlock(t *testing.T) {
 			t.Errorf("blocked: %v", err)
 		}
 	}
-	if asked, _ := issuer.Renewed(); asked != 3 {
+	if asked, _ := issuer.Renewed(); asked != 5 {
 		t.Errorf("the issuer was asked %d times", asked)
 	}
 }

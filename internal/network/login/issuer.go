@@ -109,9 +109,15 @@ func (d *Document) RevocationURL() string {
 }
 
 // EndsSession reports whether an issuer that answers a refresh token with this error will never accept it. Dex says
-// invalid_request for a token that a sign-in elsewhere has replaced.
-func EndsSession(code string) bool {
-	return slices.Contains([]string{"invalid_grant", "invalid_request", "access_denied", "interaction_required", "login_required", "consent_required"}, code)
+// invalid_request for a token that a sign-in elsewhere has replaced, but also, with status 500, during an outage.
+func EndsSession(refused *oauth2.RetrieveError) bool {
+	status := refused.Response.StatusCode
+	if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
+		return false
+	}
+	return slices.Contains([]string{
+		"invalid_grant", "invalid_request", "access_denied", "interaction_required", "login_required", "consent_required",
+	}, refused.ErrorCode)
 }
 
 // Explain returns an issuer's error code, with the remedy if there is one.

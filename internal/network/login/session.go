@@ -120,7 +120,7 @@ func (s *Session) Renew(ctx context.Context) error {
 		EndpointParams: url.Values{"grant_type": {"refresh_token"}, "refresh_token": {s.Refresh}},
 	}
 	answer, err := renewal.Token(ctx)
-	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) && EndsSession(refused.ErrorCode) {
+	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) && EndsSession(refused) {
 		s.Token, s.Refresh, s.Expires = "", "", time.Time{}
 		return fmt.Errorf("%w: %w", ErrEnded, describe(err))
 	}
