@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -34,7 +35,7 @@ type statusHost struct {
 	states       map[string]string
 	// parse reads the answer of list, and body writes a status.
 	parse func(answer []byte) ([]hostStatus, error)
-	body  func(commitStatus) any
+	body  func(commitStatus, pipeline) any
 	// basic means that the host refuses characters outside the Basic Multilingual Plane, such as emoji.
 	basic bool
 }
@@ -61,7 +62,7 @@ func statusHosts() map[string]statusHost {
 			err := json.Unmarshal(answer, &combined)
 			return combined.Statuses, err
 		},
-		body: func(s commitStatus) any {
+		body: func(s commitStatus, _ pipeline) any {
 			return map[string]string{"state": s.State, "context": s.Context, "description": s.Description, "target_url": s.URL}
 		},
 		basic: true, // it answers with 422, "description doesn't accept 4-byte Unicode"
@@ -81,10 +82,16 @@ func statusHosts() map[string]statusHost {
 			err = json.Unmarshal(answer, &list)
 			return list, err
 		},
-		body: func(s commitStatus) any {
-			body := map[string]string{"state": s.State, "name": s.Context, "description": s.Description}
+		body: func(s commitStatus, in pipeline) any {
+			body := map[string]any{"state": s.State, "name": s.Context, "description": s.Description}
 			if s.URL != "" {
 				body["target_url"] = s.URL
+			}
+			if in.Ref != "" {
+				body["ref"] = in.Ref
+			}
+			if in.ID != 0 {
+				body["pipeline_id"] = in.ID
 			}
 			return body
 		},
@@ -95,12 +102,35 @@ func statusHosts() map[string]statusHost {
 // hostStatus has the fields of all hosts: GitHub's state and context, GitLab's status and name, Gitea's status and
 // context.
 type hostStatus struct {
+	pipeline
+
 	State       string `json:"state"`
 	Status      string `json:"status"`
 	Context     string `json:"context"`
 	Name        string `json:"name"`
 	Description string `json:"description"`
 	TargetURL   string `json:"target_url"`
+}
+
+// pipeline is where GitLab files a status. Unless it is named, GitLab takes the commit's newest one, on any branch.
+type pipeline struct {
+	ID  int64  `json:"pipeline_id"`
+	Ref string `json:"ref"`
+}
+
+// pipelineFor returns the pipeline that has an unfinished status of this context, or else the deployment's tag or branch.
+// d is nil if the deployment has left the history.
+func pipelineFor(context string, list []hostStatus, d *fsm.Deployment) pipeline {
+	for _, s := range list {
+		unfinished := s.Status == "pending" || s.Status == "running"
+		if unfinished && strings.EqualFold(s.Name, context) {
+			return s.pipeline
+		}
+	}
+	if d == nil {
+		return pipeline{}
+	}
+	return pipeline{Ref: cmp.Or(d.Tag, d.Branch)}
 }
 
 // statusFor finds the newest status of a context; nil if there is none.
@@ -136,14 +166,14 @@ func statusOf(e *fsm.Event) (state, description string) {
 }
 
 // setStatus writes the status of an event's commit, unless that is what the host shows already.
-func (s *sender) setStatus(ctx context.Context, repository string, to *fsm.Notification, e *fsm.Event, m *message) error {
+func (s *sender) setStatus(ctx context.Context, state *fsm.State, to *fsm.Notification, e *fsm.Event, m *message) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	host, path, base, header, err := s.statusTarget(repository, to)
+	host, path, base, header, err := s.statusTarget(state.Settings().RepositoryURL, to)
 	if err != nil {
 		return err
 	}
-	state, description := statusOf(e)
+	outcome, description := statusOf(e)
 	if host.basic {
 		description = strings.Map(func(r rune) rune {
 			if r > 0xffff {
@@ -153,7 +183,7 @@ func (s *sender) setStatus(ctx context.Context, repository string, to *fsm.Notif
 		}, description)
 	}
 	want := commitStatus{
-		Context: "honua/" + e.Environment, State: host.states[state], Description: clip(line(description), statusText), URL: m.link,
+		Context: "honua/" + e.Environment, State: host.states[outcome], Description: clip(line(description), statusText), URL: m.link,
 	}
 	answer, err := s.call(ctx, request{method: http.MethodGet, address: base + host.list(path, e.Commit), header: header})
 	if err != nil {
@@ -166,7 +196,7 @@ func (s *sender) setStatus(ctx context.Context, repository string, to *fsm.Notif
 	if known := statusFor(want.Context, list); known != nil && *known == want {
 		return nil
 	}
-	body, err := json.Marshal(host.body(want))
+	body, err := json.Marshal(host.body(want, pipelineFor(want.Context, list, state.Deployment(e.DeploymentID))))
 	if err != nil {
 		return failed("the status cannot be written")
 	}
