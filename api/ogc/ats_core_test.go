@@ -112,6 +112,9 @@ func (s *suite) conformanceSuccess() {
 	} {
 		want = append(want, "http://www.opengis.net/spec/cql2/1.0/conf/"+class)
 	}
+	for _, class := range []string{"schemas", "advanced-property-roles", "returnables-and-receivables", "queryables", "sortables"} {
+		want = append(want, "http://www.opengis.net/spec/ogcapi-common-3/1.0/conf/"+class)
+	}
 	for _, class := range []string{
 		"schemas", "core-roles-features", "advanced-property-roles", "returnables-and-receivables", "queryables", "sortables",
 	} {

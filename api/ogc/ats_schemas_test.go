@@ -34,7 +34,18 @@ func (s *suite) schemaLinks(path string) {
 	}
 }
 
-func (s *suite) queryablesLink() { s.schemaLinks("queryables") }
+// propertyLinks checks that every collection, and HEAD on its items, link to the document at the given path.
+func (s *suite) propertyLinks(path string) {
+	s.Helper()
+	s.schemaLinks(path)
+	for _, c := range s.collections() {
+		at := "/ogc/collections/" + url.PathEscape(c.ID)
+		want := "<" + s.server.URL + at + "/" + path + `>; rel="http://www.opengis.net/def/rel/ogc/1.0/` + path + `"`
+		if got := s.do(http.MethodHead, at+"/items").Header.Values("Link"); !strings.Contains(strings.Join(got, ","), want) {
+			s.Errorf("%s: Link is %q, want %s", c.ID, got, want)
+		}
+	}
+}
 
 // schemasAt calls look with the document at the given path below every collection.
 func (s *suite) schemasAt(path string, look func(c collection, document schemaDocumentOf)) {

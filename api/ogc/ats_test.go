@@ -74,7 +74,7 @@ func abstractTests() map[string]func(*suite) {
 		"/conf/crs/bbox-crs-parameter-invalid": (*suite).bboxCRSInvalid,
 		"/conf/crs/bbox-crs-parameter-default": (*suite).bboxCRSDefault,
 
-		"/conf/queryables/queryables-link":             (*suite).queryablesLink,
+		"/conf/queryables/get-queryables-uris":         func(s *suite) { s.propertyLinks("queryables") },
 		"/conf/queryables/get-queryables-op":           func(s *suite) { s.schemasAt("queryables", nil) },
 		"/conf/queryables/get-queryables-response":     func(s *suite) { s.schemasAt("queryables", s.basicSchema) },
 		"/conf/queryables-query-parameters/parameters": (*suite).queryablesAsParameters,
@@ -94,7 +94,7 @@ func abstractTests() map[string]func(*suite) {
 		"/conf/returnables-and-receivables/op-and-response": func(s *suite) { s.schemasAt("schema", s.basicSchema) },
 		"/conf/returnables-and-receivables/response-1":      (*suite).featuresFitTheirSchema,
 
-		"/conf/sortables/link":            func(s *suite) { s.schemaLinks("sortables") },
+		"/conf/sortables/link":            func(s *suite) { s.propertyLinks("sortables") },
 		"/conf/sortables/op-and-response": func(s *suite) { s.schemasAt("sortables", s.sortablesSchema) },
 
 		"/conf/sorting/sortby-param":            (*suite).sortbyParam,

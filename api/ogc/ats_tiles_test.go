@@ -203,7 +203,7 @@ func (s *suite) tileOperations() {
 	for _, item := range s.openAPI().Paths.Map() {
 		ids = append(ids, item.Get.OperationID)
 	}
-	for _, end := range []string{"collection.vector.getTileSetsList", "collection.vector.getTileSet", "collection.vector.getTile", "getTileMatrixSetsList", "getTileMatrixSet"} {
+	for _, end := range []string{".collection.vector.getTileSetsList", ".collection.vector.getTileSet", ".collection.vector.getTile", "getTileMatrixSetsList", "getTileMatrixSet"} {
 		if !slices.ContainsFunc(ids, func(id string) bool { return strings.HasSuffix(id, end) }) {
 			s.Errorf("no operation ends in %s", end)
 		}

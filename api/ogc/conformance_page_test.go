@@ -15,7 +15,8 @@ func standards() map[string]string {
 		"ogcapi-features-2": "OGC API - Features - Part 2: Coordinate Reference Systems by Reference (18-058r1)",
 		"ogcapi-features-3": "OGC API - Features - Part 3: Filtering (19-079r2)",
 		"cql2":              "Common Query Language CQL2 (21-065r2)",
-		"ogcapi-features-5": "OGC API - Features - Part 5: Schemas (23-058r1)",
+		"ogcapi-features-5": "The same under the URIs of its draft (23-058r1)",
+		"ogcapi-common-3":   "OGC API - Features - Part 5 / Common - Part 3: Schemas (23-058r2)",
 		"ogcapi-features-8": "OGC API - Features - Part 8: Sorting (24-030, a draft)",
 		"ogcapi-tiles-1":    "OGC API - Tiles - Part 1: Core (20-057)",
 	}

@@ -79,6 +79,7 @@ func conformanceDocument() conformance {
 	const filters = "http://www.opengis.net/spec/ogcapi-features-3/1.0/conf/"
 	const cql2 = "http://www.opengis.net/spec/cql2/1.0/conf/"
 	const schemas = "http://www.opengis.net/spec/ogcapi-features-5/1.0/conf/"
+	const commonSchemas = "http://www.opengis.net/spec/ogcapi-common-3/1.0/conf/"
 	const tiles = "http://www.opengis.net/spec/ogcapi-tiles-1/1.0/conf/"
 	const sorting = "http://www.opengis.net/spec/ogcapi-features-8/1.0/conf/"
 	return conformance{ConformsTo: []string{
@@ -87,6 +88,9 @@ func conformanceDocument() conformance {
 		filters + "queryables", filters + "queryables-query-parameters", filters + "filter", filters + "features-filter",
 		cql2 + "cql2-text", cql2 + "cql2-json", cql2 + "basic-cql2", cql2 + "advanced-comparison-operators", cql2 + "case-insensitive-comparison", cql2 + "basic-spatial-functions",
 		cql2 + "basic-spatial-operators", // its name in drafts, which QGIS looked for until 2025
+		commonSchemas + "schemas", commonSchemas + "advanced-property-roles", commonSchemas + "returnables-and-receivables",
+		commonSchemas + "queryables", commonSchemas + "sortables",
+		// Their names in drafts, which QGIS looks for.
 		schemas + "schemas", schemas + "core-roles-features", schemas + "advanced-property-roles", schemas + "returnables-and-receivables", schemas + "queryables", schemas + "sortables",
 		sorting + "sorting", sorting + "features-sorting",
 		tiles + "core", tiles + "tileset", tiles + "tilesets-list", tiles + "geodata-tilesets", tiles + "mvt", tiles + "oas30",

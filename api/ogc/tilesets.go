@@ -182,7 +182,7 @@ func tilePaths() map[string]any {
 	}
 	tileset := document("The tileset")
 	tileset["content"].(object)[typeTileJSON] = anything
-	tile := get("collection.vector.getTile", "A vector tile", append(references("collectionId", "tileMatrix", "tileRow", "tileCol", "tileFormat", "tileVersion"),
+	tile := get("honua.collection.vector.getTile", "A vector tile", append(references("collectionId", "tileMatrix", "tileRow", "tileCol", "tileFormat", "tileVersion"),
 		append(references(append(tileParams(), shownParameter)...), anyFilter())...), object{
 		"description": "The tile", "content": object{typeTile: object{"schema": object{"type": "string", "format": "binary"}}},
 	})
@@ -191,8 +191,8 @@ func tilePaths() map[string]any {
 	return map[string]any{
 		"/tileMatrixSets":                    get("getTileMatrixSetsList", "Tile matrix sets", references("documentFormat"), document("The tile matrix sets")),
 		"/tileMatrixSets/" + webMercatorQuad: get("getTileMatrixSet", "The tiles of "+webMercatorQuad, references("documentFormat"), document("The tile matrix set")),
-		tiles:                                get("collection.vector.getTileSetsList", "Tilesets of a collection", references("collectionId", "documentFormat"), document("The tilesets")),
-		tiles + "/" + webMercatorQuad:        get("collection.vector.getTileSet", "What the tiles of a collection are", references("collectionId", "tilesetFormat"), tileset),
+		tiles:                                get("honua.collection.vector.getTileSetsList", "Tilesets of a collection", references("collectionId", "documentFormat"), document("The tilesets")),
+		tiles + "/" + webMercatorQuad:        get("honua.collection.vector.getTileSet", "What the tiles of a collection are", references("collectionId", "tilesetFormat"), tileset),
 		tiles + "/" + webMercatorQuad + "/{tileMatrix}/{tileRow}/{tileCol}": tile,
 	}
 }

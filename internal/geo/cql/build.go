@@ -121,10 +121,7 @@ func (b *builder) compared(operator Operator, left, right operand) (Node, error)
 	if left.isValue() {
 		left, right, operator = right, left, operator.mirrored()
 	}
-	if left.folded {
-		if operator != Equal && operator != NotEqual {
-			return nil, b.errorf(left.at, "CASEI is compared by =, <>, LIKE and IN")
-		}
+	if left.folded && (operator == Equal || operator == NotEqual) {
 		match, err := b.folded(left, right)
 		if err != nil || operator == Equal {
 			return match, err
@@ -134,6 +131,10 @@ func (b *builder) compared(operator Operator, left, right operand) (Node, error)
 	value, err := b.valueFor(left, right)
 	if err != nil {
 		return nil, err
+	}
+	if left.folded {
+		text, _ := value.(string) // casei accepts only texts
+		return &FoldedComparison{left.property.Name, left.property.Type, operator, strings.Map(foldCase, text)}, nil
 	}
 	return &Comparison{left.property.Name, left.property.Type, operator, value}, nil
 }

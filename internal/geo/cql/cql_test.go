@@ -106,7 +106,6 @@ func TestErrorsSayWhere(t *testing.T) {
 		"S_INTERSECTS(geometry,BBOX(1,2,3,91))": "a latitude is from -90 to 90",
 		"name = 'x' name = 'y'":                 "at character 12: AND, OR or the end should stand here, not name",
 		"UPPER(name) = 'x'":                     "at character 1: there is no function UPPER here",
-		"CASEI(name) > 'x'":                     "at character 1: CASEI is compared by =, <>, LIKE and IN",
 		"CASEI(größe) = 'x'":                    "at character 7: CASEI takes a text, or a property that has texts",
 		"CASEI(name, 'x') = 'x'":                "at character 1: CASEI takes one property or text",
 		"S_INTERSECTS(geometry,name)":           "at character 23: S_INTERSECTS needs an area",

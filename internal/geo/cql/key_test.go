@@ -12,6 +12,7 @@ func TestKeysTellFiltersApart(t *testing.T) {
 		"name = 'a'", "name = 'b'", "name <> 'a'", "name < 'a'", `"like" = 'a'`, "name = '1'", "größe = 1", "2020pop = 1", "2020pop = 1.5", "größe = 10",
 		"open = true", "open = false", "NOT open = true", "name IS NULL", "name IS NOT NULL", "größe IS NULL",
 		"name LIKE 'a%'", "name LIKE 'a\\%'", "name LIKE 'a_'", "NOT name LIKE 'a%'", "CASEI(name) LIKE CASEI('a%')",
+		"name > 'q'", "CASEI(name) > 'q'", "CASEI(name) < 'q'", "CASEI(name) < 'r'",
 		"name IN ('a', 'b')", "name IN ('a, b')", "name IN ('a')", "name NOT IN ('a', 'b')", "größe IN (1, 2)", "größe IN (12)",
 		"date = DATE('2026-01-31')", "date = DATE('2026-01-30')", `"a b" = TIMESTAMP('2026-01-31T00:00:00Z')`, `"a b" = TIMESTAMP('2026-01-31T00:00:01Z')`,
 		"S_INTERSECTS(geometry,BBOX(1,2,3,4))", "S_INTERSECTS(geometry,BBOX(1,2,3,4.0000001))", "S_INTERSECTS(geometry,POINT(1 2))",

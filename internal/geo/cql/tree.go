@@ -14,8 +14,7 @@ type Filter struct {
 	EPSG int // code of the areas' system; easting or longitude comes first
 }
 
-// Node is a condition: All, Any, *Comparison, *Among, *Match, *Presence, *During or
-// *Meeting.
+// Node is a condition: All, Any, *Comparison, *FoldedComparison, *Among, *Match, *Presence, *During or *Meeting.
 type Node interface {
 	// Holds reports whether the condition is true for a feature. It returns false if the condition is unknown.
 	Holds(f Feature) bool

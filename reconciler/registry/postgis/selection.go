@@ -69,6 +69,8 @@ func (s *selection) add(node cql.Node) {
 		s.add(n.Spread())
 	case *cql.Comparison:
 		s.compare(n)
+	case *cql.FoldedComparison:
+		s.compareFolded(n)
 	case *cql.Match:
 		s.match(n)
 	case *cql.Presence:
@@ -203,6 +205,23 @@ func (c *column) shown(name string) string {
 		return name + asText + " NOT IN ('NaN', 'Infinity', '-Infinity')"
 	}
 	return ""
+}
+
+func (s *selection) compareFolded(n *cql.FoldedComparison) {
+	column := s.plan.filtered(n.Property)
+	if column == nil {
+		s.statement.add("false")
+		return
+	}
+	from, to := n.Translation()
+	s.statement.add("pg_catalog.translate(")
+	s.text(column, n.Type)
+	s.statement.add(", ")
+	s.bind(from, "::text")
+	s.statement.add(", ")
+	s.bind(to, "::text")
+	s.statement.add(") ", string(n.Operator), " ")
+	s.bind(n.Value, "::text")
 }
 
 func (s *selection) match(n *cql.Match) {
