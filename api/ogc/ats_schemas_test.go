@@ -47,6 +47,8 @@ func (s *suite) propertyLinks(path string) {
 	}
 }
 
+func (s *suite) queryablesLink() { s.propertyLinks("queryables") }
+
 // schemasAt calls look with the document at the given path below every collection.
 func (s *suite) schemasAt(path string, look func(c collection, document schemaDocumentOf)) {
 	s.Helper()

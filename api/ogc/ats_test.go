@@ -74,7 +74,7 @@ func abstractTests() map[string]func(*suite) {
 		"/conf/crs/bbox-crs-parameter-invalid": (*suite).bboxCRSInvalid,
 		"/conf/crs/bbox-crs-parameter-default": (*suite).bboxCRSDefault,
 
-		"/conf/queryables/get-queryables-uris":         func(s *suite) { s.propertyLinks("queryables") },
+		"/conf/queryables/get-queryables-uris":         (*suite).queryablesLink,
 		"/conf/queryables/get-queryables-op":           func(s *suite) { s.schemasAt("queryables", nil) },
 		"/conf/queryables/get-queryables-response":     func(s *suite) { s.schemasAt("queryables", s.basicSchema) },
 		"/conf/queryables-query-parameters/parameters": (*suite).queryablesAsParameters,
