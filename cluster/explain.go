@@ -29,6 +29,10 @@ func (n *Node) explainNoCluster(replies map[string]*pb.GetPeerStateResponse, ref
 			return fmt.Sprintf("the leader %s does not admit this node: %s", reply.GetLeaderId(), status.Convert(refusals[id]).Message())
 		}
 	}
+	if seeds := n.gossip.KeyMismatches(); len(seeds) > 0 {
+		return fmt.Sprintf("this node's gossip key differs from that of %s: put the cluster's current key into Cluster.GossipKey "+
+			"(/etc/honua/tls/gossip.key on an installed node) wherever it differs, and restart that node", strings.Join(seeds, ", "))
+	}
 	if !n.cfg.Voter {
 		return "this node has no vote, and no node of a cluster answers: start those that vote, and name them in Cluster.Join"
 	}
@@ -56,7 +60,9 @@ func explainFounding(self string, expect int, replies map[string]*pb.GetPeerStat
 		if voters == 1 {
 			right = "the number of nodes that begin the cluster"
 		}
-		return fmt.Sprintf("no cluster begins: Cluster.BootstrapExpect is %s; set it to %s on all nodes that begin the cluster", strings.Join(values, ", "), right)
+		return fmt.Sprintf("found no cluster to join: start its nodes, and open their gossip and gRPC ports. "+
+			"To create a new cluster instead, run honua node install --new-cluster on the first node, or change the settings: "+
+			"Cluster.BootstrapExpect is %s; set it to %s on all of them", strings.Join(values, ", "), right)
 	}
 	here := append(slices.Collect(maps.Keys(replies)), self)
 	slices.Sort(here)

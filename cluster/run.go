@@ -65,6 +65,9 @@ func (n *Node) start(ctx, work context.Context, background *errgroup.Group) erro
 	if err := n.enter(ctx); err != nil {
 		return err
 	}
+	if err := n.removeMarker(); err != nil {
+		return err
+	}
 	if !n.transport.stream.diskChecked.Load() {
 		background.Go(func() error { return n.checkStaleDisk(work, n.resumed) })
 	}

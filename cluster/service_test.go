@@ -147,7 +147,7 @@ func TestNothingBeginsAtTheEnd(t *testing.T) {
 	if n.disk.Leads() {
 		t.Error("it leads before it takes part")
 	}
-	if err := n.foundCluster(t.Context(), nil); !errors.Is(err, ErrNoLeader) || n.identity.Directory().Started {
+	if err := n.foundCluster(t.Context(), 3, nil); !errors.Is(err, ErrNoLeader) || n.identity.Directory().Started {
 		t.Errorf("it founds a cluster with other nodes than it expects: %v", err)
 	}
 	n.tasks.close()

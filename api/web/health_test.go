@@ -77,6 +77,10 @@ func TestReadiness(t *testing.T) {
 			n.contact.Certificates = []string{"the certificate f expires at t"}
 		},
 			time.Second, 200, "", `"warnings":[{"code":"certificate-expires","message":"the certificate f expires at t"`},
+		{"unusable certificate files", func(n *testNode, _ *admintest.Node) { n.contact.UnusableCertificates = []string{"wrong key"} },
+			time.Second, 200, "", `"warnings":[{"code":"certificate-unusable","message":"wrong key"`},
+		{"a node that waits", func(n *testNode, _ *admintest.Node) { n.contact.WaitsFor = "start node2" },
+			time.Second, 200, "", `"warnings":[{"code":"node-waiting","message":"start node2"`},
 		{"a file that cannot be written", func(n *testNode, _ *admintest.Node) { n.contact.Unwritten = "write f: no space left on device" },
 			time.Second, 200, "", `"warnings":[{"code":"file-not-written","message":"a state or approval file cannot be written: write f: no space left on device"`},
 		{"another settings file", func(n *testNode, _ *admintest.Node) { n.contact.DifferingSettings = []string{"GitOps.DryRun"} },

@@ -48,6 +48,10 @@ type Contact struct {
 	Unwritten string
 	// Certificates says which certificates of the node have expired or soon will, with file and date.
 	Certificates []string
+	// UnusableCertificates says why the node could not restart with the certificate files on its disk.
+	UnusableCertificates []string
+	// WaitsFor says why the node takes no part in a cluster yet, and what to do. It is empty if nothing is in the way.
+	WaitsFor string
 	// Replica is nil for a voter.
 	Replica *Replica
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 )
 
 // warnings lists problems of a node that do not affect what it serves.
@@ -28,7 +29,13 @@ func (v view) warnings(now time.Time) []notice {
 			"free disk space below GitOps.StateDirectory and GitOps.ApprovalDirectory, and let this node's user write there; the node retries automatically")
 	}
 	for _, certificate := range v.contact.Certificates {
-		add("certificate-expires", certificate, "issue a new one with honua tls server, and replace the file; nothing has to be restarted")
+		add("certificate-expires", certificate, tlsfiles.NoticeRemedy)
+	}
+	for _, problem := range v.contact.UnusableCertificates {
+		add("certificate-unusable", problem, tlsfiles.UnusableRemedy)
+	}
+	if v.contact.WaitsFor != "" {
+		add("node-waiting", v.contact.WaitsFor, "the node retries automatically")
 	}
 	keys := strings.Join(v.contact.DifferingSettings, ", ")
 	switch {

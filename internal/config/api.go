@@ -36,7 +36,10 @@ func (a *API) describe(t *table) {
 	list(t, "TrustedProxies", network(), &a.TrustedProxies,
 		"IP addresses and CIDR ranges of trusted proxies. Their headers Forwarded and X-Forwarded-Proto, -Host, -Prefix and -For say "+
 			"how clients reach a node that has several names. Default: loopback addresses.")
-	t.section("Tls", func(t *table) { a.TLS.describe(t, "Without it the gRPC port uses Cluster.Tls, and HTTP has no TLS.") })
+	t.section("Tls", func(t *table) {
+		a.TLS.describe(t, "Verifies client certificates; without it, Cluster.Tls.CaFile does.",
+			"Without it the gRPC port uses Cluster.Tls, and HTTP has no TLS.")
+	})
 }
 
 // webAddress is an address of web pages, with or without a path.

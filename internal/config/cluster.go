@@ -70,7 +70,7 @@ func (c *Cluster) describe(t *table) {
 	one(t, "GossipAddress", address(), &c.GossipAddress, defaultsTo(":7702"), "Where the node listens for gossip, by which nodes discover each other.")
 	one(t, "AdvertiseHost", plain(), &c.AdvertiseHost, derived("the host of RaftAddress"), "Host name or IP address by which other nodes reach this one.")
 	one(t, "BootstrapExpect", count(9), &c.BootstrapExpect, defaultsTo("1"),
-		"The number of nodes that create a new cluster together. With 1 and a Join list, the node never creates a cluster.")
+		"The number of nodes that create a new cluster together. With 1 and a Join list, the node only joins, unless it was installed with --new-cluster.")
 	list(t, "Join", remote(), &c.Join, "The gossip host:port of other nodes.")
 	one(t, "GossipKey", secret(), &c.GossipKey, preset{},
 		"Key that encrypts gossip: 16, 24 or 32 bytes in base64. Required if other machines reach the node, unless Cluster.Insecure is true. ${NAME} and ${file:PATH} are expanded.")
@@ -79,16 +79,17 @@ func (c *Cluster) describe(t *table) {
 	one(t, "Ephemeral", flag(), &c.Ephemeral, defaultsTo("false"),
 		"For autoscaled read replicas: the node fetches only the active, previous and staging versions, and leaves the cluster on SIGTERM. Requires Voter: false.")
 	t.section("Tls", func(t *table) {
-		c.TLS.describe(t, "Required if other machines reach the node, unless Cluster.Insecure is true.")
+		const required = "Required if other machines reach the node, unless Cluster.Insecure is true."
+		c.TLS.describe(t, required, required)
 	})
 	one(t, "Insecure", flag(), &c.Insecure, defaultsTo("false"), "Allows connections to other machines without encryption.")
 	one(t, "Name", plain(), &c.Name, defaultsTo("honua"), "The cluster's name, in gossip and in certificates (server.<name>.honua).")
 }
 
-func (t *TLS) describe(in *table, when string) {
-	one(in, "CaFile", plain(), &t.CAFile, preset{}, "CA certificates to trust, PEM. "+when)
-	one(in, "CertFile", plain(), &t.CertFile, preset{}, "This node's certificate, PEM. "+when)
-	one(in, "KeyFile", plain(), &t.KeyFile, preset{}, "Its private key, PEM, mode 0600. "+when)
+func (t *TLS) describe(in *table, caNote, pairNote string) {
+	one(in, "CaFile", plain(), &t.CAFile, preset{}, "CA certificates to trust, PEM. "+caNote)
+	one(in, "CertFile", plain(), &t.CertFile, preset{}, "This node's certificate, PEM. "+pairNote)
+	one(in, "KeyFile", plain(), &t.KeyFile, preset{}, "Its private key, PEM, mode 0600. "+pairNote)
 }
 
 // address is an address to listen on.

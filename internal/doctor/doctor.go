@@ -192,7 +192,8 @@ func (d *doctor) checkExposure() {
 	if !c.AuthEnabled() {
 		d.weak("Auth.Enabled", "callers need no credentials, and everybody who reaches %s may do everything; do that only on one machine", c.API.GRPCAddress)
 	}
-	if !c.API.TLS.Enabled() && !onlyHere(c.API.HTTPAddress) {
+	proxyHasTLS := strings.HasPrefix(c.API.PublicURL, "https://")
+	if !c.API.TLS.Enabled() && !proxyHasTLS && !onlyHere(c.API.HTTPAddress) {
 		d.weak("Api.Tls",
 			"is not set, and Api.HttpAddress %q is reachable from other machines: what is served can be read and altered on its way; set it, or put a proxy with TLS before it", c.API.HTTPAddress)
 	}

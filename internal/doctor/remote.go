@@ -40,7 +40,7 @@ func (d *doctor) checkCertificate(key string, files config.TLS, role string) {
 		return
 	}
 	if left := source.NotAfter().Sub(d.now); left < expiresSoon {
-		d.weak(key+".CertFile", "%s expires in %d days; issue a new one with: honua tls server", files.CertFile, int(left/day))
+		d.weak(key+".CertFile", "%s expires in %d days; renew it with: honua tls renew", files.CertFile, int(left/day))
 	}
 	for _, ca := range certificatesIn(files.CAFile) {
 		if left := ca.NotAfter.Sub(d.now); left < expiresSoon {

@@ -31,8 +31,8 @@ const (
 	// that stops may have to wait for one.
 	gossipTimeout = 1500 * time.Millisecond
 	leaveTimeout  = 500 * time.Millisecond
-	// rejoinInterval: memberlist forgets peers that were away for long.
-	rejoinInterval = 5 * time.Second
+	// RejoinInterval is how often missing peers are contacted, because memberlist forgets those that were away for long.
+	RejoinInterval = 5 * time.Second
 	resolveTimeout = 5 * time.Second
 )
 
@@ -80,6 +80,8 @@ type Members struct {
 	namesakes map[string]time.Time
 	// keys is nil where gossip is not encrypted.
 	keys *keyring
+	// mismatches has the seeds whose last answer could not be decrypted.
+	mismatches []string
 }
 
 // New reads the keys. Nothing is listened on yet.
@@ -156,7 +158,7 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 
 // Rejoin contacts the seeds that are not members, again and again.
 func (g *Members) Rejoin(ctx context.Context) error {
-	ticker := time.NewTicker(rejoinInterval)
+	ticker := time.NewTicker(RejoinInterval)
 	defer ticker.Stop()
 	var address, peers trouble
 	for {
@@ -193,7 +195,9 @@ func (g *Members) contact(ctx context.Context, seeds []string) error {
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // not reached; the next round tries again
 		}
-		if _, err := g.list.Load().Join([]string{seed}); err != nil {
+		_, err := g.list.Load().Join([]string{seed})
+		g.recordKeyMismatch(seed, err)
+		if err != nil {
 			problems = append(problems, err)
 		}
 	}
@@ -234,7 +238,8 @@ func (g *Members) JoinsNobody() bool {
 			return false
 		}
 	}
-	return len(g.cfg.Join) > 0 && len(living) > 0 && !slices.ContainsFunc(living, func(address string) bool { return slices.Contains(g.cfg.Join, address) })
+	namesOthers := slices.ContainsFunc(g.cfg.Join, func(seed string) bool { return seed != g.cfg.Self.Gossip })
+	return namesOthers && len(living) > 0 && !slices.ContainsFunc(living, func(address string) bool { return slices.Contains(g.cfg.Join, address) })
 }
 
 // clusterTag is the number of characters of the cluster's id that gossip carries, because there is little room.

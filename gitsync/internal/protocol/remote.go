@@ -24,6 +24,9 @@ type Remote struct {
 	login *url.Userinfo
 }
 
+// SSHEndpoint returns the server's host:port, or "" unless the scheme is ssh.
+func (r Remote) SSHEndpoint() string { return r.address }
+
 const urlForms = "use https://host/path, ssh://user@host/path, git@host:path or file:///absolute/path"
 
 // Parse understands the forms of GitOps.RepositoryUrl. Its errors are ErrConfig,

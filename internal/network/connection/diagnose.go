@@ -93,7 +93,7 @@ func (c Target) explain(address, name string, err error) string {
 		return fmt.Sprintf("the node at %s has no TLS: leave out --ca, --cert and --key, and HONUA_CA, HONUA_CERT and HONUA_KEY", address)
 	case errors.As(err, &alert), errors.As(err, &operation) && operation.Op == "remote error":
 		if notice := c.CertificateNotice(); notice != "" {
-			return "your own " + strings.TrimPrefix(notice, "the ") + ": issue a new one with honua tls client"
+			return "your own " + strings.TrimPrefix(notice, "the ") + ": issue a new one with honua tls client, or with honua tls renew for an admin"
 		}
 		return fmt.Sprintf("the node at %s refuses your certificate (%v): it must be issued by a CA that the node trusts; issue one with honua tls client", address, err)
 	}

@@ -1,6 +1,7 @@
 package tlsfiles
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -31,6 +32,14 @@ type Authority struct {
 // skew is how far a new certificate is dated back, because the clocks of other
 // machines may be slow.
 const skew = 5 * time.Minute
+
+// AuthorityName returns the common name for the CA of a cluster.
+func AuthorityName(cluster string) string {
+	if cluster == "honua" {
+		return "Honua CA"
+	}
+	return "Honua CA (" + cluster + ")"
+}
 
 // NewAuthority makes a self-signed authority that is valid from now for the given time.
 func NewAuthority(name string, now time.Time, valid time.Duration) (Pair, error) {
@@ -101,33 +110,58 @@ func (a *Authority) IssueClient(identity string, valid time.Duration, roles ...*
 
 // issue signs template. Without an authority, the certificate signs itself.
 func issue(template *x509.Certificate, by *Authority, now time.Time, valid time.Duration) (Pair, error) {
-	if valid <= 0 {
-		return Pair{}, fmt.Errorf("%w: valid for %v", ErrIssue, valid)
-	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return Pair{}, fmt.Errorf("%w: %w", ErrIssue, err)
 	}
-	template.NotBefore, template.NotAfter = now.Add(-skew), now.Add(valid)
-	parent, signer := template, key
-	if by != nil {
-		parent, signer = by.cert, by.key
-		if template.NotAfter.After(parent.NotAfter) {
-			template.NotAfter = parent.NotAfter // a certificate is not valid after its authority has expired
-		}
+	if by == nil {
+		by = &Authority{cert: template, key: key, now: now}
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, &key.PublicKey, signer)
+	cert, err := by.sign(template, &key.PublicKey, valid)
 	if err != nil {
-		return Pair{}, fmt.Errorf("%w: %w", ErrIssue, err)
+		return Pair{}, err
 	}
 	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
 		return Pair{}, fmt.Errorf("%w: %w", ErrIssue, err)
 	}
 	return Pair{
-		Cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
+		Cert: cert,
 		Key:  pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}),
 	}, nil
+}
+
+// sign sets the validity of template, and returns the certificate as PEM.
+func (a *Authority) sign(template *x509.Certificate, key crypto.PublicKey, valid time.Duration) ([]byte, error) {
+	if valid <= 0 {
+		return nil, fmt.Errorf("%w: valid for %v", ErrIssue, valid)
+	}
+	template.NotBefore = a.now.Add(-skew)
+	template.NotAfter = a.now.Add(valid)
+	if template.NotAfter.After(a.cert.NotAfter) {
+		template.NotAfter = a.cert.NotAfter // a certificate is not valid after its CA has expired
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key, a.key)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrIssue, err)
+	}
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), nil
+}
+
+// Renew reissues a certificate of this CA for the same key, names and roles, and returns it as PEM. The old one may
+// have expired.
+func (a *Authority) Renew(old *x509.Certificate, valid time.Duration) ([]byte, error) {
+	if old.CheckSignatureFrom(a.cert) != nil {
+		return nil, fmt.Errorf("%w: another CA issued it", ErrIssue)
+	}
+	return a.sign(&x509.Certificate{
+		RawSubject:  old.RawSubject,
+		DNSNames:    old.DNSNames,
+		IPAddresses: old.IPAddresses,
+		URIs:        old.URIs,
+		KeyUsage:    old.KeyUsage,
+		ExtKeyUsage: old.ExtKeyUsage,
+	}, old.PublicKey, valid)
 }
 
 // Write creates both files, the key with mode 0600. It fails if one of them exists, so that a key is never overwritten.

@@ -185,3 +185,18 @@ func (f Files) stamps() (found [3]stamp) {
 	}
 	return found
 }
+
+// readable reports whether all files can be opened. A new owner can prevent that without changing a stamp.
+func (f Files) readable() bool {
+	for _, path := range []string{f.CAFile, f.CertFile, f.KeyFile} {
+		if path == "" {
+			continue
+		}
+		file, err := os.Open(path)
+		if err != nil {
+			return false
+		}
+		_ = file.Close() // nothing was written
+	}
+	return true
+}

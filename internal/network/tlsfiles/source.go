@@ -112,7 +112,22 @@ func NoticeOf(file string, leaf *x509.Certificate, now time.Time) string {
 }
 
 // NoticeRemedy is what to do after a Notice.
-const NoticeRemedy = "issue a new one with honua tls server, and replace the file; nothing has to be restarted"
+const NoticeRemedy = "run honua tls renew and install the node's archive, or renew it with your own CA; nothing has to be restarted"
+
+// Unusable says why the files on disk were rejected, so that a restart would lose the ones in use. It is empty if the
+// files on disk are in use.
+func (s *Source) Unusable() string {
+	s.material()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.failed == "" {
+		return ""
+	}
+	return "the node could not restart with the certificate files on its disk (" + s.failed + ")"
+}
+
+// UnusableRemedy is what to do about Unusable files.
+const UnusableRemedy = "install a valid certificate together with its key, or restore the previous files; honua tls renew keeps the key"
 
 // Valid reports whether the certificate in use is valid now, or there is none.
 func (s *Source) Valid() bool {
@@ -145,7 +160,7 @@ func (s *Source) material() *material {
 	s.checked = now
 	// The stamps are taken before the files are read, so that a file that changes
 	// meanwhile is read again next time.
-	if seen := s.config.Files.stamps(); seen != s.seen || s.failed != "" {
+	if seen := s.config.Files.stamps(); seen != s.seen || s.failed != "" || !s.config.Files.readable() {
 		s.reload(seen, now)
 	}
 	return s.current

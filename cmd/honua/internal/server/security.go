@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"slices"
 	"time"
 
 	"google.golang.org/grpc/credentials"
@@ -62,6 +63,17 @@ func (srv *Server) certificateNotices() []string {
 		}
 	}
 	return found
+}
+
+// unusableCertificates says with which certificate files the node could not restart.
+func (srv *Server) unusableCertificates() []string {
+	var found []string
+	for _, opened := range srv.tls {
+		if problem := opened.source.Unusable(); problem != "" {
+			found = append(found, problem)
+		}
+	}
+	return slices.Compact(found) // Api.Tls may name the files of Cluster.Tls
 }
 
 // refused says why other nodes refuse the connections of this one: its certificate is not valid now. It is "" if it is.

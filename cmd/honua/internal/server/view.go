@@ -36,7 +36,7 @@ func (w *webNode) Contact() web.Contact {
 		NodeID:            s.NodeID, LeaderID: s.LeaderID, Leader: s.State == cluster.StateLeader, HasQuorum: s.HasQuorum,
 		CaughtUp: s.CaughtUp, Term: s.Term, AppliedIndex: s.AppliedIndex, CommitIndex: s.CommitIndex, Halted: s.Fatal, Writing: s.Writing,
 		Backups: w.server.webBackups(), Unwritten: w.server.node.Unwritten(), Certificates: w.server.certificateNotices(), Aside: w.server.aside,
-		Replica: w.server.webReplica(),
+		Replica: w.server.webReplica(), UnusableCertificates: w.server.unusableCertificates(), WaitsFor: s.WaitsFor,
 	}
 }
 
@@ -123,6 +123,9 @@ func (srv *Server) warnings() []string {
 	found := append(srv.accessWarnings(), srv.defaultWarnings()...)
 	for _, notice := range srv.certificateNotices() {
 		found = append(found, notice+": "+tlsfiles.NoticeRemedy)
+	}
+	for _, problem := range srv.unusableCertificates() {
+		found = append(found, problem+": "+tlsfiles.UnusableRemedy)
 	}
 	if srv.cluster.JoinsNobody() {
 		found = append(found, "no node that runs has an address in its Cluster.Join: name some of the present ones there, or it may not find them after its disk was replaced")
