@@ -83,7 +83,7 @@ func TestAChangeThroughAnImplicitContextAsksWhileDevRuns(t *testing.T) {
 func TestEveryOperatingCommandIsClassified(t *testing.T) {
 	harmless := []string{
 		"list", "show", "status", "history", "plan", "watch", "wait", "drift", "members", "inspect", "save", "export", "verify", "bundle", "ui", "whoami",
-		"login", "logout", "recover", "rejoin", // these change local files only
+		"login", "logout", "recover", "rejoin", "init", "add-node", // these change local files only
 	}
 	var check func(*cobra.Command)
 	check = func(cmd *cobra.Command) {

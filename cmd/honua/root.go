@@ -47,6 +47,7 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 	)
 	root.AddCommand(grouped(groupRun,
 		node.NewServerCommand(s),
+		node.NewNodeCommand(s),
 		node.NewDevCommand(s),
 		node.NewHealthCommand(s),
 		node.NewConfigCommand(s),

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Creates the root of a Debian host with systemd, an SSH server, and an operator who has sudo: root.sh TAR. SUITE is a
+# Creates the root of a Debian host with systemd, an SSH server, nginx, and an operator who has sudo: root.sh TAR. SUITE is a
 # release other than bookworm, and MIRROR another mirror.
 set -euo pipefail
 tarball=$1
@@ -7,11 +7,12 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 dir=$work/root
 
-debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,sudo,openssh-server,openssh-client,git,curl,procps \
+debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,sudo,openssh-server,openssh-client,git,curl,procps,nginx,openssl,jq \
   "${SUITE:-bookworm}" "$dir" ${MIRROR:+"$MIRROR"} >"$work/log" || {
   tail -n 20 "$work/log" >&2
   exit 1
 }
+chroot "$dir" systemctl --quiet disable nginx # only the proxy's host starts it
 # The SSH server of the Git host accepts the user git.
 for user in admin git; do chroot "$dir" useradd -m -s /bin/bash "$user"; done
 echo 'admin ALL=(ALL) NOPASSWD: ALL' >"$dir/etc/sudoers.d/admin"

@@ -6,7 +6,6 @@ import (
 	"io"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -98,7 +97,7 @@ becomes the current one.`,
 				options.Address = args[1]
 			}
 			added, err := newContext(options, options.Token != "")
-			if err := cmp.Or(checkContextName(name), err); err != nil {
+			if err := cmp.Or(connection.CheckContextName(name), err); err != nil {
 				return err
 			}
 			first := false
@@ -123,15 +122,6 @@ becomes the current one.`,
 			return err
 		},
 	}
-}
-
-var contextNamePattern = regexp.MustCompile(`^[\pL\pN\[][\pL\pN._:@\]-]*$`)
-
-func checkContextName(name string) error {
-	if !contextNamePattern.MatchString(name) {
-		return fmt.Errorf("%q cannot name a context: use letters, digits, '.', '_' and '-'", name)
-	}
-	return nil
 }
 
 // newContext returns a context whose files are found from any folder. Tokens leave this machine only with TLS.

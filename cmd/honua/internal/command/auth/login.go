@@ -92,7 +92,7 @@ func loginContext(s *cli.Session, name string) (string, *connection.Context, err
 		}
 		c.CA, c.Login = cmp.Or(c.CA, known.CA), known.Login
 	}
-	return name, c, checkContextName(name)
+	return name, c, connection.CheckContextName(name)
 }
 
 func logIn(ctx context.Context, s *cli.Session, flags loginFlags) error {

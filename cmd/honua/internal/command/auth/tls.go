@@ -41,8 +41,12 @@ func (f *tlsFlags) check(longest time.Duration) error {
 	if !regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`).MatchString(f.cluster) {
 		return fmt.Errorf("--cluster %q: lower-case letters, digits and -, at most 63", f.cluster)
 	}
-	if f.valid < time.Hour || f.valid > longest {
-		return fmt.Errorf("--valid %s: from 1h to %dh", f.valid, int(longest.Hours()))
+	return checkLifetime(f.valid, longest)
+}
+
+func checkLifetime(valid, longest time.Duration) error {
+	if valid < time.Hour || valid > longest {
+		return fmt.Errorf("--valid %s: from 1h to %dh", valid, int(longest.Hours()))
 	}
 	return nil
 }
@@ -54,9 +58,10 @@ const (
 
 // NewTLSCommand returns `honua tls`.
 func NewTLSCommand(s *cli.Session) *cobra.Command {
-	group := cli.NewGroup("tls", "Create a cluster's certificates", newTLSAuthorityCommand(s), newTLSServerCommand(s), newTLSClientCommand(s))
+	group := cli.NewGroup("tls", "Create and renew a cluster's certificates",
+		newTLSAuthorityCommand(s), newTLSServerCommand(s), newTLSClientCommand(s), newTLSRenewCommand(s))
 	group.Long = `Create a cluster's certificates for mTLS: a CA, a certificate for each node, and one for each user or API client. Keys
-are ECDSA P-256, in files that only their owner can read. Existing files are never overwritten. Do not copy ca.key to
+are ECDSA P-256, in files that only their owner can read. Existing keys are never overwritten. Do not copy ca.key to
 a node: anyone who has it can impersonate any node.`
 	group.Example = `  honua tls ca --cluster gis
   honua tls server --cluster gis --name node1 --dns node1.example.org --ip 10.0.0.1
@@ -83,7 +88,7 @@ func newTLSAuthorityCommand(s *cli.Session) *cobra.Command {
 				return err
 			}
 			now := time.Now()
-			pair, err := tlsfiles.NewAuthority("honua "+f.cluster+" CA", now, f.valid)
+			pair, err := tlsfiles.NewAuthority(tlsfiles.AuthorityName(f.cluster), now, f.valid)
 			if err != nil {
 				return err
 			}
@@ -239,7 +244,8 @@ func saveCertificate(s *cli.Session, f tlsFlags, pair tlsfiles.Pair, name string
 	}
 	if err := pair.Write(shown.CertFile, shown.KeyFile); err != nil {
 		if errors.Is(err, fs.ErrExist) {
-			return fmt.Errorf("%w\nNothing is overwritten: move it away, or take another --name or --dir", err)
+			return fmt.Errorf("%w\nNothing is overwritten. To renew the certificates of nodes and admins, run: honua tls renew --dir %s\n"+
+				"For a new key, move both files away first", err, f.dir)
 		}
 		return err
 	}

@@ -16,7 +16,9 @@ import (
 
 // NewClusterCommand returns `honua cluster`.
 func NewClusterCommand(s *cli.Session) *cobra.Command {
-	return cli.NewGroup("cluster", "Show and change the members of the cluster",
+	return cli.NewGroup("cluster", "Create a cluster, and show and change its members",
+		newClusterInitCommand(s),
+		newClusterAddNodeCommand(s),
 		newClusterStatusCommand(s),
 		newClusterMembersCommand(s),
 		newClusterJoinCommand(s),

@@ -15,6 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/clusterdir"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -26,8 +27,8 @@ func newGossipKeyCommand(s *cli.Session) *cobra.Command {
 		newGossipKeyStepCommand(s, "use", "Encrypt with an installed key from now on, on every node", "Encrypt with a key from now on, on every node. All nodes must have the key already."),
 		newGossipKeyStepCommand(s, "remove", "Delete a key that is no longer used, on every node", "Delete a key on every node. No node may encrypt with it any more."))
 	group.Long = `Rotate the gossip encryption key without downtime: install the new key, use it, then remove the old one. Each step is
-idempotent. Nodes store the keys in their data directories. Also put the new key into Cluster.GossipKey, which new
-nodes start with.`
+idempotent. Nodes store the keys in their data directories. Also put the new key into Cluster.GossipKey, which a node
+with an empty data directory starts with. Pass --dir to install and use to keep the install archives current.`
 	group.Example = "  honua cluster gossip-key install\n  honua cluster gossip-key use 8d969eef6ecad3c2\n  honua cluster gossip-key remove 2c26b46b68ffc68f"
 	return group
 }
@@ -86,7 +87,8 @@ func newGossipKeyStepCommand(s *cli.Session, step, short, long string) *cobra.Co
 	if step == "install" {
 		use, args = step+" [KEY|-]", cobra.MaximumNArgs(1)
 	}
-	return &cobra.Command{
+	var dir string
+	command := &cobra.Command{
 		Use: use, Short: short, Long: long, Args: args,
 		Annotations: cli.MarkChangesCluster(),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -102,9 +104,49 @@ func newGossipKeyStepCommand(s *cli.Session, step, short, long string) *cobra.Co
 			if err != nil {
 				return err
 			}
+			if dir != "" {
+				return changeGossipKeyWithDirectory(cmd.Context(), s, request, dir)
+			}
 			return changeGossipKey(cmd.Context(), s, request, made)
 		},
 	}
+	if step != "remove" {
+		command.Flags().StringVar(&dir, "dir", "", "also save the key in this cluster directory, for new nodes")
+	}
+	return command
+}
+
+// changeGossipKeyWithDirectory installs or uses a key, and keeps a cluster directory in step. The cluster never gets a
+// key that the directory lacks.
+func changeGossipKeyWithDirectory(ctx context.Context, s *cli.Session, request *pb.ChangeGossipKeyRequest, path string) error {
+	dir, err := clusterdir.Open(path)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	target, err := s.Target()
+	if err != nil {
+		return err
+	}
+	if err := dir.CheckTarget(target.TLS); err != nil {
+		return err
+	}
+	key := request.GetKey()
+	if key == nil {
+		key, err = dir.GossipKey(request.GetFingerprint())
+	} else {
+		err = dir.SaveGossipKey(key)
+	}
+	if err != nil {
+		return err
+	}
+	if err := changeGossipKey(ctx, s, request, ""); err != nil {
+		return err
+	}
+	if request.GetOperation() == pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE {
+		return dir.UseGossipKey(key)
+	}
+	return nil
 }
 
 // gossipKey reads the key or the fingerprint from the arguments. Without

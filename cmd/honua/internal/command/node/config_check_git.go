@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/sshkeys"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
@@ -45,11 +46,23 @@ func checkGit(ctx context.Context, c *config.Config) (findings []string, err err
 			findings = append(findings, fmt.Sprintf("%s is at %s", followed, head))
 		case known:
 			findings = append(findings, fmt.Sprintf("%s cannot be read; this node has state and serves without it: %v", followed, err))
+		case errors.Is(err, gitsync.ErrAuth):
+			return findings, fmt.Errorf("%s cannot be read: %w\n%s", followed, err, accessRemedy(c.GitOps.Credentials.SSHKeyFile))
 		default:
 			return findings, fmt.Errorf("%s cannot be read: %w", followed, err)
 		}
 	}
 	return findings, nil
+}
+
+// accessRemedy says what to do when the Git host refuses the node.
+func accessRemedy(keyFile string) string {
+	private, _ := os.ReadFile(keyFile) // without a readable key, the general remedy applies
+	public, err := sshkeys.PublicKey(private)
+	if err != nil {
+		return "Give the credentials in GitOps.Credentials read access to the repository"
+	}
+	return "Add this key to the repository as a read-only deploy key:\n" + public
 }
 
 func headOf(ctx context.Context, c *config.Config, url, branch string) (string, error) {

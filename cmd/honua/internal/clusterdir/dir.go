@@ -1,0 +1,119 @@
+// Package clusterdir manages a cluster directory on an operator's workstation: the CA, the keys, the shared settings
+// and the list of nodes. The install archives are derived from these files, so an interrupted change can be repeated.
+//
+// A directory that `honua tls ca` created has only certificates and keys, which can be renewed too.
+package clusterdir
+
+import (
+	"bytes"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
+	"github.com/honua-io/honua-gitops/internal/platform/filelock"
+)
+
+const (
+	nodesFile = "nodes.json"
+	// clusterName is the default of Cluster.Name, so that `honua tls client` needs no --cluster.
+	clusterName = "honua"
+	year        = 365 * 24 * time.Hour
+)
+
+// Dir is an open cluster directory.
+type Dir struct {
+	// Nodes is empty if the directory has only certificates.
+	Nodes []nodearchive.Node
+
+	path   string
+	unlock func()
+}
+
+// Open locks a directory against other commands. The caller calls Close.
+func Open(path string) (*Dir, error) {
+	d := &Dir{path: path}
+	if _, err := os.Stat(d.file(nodearchive.CA)); err != nil {
+		return nil, fmt.Errorf("%w\nPass the directory that honua cluster init or honua tls ca created as --dir", err)
+	}
+	var err error
+	d.unlock, err = filelock.Lock(d.file(".lock"))
+	if err != nil {
+		return nil, err
+	}
+	content, err := d.read(nodesFile)
+	if err == nil {
+		err = json.Unmarshal(bytes.TrimPrefix(content, []byte("\ufeff")), &d.Nodes)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		d.Close()
+		return nil, fmt.Errorf("%s: %w", d.file(nodesFile), err)
+	}
+	return d, nil
+}
+
+// Close releases the lock.
+func (d *Dir) Close() { d.unlock() }
+
+// ArchivePath returns the path of a node's install archive.
+func ArchivePath(dir, node string) string { return filepath.Join(dir, node+".tar.gz") }
+
+func (d *Dir) file(name string) string { return filepath.Join(d.path, name) }
+
+func (d *Dir) read(name string) ([]byte, error) { return os.ReadFile(d.file(name)) }
+
+func (d *Dir) write(name string, content []byte) error {
+	return durable.WriteFile(d.file(name), content)
+}
+
+// writeCertificate writes a public file, as `honua tls server` does: a node must be able to read a copy that root made.
+func (d *Dir) writeCertificate(name string, certificate []byte) error {
+	if err := d.write(name+".pem", certificate); err != nil {
+		return err
+	}
+	return os.Chmod(d.file(name+".pem"), 0o644)
+}
+
+func (d *Dir) writeJSON(name string, value any) error {
+	content, err := json.MarshalIndent(value, "", "  ")
+	if err != nil {
+		return err
+	}
+	return d.write(name, append(content, '\n'))
+}
+
+func (d *Dir) readPair(name string) (tlsfiles.Pair, error) {
+	cert, certErr := d.read(name + ".pem")
+	key, keyErr := d.read(name + ".key")
+	return tlsfiles.Pair{Cert: cert, Key: key}, errors.Join(certErr, keyErr)
+}
+
+func (d *Dir) writePair(name string, pair tlsfiles.Pair) error {
+	if err := d.write(name+".key", pair.Key); err != nil {
+		return err
+	}
+	return d.writeCertificate(name, pair.Cert)
+}
+
+func (d *Dir) certificate(name string) (*x509.Certificate, error) {
+	content, err := d.read(name + ".pem")
+	if err != nil {
+		return nil, err
+	}
+	return tlsfiles.Pair{Cert: content}.Leaf()
+}
+
+func (d *Dir) authority(now time.Time) (*tlsfiles.Authority, error) {
+	pair, err := d.readPair("ca")
+	if err != nil {
+		return nil, err
+	}
+	return tlsfiles.OpenAuthority(pair, now)
+}

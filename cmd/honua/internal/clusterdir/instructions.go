@@ -1,0 +1,47 @@
+package clusterdir
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
+	"github.com/honua-io/honua-gitops/internal/syntax/shell"
+)
+
+// PrintInstallCommands prints the two commands that install each node's archive, with flags for `honua node install`.
+func PrintInstallCommands(w io.Writer, dir string, nodes []nodearchive.Node, flags ...string) {
+	binary, err := os.Executable()
+	if err != nil || runtime.GOOS != "linux" {
+		binary = "honua"
+		fmt.Fprintln(w, "  # honua is the binary for Linux")
+	}
+	for _, node := range nodes {
+		destination := node.Host
+		if strings.Contains(destination, ":") { // IPv6
+			destination = "[" + destination + "]"
+		}
+		archive := filepath.ToSlash(ArchivePath(dir, node.Name))
+		printCommand(w, "scp", binary, archive, destination+":")
+		install := []string{"ssh", "-t", node.Host, "sudo", "./" + filepath.Base(binary), "node", "install", filepath.Base(archive)}
+		printCommand(w, append(install, flags...)...)
+	}
+}
+
+func printCommand(w io.Writer, words ...string) {
+	for i, word := range words {
+		words[i] = shell.QuoteIfNeeded(word)
+	}
+	fmt.Fprintln(w, " ", strings.Join(words, " "))
+}
+
+// Node returns a node by its name. If the directory has only its certificate, the name stands in for its host.
+func (d *Dir) Node(name string) nodearchive.Node {
+	if i := d.index(name); i >= 0 {
+		return d.Nodes[i]
+	}
+	return nodearchive.Node{Name: name, Host: name}
+}

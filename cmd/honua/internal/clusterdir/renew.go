@@ -1,0 +1,106 @@
+package clusterdir
+
+import (
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+)
+
+// Renewal describes a renewed certificate.
+type Renewal struct {
+	Name     string    `json:"name"`
+	CertFile string    `json:"certFile"`
+	NotAfter time.Time `json:"notAfter"`
+	// Archive is empty for an admin.
+	Archive string `json:"archive,omitempty"`
+}
+
+// Renew reissues the certificates of nodes and admins for the same keys and names, and rewrites the archives. skipped
+// explains each other certificate in the directory.
+func (d *Dir) Renew(now time.Time, valid time.Duration) (renewed []Renewal, skipped []string, err error) {
+	ca, err := d.authority(now)
+	if err != nil {
+		return nil, nil, err
+	}
+	entries, err := os.ReadDir(d.path)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, entry := range entries {
+		name, isPEM := strings.CutSuffix(entry.Name(), ".pem")
+		if !isPEM || name == "ca" || name == "git-ca" {
+			continue
+		}
+		certificate, err := d.reissue(ca, name, valid)
+		if err != nil && d.index(name) >= 0 {
+			return nil, nil, fmt.Errorf("%s: %w\nRestore the file from /etc/honua/tls/node.pem on that node", d.file(entry.Name()), err)
+		}
+		if err != nil {
+			skipped = append(skipped, fmt.Sprintf("%s was not renewed: %v", d.file(entry.Name()), err))
+			continue
+		}
+		renewal, err := d.saveRenewed(name, certificate)
+		if err != nil {
+			return nil, nil, err
+		}
+		renewed = append(renewed, renewal)
+	}
+	if len(renewed) == 0 {
+		return nil, skipped, fmt.Errorf("%s has no node or admin certificate that its CA issued", d.path)
+	}
+	return renewed, skipped, d.writeArchives()
+}
+
+func (d *Dir) reissue(ca *tlsfiles.Authority, name string, valid time.Duration) ([]byte, error) {
+	old, err := d.certificate(name)
+	if err != nil {
+		return nil, err
+	}
+	if !isNode(old) && !isAdmin(old) {
+		return nil, errors.New("it belongs to neither a node nor an admin; issue a new one with honua tls client")
+	}
+	return ca.Renew(old, valid)
+}
+
+func (d *Dir) saveRenewed(name string, certificate []byte) (Renewal, error) {
+	leaf, err := tlsfiles.Pair{Cert: certificate}.Leaf()
+	if err != nil {
+		return Renewal{}, err
+	}
+	if err := d.writeCertificate(name, certificate); err != nil {
+		return Renewal{}, err
+	}
+	renewal := Renewal{Name: name, CertFile: d.file(name + ".pem"), NotAfter: leaf.NotAfter}
+	if !isNode(leaf) {
+		return renewal, nil
+	}
+	renewal.Archive = ArchivePath(d.path, name)
+	if d.index(name) < 0 {
+		return renewal, d.writeCertificateArchive(name, certificate)
+	}
+	return renewal, nil
+}
+
+func isNode(certificate *x509.Certificate) bool {
+	return slices.ContainsFunc(certificate.DNSNames, func(name string) bool {
+		matches, _ := path.Match(tlsfiles.ServerRole("*"), name) // the pattern is valid
+		return matches
+	})
+}
+
+func isAdmin(certificate *x509.Certificate) bool {
+	return slices.ContainsFunc(certificate.URIs, func(uri *url.URL) bool {
+		role := adminRole(uri.Host)
+		return uri.Scheme == role.Scheme && uri.Path == role.Path
+	})
+}
+
+func adminRole(cluster string) *url.URL { return tlsfiles.RoleURI(cluster, "admin", "*") }

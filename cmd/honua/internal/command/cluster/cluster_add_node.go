@@ -1,0 +1,64 @@
+package cluster
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/clusterdir"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
+)
+
+// addedNodeView is the answer of `honua cluster add-node`.
+type addedNodeView struct {
+	Node    string `json:"node"`
+	Archive string `json:"archive"`
+}
+
+func newClusterAddNodeCommand(s *cli.Session) *cobra.Command {
+	var path string
+	var replica bool
+	command := &cobra.Command{
+		Use:   "add-node --dir DIR NAME=HOST[:PORT]",
+		Short: "Write the install archive for a new or replacement node",
+		Long: `Write the install archive for a node that can only join the existing cluster, and add the node to the other archives
+and to your context. To replace a machine, pass the name of its node with the new host.
+
+The node gets the settings in DIR/settings.json. If you have changed the settings of the other nodes, update that file
+first.`,
+		Example: "  honua cluster add-node --dir prod node4=10.0.0.4\n  honua cluster add-node --dir prod replica1=10.0.0.5 --replica",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			if err := s.CheckFormat(); err != nil {
+				return err
+			}
+			node, err := nodearchive.ParseNode(args[0])
+			if err != nil {
+				return err
+			}
+			node.Replica = replica
+			dir, err := clusterdir.Open(path)
+			if err != nil {
+				return err
+			}
+			defer dir.Close()
+			if err := dir.AddNode(node, connection.NewStore(s.Env), time.Now()); err != nil {
+				return err
+			}
+			shown := addedNodeView{Node: node.Name, Archive: clusterdir.ArchivePath(path, node.Name)}
+			return s.Print(shown, func(w io.Writer) error {
+				fmt.Fprintf(w, "Wrote %s. Install it:\n", shown.Archive)
+				clusterdir.PrintInstallCommands(w, path, []nodearchive.Node{node})
+				return nil
+			})
+		},
+	}
+	command.Flags().StringVar(&path, "dir", "", "the directory that honua cluster init created")
+	command.Flags().BoolVar(&replica, "replica", false, "add a read replica, which serves layers and never votes")
+	cli.RequireFlag(command, "dir")
+	return command
+}

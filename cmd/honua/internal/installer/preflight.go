@@ -1,0 +1,100 @@
+package installer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
+	"github.com/honua-io/honua-gitops/internal/config"
+)
+
+// preflight makes the checks that need no installed files.
+func (in *installer) preflight(ctx context.Context, settings []byte) error {
+	parsed, err := config.Parse(in.layout.Settings(), settings, in.environ)
+	if err != nil {
+		return err
+	}
+	certificate, err := in.certificate()
+	if err != nil {
+		return err
+	}
+	if err := checkValidity(certificate); err != nil {
+		return err
+	}
+	// A node may have run here with a settings file of another name.
+	if exists(in.layout.Var("cluster/raft.db")) && exists(parsed.Cluster.TLS.KeyFile) {
+		if err := in.checkSameNode(certificate, parsed.Cluster.TLS); err != nil {
+			return err
+		}
+	}
+	if !in.SkipHostCheck {
+		if err := checkHost(ctx, in.archive.Node); err != nil {
+			return err
+		}
+	}
+	return checkPorts(ctx, parsed)
+}
+
+func checkHost(ctx context.Context, node nodearchive.Node) error {
+	if node.Loopback() {
+		return nil
+	}
+	resolved, err := net.DefaultResolver.LookupIP(ctx, "ip", node.Host)
+	if err != nil {
+		return fmt.Errorf("the host of %s cannot be resolved: %w\n"+
+			"Add it to the DNS, or correct it with: honua cluster add-node --dir DIR %[1]s=HOST", node.Name, err)
+	}
+	interfaces, err := net.InterfaceAddrs()
+	if err != nil {
+		return err
+	}
+	return matchHost(node, resolved, interfaces)
+}
+
+// matchHost checks that other nodes reach this machine at one of the IP addresses of a node's host.
+func matchHost(node nodearchive.Node, resolved []net.IP, interfaces []net.Addr) error {
+	if slices.ContainsFunc(resolved, net.IP.IsLoopback) {
+		return fmt.Errorf("%s resolves to a loopback address here, which the node would advertise to the others\n"+
+			"Give it this machine's own IP address in /etc/hosts", node.Host)
+	}
+	var own []string
+	for _, address := range interfaces {
+		network, ok := address.(*net.IPNet)
+		if !ok {
+			continue
+		}
+		if slices.ContainsFunc(resolved, network.IP.Equal) {
+			return nil
+		}
+		own = append(own, network.IP.String())
+	}
+	return fmt.Errorf("this archive is for %s at %s, but this machine has the IP addresses %s\n"+
+		"Use this machine's archive, or correct the host with: honua cluster add-node --dir DIR %[1]s=HOST\n"+
+		"Behind NAT, pass --skip-host-check", node.Name, node.Host, strings.Join(own, ", "))
+}
+
+func checkPorts(ctx context.Context, c *config.Config) error {
+	var listen net.ListenConfig
+	var problems []error
+	addresses := []string{c.API.GRPCAddress, c.Cluster.RaftAddress, c.Cluster.GossipAddress, c.API.HTTPAddress, c.ConsoleAddress()}
+	for _, address := range slices.Compact(addresses) {
+		listener, err := listen.Listen(ctx, "tcp", address)
+		if err == nil {
+			err = listener.Close()
+		}
+		problems = append(problems, err)
+	}
+	conn, err := listen.ListenPacket(ctx, "udp", c.Cluster.GossipAddress)
+	if err == nil {
+		err = conn.Close()
+	}
+	if err := errors.Join(append(problems, err)...); err != nil {
+		return fmt.Errorf("%w\nStop the process that uses the port (sudo ss -tulpn shows it), or move the node's ports with: "+
+			"honua cluster add-node --dir DIR %s=HOST:PORT", err, c.Cluster.NodeID)
+	}
+	return nil
+}

@@ -1,0 +1,113 @@
+package installer
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
+	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+)
+
+// update replaces the certificate of an installed node with a newer one. The key stays, so one rename is enough.
+func (in *installer) update() error {
+	settings, err := config.Load(in.layout.Settings(), in.environ)
+	if err != nil {
+		return fmt.Errorf("%w\nCorrect the installed settings, or delete them if the node has never run", err)
+	}
+	files := settings.Cluster.TLS
+	if !files.Enabled() {
+		return fmt.Errorf("%s belongs to a node without certificates, so this archive is for another cluster\n"+
+			"Install it on an empty machine, and restore a backup of this node there", in.layout.Settings())
+	}
+	if in.Paused && !settings.GitOps.StartPaused {
+		return fmt.Errorf("--paused cannot change an installed node: set GitOps.StartPaused in %s", in.layout.Settings())
+	}
+	offered, err := in.certificate()
+	if err != nil {
+		return err
+	}
+	if err := in.checkSameNode(offered, files); err != nil {
+		return err
+	}
+	in.say("%s is already installed: its binary, settings and keys are unchanged.", settings.Cluster.NodeID)
+	in.compareGossipKeys(settings)
+
+	// A certificate with which the node could not restart is replaced whatever its age.
+	installed, err := tls.LoadX509KeyPair(files.CertFile, files.KeyFile)
+	if err == nil && !newer(offered, installed.Leaf) {
+		in.say("Kept the certificate, which is valid until %s: the archive has no newer one.", date(installed.Leaf.NotAfter))
+		return nil
+	}
+	if err := checkValidity(offered); err != nil {
+		return err
+	}
+	if err := in.writeFile(files.CertFile, in.archive.Files[nodearchive.Certificate], publicFile); err != nil {
+		return err
+	}
+	in.say("Renewed the certificate, which is now valid until %s.", date(offered.NotAfter))
+	return nil
+}
+
+func (in *installer) certificate() (*x509.Certificate, error) {
+	return tlsfiles.Pair{Cert: in.archive.Files[nodearchive.Certificate]}.Leaf()
+}
+
+// checkSameNode checks that the archive's certificate is from the installed CA, and for the installed key.
+func (in *installer) checkSameNode(offered *x509.Certificate, installed config.TLS) error {
+	ca, caErr := os.ReadFile(installed.CAFile)
+	key, keyErr := os.ReadFile(installed.KeyFile)
+	if err := errors.Join(caErr, keyErr); err != nil {
+		return fmt.Errorf("%w\nRestore the file, or move %s away to install the node again", err, in.layout.Etc(""))
+	}
+	startOver := fmt.Sprintf("To discard the installed node instead, stop it, and move %s and %s away", in.layout.Etc(""), in.layout.Var(""))
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	if _, err := offered.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: offered.NotAfter}); err != nil {
+		return fmt.Errorf("this archive is from another CA than %s: use one from this node's cluster directory\n%s",
+			installed.CAFile, startOver)
+	}
+	if _, err := tls.X509KeyPair(in.archive.Files[nodearchive.Certificate], key); err != nil {
+		return fmt.Errorf("this archive is for another node: the certificate of %s does not match %s; use this machine's archive\n%s",
+			in.archive.Node.Name, installed.KeyFile, startOver)
+	}
+	return nil
+}
+
+func (in *installer) compareGossipKeys(settings *config.Config) {
+	offered, err := base64.StdEncoding.DecodeString(string(in.archive.Files[nodearchive.GossipKey]))
+	if err != nil || len(offered) == 0 {
+		return
+	}
+	if installed, err := settings.Cluster.DecodeGossipKey(); err == nil && !bytes.Equal(installed, offered) {
+		in.say("Warning: the archive has another gossip key. If the key was rotated, copy gossip.key from the cluster directory to %s.",
+			in.layout.File(nodearchive.GossipKey))
+	}
+}
+
+// newer compares the times of issue, because a renewal may shorten the lifetime.
+func newer(a, b *x509.Certificate) bool {
+	if a.NotBefore.Equal(b.NotBefore) {
+		return a.NotAfter.After(b.NotAfter)
+	}
+	return a.NotBefore.After(b.NotBefore)
+}
+
+func checkValidity(certificate *x509.Certificate) error {
+	now := time.Now()
+	switch {
+	case now.After(certificate.NotAfter):
+		return fmt.Errorf("the archive's certificate expired on %s: run honua tls renew, and copy the archive again", date(certificate.NotAfter))
+	case now.Before(certificate.NotBefore):
+		return errors.New("the archive's certificate is not valid yet: correct the clock of this machine, or of the one that issued it")
+	}
+	return nil
+}
+
+func date(t time.Time) string { return t.UTC().Format(time.DateOnly) }

@@ -1,0 +1,88 @@
+package nodearchive
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+const (
+	defaultPort = 7700
+	minPort     = 1024 // the unit has no privileges
+	maxPort     = 65535 - 4
+)
+
+var (
+	namePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+	// The last label starts with a letter, so that a mistyped IP address is no DNS name.
+	hostPattern = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
+)
+
+// Node is a member of a cluster.
+type Node struct {
+	Name string `json:"name"`
+	// Host is the IP address or DNS name at which other nodes and the CLI reach the node.
+	Host string `json:"host,omitempty"`
+	// Port is the gRPC port, from which the others follow.
+	Port    int  `json:"port,omitempty"`
+	Replica bool `json:"replica,omitempty"`
+	// BootstrapExpect is the number of nodes with which this one creates the cluster, or 1 if it can only join.
+	BootstrapExpect int `json:"bootstrapExpect,omitempty"`
+}
+
+// ParseNode parses NAME=HOST or NAME=HOST:PORT into a voter that can only join.
+func ParseNode(text string) (Node, error) {
+	name, endpoint, found := strings.Cut(text, "=")
+	if !found {
+		return Node{}, fmt.Errorf("%q is not a node: write NAME=HOST or NAME=HOST:PORT, such as node1=10.0.0.1", text)
+	}
+	if !namePattern.MatchString(name) {
+		return Node{}, fmt.Errorf("%q cannot name a node: use up to 63 letters, digits, '.', '_' and '-'", name)
+	}
+	node := Node{Name: name, Host: strings.Trim(endpoint, "[]"), Port: defaultPort, BootstrapExpect: 1}
+	if host, port, err := net.SplitHostPort(endpoint); err == nil {
+		node.Host = host
+		node.Port, err = strconv.Atoi(port)
+		if err != nil || node.Port < minPort || node.Port > maxPort {
+			return Node{}, fmt.Errorf("%s: write HOST or HOST:PORT, with a port from %d to %d", text, minPort, maxPort)
+		}
+	}
+	node.Host = strings.ToLower(node.Host)
+	if !validHost(node.Host) {
+		return Node{}, fmt.Errorf("%s: %q is not a host: use the IP address or DNS name at which the other nodes reach it", name, node.Host)
+	}
+	return node, nil
+}
+
+func validHost(host string) bool {
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return ip.Zone() == "" && !ip.IsUnspecified() && !ip.IsMulticast()
+	}
+	isRole := strings.HasSuffix(host, ".honua") // see tlsfiles.ServerRole
+	return len(host) <= 253 && hostPattern.MatchString(host) && !isRole
+}
+
+// Ports are the ports on which a node listens.
+type Ports struct{ GRPC, Raft, Gossip, HTTP, Console int }
+
+// All returns the ports as a list.
+func (p Ports) All() []int { return []int{p.GRPC, p.Raft, p.Gossip, p.HTTP, p.Console} }
+
+// Ports returns the standard ports, or five consecutive ones if the node has its own port.
+func (n Node) Ports() Ports {
+	ports := Ports{GRPC: n.Port, Raft: n.Port + 1, Gossip: n.Port + 2, HTTP: n.Port + 3, Console: n.Port + 4}
+	if n.Port == defaultPort {
+		ports.HTTP = 5000
+		ports.Console = 5080
+	}
+	return ports
+}
+
+// Endpoint returns the node's host:port for one of its ports.
+func (n Node) Endpoint(port int) string { return net.JoinHostPort(n.Host, strconv.Itoa(port)) }
+
+// Loopback reports whether only its own machine can reach the node.
+func (n Node) Loopback() bool { return n.Host == "localhost" || net.ParseIP(n.Host).IsLoopback() }

@@ -1,0 +1,169 @@
+package nodearchive
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/tailscale/hujson"
+
+	"github.com/honua-io/honua-gitops/internal/config"
+)
+
+// Section is an object in a settings file.
+type Section = map[string]any
+
+// Layout has the paths of an installed node below a root directory.
+type Layout struct{ Root string }
+
+// Etc returns a path below /etc/honua, which belongs to root.
+func (l Layout) Etc(name string) string { return path.Join("/", l.Root, "etc/honua", name) }
+
+// Var returns a path below /var/honua, which belongs to the node.
+func (l Layout) Var(name string) string { return path.Join("/", l.Root, "var/honua", name) }
+
+// Settings returns the path of the settings file.
+func (l Layout) Settings() string { return l.Etc("appsettings.Production.json") }
+
+// File returns where a key or certificate of an archive is installed.
+func (l Layout) File(name string) string {
+	if slices.Contains(GitFiles(), name) {
+		return l.Etc("git/" + name)
+	}
+	return l.Etc("tls/" + name)
+}
+
+// Settings returns the node's validated settings file. The shared settings override the defaults, but never the node's
+// identity, so they may be a copy of another node's file.
+func (a *Archive) Settings(layout Layout) ([]byte, error) {
+	shared, err := parseSettings(a.Files[SharedSettings])
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", SharedSettings, err)
+	}
+	settings := a.defaults(layout)
+	merge(settings, shared)
+	merge(settings, a.identity(layout))
+	if _, configured := settings[spelling(settings, "Ui")]; !configured {
+		settings["Ui"] = Section{"Address": a.Node.listen("127.0.0.1", a.Node.Ports().Console)}
+	}
+	content, err := json.MarshalIndent(settings, "", "  ")
+	if err != nil {
+		return nil, err
+	}
+	if _, err := config.Parse("the settings of "+a.Node.Name, content, nil); err != nil {
+		return nil, err
+	}
+	return append(content, '\n'), nil
+}
+
+func (a *Archive) defaults(layout Layout) Section {
+	credentials := Section{}
+	for name, key := range map[string]string{DeployKey: "SshKeyFile", KnownHosts: "SshKnownHostsFile", GitCA: "CaFile"} {
+		if a.Files[name] != nil {
+			credentials[key] = layout.File(name)
+		}
+	}
+	if a.Files[GitPassword] != nil {
+		credentials["Password"] = "${file:" + layout.File(GitPassword) + "}"
+	}
+	settings := Section{
+		"GitOps": Section{
+			"RepositoryPath":    layout.Var("gitops-repo"),
+			"StateDirectory":    layout.Var("deployments"),
+			"ApprovalDirectory": layout.Var("approvals"),
+			"Credentials":       credentials,
+		},
+		"Registry": Section{"DataDirectory": layout.Var("data")},
+		"Serilog":  Section{"MinimumLevel": Section{"Default": "Information"}},
+	}
+	if !a.Node.Replica {
+		settings["Backup"] = Section{"Directory": layout.Var("backups")}
+	}
+	return settings
+}
+
+func (a *Archive) identity(layout Layout) Section {
+	node := a.Node
+	ports := node.Ports()
+	return Section{
+		"Api": Section{"GrpcAddress": node.listen("", ports.GRPC), "HttpAddress": node.listen("", ports.HTTP)},
+		"Cluster": Section{
+			"NodeId":          node.Name,
+			"Voter":           !node.Replica,
+			"DataDirectory":   layout.Var("cluster"),
+			"AdvertiseHost":   node.Host,
+			"RaftAddress":     node.listen("", ports.Raft),
+			"GossipAddress":   node.listen("", ports.Gossip),
+			"BootstrapExpect": node.BootstrapExpect,
+			"Join":            a.Join,
+			"GossipKey":       "${file:" + layout.File(GossipKey) + "}",
+			"Tls":             Section{"CaFile": layout.File(CA), "CertFile": layout.File(Certificate), "KeyFile": layout.File(Key)},
+		},
+	}
+}
+
+// StartPaused makes a new cluster deploy nothing until it is restored or resumed.
+func (a *Archive) StartPaused() error {
+	shared, err := parseSettings(a.Files[SharedSettings])
+	if err != nil {
+		return err
+	}
+	merge(shared, Section{"GitOps": Section{"StartPaused": true}})
+	a.Files[SharedSettings], err = json.Marshal(shared)
+	return err
+}
+
+// listen returns host:port for a listener. A node on a loopback address listens nowhere else.
+func (n Node) listen(host string, port int) string {
+	switch {
+	case n.Host == "localhost":
+		host = "127.0.0.1"
+	case n.Loopback():
+		host = n.Host
+	}
+	return net.JoinHostPort(host, strconv.Itoa(port))
+}
+
+// parseSettings accepts a BOM, comments and trailing commas, as nodes do.
+func parseSettings(content []byte) (Section, error) {
+	standard, err := hujson.Standardize(bytes.Clone(bytes.TrimPrefix(content, []byte("\ufeff"))))
+	if err != nil {
+		return nil, err
+	}
+	var parsed Section
+	if err := json.Unmarshal(standard, &parsed); err != nil {
+		return nil, err
+	}
+	if parsed == nil {
+		return Section{}, nil
+	}
+	return parsed, nil
+}
+
+func merge(into, overrides Section) {
+	for key, value := range overrides {
+		key = spelling(into, key)
+		existing, wasSection := into[key].(Section)
+		section, isSection := value.(Section)
+		if wasSection && isSection {
+			merge(existing, section)
+		} else {
+			into[key] = value
+		}
+	}
+}
+
+// spelling returns a key as a section already spells it, because keys are case-insensitive.
+func spelling(section Section, key string) string {
+	for existing := range section {
+		if strings.EqualFold(existing, key) {
+			return existing
+		}
+	}
+	return key
+}
