@@ -86,6 +86,8 @@ type Event struct {
 	AskedAgain string
 	// NodeID is the node that is lost or back.
 	NodeID string
+	// Reexposed describes the withdrawn rows and columns that an automatic rollback made visible again.
+	Reexposed string
 }
 
 const (

@@ -66,6 +66,7 @@ func (c *change) observeGates(command *pb.ObserveGates) (Result, error) {
 			}
 		}
 	}
+	c.resumeApprovalTimeouts()
 	return Result{}, nil
 }
 

@@ -39,6 +39,7 @@ var eventCodec = codec[Event]{
 	numberField(19, func(e *Event) *int64 { return &e.EarlierBegins }),
 	textField(20, func(e *Event) *string { return &e.AskedAgain }),
 	textField(21, func(e *Event) *string { return &e.NodeID }),
+	textField(22, func(e *Event) *string { return &e.Reexposed }),
 }
 
 var deliveryCodec = codec[Delivery]{

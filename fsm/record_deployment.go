@@ -45,7 +45,7 @@ type Deployment struct {
 	Required        uint32
 	ApprovalReasons []string
 	Approvals       []Approval
-	// AwaitingSince starts the approval timeout.
+	// AwaitingSince starts the approval timeout, unless TrialEnded is later.
 	AwaitingSince int64
 	// Overridden means that an admin lets it begin without approvals, window and pause.
 	Overridden   bool
@@ -90,6 +90,10 @@ type Deployment struct {
 	Corrected string
 	// DecidedRisk replaces Risk in the decision about approvals, if a new plan was riskier only by narrowing exposure.
 	DecidedRisk Risk
+	// InTrial suspends the approval timeout until the gate is open, or can no longer open. TrialEnded is when that was first
+	// so. Formats before 6 have neither.
+	InTrial    bool
+	TrialEnded int64
 }
 
 var deploymentCodec = codec[Deployment]{
@@ -155,6 +159,8 @@ var deploymentCodec = codec[Deployment]{
 	textField(60, func(d *Deployment) *string { return &d.Head }),
 	textField(61, func(d *Deployment) *string { return &d.Corrected }),
 	enumField(62, len(riskNames), func(d *Deployment) *Risk { return &d.DecidedRisk }),
+	flagField(63, func(d *Deployment) *bool { return &d.InTrial }),
+	numberField(64, func(d *Deployment) *int64 { return &d.TrialEnded }),
 }
 
 // Base is the activation against which a plan was computed. It is zero if nothing was active.

@@ -169,8 +169,17 @@ type Active struct {
 	Commit       string
 	Digest       string
 	At           int64
-	// Policy is the one inside the content, or nil.
+	// Policy is the policy in effect; nil stands for that of the settings. It is the one inside the content, unless
+	// PolicyRetained is set.
 	Policy *Policy
+	// PolicyRetained means that a rollback did not restore the content's own policy (I24). PolicyCommit is then the commit
+	// that Policy comes from.
+	PolicyRetained bool
+	PolicyCommit   string
+	// PreviousPolicy is what an automatic rollback returns to. Only deployments have it, from format 6 on.
+	PreviousPolicy *PreviousPolicy
+	// Reexposed describes the withdrawn rows and columns that an automatic rollback made visible again.
+	Reexposed string
 }
 
 var activeCodec = codec[Active]{
@@ -182,6 +191,10 @@ var activeCodec = codec[Active]{
 	textField(6, func(a *Active) *string { return &a.Digest }),
 	numberField(7, func(a *Active) *int64 { return &a.At }),
 	policyField(8, func(a *Active) **Policy { return &a.Policy }),
+	flagField(9, func(a *Active) *bool { return &a.PolicyRetained }),
+	textField(10, func(a *Active) *string { return &a.PolicyCommit }),
+	optionalField(11, previousPolicyCodec, func(a *Active) **PreviousPolicy { return &a.PreviousPolicy }),
+	textField(12, func(a *Active) *string { return &a.Reexposed }),
 }
 
 // Pause keeps new content from being applied.

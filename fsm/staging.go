@@ -298,15 +298,20 @@ func (c *change) finishDryRun(env *Environment, op *Operation) error {
 // close ends an operation. From now on the reports of the nodes decide about the health again.
 func (c *change) close(env *Environment, op *Operation, ok bool, message string) {
 	env.Operation = nil
-	env.LastOutcome = &Outcome{
-		Operation: op.ID, Kind: op.Kind, DeploymentID: op.DeploymentID, TargetID: op.TargetID,
-		OK: ok, Message: message, At: c.now(),
-	}
+	env.LastOutcome = c.outcomeOf(op, ok, message)
+	c.recordRollback(env.Name, env.LastOutcome)
 	if env.Health == Progressing {
 		env.Health = HealthUnknown
 	}
 	c.assess(env)
 	c.keepParticipants(op)
+}
+
+func (c *change) outcomeOf(op *Operation, ok bool, message string) *Outcome {
+	return &Outcome{
+		Operation: op.ID, Kind: op.Kind, DeploymentID: op.DeploymentID, TargetID: op.TargetID,
+		OK: ok, Message: message, At: c.now(),
+	}
 }
 
 // keepParticipants stores the answers of the nodes in the record of the deployment.

@@ -21,6 +21,7 @@ type tables struct {
 	tokens       table[Token]
 	restrictions table[Restrictions]
 	layerTimes   table[layerTimes]
+	rollbacks    table[rollbackRecord]
 	manifests    table[Manifest]
 	trials       table[Trial]
 	reservations table[Reservation]
@@ -101,6 +102,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[layerTimes] { return &t.layerTimes }, schema[layerTimes]{
 		id: 26, kind: pb.SnapshotKind_SNAPSHOT_KIND_LAYER_TIMES, codec: layerTimesCodec,
 		key: func(t *layerTimes) string { return t.Environment },
+	}),
+	declare(func(t *tables) *table[rollbackRecord] { return &t.rollbacks }, schema[rollbackRecord]{
+		id: 27, kind: pb.SnapshotKind_SNAPSHOT_KIND_ROLLBACK, codec: rollbackCodec,
+		key: (*rollbackRecord).key,
 	}),
 	declare(func(t *tables) *table[Manifest] { return &t.manifests }, schema[Manifest]{
 		id: 30, kind: pb.SnapshotKind_SNAPSHOT_KIND_MANIFEST, codec: manifestCodec,

@@ -123,7 +123,7 @@ func TestMessagesAreWhole(t *testing.T) {
 			"deployed_commit": other, "active_digest": other, "activation_index": other, "active_deployment_id": other, "current_deployment": other,
 			"health": other, "sync_status": other, "holds": other, "reconciliations": other, "reconciliation_failures": other, "served_by": other,
 			"policy_digest": other, "kind": other, "waiting": other, "kept_private": other, "feeds_notice": other, "transfer": other, "data_warnings": other,
-			"done_bytes": "Done", "total_bytes": "Total", "description": other,
+			"done_bytes": "Done", "total_bytes": "Total", "description": other, "policy": other, "reexposed": other,
 		}},
 		"audit record": {auditMessage(audited), audited, filled.Names{"hash": other}},
 		"activation":   {activationMessage(activation), activation, filled.Names{"kind": other}},

@@ -97,21 +97,17 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 			return &problem{failure: Precondition, reason: "no_content", message: "the content of deployment " + id + " is not kept any more"}
 		}
 	}
-	target := next.Parse(d.Environment).Model
-	var present, restrictions []string
-	if answer.GetRollback() { // it lifts none
-		present = state.Restrictions(d.Environment)
-		restrictions = slices.Concat(present, planning.RollbackRestrictions(state, state, d.Environment, d.Digest))
-	}
-	plan, _ := planning.Make(planning.Request{ // what cannot be served has its reason in the plan
+	request := planning.Request{
 		Environment: d.Environment, Fallback: planning.FallbackPolicy(state, d.Environment), Compare: features,
 		Signs:  planning.SignRulesOf(state, d.Environment),
-		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model.Restricted(present), Policy: before.Policy},
-		After:  planning.Version{Commit: d.Commit, Model: target.Restricted(restrictions), Policy: next.Policy},
-	})
-	if kept := target.KeptPrivate(restrictions); len(kept) > 0 {
-		plan.Warnings = append(plan.Warnings, "kept private, although this version calls them public: "+planning.ListNames(slices.Sorted(maps.Keys(kept))))
+		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model, Policy: before.Policy},
+		After:  planning.Version{Commit: d.Commit, Model: next.Parse(d.Environment).Model, Policy: next.Policy},
 	}
+	if answer.GetRollback() {
+		keepPolicy(&request, state, d)
+		keepRestrictions(&request, state, d)
+	}
+	plan, _ := planning.Make(request) // what cannot be served has its reason in the plan
 	answer.Plan = catalogMessage(plan)
 	base := &fsm.Activation{Environment: d.Environment, DeploymentID: other.ID, Commit: other.Commit, Digest: other.Digest, At: other.CompletedAt}
 	return compare(answer, state, d, base, plan)

@@ -80,6 +80,8 @@ func cells(id string) map[string]cell {
 		pb.ClusterService_SaveSnapshot_FullMethodName:    {request: &pb.SaveSnapshotRequest{}, scope: everywhere, stream: true},
 		pb.ClusterService_RestoreSnapshot_FullMethodName: {request: &pb.RestoreSnapshotRequest{}, scope: everywhere, stream: true},
 
+		pb.RollbackService_GetRollback_FullMethodName: {request: &pb.GetRollbackRequest{Environment: env, OperationId: 1}},
+
 		pb.AuditService_ListAuditRecords_FullMethodName: {request: &pb.ListAuditRecordsRequest{Environment: env}},
 		pb.AuditService_VerifyAuditChain_FullMethodName: {request: &pb.VerifyAuditChainRequest{}, scope: anywhere},
 

@@ -61,6 +61,8 @@ var methods = map[string]access{
 	pb.ClusterService_ChangeGossipKey_FullMethodName:    {least: Admin, everywhere: true},
 	pb.ClusterService_ListGossipKeys_FullMethodName:     {least: Admin, everywhere: true},
 
+	pb.RollbackService_GetRollback_FullMethodName: {least: Viewer},
+
 	pb.AuditService_ListAuditRecords_FullMethodName: {least: Viewer},
 	pb.AuditService_VerifyAuditChain_FullMethodName: {least: Viewer},
 

@@ -2,8 +2,11 @@ package admin
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -34,4 +37,31 @@ func (s *deployments) planRollback(ctx context.Context, state *fsm.State, r *pb.
 		answer.Plan.Warnings = append([]string{target.ID + " was rolled back itself: " + target.Error}, answer.Plan.Warnings...)
 	}
 	return answer, nil
+}
+
+// keepPolicy adjusts the plan of a rollback for the policy that it leaves in effect (I24).
+func keepPolicy(r *planning.Request, state *fsm.State, target *fsm.Deployment) {
+	r.Before.Policy = planning.ActivePolicy(state.Environment(r.Environment).Active, r.Before.Policy)
+	how := planning.Weakening(fsm.PolicyInForce(state, r.Environment), state.VersionPolicy(target))
+	if how == "" {
+		return
+	}
+	warning := "this rollback also restores an earlier policy, which " + how +
+		"; to keep the current policy, first run honua cluster finish-upgrade"
+	if state.FormatEnabled(fsm.SixthFormat) {
+		warning = "the current policy stays in effect, because the policy of this version " + how
+		r.After.Policy = r.Before.Policy
+	}
+	r.After.Warnings = append(r.After.Warnings, warning)
+}
+
+// keepRestrictions adjusts the plan of a rollback for the layers that stay private.
+func keepRestrictions(r *planning.Request, state *fsm.State, target *fsm.Deployment) {
+	restrictions := planning.RestrictionsAfterRollback(state, state.Environment(r.Environment), target.Digest)
+	if kept := r.After.Model.KeptPrivate(restrictions); len(kept) > 0 {
+		layers := planning.ListNames(slices.Sorted(maps.Keys(kept)))
+		r.After.Warnings = append(r.After.Warnings, "kept private, although this version calls them public: "+layers)
+	}
+	r.Before.Model = r.Before.Model.Restricted(state.Restrictions(r.Environment))
+	r.After.Model = r.After.Model.Restricted(restrictions)
 }

@@ -19,6 +19,7 @@ func (c *Client) WatchDeployments(ctx context.Context, request *pb.WatchDeployme
 	messages := follow(ctx, c, request.GetAfterIndex(), func(ctx context.Context, after uint64) (receiver[*pb.WatchDeploymentsResponse], error) {
 		return c.Deployments().WatchDeployments(ctx, &pb.WatchDeploymentsRequest{
 			Id: request.GetId(), Environment: request.GetEnvironment(), AfterIndex: after, Progress: request.GetProgress(),
+			Heartbeats: request.GetHeartbeats(),
 		})
 	})
 	return withoutRepeats(messages)
@@ -46,7 +47,9 @@ func withoutRepeats(messages iter.Seq2[*pb.WatchDeploymentsResponse, error]) ite
 // WatchEnvironments does the same as WatchDeployments for environments.
 func (c *Client) WatchEnvironments(ctx context.Context, request *pb.WatchEnvironmentsRequest) iter.Seq2[*pb.WatchEnvironmentsResponse, error] {
 	return follow(ctx, c, request.GetAfterIndex(), func(ctx context.Context, after uint64) (receiver[*pb.WatchEnvironmentsResponse], error) {
-		return c.Environments().WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: request.GetName(), AfterIndex: after})
+		return c.Environments().WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{
+			Name: request.GetName(), AfterIndex: after, Heartbeats: request.GetHeartbeats(),
+		})
 	})
 }
 

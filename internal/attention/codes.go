@@ -43,5 +43,6 @@ const (
 	CodeRollbackFailed     = "rollback_failed"
 	CodeRollbackTargetLost = "rollback_target_lost"
 	CodePlanning           = "planning"
+	CodeDataReexposed      = "data_reexposed"
 	CodeRollbackAvailable  = "rollback_available"
 )

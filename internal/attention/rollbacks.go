@@ -39,6 +39,17 @@ func failedRollback(e Environment) []Finding {
 	}}
 }
 
+func reexposedData(e Environment) []Finding {
+	if e.GetReexposed() == "" {
+		return nil
+	}
+	return []Finding{{
+		Code:    CodeDataReexposed,
+		Message: "an automatic rollback made withdrawn data visible again: " + e.GetReexposed(),
+		Remedy:  "commit the withdrawal without the change that failed, or correct the cause and retry the deployment",
+	}}
+}
+
 // waitingRevert points out that a rollback is quicker than a `git revert` that waits for approval.
 func waitingRevert(e Environment) []Finding {
 	target := e.RollbackTarget

@@ -1,6 +1,8 @@
 package planning
 
 import (
+	"slices"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -16,4 +18,22 @@ func RollbackRestrictions(state, from *fsm.State, environment, digest string) []
 	active, _ := Stored(state, environment, env.Active.Digest)
 	target, _ := Stored(from, environment, digest)
 	return catalog.RollbackRestrictions(state.Restrictions(environment), active.Model, target.Model)
+}
+
+// RollbackRestrictionChanges returns the stored restrictions that a rollback to a bundle replaces, and those that it adds.
+// Before format 6 it replaces none.
+func RollbackRestrictionChanges(state *fsm.State, env *fsm.Environment, digest string) (replaced map[string]bool, added []string) {
+	if !state.FormatEnabled(fsm.SixthFormat) {
+		return nil, RollbackRestrictions(state, state, env.Name, digest)
+	}
+	active, _ := Stored(state, env.Name, env.Active.Digest)
+	target, _ := Stored(state, env.Name, digest)
+	return catalog.RollbackRestrictionChanges(state.Restrictions(env.Name), active.Model, target.Model)
+}
+
+// RestrictionsAfterRollback returns the restrictions under which a bundle is served after a rollback, apart from its own.
+func RestrictionsAfterRollback(state *fsm.State, env *fsm.Environment, digest string) []string {
+	replaced, added := RollbackRestrictionChanges(state, env, digest)
+	kept := slices.DeleteFunc(slices.Clone(state.Restrictions(env.Name)), func(entry string) bool { return replaced[entry] })
+	return append(kept, added...)
 }

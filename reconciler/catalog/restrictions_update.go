@@ -60,27 +60,45 @@ func DeploymentRestrictions(stored []string, active, next *Model) (lifts func(re
 // active. They keep private each layer with which the public would gain something that a private layer shows. Either model
 // may be nil.
 func RollbackRestrictions(stored []string, active, target *Model) []string {
+	_, added := rollbackRestrictions(stored, active, target, rehosted{})
+	return added
+}
+
+// RollbackRestrictionChanges is RollbackRestrictions, except that a public layer stays public if only the hosts of its
+// connection differ. The stored restrictions that would hide it are replaced by added ones, which exempt it.
+func RollbackRestrictionChanges(stored []string, active, target *Model) (replaced map[string]bool, added []string) {
+	return rollbackRestrictions(stored, active, target, rehostedLayers(active.Restricted(stored), target))
+}
+
+func rollbackRestrictions(stored []string, active, target *Model, moved rehosted) (map[string]bool, []string) {
 	var added additions
+	replaced := map[string]bool{}
+	for _, r := range grantRestrictions(stored) {
+		if exempting := moved.exempt(r); len(exempting.Public) > len(r.Public) && added.add(grantEntry(&exempting)) {
+			replaced[grantEntry(&r)] = true
+		}
+	}
+	kept := slices.DeleteFunc(slices.Clone(stored), func(entry string) bool { return replaced[entry] })
 	before := orEmpty(active).Restricted(stored)
 	for found := target != nil; found; {
 		found = false
-		after := target.Restricted(slices.Concat(stored, added.entries))
+		after := target.Restricted(slices.Concat(kept, added.entries))
 		e := newExposureDiff(before, after, nil)
 		for layer := range after.layers() {
 			gain := e.gains[layer.ID]
-			if layer.Private || gain == nil || gain.Private == nil {
+			if layer.Private || gain == nil || gain.Private == nil || moved.has(layer.ID) {
 				continue
 			}
 			if !added.add(keyLayer + fold(layer.ID) + " " + gain.Private.Audience) {
-				return []string{PrivateEnvironment}
+				return nil, []string{PrivateEnvironment}
 			}
 			found = true // it is a private layer now, which others may disclose
 		}
 	}
 	for _, r := range active.unstoredRestrictions(stored) {
-		added.add(grantEntry(&r))
+		added.add(grantEntry(new(moved.exempt(r))))
 	}
-	return added.entries
+	return replaced, added.entries
 }
 
 func grantEntry(r *exposure.Restriction) string { return keyGrant + r.String() + " " + r.Audience }

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -34,6 +35,8 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 		w.models[env.Name] = known
 	}
 	b := *known
+	b.policy = planning.ActivePolicy(env.Active, known.policy)
+	b.retained = retainedPolicy(env)
 	b.model = b.model.Restricted(state.Restrictions(env.Name))
 	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
@@ -44,6 +47,14 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	}
 	b.estimate = estimate(&env.Counters.Succeeded)
 	return &b, nil
+}
+
+// retainedPolicy identifies the policy that a rollback retained, or is "" if the active version's own one is in effect.
+func retainedPolicy(env *fsm.Environment) string {
+	if env.Active == nil || !env.Active.PolicyRetained {
+		return ""
+	}
+	return cmp.Or(env.Active.Policy.Digest(), "settings")
 }
 
 func readActive(state *fsm.State, env *fsm.Environment) (*baseline, error) {

@@ -11,7 +11,11 @@ import (
 func changedRestrictions(state *fsm.State, env *fsm.Environment, op *fsm.Operation) (lifted []byte, added []string) {
 	stored := state.Restrictions(env.Name)
 	if op.Kind != fsm.Deploy {
-		return nil, planning.RollbackRestrictions(state, state, env.Name, op.Digest)
+		replaced, added := planning.RollbackRestrictionChanges(state, env, op.Digest)
+		if len(replaced) > 0 {
+			lifted = state.LiftedRestrictions(env.Name, func(entry string) bool { return replaced[entry] })
+		}
+		return lifted, added
 	}
 	if len(stored) == 0 {
 		return nil, nil

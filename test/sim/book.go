@@ -65,7 +65,7 @@ func newBook(w *world) *book {
 		memory: memory{
 			executions: map[string]execution{}, records: map[string]string{}, votes: map[string][]vote{},
 			overrides: map[string]bool{}, completed: map[string]bool{}, begun: map[uint64]bool{}, awaiting: map[string]int64{},
-			trials: map[string]trials{},
+			trials: map[string]trials{}, policies: map[string]policyModel{}, gateDecided: map[string]int64{},
 		},
 		activations: map[string][]activation{}, performed: map[string]activation{}, heads: map[string]bool{}, polls: map[string]int{},
 	}

@@ -87,7 +87,10 @@ func (cs *choices) environment(s *fsm.State, env *fsm.Environment) {
 		}
 	}
 	if env.Active != nil {
-		cs.add(1.2, rollback(env.Name, ""))
+		conditional := rollback(env.Name, "")
+		conditional.GetRollback().ExpectedActiveId = env.Active.DeploymentID
+		cs.add(0.6, conditional)
+		cs.add(0.6, rollback(env.Name, ""))
 	}
 	cs.add(0.3, pause(env.Name, 10_000, w))
 	if env.Pause != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
@@ -34,6 +35,8 @@ type Library struct {
 	gated []*pb.PolicyValue
 	// contents are the packed contents by their digest.
 	contents map[string][]byte
+	// policyIn has the normalised policy of each content that has one.
+	policyIn map[string]string
 	// layers has the titles of the layers of each content.
 	layers map[string]map[string]string
 	// withData are the variants with data files, and blobs these files by their hashes.
@@ -48,6 +51,7 @@ var environmentNames = [...]string{"production", "staging"}
 // NewLibrary makes the contents and policies.
 func NewLibrary() (*Library, error) {
 	l := &Library{variants: map[string][]*variant{}, broken: map[string][]*variant{}, contents: map[string][]byte{}, layers: map[string]map[string]string{}}
+	l.policyIn = map[string]string{}
 	l.withData, l.blobs = map[string][]*variant{}, map[string][]byte{}
 	for _, environment := range environmentNames {
 		for i := range 12 {
@@ -86,8 +90,8 @@ func NewLibrary() (*Library, error) {
 	return l, nil
 }
 
-func metadataFile(environment, content string) gitsync.File {
-	return gitsync.File{Path: catalog.MetadataPath(environment), Content: []byte(content)}
+func metadataFile(environment, text string) gitsync.File {
+	return gitsync.File{Path: catalog.MetadataPath(environment), Content: []byte(text)}
 }
 
 // layersOf returns the titles of the layers of the i-th variant.
@@ -133,11 +137,17 @@ func brokenVariants(environment string) []*variant {
 	}
 }
 
-// policyFile returns a policy file that is part of the content.
+// policyFile returns a policy file that is part of the content. Of two such policies, one may be stricter than the other,
+// or each may have a control that the other lacks.
 func policyFile(environment string, i int) []byte {
-	approval, rollback := i%2 == 0, i%4 < 2
-	return fmt.Appendf(nil, "environments:\n  %s:\n    requiresApproval: %t\n    autoRollback: %t\n    stagingTimeout: 10s\n    healthCheckTimeout: 10s\n",
-		environment, approval, rollback)
+	controls := []string{
+		"requiresApproval: true, autoRollback: true, minimumApprovers: 2",
+		"requiresApproval: false, autoRollback: true",
+		"requiresApproval: true, autoRollback: false, forbidAuthorApproval: true",
+		"requiresApproval: false, autoRollback: false, forcePush: allow",
+	}
+	return fmt.Appendf(nil, "environments:\n  %s: {%s, stagingTimeout: 10s, healthCheckTimeout: 10s}\n",
+		environment, controls[i%len(controls)])
 }
 
 // settingsPolicy returns the i-th of the policies that the settings may name.
@@ -170,5 +180,7 @@ func (l *Library) pack(state *fsm.State, environment string, v *variant) error {
 	}
 	v.digest = c.Digest
 	l.contents[v.digest] = bundle.Compress(c.Encoded)
-	return nil
+	packed, err := content.Unpack(l.contents[v.digest], int64(len(c.Encoded)))
+	l.policyIn[v.digest] = string(packed.Policy)
+	return err
 }

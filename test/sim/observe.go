@@ -55,6 +55,7 @@ func (b *book) observe(index uint64, entry *logEntry, prev, next *fsm.State, res
 		}
 	}
 	t.expired()
+	t.outlastsTrial()
 	for _, name := range environmentNames {
 		if was, is := prev.Environment(name), next.Environment(name); was != is && is != nil {
 			if was == nil {
@@ -63,6 +64,8 @@ func (b *book) observe(index uint64, entry *logEntry, prev, next *fsm.State, res
 			t.environment(was, is)
 		}
 	}
+	t.policiesMatch()
+	t.undoesExpected()
 	t.counted()
 	t.record()
 	t.filesOnMajority()

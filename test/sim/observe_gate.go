@@ -103,6 +103,7 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 		t.broken("I5", "deployment %s begins and is held", d.ID)
 	}
 	t.planIsTrue(env, d)
+	t.policyChangeIsCritical(d)
 	if t.b.overrides[d.ID] {
 		return
 	}
@@ -179,6 +180,7 @@ func (t *transition) activation(was, is *fsm.Environment) {
 	if !t.b.heads[is.Name+"/"+a.Digest] {
 		t.broken("I17", "%s activates a content that no head had", is.Name)
 	}
+	t.activatePolicy(is.Name, op)
 	t.activated(is)
 }
 

@@ -42,8 +42,27 @@ func (t *transition) expired() {
 		return
 	}
 	d := t.prev.Deployment(id)
-	if full := d.ApprovalExpires() - d.AwaitingSince; w.now-t.b.awaiting[id] < full-clockSlack {
+	if full := d.Policy.ApprovalTimeout; w.now-t.b.awaiting[id] < full-clockSlack {
 		t.broken("I5", "the approval of %s expired after %d ms of %d", id, w.now-t.b.awaiting[id], full)
+	}
+}
+
+// outlastsTrial checks that an approval does not expire during a gate's trial, and has its full time afterwards.
+func (t *transition) outlastsTrial() {
+	now := t.next.Now()
+	for d := range waitingIn(t.next) {
+		p := t.next.Passage(d, now)
+		if t.b.gateDecided[d.ID] == 0 && (p.Open || p.Lost || p.Unfit) {
+			t.b.gateDecided[d.ID] = min(now, t.b.w.now)
+		}
+	}
+	d := t.prev.Deployment(t.payload.GetExpireApproval().GetDeploymentId())
+	if d == nil || d.Gate() == nil || !t.prev.FormatEnabled(fsm.SixthFormat) || t.b.w.misled {
+		return
+	}
+	t.b.w.count("gates: approvals expired")
+	if decided := t.b.gateDecided[d.ID]; decided == 0 || now-decided < d.Policy.ApprovalTimeout-clockSlack {
+		t.broken("gates", "the approval of %s expired at %d, and its trial ended at %d", d.ID, now, decided)
 	}
 }
 

@@ -32,13 +32,17 @@ type memory struct {
 	// trials are the tests in each environment.
 	trials map[string]trials
 	layers layerLog
+	// policies are by environment.
+	policies map[string]policyModel
+	// gateDecided holds when the gate of a deployment was first open, or could no longer open.
+	gateDecided map[string]int64
 }
 
 func (m memory) clone() memory {
 	return memory{
 		executions: maps.Clone(m.executions), records: maps.Clone(m.records), votes: maps.Clone(m.votes),
 		overrides: maps.Clone(m.overrides), completed: maps.Clone(m.completed), begun: maps.Clone(m.begun), awaiting: maps.Clone(m.awaiting),
-		trials: maps.Clone(m.trials), layers: m.layers,
+		trials: maps.Clone(m.trials), layers: m.layers, policies: maps.Clone(m.policies), gateDecided: maps.Clone(m.gateDecided),
 	}
 }
 
@@ -118,6 +122,7 @@ func (t *transition) restored() {
 		r.forgotten = r.forgotten || r.id != t.header.RequestID
 	}
 	clear(b.polls)
+	t.policiesMatch()
 }
 
 // completedByRestore notes that a restore completes the active deployment, even

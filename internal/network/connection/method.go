@@ -26,6 +26,8 @@ var readOnly = map[string]bool{
 	pb.DataService_ListDataFiles_FullMethodName:  true,
 	pb.DataService_RemoveDataFile_FullMethodName: false,
 
+	pb.RollbackService_GetRollback_FullMethodName: true,
+
 	pb.DebugService_CollectDebug_FullMethodName: false,
 
 	pb.DeploymentService_ListDeployments_FullMethodName:    true,

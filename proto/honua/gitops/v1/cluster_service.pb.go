@@ -1720,9 +1720,11 @@ type RestoreSnapshotResponse struct {
 	// can read, as environment/layer.
 	PublicLayers []string `protobuf:"bytes,4,rep,name=public_layers,json=publicLayers,proto3" json:"public_layers,omitempty"`
 	// The data files that active versions need and do not get, each with the reason.
-	MissingData   []string `protobuf:"bytes,5,rep,name=missing_data,json=missingData,proto3" json:"missing_data,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MissingData []string `protobuf:"bytes,5,rep,name=missing_data,json=missingData,proto3" json:"missing_data,omitempty"`
+	// One line for each environment whose restored policy is weaker than the one that was in effect.
+	WeakenedPolicies []string `protobuf:"bytes,6,rep,name=weakened_policies,json=weakenedPolicies,proto3" json:"weakened_policies,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RestoreSnapshotResponse) Reset() {
@@ -1786,6 +1788,13 @@ func (x *RestoreSnapshotResponse) GetPublicLayers() []string {
 func (x *RestoreSnapshotResponse) GetMissingData() []string {
 	if x != nil {
 		return x.MissingData
+	}
+	return nil
+}
+
+func (x *RestoreSnapshotResponse) GetWeakenedPolicies() []string {
+	if x != nil {
+		return x.WeakenedPolicies
 	}
 	return nil
 }
@@ -1917,13 +1926,14 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x04size\x18\x03 \x01(\x04R\x04size\x12\x14\n" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x06 \x01(\tR\x05actor\"\xc0\x01\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\"\xed\x01\n" +
 	"\x17RestoreSnapshotResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\"\n" +
 	"\fenvironments\x18\x03 \x01(\rR\fenvironments\x12#\n" +
 	"\rpublic_layers\x18\x04 \x03(\tR\fpublicLayers\x12!\n" +
-	"\fmissing_data\x18\x05 \x03(\tR\vmissingData*\x9b\x01\n" +
+	"\fmissing_data\x18\x05 \x03(\tR\vmissingData\x12+\n" +
+	"\x11weakened_policies\x18\x06 \x03(\tR\x10weakenedPolicies*\x9b\x01\n" +
 	"\x12GossipKeyOperation\x12$\n" +
 	" GOSSIP_KEY_OPERATION_UNSPECIFIED\x10\x00\x12 \n" +
 	"\x1cGOSSIP_KEY_OPERATION_INSTALL\x10\x01\x12\x1c\n" +

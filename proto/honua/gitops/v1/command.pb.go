@@ -4084,11 +4084,16 @@ type Activate struct {
 	Voters           []string               `protobuf:"bytes,4,rep,name=voters,proto3" json:"voters,omitempty"`
 	// From format 4 on: the restrictions that a deployment lifts. Bit i%8 of byte
 	// i/8 stands for entry i of the environment's RestrictionsRecord.
+	// From format 6 on, a rollback can lift those that it replaces in `restrictions`.
 	Lifted []byte `protobuf:"bytes,5,opt,name=lifted,proto3" json:"lifted,omitempty"`
 	// From format 5 on: restrictions that come into effect beside those of the bundle.
 	Restrictions []string `protobuf:"bytes,6,rep,name=restrictions,proto3" json:"restrictions,omitempty"`
 	// From format 5 on: every layer of the bundle.
-	Layers        []*LayerValue `protobuf:"bytes,7,rep,name=layers,proto3" json:"layers,omitempty"`
+	Layers []*LayerValue `protobuf:"bytes,7,rep,name=layers,proto3" json:"layers,omitempty"`
+	// From format 6 on: required for a manual rollback whose target has another policy than the one in effect (I24).
+	PolicyComparison *PolicyComparison `protobuf:"bytes,8,opt,name=policy_comparison,json=policyComparison,proto3" json:"policy_comparison,omitempty"`
+	// From format 6 on: the withdrawn rows and columns that an automatic rollback makes visible again, in words.
+	Reexposed     string `protobuf:"bytes,9,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4172,6 +4177,83 @@ func (x *Activate) GetLayers() []*LayerValue {
 	return nil
 }
 
+func (x *Activate) GetPolicyComparison() *PolicyComparison {
+	if x != nil {
+		return x.PolicyComparison
+	}
+	return nil
+}
+
+func (x *Activate) GetReexposed() string {
+	if x != nil {
+		return x.Reexposed
+	}
+	return ""
+}
+
+// PolicyComparison is the leader's verdict on the policy of a rollback's target.
+type PolicyComparison struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The digests of the compared policies. A missing policy counts as that of the settings.
+	CurrentDigest string `protobuf:"bytes,1,opt,name=current_digest,json=currentDigest,proto3" json:"current_digest,omitempty"`
+	TargetDigest  string `protobuf:"bytes,2,opt,name=target_digest,json=targetDigest,proto3" json:"target_digest,omitempty"`
+	// The target's policy weakens no control, so it takes effect.
+	Restore       bool `protobuf:"varint,3,opt,name=restore,proto3" json:"restore,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PolicyComparison) Reset() {
+	*x = PolicyComparison{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PolicyComparison) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PolicyComparison) ProtoMessage() {}
+
+func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PolicyComparison.ProtoReflect.Descriptor instead.
+func (*PolicyComparison) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *PolicyComparison) GetCurrentDigest() string {
+	if x != nil {
+		return x.CurrentDigest
+	}
+	return ""
+}
+
+func (x *PolicyComparison) GetTargetDigest() string {
+	if x != nil {
+		return x.TargetDigest
+	}
+	return ""
+}
+
+func (x *PolicyComparison) GetRestore() bool {
+	if x != nil {
+		return x.Restore
+	}
+	return false
+}
+
 // LayerValue identifies the definition and the data of a layer.
 type LayerValue struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -4185,7 +4267,7 @@ type LayerValue struct {
 
 func (x *LayerValue) Reset() {
 	*x = LayerValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4197,7 +4279,7 @@ func (x *LayerValue) String() string {
 func (*LayerValue) ProtoMessage() {}
 
 func (x *LayerValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4210,7 +4292,7 @@ func (x *LayerValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerValue.ProtoReflect.Descriptor instead.
 func (*LayerValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LayerValue) GetFingerprint() uint64 {
@@ -4242,7 +4324,7 @@ type FinishDeployment struct {
 
 func (x *FinishDeployment) Reset() {
 	*x = FinishDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4254,7 +4336,7 @@ func (x *FinishDeployment) String() string {
 func (*FinishDeployment) ProtoMessage() {}
 
 func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4267,7 +4349,7 @@ func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishDeployment.ProtoReflect.Descriptor instead.
 func (*FinishDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FinishDeployment) GetEnvironment() string {
@@ -4316,7 +4398,7 @@ type ExpireApproval struct {
 
 func (x *ExpireApproval) Reset() {
 	*x = ExpireApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4328,7 +4410,7 @@ func (x *ExpireApproval) String() string {
 func (*ExpireApproval) ProtoMessage() {}
 
 func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4341,7 +4423,7 @@ func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireApproval.ProtoReflect.Descriptor instead.
 func (*ExpireApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExpireApproval) GetEnvironment() string {
@@ -4375,7 +4457,7 @@ type ExpirePause struct {
 
 func (x *ExpirePause) Reset() {
 	*x = ExpirePause{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4387,7 +4469,7 @@ func (x *ExpirePause) String() string {
 func (*ExpirePause) ProtoMessage() {}
 
 func (x *ExpirePause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4400,7 +4482,7 @@ func (x *ExpirePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpirePause.ProtoReflect.Descriptor instead.
 func (*ExpirePause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ExpirePause) GetEnvironment() string {
@@ -4424,7 +4506,7 @@ type ServedValue struct {
 
 func (x *ServedValue) Reset() {
 	*x = ServedValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4436,7 +4518,7 @@ func (x *ServedValue) String() string {
 func (*ServedValue) ProtoMessage() {}
 
 func (x *ServedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4449,7 +4531,7 @@ func (x *ServedValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedValue.ProtoReflect.Descriptor instead.
 func (*ServedValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ServedValue) GetEnvironment() string {
@@ -4514,7 +4596,7 @@ type ObserveNode struct {
 
 func (x *ObserveNode) Reset() {
 	*x = ObserveNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4526,7 +4608,7 @@ func (x *ObserveNode) String() string {
 func (*ObserveNode) ProtoMessage() {}
 
 func (x *ObserveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4539,7 +4621,7 @@ func (x *ObserveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveNode.ProtoReflect.Descriptor instead.
 func (*ObserveNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ObserveNode) GetNodeId() string {
@@ -4635,7 +4717,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4647,7 +4729,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4660,7 +4742,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RegisterNode) GetNodeId() string {
@@ -4729,7 +4811,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4741,7 +4823,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4754,7 +4836,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ForgetNode) GetNodeId() string {
@@ -4785,7 +4867,7 @@ type RequestPoll struct {
 
 func (x *RequestPoll) Reset() {
 	*x = RequestPoll{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4797,7 +4879,7 @@ func (x *RequestPoll) String() string {
 func (*RequestPoll) ProtoMessage() {}
 
 func (x *RequestPoll) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4810,7 +4892,7 @@ func (x *RequestPoll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPoll.ProtoReflect.Descriptor instead.
 func (*RequestPoll) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RequestPoll) GetEnvironment() string {
@@ -4851,7 +4933,7 @@ type ApproveCommand struct {
 
 func (x *ApproveCommand) Reset() {
 	*x = ApproveCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4863,7 +4945,7 @@ func (x *ApproveCommand) String() string {
 func (*ApproveCommand) ProtoMessage() {}
 
 func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4876,7 +4958,7 @@ func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveCommand.ProtoReflect.Descriptor instead.
 func (*ApproveCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ApproveCommand) GetDeploymentId() string {
@@ -4945,7 +5027,7 @@ type RejectCommand struct {
 
 func (x *RejectCommand) Reset() {
 	*x = RejectCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4957,7 +5039,7 @@ func (x *RejectCommand) String() string {
 func (*RejectCommand) ProtoMessage() {}
 
 func (x *RejectCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4970,7 +5052,7 @@ func (x *RejectCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectCommand.ProtoReflect.Descriptor instead.
 func (*RejectCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RejectCommand) GetDeploymentId() string {
@@ -4997,7 +5079,7 @@ type CancelCommand struct {
 
 func (x *CancelCommand) Reset() {
 	*x = CancelCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5009,7 +5091,7 @@ func (x *CancelCommand) String() string {
 func (*CancelCommand) ProtoMessage() {}
 
 func (x *CancelCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5022,7 +5104,7 @@ func (x *CancelCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCommand.ProtoReflect.Descriptor instead.
 func (*CancelCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CancelCommand) GetDeploymentId() string {
@@ -5050,7 +5132,7 @@ type RetryCommand struct {
 
 func (x *RetryCommand) Reset() {
 	*x = RetryCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5062,7 +5144,7 @@ func (x *RetryCommand) String() string {
 func (*RetryCommand) ProtoMessage() {}
 
 func (x *RetryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5075,7 +5157,7 @@ func (x *RetryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCommand.ProtoReflect.Descriptor instead.
 func (*RetryCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RetryCommand) GetDeploymentId() string {
@@ -5104,13 +5186,15 @@ type RollbackCommand struct {
 	Environment    string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	ToDeploymentId string                 `protobuf:"bytes,2,opt,name=to_deployment_id,json=toDeploymentId,proto3" json:"to_deployment_id,omitempty"`
 	Reason         string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// From format 6 on: the rollback is refused unless this deployment is active.
+	ExpectedActiveId string `protobuf:"bytes,4,opt,name=expected_active_id,json=expectedActiveId,proto3" json:"expected_active_id,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RollbackCommand) Reset() {
 	*x = RollbackCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5122,7 +5206,7 @@ func (x *RollbackCommand) String() string {
 func (*RollbackCommand) ProtoMessage() {}
 
 func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5135,7 +5219,7 @@ func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackCommand.ProtoReflect.Descriptor instead.
 func (*RollbackCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RollbackCommand) GetEnvironment() string {
@@ -5159,6 +5243,13 @@ func (x *RollbackCommand) GetReason() string {
 	return ""
 }
 
+func (x *RollbackCommand) GetExpectedActiveId() string {
+	if x != nil {
+		return x.ExpectedActiveId
+	}
+	return ""
+}
+
 type PauseCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
@@ -5171,7 +5262,7 @@ type PauseCommand struct {
 
 func (x *PauseCommand) Reset() {
 	*x = PauseCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5183,7 +5274,7 @@ func (x *PauseCommand) String() string {
 func (*PauseCommand) ProtoMessage() {}
 
 func (x *PauseCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5196,7 +5287,7 @@ func (x *PauseCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseCommand.ProtoReflect.Descriptor instead.
 func (*PauseCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PauseCommand) GetEnvironment() string {
@@ -5238,7 +5329,7 @@ type ResumeCommand struct {
 
 func (x *ResumeCommand) Reset() {
 	*x = ResumeCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5250,7 +5341,7 @@ func (x *ResumeCommand) String() string {
 func (*ResumeCommand) ProtoMessage() {}
 
 func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5263,7 +5354,7 @@ func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCommand.ProtoReflect.Descriptor instead.
 func (*ResumeCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ResumeCommand) GetEnvironment() string {
@@ -5303,7 +5394,7 @@ type StoreBackup struct {
 
 func (x *StoreBackup) Reset() {
 	*x = StoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5315,7 +5406,7 @@ func (x *StoreBackup) String() string {
 func (*StoreBackup) ProtoMessage() {}
 
 func (x *StoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5328,7 +5419,7 @@ func (x *StoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreBackup.ProtoReflect.Descriptor instead.
 func (*StoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StoreBackup) GetUploadId() string {
@@ -5385,7 +5476,7 @@ type RestoreBackup struct {
 
 func (x *RestoreBackup) Reset() {
 	*x = RestoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5397,7 +5488,7 @@ func (x *RestoreBackup) String() string {
 func (*RestoreBackup) ProtoMessage() {}
 
 func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5410,7 +5501,7 @@ func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackup.ProtoReflect.Descriptor instead.
 func (*RestoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RestoreBackup) GetUploadId() string {
@@ -5466,7 +5557,7 @@ type RestrictionsValue struct {
 
 func (x *RestrictionsValue) Reset() {
 	*x = RestrictionsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5478,7 +5569,7 @@ func (x *RestrictionsValue) String() string {
 func (*RestrictionsValue) ProtoMessage() {}
 
 func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5491,7 +5582,7 @@ func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsValue.ProtoReflect.Descriptor instead.
 func (*RestrictionsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RestrictionsValue) GetEnvironment() string {
@@ -5518,7 +5609,7 @@ type RaiseFormat struct {
 
 func (x *RaiseFormat) Reset() {
 	*x = RaiseFormat{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5530,7 +5621,7 @@ func (x *RaiseFormat) String() string {
 func (*RaiseFormat) ProtoMessage() {}
 
 func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5543,7 +5634,7 @@ func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFormat.ProtoReflect.Descriptor instead.
 func (*RaiseFormat) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RaiseFormat) GetFormat() uint32 {
@@ -5571,7 +5662,7 @@ type ImportHistory struct {
 
 func (x *ImportHistory) Reset() {
 	*x = ImportHistory{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5583,7 +5674,7 @@ func (x *ImportHistory) String() string {
 func (*ImportHistory) ProtoMessage() {}
 
 func (x *ImportHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5596,7 +5687,7 @@ func (x *ImportHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportHistory.ProtoReflect.Descriptor instead.
 func (*ImportHistory) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ImportHistory) GetEnvironment() string {
@@ -5654,7 +5745,7 @@ type ImportedDeployment struct {
 
 func (x *ImportedDeployment) Reset() {
 	*x = ImportedDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5666,7 +5757,7 @@ func (x *ImportedDeployment) String() string {
 func (*ImportedDeployment) ProtoMessage() {}
 
 func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5679,7 +5770,7 @@ func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedDeployment.ProtoReflect.Descriptor instead.
 func (*ImportedDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ImportedDeployment) GetId() string {
@@ -5763,7 +5854,7 @@ type RecordDenials struct {
 
 func (x *RecordDenials) Reset() {
 	*x = RecordDenials{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5775,7 +5866,7 @@ func (x *RecordDenials) String() string {
 func (*RecordDenials) ProtoMessage() {}
 
 func (x *RecordDenials) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5788,7 +5879,7 @@ func (x *RecordDenials) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDenials.ProtoReflect.Descriptor instead.
 func (*RecordDenials) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RecordDenials) GetNodeId() string {
@@ -5819,7 +5910,7 @@ type DenialValue struct {
 
 func (x *DenialValue) Reset() {
 	*x = DenialValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5831,7 +5922,7 @@ func (x *DenialValue) String() string {
 func (*DenialValue) ProtoMessage() {}
 
 func (x *DenialValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5844,7 +5935,7 @@ func (x *DenialValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialValue.ProtoReflect.Descriptor instead.
 func (*DenialValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *DenialValue) GetIdentity() string {
@@ -5904,7 +5995,7 @@ type RecordFault struct {
 
 func (x *RecordFault) Reset() {
 	*x = RecordFault{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5916,7 +6007,7 @@ func (x *RecordFault) String() string {
 func (*RecordFault) ProtoMessage() {}
 
 func (x *RecordFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5929,7 +6020,7 @@ func (x *RecordFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordFault.ProtoReflect.Descriptor instead.
 func (*RecordFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RecordFault) GetEnvironment() string {
@@ -5971,7 +6062,7 @@ type GrantValue struct {
 
 func (x *GrantValue) Reset() {
 	*x = GrantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5983,7 +6074,7 @@ func (x *GrantValue) String() string {
 func (*GrantValue) ProtoMessage() {}
 
 func (x *GrantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5996,7 +6087,7 @@ func (x *GrantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
 func (*GrantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *GrantValue) GetEnvironment() string {
@@ -6033,7 +6124,7 @@ type CreateTokenCommand struct {
 
 func (x *CreateTokenCommand) Reset() {
 	*x = CreateTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6045,7 +6136,7 @@ func (x *CreateTokenCommand) String() string {
 func (*CreateTokenCommand) ProtoMessage() {}
 
 func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6058,7 +6149,7 @@ func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenCommand.ProtoReflect.Descriptor instead.
 func (*CreateTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CreateTokenCommand) GetHash() []byte {
@@ -6113,7 +6204,7 @@ type RevokeTokenCommand struct {
 
 func (x *RevokeTokenCommand) Reset() {
 	*x = RevokeTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6125,7 +6216,7 @@ func (x *RevokeTokenCommand) String() string {
 func (*RevokeTokenCommand) ProtoMessage() {}
 
 func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6138,7 +6229,7 @@ func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenCommand.ProtoReflect.Descriptor instead.
 func (*RevokeTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RevokeTokenCommand) GetTokenId() string {
@@ -6169,7 +6260,7 @@ type RecordActionCommand struct {
 
 func (x *RecordActionCommand) Reset() {
 	*x = RecordActionCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6181,7 +6272,7 @@ func (x *RecordActionCommand) String() string {
 func (*RecordActionCommand) ProtoMessage() {}
 
 func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6194,7 +6285,7 @@ func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordActionCommand.ProtoReflect.Descriptor instead.
 func (*RecordActionCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RecordActionCommand) GetAction() string {
@@ -6243,7 +6334,7 @@ type RecordDelivery struct {
 
 func (x *RecordDelivery) Reset() {
 	*x = RecordDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6255,7 +6346,7 @@ func (x *RecordDelivery) String() string {
 func (*RecordDelivery) ProtoMessage() {}
 
 func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6268,7 +6359,7 @@ func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDelivery.ProtoReflect.Descriptor instead.
 func (*RecordDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RecordDelivery) GetTarget() string {
@@ -6324,7 +6415,7 @@ type ReportHealth struct {
 
 func (x *ReportHealth) Reset() {
 	*x = ReportHealth{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6336,7 +6427,7 @@ func (x *ReportHealth) String() string {
 func (*ReportHealth) ProtoMessage() {}
 
 func (x *ReportHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6349,7 +6440,7 @@ func (x *ReportHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportHealth.ProtoReflect.Descriptor instead.
 func (*ReportHealth) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ReportHealth) GetEnvironment() string {
@@ -6368,7 +6459,7 @@ type ObserveOutages struct {
 
 func (x *ObserveOutages) Reset() {
 	*x = ObserveOutages{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6380,7 +6471,7 @@ func (x *ObserveOutages) String() string {
 func (*ObserveOutages) ProtoMessage() {}
 
 func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6393,7 +6484,7 @@ func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveOutages.ProtoReflect.Descriptor instead.
 func (*ObserveOutages) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 // RemindApproval puts on record that an approval is about to expire.
@@ -6406,7 +6497,7 @@ type RemindApproval struct {
 
 func (x *RemindApproval) Reset() {
 	*x = RemindApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6418,7 +6509,7 @@ func (x *RemindApproval) String() string {
 func (*RemindApproval) ProtoMessage() {}
 
 func (x *RemindApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6431,7 +6522,7 @@ func (x *RemindApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindApproval.ProtoReflect.Descriptor instead.
 func (*RemindApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RemindApproval) GetDeploymentId() string {
@@ -6454,7 +6545,7 @@ type ChangeDelivery struct {
 
 func (x *ChangeDelivery) Reset() {
 	*x = ChangeDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6466,7 +6557,7 @@ func (x *ChangeDelivery) String() string {
 func (*ChangeDelivery) ProtoMessage() {}
 
 func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6479,7 +6570,7 @@ func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeDelivery.ProtoReflect.Descriptor instead.
 func (*ChangeDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ChangeDelivery) GetTarget() string {
@@ -6514,7 +6605,7 @@ type CorrectTime struct {
 
 func (x *CorrectTime) Reset() {
 	*x = CorrectTime{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6526,7 +6617,7 @@ func (x *CorrectTime) String() string {
 func (*CorrectTime) ProtoMessage() {}
 
 func (x *CorrectTime) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6539,7 +6630,7 @@ func (x *CorrectTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectTime.ProtoReflect.Descriptor instead.
 func (*CorrectTime) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CorrectTime) GetTimeMs() int64 {
@@ -6569,7 +6660,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6581,7 +6672,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6594,7 +6685,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *CommandResult) GetIndex() uint64 {
@@ -6678,7 +6769,7 @@ type ReserveData struct {
 
 func (x *ReserveData) Reset() {
 	*x = ReserveData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6690,7 +6781,7 @@ func (x *ReserveData) String() string {
 func (*ReserveData) ProtoMessage() {}
 
 func (x *ReserveData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6703,7 +6794,7 @@ func (x *ReserveData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveData.ProtoReflect.Descriptor instead.
 func (*ReserveData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ReserveData) GetEnvironment() string {
@@ -6760,7 +6851,7 @@ type DataReference struct {
 
 func (x *DataReference) Reset() {
 	*x = DataReference{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6772,7 +6863,7 @@ func (x *DataReference) String() string {
 func (*DataReference) ProtoMessage() {}
 
 func (x *DataReference) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6785,7 +6876,7 @@ func (x *DataReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReference.ProtoReflect.Descriptor instead.
 func (*DataReference) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *DataReference) GetSha256() string {
@@ -6826,7 +6917,7 @@ type RecordData struct {
 
 func (x *RecordData) Reset() {
 	*x = RecordData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6838,7 +6929,7 @@ func (x *RecordData) String() string {
 func (*RecordData) ProtoMessage() {}
 
 func (x *RecordData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6851,7 +6942,7 @@ func (x *RecordData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordData.ProtoReflect.Descriptor instead.
 func (*RecordData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *RecordData) GetNodeId() string {
@@ -6907,7 +6998,7 @@ type DetachData struct {
 
 func (x *DetachData) Reset() {
 	*x = DetachData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6919,7 +7010,7 @@ func (x *DetachData) String() string {
 func (*DetachData) ProtoMessage() {}
 
 func (x *DetachData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6932,7 +7023,7 @@ func (x *DetachData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachData.ProtoReflect.Descriptor instead.
 func (*DetachData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *DetachData) GetSha256() []string {
@@ -6968,7 +7059,7 @@ type RecordProgress struct {
 
 func (x *RecordProgress) Reset() {
 	*x = RecordProgress{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6980,7 +7071,7 @@ func (x *RecordProgress) String() string {
 func (*RecordProgress) ProtoMessage() {}
 
 func (x *RecordProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6993,7 +7084,7 @@ func (x *RecordProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProgress.ProtoReflect.Descriptor instead.
 func (*RecordProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RecordProgress) GetNodeId() string {
@@ -7386,7 +7477,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\toperation\x18\x03 \x01(\x04R\toperation\x126\n" +
 	"\aanswers\x18\x04 \x03(\v2\x1c.honua.gitops.v1.AnswerValueR\aanswers\x12\x1a\n" +
 	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x1a\n" +
-	"\bservices\x18\x06 \x01(\rR\bservices\"\x80\x02\n" +
+	"\bservices\x18\x06 \x01(\rR\bservices\"\xee\x02\n" +
 	"\bActivate\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -7394,7 +7485,13 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06voters\x18\x04 \x03(\tR\x06voters\x12\x16\n" +
 	"\x06lifted\x18\x05 \x01(\fR\x06lifted\x12\"\n" +
 	"\frestrictions\x18\x06 \x03(\tR\frestrictions\x123\n" +
-	"\x06layers\x18\a \x03(\v2\x1b.honua.gitops.v1.LayerValueR\x06layers\"N\n" +
+	"\x06layers\x18\a \x03(\v2\x1b.honua.gitops.v1.LayerValueR\x06layers\x12N\n" +
+	"\x11policy_comparison\x18\b \x01(\v2!.honua.gitops.v1.PolicyComparisonR\x10policyComparison\x12\x1c\n" +
+	"\treexposed\x18\t \x01(\tR\treexposed\"x\n" +
+	"\x10PolicyComparison\x12%\n" +
+	"\x0ecurrent_digest\x18\x01 \x01(\tR\rcurrentDigest\x12#\n" +
+	"\rtarget_digest\x18\x02 \x01(\tR\ftargetDigest\x12\x18\n" +
+	"\arestore\x18\x03 \x01(\bR\arestore\"N\n" +
 	"\n" +
 	"LayerValue\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\x06R\vfingerprint\x12\x1e\n" +
@@ -7468,11 +7565,12 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\fRetryCommand\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x1a\n" +
 	"\boverride\x18\x02 \x01(\bR\boverride\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"u\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xa3\x01\n" +
 	"\x0fRollbackCommand\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12(\n" +
 	"\x10to_deployment_id\x18\x02 \x01(\tR\x0etoDeploymentId\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"u\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12,\n" +
+	"\x12expected_active_id\x18\x04 \x01(\tR\x10expectedActiveId\"u\n" +
 	"\fPauseCommand\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x10\n" +
 	"\x03all\x18\x02 \x01(\bR\x03all\x12\x16\n" +
@@ -7645,7 +7743,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),              // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),              // 1: honua.gitops.v1.RoleValue
@@ -7686,48 +7784,49 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*AnswerValue)(nil),         // 36: honua.gitops.v1.AnswerValue
 	(*RecordStaging)(nil),       // 37: honua.gitops.v1.RecordStaging
 	(*Activate)(nil),            // 38: honua.gitops.v1.Activate
-	(*LayerValue)(nil),          // 39: honua.gitops.v1.LayerValue
-	(*FinishDeployment)(nil),    // 40: honua.gitops.v1.FinishDeployment
-	(*ExpireApproval)(nil),      // 41: honua.gitops.v1.ExpireApproval
-	(*ExpirePause)(nil),         // 42: honua.gitops.v1.ExpirePause
-	(*ServedValue)(nil),         // 43: honua.gitops.v1.ServedValue
-	(*ObserveNode)(nil),         // 44: honua.gitops.v1.ObserveNode
-	(*RegisterNode)(nil),        // 45: honua.gitops.v1.RegisterNode
-	(*ForgetNode)(nil),          // 46: honua.gitops.v1.ForgetNode
-	(*RequestPoll)(nil),         // 47: honua.gitops.v1.RequestPoll
-	(*ApproveCommand)(nil),      // 48: honua.gitops.v1.ApproveCommand
-	(*RejectCommand)(nil),       // 49: honua.gitops.v1.RejectCommand
-	(*CancelCommand)(nil),       // 50: honua.gitops.v1.CancelCommand
-	(*RetryCommand)(nil),        // 51: honua.gitops.v1.RetryCommand
-	(*RollbackCommand)(nil),     // 52: honua.gitops.v1.RollbackCommand
-	(*PauseCommand)(nil),        // 53: honua.gitops.v1.PauseCommand
-	(*ResumeCommand)(nil),       // 54: honua.gitops.v1.ResumeCommand
-	(*StoreBackup)(nil),         // 55: honua.gitops.v1.StoreBackup
-	(*RestoreBackup)(nil),       // 56: honua.gitops.v1.RestoreBackup
-	(*RestrictionsValue)(nil),   // 57: honua.gitops.v1.RestrictionsValue
-	(*RaiseFormat)(nil),         // 58: honua.gitops.v1.RaiseFormat
-	(*ImportHistory)(nil),       // 59: honua.gitops.v1.ImportHistory
-	(*ImportedDeployment)(nil),  // 60: honua.gitops.v1.ImportedDeployment
-	(*RecordDenials)(nil),       // 61: honua.gitops.v1.RecordDenials
-	(*DenialValue)(nil),         // 62: honua.gitops.v1.DenialValue
-	(*RecordFault)(nil),         // 63: honua.gitops.v1.RecordFault
-	(*GrantValue)(nil),          // 64: honua.gitops.v1.GrantValue
-	(*CreateTokenCommand)(nil),  // 65: honua.gitops.v1.CreateTokenCommand
-	(*RevokeTokenCommand)(nil),  // 66: honua.gitops.v1.RevokeTokenCommand
-	(*RecordActionCommand)(nil), // 67: honua.gitops.v1.RecordActionCommand
-	(*RecordDelivery)(nil),      // 68: honua.gitops.v1.RecordDelivery
-	(*ReportHealth)(nil),        // 69: honua.gitops.v1.ReportHealth
-	(*ObserveOutages)(nil),      // 70: honua.gitops.v1.ObserveOutages
-	(*RemindApproval)(nil),      // 71: honua.gitops.v1.RemindApproval
-	(*ChangeDelivery)(nil),      // 72: honua.gitops.v1.ChangeDelivery
-	(*CorrectTime)(nil),         // 73: honua.gitops.v1.CorrectTime
-	(*CommandResult)(nil),       // 74: honua.gitops.v1.CommandResult
-	(*ReserveData)(nil),         // 75: honua.gitops.v1.ReserveData
-	(*DataReference)(nil),       // 76: honua.gitops.v1.DataReference
-	(*RecordData)(nil),          // 77: honua.gitops.v1.RecordData
-	(*DetachData)(nil),          // 78: honua.gitops.v1.DetachData
-	(*RecordProgress)(nil),      // 79: honua.gitops.v1.RecordProgress
-	nil,                         // 80: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	(*PolicyComparison)(nil),    // 39: honua.gitops.v1.PolicyComparison
+	(*LayerValue)(nil),          // 40: honua.gitops.v1.LayerValue
+	(*FinishDeployment)(nil),    // 41: honua.gitops.v1.FinishDeployment
+	(*ExpireApproval)(nil),      // 42: honua.gitops.v1.ExpireApproval
+	(*ExpirePause)(nil),         // 43: honua.gitops.v1.ExpirePause
+	(*ServedValue)(nil),         // 44: honua.gitops.v1.ServedValue
+	(*ObserveNode)(nil),         // 45: honua.gitops.v1.ObserveNode
+	(*RegisterNode)(nil),        // 46: honua.gitops.v1.RegisterNode
+	(*ForgetNode)(nil),          // 47: honua.gitops.v1.ForgetNode
+	(*RequestPoll)(nil),         // 48: honua.gitops.v1.RequestPoll
+	(*ApproveCommand)(nil),      // 49: honua.gitops.v1.ApproveCommand
+	(*RejectCommand)(nil),       // 50: honua.gitops.v1.RejectCommand
+	(*CancelCommand)(nil),       // 51: honua.gitops.v1.CancelCommand
+	(*RetryCommand)(nil),        // 52: honua.gitops.v1.RetryCommand
+	(*RollbackCommand)(nil),     // 53: honua.gitops.v1.RollbackCommand
+	(*PauseCommand)(nil),        // 54: honua.gitops.v1.PauseCommand
+	(*ResumeCommand)(nil),       // 55: honua.gitops.v1.ResumeCommand
+	(*StoreBackup)(nil),         // 56: honua.gitops.v1.StoreBackup
+	(*RestoreBackup)(nil),       // 57: honua.gitops.v1.RestoreBackup
+	(*RestrictionsValue)(nil),   // 58: honua.gitops.v1.RestrictionsValue
+	(*RaiseFormat)(nil),         // 59: honua.gitops.v1.RaiseFormat
+	(*ImportHistory)(nil),       // 60: honua.gitops.v1.ImportHistory
+	(*ImportedDeployment)(nil),  // 61: honua.gitops.v1.ImportedDeployment
+	(*RecordDenials)(nil),       // 62: honua.gitops.v1.RecordDenials
+	(*DenialValue)(nil),         // 63: honua.gitops.v1.DenialValue
+	(*RecordFault)(nil),         // 64: honua.gitops.v1.RecordFault
+	(*GrantValue)(nil),          // 65: honua.gitops.v1.GrantValue
+	(*CreateTokenCommand)(nil),  // 66: honua.gitops.v1.CreateTokenCommand
+	(*RevokeTokenCommand)(nil),  // 67: honua.gitops.v1.RevokeTokenCommand
+	(*RecordActionCommand)(nil), // 68: honua.gitops.v1.RecordActionCommand
+	(*RecordDelivery)(nil),      // 69: honua.gitops.v1.RecordDelivery
+	(*ReportHealth)(nil),        // 70: honua.gitops.v1.ReportHealth
+	(*ObserveOutages)(nil),      // 71: honua.gitops.v1.ObserveOutages
+	(*RemindApproval)(nil),      // 72: honua.gitops.v1.RemindApproval
+	(*ChangeDelivery)(nil),      // 73: honua.gitops.v1.ChangeDelivery
+	(*CorrectTime)(nil),         // 74: honua.gitops.v1.CorrectTime
+	(*CommandResult)(nil),       // 75: honua.gitops.v1.CommandResult
+	(*ReserveData)(nil),         // 76: honua.gitops.v1.ReserveData
+	(*DataReference)(nil),       // 77: honua.gitops.v1.DataReference
+	(*RecordData)(nil),          // 78: honua.gitops.v1.RecordData
+	(*DetachData)(nil),          // 79: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),      // 80: honua.gitops.v1.RecordProgress
+	nil,                         // 81: honua.gitops.v1.SettingsValue.IdentitiesEntry
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,  // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -7737,58 +7836,58 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	35, // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
 	37, // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
 	38, // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
-	40, // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
-	41, // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
-	44, // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
+	41, // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
+	42, // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
+	45, // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
 	15, // 10: honua.gitops.v1.Payload.set_settings:type_name -> honua.gitops.v1.SetSettings
-	45, // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
-	46, // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
-	47, // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
-	48, // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
-	49, // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
-	50, // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
-	51, // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
-	52, // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
-	53, // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
-	54, // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
+	46, // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
+	47, // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
+	48, // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
+	49, // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
+	50, // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
+	51, // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
+	52, // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
+	53, // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
+	54, // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
+	55, // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
 	8,  // 21: honua.gitops.v1.Payload.init_cluster:type_name -> honua.gitops.v1.InitCluster
-	42, // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
-	61, // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
-	63, // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
-	65, // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
-	66, // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
-	67, // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
-	59, // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
-	55, // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
-	56, // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
-	58, // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
-	68, // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
-	69, // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
-	71, // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
-	72, // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
-	73, // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
+	43, // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
+	62, // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
+	64, // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
+	66, // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
+	67, // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
+	68, // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
+	60, // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
+	56, // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
+	57, // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
+	59, // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
+	69, // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
+	70, // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
+	72, // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
+	73, // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
+	74, // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
 	6,  // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
 	7,  // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
 	20, // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
 	21, // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	75, // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
-	77, // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
-	78, // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
-	79, // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	76, // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
+	78, // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
+	79, // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	80, // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
 	26, // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
 	28, // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
 	30, // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
 	32, // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
 	31, // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
 	17, // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
-	70, // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
+	71, // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
 	13, // 52: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
 	0,  // 53: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
 	10, // 54: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
 	9,  // 55: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
 	12, // 56: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
 	11, // 57: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	80, // 58: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	81, // 58: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
 	14, // 59: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
 	13, // 60: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
 	19, // 61: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
@@ -7805,21 +7904,22 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	29, // 72: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
 	34, // 73: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
 	36, // 74: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	39, // 75: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	36, // 76: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	43, // 77: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	57, // 78: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	60, // 79: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	62, // 80: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,  // 81: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	64, // 82: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,  // 83: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	76, // 84: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	85, // [85:85] is the sub-list for method output_type
-	85, // [85:85] is the sub-list for method input_type
-	85, // [85:85] is the sub-list for extension type_name
-	85, // [85:85] is the sub-list for extension extendee
-	0,  // [0:85] is the sub-list for field type_name
+	40, // 75: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	39, // 76: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	36, // 77: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	44, // 78: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	58, // 79: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	61, // 80: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	63, // 81: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,  // 82: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	65, // 83: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,  // 84: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	77, // 85: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -7886,7 +7986,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   78,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -266,7 +266,9 @@ type WatchDeploymentsRequest struct {
 	// An index that is no longer kept is refused with OUT_OF_RANGE.
 	AfterIndex uint64 `protobuf:"varint,3,opt,name=after_index,json=afterIndex,proto3" json:"after_index,omitempty"`
 	// Also send messages without an event when nodes get on with data files.
-	Progress      bool `protobuf:"varint,4,opt,name=progress,proto3" json:"progress,omitempty"`
+	Progress bool `protobuf:"varint,4,opt,name=progress,proto3" json:"progress,omitempty"`
+	// Send a heartbeat every two seconds, and end the watch with UNAVAILABLE if the node has no quorum.
+	Heartbeats    bool `protobuf:"varint,5,opt,name=heartbeats,proto3" json:"heartbeats,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -329,6 +331,13 @@ func (x *WatchDeploymentsRequest) GetProgress() bool {
 	return false
 }
 
+func (x *WatchDeploymentsRequest) GetHeartbeats() bool {
+	if x != nil {
+		return x.Heartbeats
+	}
+	return false
+}
+
 type WatchDeploymentsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Resume with this index.
@@ -337,7 +346,9 @@ type WatchDeploymentsResponse struct {
 	// What happened; absent in the first message, which gives the present state.
 	Event *AuditRecord `protobuf:"bytes,3,opt,name=event,proto3" json:"event,omitempty"`
 	// Set in the messages that `progress` asks for. They have a deployment once it exists.
-	Transfer      *DataTransfer `protobuf:"bytes,4,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	Transfer *DataTransfer `protobuf:"bytes,4,opt,name=transfer,proto3" json:"transfer,omitempty"`
+	// The node has a quorum, and has sent every change up to index. No other field is set.
+	Heartbeat     bool `protobuf:"varint,5,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -398,6 +409,13 @@ func (x *WatchDeploymentsResponse) GetTransfer() *DataTransfer {
 		return x.Transfer
 	}
 	return nil
+}
+
+func (x *WatchDeploymentsResponse) GetHeartbeat() bool {
+	if x != nil {
+		return x.Heartbeat
+	}
+	return false
 }
 
 type PlanDeploymentRequest struct {
@@ -1379,11 +1397,14 @@ type RollbackDeploymentRequest struct {
 	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
 	// Empty: the completed deployment that was active before the present one.
-	ToId          string `protobuf:"bytes,3,opt,name=to_id,json=toId,proto3" json:"to_id,omitempty"`
-	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor         string `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ToId   string `protobuf:"bytes,3,opt,name=to_id,json=toId,proto3" json:"to_id,omitempty"`
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Actor  string `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	// The deployment to undo. If another one is active, the call fails with ABORTED and the reason ACTIVE_CHANGED, and changes
+	// nothing. Empty: whichever is active.
+	ExpectedActiveId string `protobuf:"bytes,6,opt,name=expected_active_id,json=expectedActiveId,proto3" json:"expected_active_id,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RollbackDeploymentRequest) Reset() {
@@ -1451,13 +1472,20 @@ func (x *RollbackDeploymentRequest) GetActor() string {
 	return ""
 }
 
+func (x *RollbackDeploymentRequest) GetExpectedActiveId() string {
+	if x != nil {
+		return x.ExpectedActiveId
+	}
+	return ""
+}
+
 type RollbackDeploymentResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The deployment that is rolled away from.
 	Deployment   *Deployment `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
 	TargetId     string      `protobuf:"bytes,2,opt,name=target_id,json=targetId,proto3" json:"target_id,omitempty"`
 	AppliedIndex uint64      `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// The operation to wait for; see Environment.operation and last_outcome.
+	// The operation to wait for; see RollbackService.GetRollback.
 	OperationId   uint64 `protobuf:"varint,4,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1657,20 +1685,24 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\x88\x01\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\xa8\x01\n" +
 	"\x17WatchDeploymentsRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vafter_index\x18\x03 \x01(\x04R\n" +
 	"afterIndex\x12\x1a\n" +
-	"\bprogress\x18\x04 \x01(\bR\bprogress\"\xdc\x01\n" +
+	"\bprogress\x18\x04 \x01(\bR\bprogress\x12\x1e\n" +
+	"\n" +
+	"heartbeats\x18\x05 \x01(\bR\n" +
+	"heartbeats\"\xfa\x01\n" +
 	"\x18WatchDeploymentsResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12;\n" +
 	"\n" +
 	"deployment\x18\x02 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x122\n" +
 	"\x05event\x18\x03 \x01(\v2\x1c.honua.gitops.v1.AuditRecordR\x05event\x129\n" +
-	"\btransfer\x18\x04 \x01(\v2\x1d.honua.gitops.v1.DataTransferR\btransfer\"\x8f\x02\n" +
+	"\btransfer\x18\x04 \x01(\v2\x1d.honua.gitops.v1.DataTransferR\btransfer\x12\x1c\n" +
+	"\theartbeat\x18\x05 \x01(\bR\theartbeat\"\x8f\x02\n" +
 	"\x15PlanDeploymentRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12>\n" +
@@ -1760,14 +1792,15 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\x9f\x01\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\xcd\x01\n" +
 	"\x19RollbackDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x13\n" +
 	"\x05to_id\x18\x03 \x01(\tR\x04toId\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x05 \x01(\tR\x05actor\"\xbe\x01\n" +
+	"\x05actor\x18\x05 \x01(\tR\x05actor\x12,\n" +
+	"\x12expected_active_id\x18\x06 \x01(\tR\x10expectedActiveId\"\xbe\x01\n" +
 	"\x1aRollbackDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +

@@ -56,6 +56,7 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_TOKEN        SnapshotKind = 20
 	SnapshotKind_SNAPSHOT_KIND_RESTRICTIONS SnapshotKind = 25
 	SnapshotKind_SNAPSHOT_KIND_LAYER_TIMES  SnapshotKind = 26
+	SnapshotKind_SNAPSHOT_KIND_ROLLBACK     SnapshotKind = 27
 	SnapshotKind_SNAPSHOT_KIND_MANIFEST     SnapshotKind = 30
 	SnapshotKind_SNAPSHOT_KIND_TRIAL        SnapshotKind = 31
 	SnapshotKind_SNAPSHOT_KIND_RESERVATION  SnapshotKind = 40
@@ -87,6 +88,7 @@ var (
 		20:  "SNAPSHOT_KIND_TOKEN",
 		25:  "SNAPSHOT_KIND_RESTRICTIONS",
 		26:  "SNAPSHOT_KIND_LAYER_TIMES",
+		27:  "SNAPSHOT_KIND_ROLLBACK",
 		30:  "SNAPSHOT_KIND_MANIFEST",
 		31:  "SNAPSHOT_KIND_TRIAL",
 		40:  "SNAPSHOT_KIND_RESERVATION",
@@ -114,6 +116,7 @@ var (
 		"SNAPSHOT_KIND_TOKEN":        20,
 		"SNAPSHOT_KIND_RESTRICTIONS": 25,
 		"SNAPSHOT_KIND_LAYER_TIMES":  26,
+		"SNAPSHOT_KIND_ROLLBACK":     27,
 		"SNAPSHOT_KIND_MANIFEST":     30,
 		"SNAPSHOT_KIND_TRIAL":        31,
 		"SNAPSHOT_KIND_RESERVATION":  40,
@@ -2226,17 +2229,21 @@ func (x *HistogramRecord) GetSumMs() uint64 {
 }
 
 type ActiveRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Kind          RecordedKind           `protobuf:"varint,3,opt,name=kind,proto3,enum=honua.gitops.v1.RecordedKind" json:"kind,omitempty"`
-	DeploymentId  string                 `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
-	Commit        string                 `protobuf:"bytes,5,opt,name=commit,proto3" json:"commit,omitempty"`
-	Digest        string                 `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`
-	At            int64                  `protobuf:"varint,7,opt,name=at,proto3" json:"at,omitempty"`
-	Policy        *PolicyRecord          `protobuf:"bytes,8,opt,name=policy,proto3" json:"policy,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Index          uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Epoch          uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Kind           RecordedKind           `protobuf:"varint,3,opt,name=kind,proto3,enum=honua.gitops.v1.RecordedKind" json:"kind,omitempty"`
+	DeploymentId   string                 `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Commit         string                 `protobuf:"bytes,5,opt,name=commit,proto3" json:"commit,omitempty"`
+	Digest         string                 `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`
+	At             int64                  `protobuf:"varint,7,opt,name=at,proto3" json:"at,omitempty"`
+	Policy         *PolicyRecord          `protobuf:"bytes,8,opt,name=policy,proto3" json:"policy,omitempty"`
+	PolicyRetained bool                   `protobuf:"varint,9,opt,name=policy_retained,json=policyRetained,proto3" json:"policy_retained,omitempty"`
+	PolicyCommit   string                 `protobuf:"bytes,10,opt,name=policy_commit,json=policyCommit,proto3" json:"policy_commit,omitempty"`
+	PreviousPolicy *PreviousPolicyRecord  `protobuf:"bytes,11,opt,name=previous_policy,json=previousPolicy,proto3" json:"previous_policy,omitempty"`
+	Reexposed      string                 `protobuf:"bytes,12,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ActiveRecord) Reset() {
@@ -2325,6 +2332,87 @@ func (x *ActiveRecord) GetPolicy() *PolicyRecord {
 	return nil
 }
 
+func (x *ActiveRecord) GetPolicyRetained() bool {
+	if x != nil {
+		return x.PolicyRetained
+	}
+	return false
+}
+
+func (x *ActiveRecord) GetPolicyCommit() string {
+	if x != nil {
+		return x.PolicyCommit
+	}
+	return ""
+}
+
+func (x *ActiveRecord) GetPreviousPolicy() *PreviousPolicyRecord {
+	if x != nil {
+		return x.PreviousPolicy
+	}
+	return nil
+}
+
+func (x *ActiveRecord) GetReexposed() string {
+	if x != nil {
+		return x.Reexposed
+	}
+	return ""
+}
+
+// PreviousPolicyRecord is the policy that was in effect before a deployment was activated.
+type PreviousPolicyRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Policy        *PolicyRecord          `protobuf:"bytes,1,opt,name=policy,proto3" json:"policy,omitempty"`
+	Commit        string                 `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviousPolicyRecord) Reset() {
+	*x = PreviousPolicyRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviousPolicyRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviousPolicyRecord) ProtoMessage() {}
+
+func (x *PreviousPolicyRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviousPolicyRecord.ProtoReflect.Descriptor instead.
+func (*PreviousPolicyRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *PreviousPolicyRecord) GetPolicy() *PolicyRecord {
+	if x != nil {
+		return x.Policy
+	}
+	return nil
+}
+
+func (x *PreviousPolicyRecord) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
 type PauseRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -2337,7 +2425,7 @@ type PauseRecord struct {
 
 func (x *PauseRecord) Reset() {
 	*x = PauseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2349,7 +2437,7 @@ func (x *PauseRecord) String() string {
 func (*PauseRecord) ProtoMessage() {}
 
 func (x *PauseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2362,7 +2450,7 @@ func (x *PauseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRecord.ProtoReflect.Descriptor instead.
 func (*PauseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PauseRecord) GetReason() string {
@@ -2419,7 +2507,7 @@ type OperationRecord struct {
 
 func (x *OperationRecord) Reset() {
 	*x = OperationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2519,7 @@ func (x *OperationRecord) String() string {
 func (*OperationRecord) ProtoMessage() {}
 
 func (x *OperationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2532,7 @@ func (x *OperationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationRecord.ProtoReflect.Descriptor instead.
 func (*OperationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OperationRecord) GetId() uint64 {
@@ -2588,7 +2676,7 @@ type ParticipantRecord struct {
 
 func (x *ParticipantRecord) Reset() {
 	*x = ParticipantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2600,7 +2688,7 @@ func (x *ParticipantRecord) String() string {
 func (*ParticipantRecord) ProtoMessage() {}
 
 func (x *ParticipantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2613,7 +2701,7 @@ func (x *ParticipantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParticipantRecord.ProtoReflect.Descriptor instead.
 func (*ParticipantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ParticipantRecord) GetNodeId() string {
@@ -2680,7 +2768,7 @@ type OutcomeRecord struct {
 
 func (x *OutcomeRecord) Reset() {
 	*x = OutcomeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2692,7 +2780,7 @@ func (x *OutcomeRecord) String() string {
 func (*OutcomeRecord) ProtoMessage() {}
 
 func (x *OutcomeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2705,7 +2793,7 @@ func (x *OutcomeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeRecord.ProtoReflect.Descriptor instead.
 func (*OutcomeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *OutcomeRecord) GetOperation() uint64 {
@@ -2755,6 +2843,59 @@ func (x *OutcomeRecord) GetAt() int64 {
 		return x.At
 	}
 	return 0
+}
+
+// RollbackRecord is a finished rollback.
+type RollbackRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Outcome       *OutcomeRecord         `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RollbackRecord) Reset() {
+	*x = RollbackRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RollbackRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RollbackRecord) ProtoMessage() {}
+
+func (x *RollbackRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RollbackRecord.ProtoReflect.Descriptor instead.
+func (*RollbackRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *RollbackRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *RollbackRecord) GetOutcome() *OutcomeRecord {
+	if x != nil {
+		return x.Outcome
+	}
+	return nil
 }
 
 type DeploymentRecord struct {
@@ -2821,13 +2962,15 @@ type DeploymentRecord struct {
 	Head                string                 `protobuf:"bytes,60,opt,name=head,proto3" json:"head,omitempty"`
 	Corrected           string                 `protobuf:"bytes,61,opt,name=corrected,proto3" json:"corrected,omitempty"`
 	DecidedRisk         RecordedRisk           `protobuf:"varint,62,opt,name=decided_risk,json=decidedRisk,proto3,enum=honua.gitops.v1.RecordedRisk" json:"decided_risk,omitempty"`
+	InTrial             bool                   `protobuf:"varint,63,opt,name=in_trial,json=inTrial,proto3" json:"in_trial,omitempty"`
+	TrialEnded          int64                  `protobuf:"varint,64,opt,name=trial_ended,json=trialEnded,proto3" json:"trial_ended,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
 
 func (x *DeploymentRecord) Reset() {
 	*x = DeploymentRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2839,7 +2982,7 @@ func (x *DeploymentRecord) String() string {
 func (*DeploymentRecord) ProtoMessage() {}
 
 func (x *DeploymentRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2852,7 +2995,7 @@ func (x *DeploymentRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentRecord.ProtoReflect.Descriptor instead.
 func (*DeploymentRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeploymentRecord) GetId() string {
@@ -3289,6 +3432,20 @@ func (x *DeploymentRecord) GetDecidedRisk() RecordedRisk {
 	return RecordedRisk_RECORDED_RISK_UNSPECIFIED
 }
 
+func (x *DeploymentRecord) GetInTrial() bool {
+	if x != nil {
+		return x.InTrial
+	}
+	return false
+}
+
+func (x *DeploymentRecord) GetTrialEnded() int64 {
+	if x != nil {
+		return x.TrialEnded
+	}
+	return 0
+}
+
 type SignatureRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Status        string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
@@ -3302,7 +3459,7 @@ type SignatureRecord struct {
 
 func (x *SignatureRecord) Reset() {
 	*x = SignatureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3314,7 +3471,7 @@ func (x *SignatureRecord) String() string {
 func (*SignatureRecord) ProtoMessage() {}
 
 func (x *SignatureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3327,7 +3484,7 @@ func (x *SignatureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignatureRecord.ProtoReflect.Descriptor instead.
 func (*SignatureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SignatureRecord) GetStatus() string {
@@ -3376,7 +3533,7 @@ type CrossingRecord struct {
 
 func (x *CrossingRecord) Reset() {
 	*x = CrossingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3388,7 +3545,7 @@ func (x *CrossingRecord) String() string {
 func (*CrossingRecord) ProtoMessage() {}
 
 func (x *CrossingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3401,7 +3558,7 @@ func (x *CrossingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CrossingRecord.ProtoReflect.Descriptor instead.
 func (*CrossingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CrossingRecord) GetDigest() string {
@@ -3435,7 +3592,7 @@ type BaseRecord struct {
 
 func (x *BaseRecord) Reset() {
 	*x = BaseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3447,7 +3604,7 @@ func (x *BaseRecord) String() string {
 func (*BaseRecord) ProtoMessage() {}
 
 func (x *BaseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3460,7 +3617,7 @@ func (x *BaseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BaseRecord.ProtoReflect.Descriptor instead.
 func (*BaseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *BaseRecord) GetActivation() uint64 {
@@ -3490,7 +3647,7 @@ type ManifestRecord struct {
 
 func (x *ManifestRecord) Reset() {
 	*x = ManifestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3502,7 +3659,7 @@ func (x *ManifestRecord) String() string {
 func (*ManifestRecord) ProtoMessage() {}
 
 func (x *ManifestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3515,7 +3672,7 @@ func (x *ManifestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManifestRecord.ProtoReflect.Descriptor instead.
 func (*ManifestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ManifestRecord) GetEnvironment() string {
@@ -3564,7 +3721,7 @@ type ComponentRecord struct {
 
 func (x *ComponentRecord) Reset() {
 	*x = ComponentRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3576,7 +3733,7 @@ func (x *ComponentRecord) String() string {
 func (*ComponentRecord) ProtoMessage() {}
 
 func (x *ComponentRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3589,7 +3746,7 @@ func (x *ComponentRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComponentRecord.ProtoReflect.Descriptor instead.
 func (*ComponentRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ComponentRecord) GetName() string {
@@ -3625,7 +3782,7 @@ type TrialRecord struct {
 
 func (x *TrialRecord) Reset() {
 	*x = TrialRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3637,7 +3794,7 @@ func (x *TrialRecord) String() string {
 func (*TrialRecord) ProtoMessage() {}
 
 func (x *TrialRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3650,7 +3807,7 @@ func (x *TrialRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialRecord.ProtoReflect.Descriptor instead.
 func (*TrialRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *TrialRecord) GetEnvironment() string {
@@ -3695,7 +3852,7 @@ type PeriodRecord struct {
 
 func (x *PeriodRecord) Reset() {
 	*x = PeriodRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3707,7 +3864,7 @@ func (x *PeriodRecord) String() string {
 func (*PeriodRecord) ProtoMessage() {}
 
 func (x *PeriodRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3720,7 +3877,7 @@ func (x *PeriodRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodRecord.ProtoReflect.Descriptor instead.
 func (*PeriodRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PeriodRecord) GetDefinition() string {
@@ -3778,7 +3935,7 @@ type EvidenceRecord struct {
 
 func (x *EvidenceRecord) Reset() {
 	*x = EvidenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3790,7 +3947,7 @@ func (x *EvidenceRecord) String() string {
 func (*EvidenceRecord) ProtoMessage() {}
 
 func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3803,7 +3960,7 @@ func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceRecord.ProtoReflect.Descriptor instead.
 func (*EvidenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EvidenceRecord) GetSince() int64 {
@@ -3851,7 +4008,7 @@ type ReplacementRecord struct {
 
 func (x *ReplacementRecord) Reset() {
 	*x = ReplacementRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3863,7 +4020,7 @@ func (x *ReplacementRecord) String() string {
 func (*ReplacementRecord) ProtoMessage() {}
 
 func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3876,7 +4033,7 @@ func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacementRecord.ProtoReflect.Descriptor instead.
 func (*ReplacementRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReplacementRecord) GetName() string {
@@ -3905,7 +4062,7 @@ type ContributorRecord struct {
 
 func (x *ContributorRecord) Reset() {
 	*x = ContributorRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3917,7 +4074,7 @@ func (x *ContributorRecord) String() string {
 func (*ContributorRecord) ProtoMessage() {}
 
 func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3930,7 +4087,7 @@ func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContributorRecord.ProtoReflect.Descriptor instead.
 func (*ContributorRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ContributorRecord) GetName() string {
@@ -3974,7 +4131,7 @@ type TransitionRecord struct {
 
 func (x *TransitionRecord) Reset() {
 	*x = TransitionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3986,7 +4143,7 @@ func (x *TransitionRecord) String() string {
 func (*TransitionRecord) ProtoMessage() {}
 
 func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3999,7 +4156,7 @@ func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransitionRecord.ProtoReflect.Descriptor instead.
 func (*TransitionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *TransitionRecord) GetFrom() RecordedState {
@@ -4048,7 +4205,7 @@ type ApprovalRecord struct {
 
 func (x *ApprovalRecord) Reset() {
 	*x = ApprovalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4060,7 +4217,7 @@ func (x *ApprovalRecord) String() string {
 func (*ApprovalRecord) ProtoMessage() {}
 
 func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4073,7 +4230,7 @@ func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovalRecord.ProtoReflect.Descriptor instead.
 func (*ApprovalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ApprovalRecord) GetApprover() string {
@@ -4116,7 +4273,7 @@ type ActivationRecord struct {
 
 func (x *ActivationRecord) Reset() {
 	*x = ActivationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4128,7 +4285,7 @@ func (x *ActivationRecord) String() string {
 func (*ActivationRecord) ProtoMessage() {}
 
 func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4141,7 +4298,7 @@ func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivationRecord.ProtoReflect.Descriptor instead.
 func (*ActivationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ActivationRecord) GetEnvironment() string {
@@ -4239,7 +4396,7 @@ type BundleRecord struct {
 
 func (x *BundleRecord) Reset() {
 	*x = BundleRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4251,7 +4408,7 @@ func (x *BundleRecord) String() string {
 func (*BundleRecord) ProtoMessage() {}
 
 func (x *BundleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4264,7 +4421,7 @@ func (x *BundleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleRecord.ProtoReflect.Descriptor instead.
 func (*BundleRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BundleRecord) GetDigest() string {
@@ -4355,7 +4512,7 @@ type DataFileRecord struct {
 
 func (x *DataFileRecord) Reset() {
 	*x = DataFileRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4367,7 +4524,7 @@ func (x *DataFileRecord) String() string {
 func (*DataFileRecord) ProtoMessage() {}
 
 func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4380,7 +4537,7 @@ func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataFileRecord.ProtoReflect.Descriptor instead.
 func (*DataFileRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DataFileRecord) GetSha256() string {
@@ -4525,7 +4682,7 @@ type BundleKey struct {
 
 func (x *BundleKey) Reset() {
 	*x = BundleKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4537,7 +4694,7 @@ func (x *BundleKey) String() string {
 func (*BundleKey) ProtoMessage() {}
 
 func (x *BundleKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4550,7 +4707,7 @@ func (x *BundleKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleKey.ProtoReflect.Descriptor instead.
 func (*BundleKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *BundleKey) GetDigest() string {
@@ -4609,7 +4766,7 @@ type UploadRecord struct {
 
 func (x *UploadRecord) Reset() {
 	*x = UploadRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4621,7 +4778,7 @@ func (x *UploadRecord) String() string {
 func (*UploadRecord) ProtoMessage() {}
 
 func (x *UploadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4634,7 +4791,7 @@ func (x *UploadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadRecord.ProtoReflect.Descriptor instead.
 func (*UploadRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *UploadRecord) GetId() string {
@@ -4694,7 +4851,7 @@ type UploadKey struct {
 
 func (x *UploadKey) Reset() {
 	*x = UploadKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4706,7 +4863,7 @@ func (x *UploadKey) String() string {
 func (*UploadKey) ProtoMessage() {}
 
 func (x *UploadKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4719,7 +4876,7 @@ func (x *UploadKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadKey.ProtoReflect.Descriptor instead.
 func (*UploadKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *UploadKey) GetId() string {
@@ -4785,7 +4942,7 @@ type NodeRecord struct {
 
 func (x *NodeRecord) Reset() {
 	*x = NodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4797,7 +4954,7 @@ func (x *NodeRecord) String() string {
 func (*NodeRecord) ProtoMessage() {}
 
 func (x *NodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4810,7 +4967,7 @@ func (x *NodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRecord.ProtoReflect.Descriptor instead.
 func (*NodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *NodeRecord) GetId() string {
@@ -4918,7 +5075,7 @@ type ServedRecord struct {
 
 func (x *ServedRecord) Reset() {
 	*x = ServedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4930,7 +5087,7 @@ func (x *ServedRecord) String() string {
 func (*ServedRecord) ProtoMessage() {}
 
 func (x *ServedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4943,7 +5100,7 @@ func (x *ServedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedRecord.ProtoReflect.Descriptor instead.
 func (*ServedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ServedRecord) GetEnvironment() string {
@@ -5002,7 +5159,7 @@ type HoldRecord struct {
 
 func (x *HoldRecord) Reset() {
 	*x = HoldRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5014,7 +5171,7 @@ func (x *HoldRecord) String() string {
 func (*HoldRecord) ProtoMessage() {}
 
 func (x *HoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5027,7 +5184,7 @@ func (x *HoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRecord.ProtoReflect.Descriptor instead.
 func (*HoldRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *HoldRecord) GetEnvironment() string {
@@ -5087,7 +5244,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5099,7 +5256,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5112,7 +5269,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RequestRecord) GetId() string {
@@ -5180,7 +5337,7 @@ type ResultRecord struct {
 
 func (x *ResultRecord) Reset() {
 	*x = ResultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5192,7 +5349,7 @@ func (x *ResultRecord) String() string {
 func (*ResultRecord) ProtoMessage() {}
 
 func (x *ResultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5205,7 +5362,7 @@ func (x *ResultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRecord.ProtoReflect.Descriptor instead.
 func (*ResultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ResultRecord) GetIndex() uint64 {
@@ -5275,7 +5432,7 @@ type RefusalRecord struct {
 
 func (x *RefusalRecord) Reset() {
 	*x = RefusalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5287,7 +5444,7 @@ func (x *RefusalRecord) String() string {
 func (*RefusalRecord) ProtoMessage() {}
 
 func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5300,7 +5457,7 @@ func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalRecord.ProtoReflect.Descriptor instead.
 func (*RefusalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RefusalRecord) GetClass() string {
@@ -5345,7 +5502,7 @@ type AuditEntryRecord struct {
 
 func (x *AuditEntryRecord) Reset() {
 	*x = AuditEntryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5357,7 +5514,7 @@ func (x *AuditEntryRecord) String() string {
 func (*AuditEntryRecord) ProtoMessage() {}
 
 func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5370,7 +5527,7 @@ func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntryRecord.ProtoReflect.Descriptor instead.
 func (*AuditEntryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *AuditEntryRecord) GetSequence() uint64 {
@@ -5488,13 +5645,14 @@ type EventRecord struct {
 	EarlierBegins  int64                  `protobuf:"varint,19,opt,name=earlier_begins,json=earlierBegins,proto3" json:"earlier_begins,omitempty"`
 	AskedAgain     string                 `protobuf:"bytes,20,opt,name=asked_again,json=askedAgain,proto3" json:"asked_again,omitempty"`
 	NodeId         string                 `protobuf:"bytes,21,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	Reexposed      string                 `protobuf:"bytes,22,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *EventRecord) Reset() {
 	*x = EventRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5506,7 +5664,7 @@ func (x *EventRecord) String() string {
 func (*EventRecord) ProtoMessage() {}
 
 func (x *EventRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5519,7 +5677,7 @@ func (x *EventRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRecord.ProtoReflect.Descriptor instead.
 func (*EventRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *EventRecord) GetNumber() uint64 {
@@ -5669,6 +5827,13 @@ func (x *EventRecord) GetNodeId() string {
 	return ""
 }
 
+func (x *EventRecord) GetReexposed() string {
+	if x != nil {
+		return x.Reexposed
+	}
+	return ""
+}
+
 // OutageRecord follows a node or the Git server from its loss until people know that it is back.
 type OutageRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5683,7 +5848,7 @@ type OutageRecord struct {
 
 func (x *OutageRecord) Reset() {
 	*x = OutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5695,7 +5860,7 @@ func (x *OutageRecord) String() string {
 func (*OutageRecord) ProtoMessage() {}
 
 func (x *OutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5708,7 +5873,7 @@ func (x *OutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutageRecord.ProtoReflect.Descriptor instead.
 func (*OutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *OutageRecord) GetSubject() string {
@@ -5764,7 +5929,7 @@ type DeliveryRecord struct {
 
 func (x *DeliveryRecord) Reset() {
 	*x = DeliveryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5776,7 +5941,7 @@ func (x *DeliveryRecord) String() string {
 func (*DeliveryRecord) ProtoMessage() {}
 
 func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5789,7 +5954,7 @@ func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRecord.ProtoReflect.Descriptor instead.
 func (*DeliveryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DeliveryRecord) GetTarget() string {
@@ -5914,7 +6079,7 @@ type ClaimRecord struct {
 
 func (x *ClaimRecord) Reset() {
 	*x = ClaimRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5926,7 +6091,7 @@ func (x *ClaimRecord) String() string {
 func (*ClaimRecord) ProtoMessage() {}
 
 func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5939,7 +6104,7 @@ func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRecord.ProtoReflect.Descriptor instead.
 func (*ClaimRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ClaimRecord) GetFirst() uint64 {
@@ -5966,7 +6131,7 @@ type SetAsideRecord struct {
 
 func (x *SetAsideRecord) Reset() {
 	*x = SetAsideRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5978,7 +6143,7 @@ func (x *SetAsideRecord) String() string {
 func (*SetAsideRecord) ProtoMessage() {}
 
 func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5991,7 +6156,7 @@ func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideRecord.ProtoReflect.Descriptor instead.
 func (*SetAsideRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetAsideRecord) GetEvent() *EventRecord {
@@ -6018,7 +6183,7 @@ type PostedRecord struct {
 
 func (x *PostedRecord) Reset() {
 	*x = PostedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6030,7 +6195,7 @@ func (x *PostedRecord) String() string {
 func (*PostedRecord) ProtoMessage() {}
 
 func (x *PostedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6043,7 +6208,7 @@ func (x *PostedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostedRecord.ProtoReflect.Descriptor instead.
 func (*PostedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PostedRecord) GetDeploymentId() string {
@@ -6072,7 +6237,7 @@ type SessionRecord struct {
 
 func (x *SessionRecord) Reset() {
 	*x = SessionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6084,7 +6249,7 @@ func (x *SessionRecord) String() string {
 func (*SessionRecord) ProtoMessage() {}
 
 func (x *SessionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6097,7 +6262,7 @@ func (x *SessionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRecord.ProtoReflect.Descriptor instead.
 func (*SessionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SessionRecord) GetId() string {
@@ -6138,7 +6303,7 @@ type TokenRecord struct {
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6150,7 +6315,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6163,7 +6328,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *TokenRecord) GetId() string {
@@ -6239,7 +6404,7 @@ type GrantRecord struct {
 
 func (x *GrantRecord) Reset() {
 	*x = GrantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6251,7 +6416,7 @@ func (x *GrantRecord) String() string {
 func (*GrantRecord) ProtoMessage() {}
 
 func (x *GrantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6264,7 +6429,7 @@ func (x *GrantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRecord.ProtoReflect.Descriptor instead.
 func (*GrantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *GrantRecord) GetEnvironment() string {
@@ -6292,7 +6457,7 @@ type RestrictionsRecord struct {
 
 func (x *RestrictionsRecord) Reset() {
 	*x = RestrictionsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6304,7 +6469,7 @@ func (x *RestrictionsRecord) String() string {
 func (*RestrictionsRecord) ProtoMessage() {}
 
 func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6317,7 +6482,7 @@ func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
 func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RestrictionsRecord) GetEnvironment() string {
@@ -6345,7 +6510,7 @@ type LayerTimesRecord struct {
 
 func (x *LayerTimesRecord) Reset() {
 	*x = LayerTimesRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6357,7 +6522,7 @@ func (x *LayerTimesRecord) String() string {
 func (*LayerTimesRecord) ProtoMessage() {}
 
 func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6370,7 +6535,7 @@ func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimesRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimesRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *LayerTimesRecord) GetEnvironment() string {
@@ -6397,7 +6562,7 @@ type LayerTimeRecord struct {
 
 func (x *LayerTimeRecord) Reset() {
 	*x = LayerTimeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6409,7 +6574,7 @@ func (x *LayerTimeRecord) String() string {
 func (*LayerTimeRecord) ProtoMessage() {}
 
 func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6422,7 +6587,7 @@ func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimeRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *LayerTimeRecord) GetFingerprint() uint64 {
@@ -6451,7 +6616,7 @@ type DataCopyRecord struct {
 
 func (x *DataCopyRecord) Reset() {
 	*x = DataCopyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6463,7 +6628,7 @@ func (x *DataCopyRecord) String() string {
 func (*DataCopyRecord) ProtoMessage() {}
 
 func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6476,7 +6641,7 @@ func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
 func (*DataCopyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *DataCopyRecord) GetNodeId() string {
@@ -6516,7 +6681,7 @@ type ReservationRecord struct {
 
 func (x *ReservationRecord) Reset() {
 	*x = ReservationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6528,7 +6693,7 @@ func (x *ReservationRecord) String() string {
 func (*ReservationRecord) ProtoMessage() {}
 
 func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6541,7 +6706,7 @@ func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
 func (*ReservationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ReservationRecord) GetEnvironment() string {
@@ -6605,7 +6770,7 @@ type DataReferenceRecord struct {
 
 func (x *DataReferenceRecord) Reset() {
 	*x = DataReferenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6617,7 +6782,7 @@ func (x *DataReferenceRecord) String() string {
 func (*DataReferenceRecord) ProtoMessage() {}
 
 func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6630,7 +6795,7 @@ func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
 func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DataReferenceRecord) GetSha256() string {
@@ -6669,7 +6834,7 @@ type ProgressRecord struct {
 
 func (x *ProgressRecord) Reset() {
 	*x = ProgressRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6681,7 +6846,7 @@ func (x *ProgressRecord) String() string {
 func (*ProgressRecord) ProtoMessage() {}
 
 func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6694,7 +6859,7 @@ func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
 func (*ProgressRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ProgressRecord) GetNodeId() string {
@@ -6753,7 +6918,7 @@ type BackupDataPart struct {
 
 func (x *BackupDataPart) Reset() {
 	*x = BackupDataPart{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6765,7 +6930,7 @@ func (x *BackupDataPart) String() string {
 func (*BackupDataPart) ProtoMessage() {}
 
 func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6778,7 +6943,7 @@ func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
 func (*BackupDataPart) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *BackupDataPart) GetSha256() string {
@@ -6977,7 +7142,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06failed\x18\a \x01(\v2 .honua.gitops.v1.HistogramRecordR\x06failed\"B\n" +
 	"\x0fHistogramRecord\x12\x18\n" +
 	"\abuckets\x18\x01 \x03(\x04R\abuckets\x12\x15\n" +
-	"\x06sum_ms\x18\x02 \x01(\x04R\x05sumMs\"\x89\x02\n" +
+	"\x06sum_ms\x18\x02 \x01(\x04R\x05sumMs\"\xc5\x03\n" +
 	"\fActiveRecord\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x121\n" +
@@ -6986,7 +7151,15 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06commit\x18\x05 \x01(\tR\x06commit\x12\x16\n" +
 	"\x06digest\x18\x06 \x01(\tR\x06digest\x12\x0e\n" +
 	"\x02at\x18\a \x01(\x03R\x02at\x125\n" +
-	"\x06policy\x18\b \x01(\v2\x1d.honua.gitops.v1.PolicyRecordR\x06policy\"g\n" +
+	"\x06policy\x18\b \x01(\v2\x1d.honua.gitops.v1.PolicyRecordR\x06policy\x12'\n" +
+	"\x0fpolicy_retained\x18\t \x01(\bR\x0epolicyRetained\x12#\n" +
+	"\rpolicy_commit\x18\n" +
+	" \x01(\tR\fpolicyCommit\x12N\n" +
+	"\x0fprevious_policy\x18\v \x01(\v2%.honua.gitops.v1.PreviousPolicyRecordR\x0epreviousPolicy\x12\x1c\n" +
+	"\treexposed\x18\f \x01(\tR\treexposed\"e\n" +
+	"\x14PreviousPolicyRecord\x125\n" +
+	"\x06policy\x18\x01 \x01(\v2\x1d.honua.gitops.v1.PolicyRecordR\x06policy\x12\x16\n" +
+	"\x06commit\x18\x02 \x01(\tR\x06commit\"g\n" +
 	"\vPauseRecord\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12\x14\n" +
@@ -7027,7 +7200,10 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\ttarget_id\x18\x04 \x01(\tR\btargetId\x12\x0e\n" +
 	"\x02ok\x18\x05 \x01(\bR\x02ok\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12\x0e\n" +
-	"\x02at\x18\a \x01(\x03R\x02at\"\xb3\x12\n" +
+	"\x02at\x18\a \x01(\x03R\x02at\"l\n" +
+	"\x0eRollbackRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x128\n" +
+	"\aoutcome\x18\x02 \x01(\v2\x1e.honua.gitops.v1.OutcomeRecordR\aoutcome\"\xef\x12\n" +
 	"\x10DeploymentRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aordinal\x18\x02 \x01(\x04R\aordinal\x12 \n" +
@@ -7099,7 +7275,10 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eafter_replaced\x18; \x01(\bR\rafterReplaced\x12\x12\n" +
 	"\x04head\x18< \x01(\tR\x04head\x12\x1c\n" +
 	"\tcorrected\x18= \x01(\tR\tcorrected\x12@\n" +
-	"\fdecided_risk\x18> \x01(\x0e2\x1d.honua.gitops.v1.RecordedRiskR\vdecidedRisk\"\x83\x01\n" +
+	"\fdecided_risk\x18> \x01(\x0e2\x1d.honua.gitops.v1.RecordedRiskR\vdecidedRisk\x12\x19\n" +
+	"\bin_trial\x18? \x01(\bR\ainTrial\x12\x1f\n" +
+	"\vtrial_ended\x18@ \x01(\x03R\n" +
+	"trialEnded\"\x83\x01\n" +
 	"\x0fSignatureRecord\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -7305,7 +7484,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06detail\x18\v \x01(\tR\x06detail\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\f \x01(\tR\trequestId\x12\x12\n" +
-	"\x04hash\x18\r \x01(\fR\x04hash\"\xfd\x04\n" +
+	"\x04hash\x18\r \x01(\fR\x04hash\"\x9b\x05\n" +
 	"\vEventRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x122\n" +
@@ -7331,7 +7510,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eearlier_begins\x18\x13 \x01(\x03R\rearlierBegins\x12\x1f\n" +
 	"\vasked_again\x18\x14 \x01(\tR\n" +
 	"askedAgain\x12\x17\n" +
-	"\anode_id\x18\x15 \x01(\tR\x06nodeId\"n\n" +
+	"\anode_id\x18\x15 \x01(\tR\x06nodeId\x12\x1c\n" +
+	"\treexposed\x18\x16 \x01(\tR\treexposed\"n\n" +
 	"\fOutageRecord\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\x12\n" +
 	"\x04down\x18\x02 \x01(\bR\x04down\x12\x14\n" +
@@ -7417,7 +7597,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eBackupDataPart\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data*\xbd\x05\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data*\xd9\x05\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -7439,6 +7619,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x13SNAPSHOT_KIND_TOKEN\x10\x14\x12\x1e\n" +
 	"\x1aSNAPSHOT_KIND_RESTRICTIONS\x10\x19\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_LAYER_TIMES\x10\x1a\x12\x1a\n" +
+	"\x16SNAPSHOT_KIND_ROLLBACK\x10\x1b\x12\x1a\n" +
 	"\x16SNAPSHOT_KIND_MANIFEST\x10\x1e\x12\x17\n" +
 	"\x13SNAPSHOT_KIND_TRIAL\x10\x1f\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_RESERVATION\x10(\x12\x1b\n" +
@@ -7522,7 +7703,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -7548,69 +7729,71 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*CountersRecord)(nil),            // 21: honua.gitops.v1.CountersRecord
 	(*HistogramRecord)(nil),           // 22: honua.gitops.v1.HistogramRecord
 	(*ActiveRecord)(nil),              // 23: honua.gitops.v1.ActiveRecord
-	(*PauseRecord)(nil),               // 24: honua.gitops.v1.PauseRecord
-	(*OperationRecord)(nil),           // 25: honua.gitops.v1.OperationRecord
-	(*ParticipantRecord)(nil),         // 26: honua.gitops.v1.ParticipantRecord
-	(*OutcomeRecord)(nil),             // 27: honua.gitops.v1.OutcomeRecord
-	(*DeploymentRecord)(nil),          // 28: honua.gitops.v1.DeploymentRecord
-	(*SignatureRecord)(nil),           // 29: honua.gitops.v1.SignatureRecord
-	(*CrossingRecord)(nil),            // 30: honua.gitops.v1.CrossingRecord
-	(*BaseRecord)(nil),                // 31: honua.gitops.v1.BaseRecord
-	(*ManifestRecord)(nil),            // 32: honua.gitops.v1.ManifestRecord
-	(*ComponentRecord)(nil),           // 33: honua.gitops.v1.ComponentRecord
-	(*TrialRecord)(nil),               // 34: honua.gitops.v1.TrialRecord
-	(*PeriodRecord)(nil),              // 35: honua.gitops.v1.PeriodRecord
-	(*EvidenceRecord)(nil),            // 36: honua.gitops.v1.EvidenceRecord
-	(*ReplacementRecord)(nil),         // 37: honua.gitops.v1.ReplacementRecord
-	(*ContributorRecord)(nil),         // 38: honua.gitops.v1.ContributorRecord
-	(*TransitionRecord)(nil),          // 39: honua.gitops.v1.TransitionRecord
-	(*ApprovalRecord)(nil),            // 40: honua.gitops.v1.ApprovalRecord
-	(*ActivationRecord)(nil),          // 41: honua.gitops.v1.ActivationRecord
-	(*BundleRecord)(nil),              // 42: honua.gitops.v1.BundleRecord
-	(*DataFileRecord)(nil),            // 43: honua.gitops.v1.DataFileRecord
-	(*BundleKey)(nil),                 // 44: honua.gitops.v1.BundleKey
-	(*UploadRecord)(nil),              // 45: honua.gitops.v1.UploadRecord
-	(*UploadKey)(nil),                 // 46: honua.gitops.v1.UploadKey
-	(*NodeRecord)(nil),                // 47: honua.gitops.v1.NodeRecord
-	(*ServedRecord)(nil),              // 48: honua.gitops.v1.ServedRecord
-	(*HoldRecord)(nil),                // 49: honua.gitops.v1.HoldRecord
-	(*RequestRecord)(nil),             // 50: honua.gitops.v1.RequestRecord
-	(*ResultRecord)(nil),              // 51: honua.gitops.v1.ResultRecord
-	(*RefusalRecord)(nil),             // 52: honua.gitops.v1.RefusalRecord
-	(*AuditEntryRecord)(nil),          // 53: honua.gitops.v1.AuditEntryRecord
-	(*EventRecord)(nil),               // 54: honua.gitops.v1.EventRecord
-	(*OutageRecord)(nil),              // 55: honua.gitops.v1.OutageRecord
-	(*DeliveryRecord)(nil),            // 56: honua.gitops.v1.DeliveryRecord
-	(*ClaimRecord)(nil),               // 57: honua.gitops.v1.ClaimRecord
-	(*SetAsideRecord)(nil),            // 58: honua.gitops.v1.SetAsideRecord
-	(*PostedRecord)(nil),              // 59: honua.gitops.v1.PostedRecord
-	(*SessionRecord)(nil),             // 60: honua.gitops.v1.SessionRecord
-	(*TokenRecord)(nil),               // 61: honua.gitops.v1.TokenRecord
-	(*GrantRecord)(nil),               // 62: honua.gitops.v1.GrantRecord
-	(*RestrictionsRecord)(nil),        // 63: honua.gitops.v1.RestrictionsRecord
-	(*LayerTimesRecord)(nil),          // 64: honua.gitops.v1.LayerTimesRecord
-	(*LayerTimeRecord)(nil),           // 65: honua.gitops.v1.LayerTimeRecord
-	(*DataCopyRecord)(nil),            // 66: honua.gitops.v1.DataCopyRecord
-	(*ReservationRecord)(nil),         // 67: honua.gitops.v1.ReservationRecord
-	(*DataReferenceRecord)(nil),       // 68: honua.gitops.v1.DataReferenceRecord
-	(*ProgressRecord)(nil),            // 69: honua.gitops.v1.ProgressRecord
-	(*BackupDataPart)(nil),            // 70: honua.gitops.v1.BackupDataPart
-	nil,                               // 71: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	(*PreviousPolicyRecord)(nil),      // 24: honua.gitops.v1.PreviousPolicyRecord
+	(*PauseRecord)(nil),               // 25: honua.gitops.v1.PauseRecord
+	(*OperationRecord)(nil),           // 26: honua.gitops.v1.OperationRecord
+	(*ParticipantRecord)(nil),         // 27: honua.gitops.v1.ParticipantRecord
+	(*OutcomeRecord)(nil),             // 28: honua.gitops.v1.OutcomeRecord
+	(*RollbackRecord)(nil),            // 29: honua.gitops.v1.RollbackRecord
+	(*DeploymentRecord)(nil),          // 30: honua.gitops.v1.DeploymentRecord
+	(*SignatureRecord)(nil),           // 31: honua.gitops.v1.SignatureRecord
+	(*CrossingRecord)(nil),            // 32: honua.gitops.v1.CrossingRecord
+	(*BaseRecord)(nil),                // 33: honua.gitops.v1.BaseRecord
+	(*ManifestRecord)(nil),            // 34: honua.gitops.v1.ManifestRecord
+	(*ComponentRecord)(nil),           // 35: honua.gitops.v1.ComponentRecord
+	(*TrialRecord)(nil),               // 36: honua.gitops.v1.TrialRecord
+	(*PeriodRecord)(nil),              // 37: honua.gitops.v1.PeriodRecord
+	(*EvidenceRecord)(nil),            // 38: honua.gitops.v1.EvidenceRecord
+	(*ReplacementRecord)(nil),         // 39: honua.gitops.v1.ReplacementRecord
+	(*ContributorRecord)(nil),         // 40: honua.gitops.v1.ContributorRecord
+	(*TransitionRecord)(nil),          // 41: honua.gitops.v1.TransitionRecord
+	(*ApprovalRecord)(nil),            // 42: honua.gitops.v1.ApprovalRecord
+	(*ActivationRecord)(nil),          // 43: honua.gitops.v1.ActivationRecord
+	(*BundleRecord)(nil),              // 44: honua.gitops.v1.BundleRecord
+	(*DataFileRecord)(nil),            // 45: honua.gitops.v1.DataFileRecord
+	(*BundleKey)(nil),                 // 46: honua.gitops.v1.BundleKey
+	(*UploadRecord)(nil),              // 47: honua.gitops.v1.UploadRecord
+	(*UploadKey)(nil),                 // 48: honua.gitops.v1.UploadKey
+	(*NodeRecord)(nil),                // 49: honua.gitops.v1.NodeRecord
+	(*ServedRecord)(nil),              // 50: honua.gitops.v1.ServedRecord
+	(*HoldRecord)(nil),                // 51: honua.gitops.v1.HoldRecord
+	(*RequestRecord)(nil),             // 52: honua.gitops.v1.RequestRecord
+	(*ResultRecord)(nil),              // 53: honua.gitops.v1.ResultRecord
+	(*RefusalRecord)(nil),             // 54: honua.gitops.v1.RefusalRecord
+	(*AuditEntryRecord)(nil),          // 55: honua.gitops.v1.AuditEntryRecord
+	(*EventRecord)(nil),               // 56: honua.gitops.v1.EventRecord
+	(*OutageRecord)(nil),              // 57: honua.gitops.v1.OutageRecord
+	(*DeliveryRecord)(nil),            // 58: honua.gitops.v1.DeliveryRecord
+	(*ClaimRecord)(nil),               // 59: honua.gitops.v1.ClaimRecord
+	(*SetAsideRecord)(nil),            // 60: honua.gitops.v1.SetAsideRecord
+	(*PostedRecord)(nil),              // 61: honua.gitops.v1.PostedRecord
+	(*SessionRecord)(nil),             // 62: honua.gitops.v1.SessionRecord
+	(*TokenRecord)(nil),               // 63: honua.gitops.v1.TokenRecord
+	(*GrantRecord)(nil),               // 64: honua.gitops.v1.GrantRecord
+	(*RestrictionsRecord)(nil),        // 65: honua.gitops.v1.RestrictionsRecord
+	(*LayerTimesRecord)(nil),          // 66: honua.gitops.v1.LayerTimesRecord
+	(*LayerTimeRecord)(nil),           // 67: honua.gitops.v1.LayerTimeRecord
+	(*DataCopyRecord)(nil),            // 68: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 69: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 70: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 71: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 72: honua.gitops.v1.BackupDataPart
+	nil,                               // 73: honua.gitops.v1.SettingsRecord.IdentitiesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	12, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
-	24, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
+	25, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	14, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	71, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	73, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	13, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	16, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	15, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
 	4,  // 7: honua.gitops.v1.PolicyRecord.minimum_risk:type_name -> honua.gitops.v1.RecordedRisk
 	17, // 8: honua.gitops.v1.PolicyRecord.after:type_name -> honua.gitops.v1.GateRecord
 	23, // 9: honua.gitops.v1.EnvironmentRecord.active:type_name -> honua.gitops.v1.ActiveRecord
-	24, // 10: honua.gitops.v1.EnvironmentRecord.pause:type_name -> honua.gitops.v1.PauseRecord
-	25, // 11: honua.gitops.v1.EnvironmentRecord.operation:type_name -> honua.gitops.v1.OperationRecord
-	27, // 12: honua.gitops.v1.EnvironmentRecord.last_outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	25, // 10: honua.gitops.v1.EnvironmentRecord.pause:type_name -> honua.gitops.v1.PauseRecord
+	26, // 11: honua.gitops.v1.EnvironmentRecord.operation:type_name -> honua.gitops.v1.OperationRecord
+	28, // 12: honua.gitops.v1.EnvironmentRecord.last_outcome:type_name -> honua.gitops.v1.OutcomeRecord
 	3,  // 13: honua.gitops.v1.EnvironmentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
 	21, // 14: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
 	20, // 15: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
@@ -7619,57 +7802,60 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	22, // 18: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
 	5,  // 19: honua.gitops.v1.ActiveRecord.kind:type_name -> honua.gitops.v1.RecordedKind
 	16, // 20: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	5,  // 21: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	2,  // 22: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	40, // 23: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	26, // 24: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	69, // 25: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	6,  // 26: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
-	6,  // 27: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
-	5,  // 28: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	38, // 29: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
-	4,  // 30: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	1,  // 31: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
-	2,  // 32: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	3,  // 33: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	39, // 34: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
-	16, // 35: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	16, // 36: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
-	40, // 37: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	29, // 38: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
-	26, // 39: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	30, // 40: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
-	31, // 41: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
-	36, // 42: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
-	4,  // 43: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
-	33, // 44: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
-	35, // 45: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
-	37, // 46: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
-	1,  // 47: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
-	1,  // 48: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
-	2,  // 49: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	5,  // 50: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	66, // 51: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
-	48, // 52: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	51, // 53: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	52, // 54: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
-	7,  // 55: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
-	4,  // 56: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	57, // 57: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	54, // 58: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	58, // 59: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	59, // 60: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	54, // 61: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	62, // 62: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	8,  // 63: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	65, // 64: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
-	68, // 65: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	69, // 66: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	67, // [67:67] is the sub-list for method output_type
-	67, // [67:67] is the sub-list for method input_type
-	67, // [67:67] is the sub-list for extension type_name
-	67, // [67:67] is the sub-list for extension extendee
-	0,  // [0:67] is the sub-list for field type_name
+	24, // 21: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
+	16, // 22: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	5,  // 23: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	2,  // 24: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	42, // 25: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	27, // 26: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	71, // 27: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	6,  // 28: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
+	6,  // 29: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
+	5,  // 30: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	28, // 31: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	40, // 32: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	4,  // 33: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	1,  // 34: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
+	2,  // 35: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	3,  // 36: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
+	41, // 37: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
+	16, // 38: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	16, // 39: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
+	42, // 40: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	31, // 41: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
+	27, // 42: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	32, // 43: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
+	33, // 44: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
+	38, // 45: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
+	4,  // 46: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
+	35, // 47: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
+	37, // 48: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
+	39, // 49: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	1,  // 50: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
+	1,  // 51: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
+	2,  // 52: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	5,  // 53: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	68, // 54: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	50, // 55: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	53, // 56: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	54, // 57: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	7,  // 58: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
+	4,  // 59: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	59, // 60: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	56, // 61: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	60, // 62: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	61, // 63: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	56, // 64: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	64, // 65: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	8,  // 66: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	67, // 67: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
+	70, // 68: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	71, // 69: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	70, // [70:70] is the sub-list for method output_type
+	70, // [70:70] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -7683,7 +7869,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   63,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

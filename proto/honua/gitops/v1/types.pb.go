@@ -667,11 +667,12 @@ type Deployment struct {
 	// How many times it was begun.
 	Attempts uint32 `protobuf:"varint,20,opt,name=attempts,proto3" json:"attempts,omitempty"`
 	// The activation index under which it was activated last; 0 if never.
-	ActivationIndex   uint64                 `protobuf:"varint,21,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
-	Risk              RiskLevel              `protobuf:"varint,22,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
-	RequiredApprovers uint32                 `protobuf:"varint,23,opt,name=required_approvers,json=requiredApprovers,proto3" json:"required_approvers,omitempty"`
-	ApprovalReasons   []string               `protobuf:"bytes,24,rep,name=approval_reasons,json=approvalReasons,proto3" json:"approval_reasons,omitempty"`
-	Approvals         []*Approval            `protobuf:"bytes,25,rep,name=approvals,proto3" json:"approvals,omitempty"`
+	ActivationIndex   uint64      `protobuf:"varint,21,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
+	Risk              RiskLevel   `protobuf:"varint,22,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
+	RequiredApprovers uint32      `protobuf:"varint,23,opt,name=required_approvers,json=requiredApprovers,proto3" json:"required_approvers,omitempty"`
+	ApprovalReasons   []string    `protobuf:"bytes,24,rep,name=approval_reasons,json=approvalReasons,proto3" json:"approval_reasons,omitempty"`
+	Approvals         []*Approval `protobuf:"bytes,25,rep,name=approvals,proto3" json:"approvals,omitempty"`
+	// Absent unless it awaits approval, and also during a gate's trial, in which the timeout does not run.
 	ApprovalExpiresAt *timestamppb.Timestamp `protobuf:"bytes,26,opt,name=approval_expires_at,json=approvalExpiresAt,proto3" json:"approval_expires_at,omitempty"`
 	SupersededBy      string                 `protobuf:"bytes,27,opt,name=superseded_by,json=supersededBy,proto3" json:"superseded_by,omitempty"`
 	RolledBackTo      string                 `protobuf:"bytes,28,opt,name=rolled_back_to,json=rolledBackTo,proto3" json:"rolled_back_to,omitempty"`
@@ -1635,7 +1636,11 @@ type Environment struct {
 	// What people have to know about the data files that the environment keeps.
 	DataWarnings []string `protobuf:"bytes,30,rep,name=data_warnings,json=dataWarnings,proto3" json:"data_warnings,omitempty"`
 	// The commit that the leader is fetching, importing or comparing; absent if there is none.
-	Planning      *Planning `protobuf:"bytes,40,opt,name=planning,proto3" json:"planning,omitempty"`
+	Planning *Planning `protobuf:"bytes,40,opt,name=planning,proto3" json:"planning,omitempty"`
+	// The policy that decides about the next deployment. Nodes before 0.6.0 leave it out.
+	Policy *EffectivePolicy `protobuf:"bytes,41,opt,name=policy,proto3" json:"policy,omitempty"`
+	// The withdrawn rows and columns that an automatic rollback made visible again, in words. The next activation clears it.
+	Reexposed     string `protobuf:"bytes,42,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1887,6 +1892,93 @@ func (x *Environment) GetPlanning() *Planning {
 	return nil
 }
 
+func (x *Environment) GetPolicy() *EffectivePolicy {
+	if x != nil {
+		return x.Policy
+	}
+	return nil
+}
+
+func (x *Environment) GetReexposed() string {
+	if x != nil {
+		return x.Reexposed
+	}
+	return ""
+}
+
+// EffectivePolicy is the policy in effect for an environment, and where it comes from.
+type EffectivePolicy struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The policy as JSON, with the keys of .gitops/deployment-policy.yaml.
+	PolicyJson string `protobuf:"bytes,1,opt,name=policy_json,json=policyJson,proto3" json:"policy_json,omitempty"`
+	// repository or settings.
+	Source string `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
+	// The commit whose policy it is; empty if it comes from the settings.
+	Commit string `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`
+	// A rollback retained it, so it is not the policy of the active version. It stays until the next deployment.
+	Retained      bool `protobuf:"varint,4,opt,name=retained,proto3" json:"retained,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EffectivePolicy) Reset() {
+	*x = EffectivePolicy{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EffectivePolicy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EffectivePolicy) ProtoMessage() {}
+
+func (x *EffectivePolicy) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EffectivePolicy.ProtoReflect.Descriptor instead.
+func (*EffectivePolicy) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *EffectivePolicy) GetPolicyJson() string {
+	if x != nil {
+		return x.PolicyJson
+	}
+	return ""
+}
+
+func (x *EffectivePolicy) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *EffectivePolicy) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *EffectivePolicy) GetRetained() bool {
+	if x != nil {
+		return x.Retained
+	}
+	return false
+}
+
 // Planning is the leader's work on a commit that has no deployment yet.
 type Planning struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1906,7 +1998,7 @@ type Planning struct {
 
 func (x *Planning) Reset() {
 	*x = Planning{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1918,7 +2010,7 @@ func (x *Planning) String() string {
 func (*Planning) ProtoMessage() {}
 
 func (x *Planning) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1931,7 +2023,7 @@ func (x *Planning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Planning.ProtoReflect.Descriptor instead.
 func (*Planning) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Planning) GetCommit() string {
@@ -2001,7 +2093,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2013,7 +2105,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2026,7 +2118,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Operation) GetId() uint64 {
@@ -2129,7 +2221,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2141,7 +2233,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2154,7 +2246,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Outcome) GetOperationId() uint64 {
@@ -2223,7 +2315,7 @@ type ServedBy struct {
 
 func (x *ServedBy) Reset() {
 	*x = ServedBy{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2235,7 +2327,7 @@ func (x *ServedBy) String() string {
 func (*ServedBy) ProtoMessage() {}
 
 func (x *ServedBy) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2340,7 @@ func (x *ServedBy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedBy.ProtoReflect.Descriptor instead.
 func (*ServedBy) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ServedBy) GetNodeId() string {
@@ -2316,7 +2408,7 @@ type DriftFinding struct {
 
 func (x *DriftFinding) Reset() {
 	*x = DriftFinding{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2328,7 +2420,7 @@ func (x *DriftFinding) String() string {
 func (*DriftFinding) ProtoMessage() {}
 
 func (x *DriftFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2341,7 +2433,7 @@ func (x *DriftFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriftFinding.ProtoReflect.Descriptor instead.
 func (*DriftFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DriftFinding) GetKind() string {
@@ -2398,7 +2490,7 @@ type PlanChange struct {
 
 func (x *PlanChange) Reset() {
 	*x = PlanChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2410,7 +2502,7 @@ func (x *PlanChange) String() string {
 func (*PlanChange) ProtoMessage() {}
 
 func (x *PlanChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2423,7 +2515,7 @@ func (x *PlanChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanChange.ProtoReflect.Descriptor instead.
 func (*PlanChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PlanChange) GetKind() string {
@@ -2522,7 +2614,7 @@ type FieldChange struct {
 
 func (x *FieldChange) Reset() {
 	*x = FieldChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2534,7 +2626,7 @@ func (x *FieldChange) String() string {
 func (*FieldChange) ProtoMessage() {}
 
 func (x *FieldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2547,7 +2639,7 @@ func (x *FieldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldChange.ProtoReflect.Descriptor instead.
 func (*FieldChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FieldChange) GetField() string {
@@ -2590,7 +2682,7 @@ type ColumnChanges struct {
 
 func (x *ColumnChanges) Reset() {
 	*x = ColumnChanges{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2602,7 +2694,7 @@ func (x *ColumnChanges) String() string {
 func (*ColumnChanges) ProtoMessage() {}
 
 func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2615,7 +2707,7 @@ func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges.ProtoReflect.Descriptor instead.
 func (*ColumnChanges) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ColumnChanges) GetAdded() []string {
@@ -2723,7 +2815,7 @@ type DataChange struct {
 
 func (x *DataChange) Reset() {
 	*x = DataChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2735,7 +2827,7 @@ func (x *DataChange) String() string {
 func (*DataChange) ProtoMessage() {}
 
 func (x *DataChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2748,7 +2840,7 @@ func (x *DataChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataChange.ProtoReflect.Descriptor instead.
 func (*DataChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DataChange) GetAdded() uint64 {
@@ -2961,7 +3053,7 @@ type ExportSign struct {
 
 func (x *ExportSign) Reset() {
 	*x = ExportSign{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2973,7 +3065,7 @@ func (x *ExportSign) String() string {
 func (*ExportSign) ProtoMessage() {}
 
 func (x *ExportSign) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2986,7 +3078,7 @@ func (x *ExportSign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSign.ProtoReflect.Descriptor instead.
 func (*ExportSign) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExportSign) GetCode() string {
@@ -3037,7 +3129,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3049,7 +3141,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3062,7 +3154,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Plan) GetEnvironment() string {
@@ -3178,7 +3270,7 @@ type PlanReason struct {
 
 func (x *PlanReason) Reset() {
 	*x = PlanReason{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3190,7 +3282,7 @@ func (x *PlanReason) String() string {
 func (*PlanReason) ProtoMessage() {}
 
 func (x *PlanReason) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3203,7 +3295,7 @@ func (x *PlanReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReason.ProtoReflect.Descriptor instead.
 func (*PlanReason) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PlanReason) GetCode() string {
@@ -3259,7 +3351,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3271,7 +3363,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3284,7 +3376,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AuditRecord) GetSequence() uint64 {
@@ -3399,7 +3491,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3411,7 +3503,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3424,7 +3516,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *BackupStatus) GetDirectory() string {
@@ -3490,7 +3582,7 @@ type DataProgress struct {
 
 func (x *DataProgress) Reset() {
 	*x = DataProgress{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3502,7 +3594,7 @@ func (x *DataProgress) String() string {
 func (*DataProgress) ProtoMessage() {}
 
 func (x *DataProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3515,7 +3607,7 @@ func (x *DataProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataProgress.ProtoReflect.Descriptor instead.
 func (*DataProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DataProgress) GetNodeId() string {
@@ -3558,7 +3650,7 @@ type DataTransfer struct {
 
 func (x *DataTransfer) Reset() {
 	*x = DataTransfer{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3570,7 +3662,7 @@ func (x *DataTransfer) String() string {
 func (*DataTransfer) ProtoMessage() {}
 
 func (x *DataTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3583,7 +3675,7 @@ func (x *DataTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataTransfer.ProtoReflect.Descriptor instead.
 func (*DataTransfer) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DataTransfer) GetEnvironment() string {
@@ -3618,7 +3710,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3630,7 +3722,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3643,7 +3735,7 @@ func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Renamed.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Renamed) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18, 0}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19, 0}
 }
 
 func (x *ColumnChanges_Renamed) GetFrom() string {
@@ -3672,7 +3764,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3684,7 +3776,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3697,7 +3789,7 @@ func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Retyped.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Retyped) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18, 1}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19, 1}
 }
 
 func (x *ColumnChanges_Retyped) GetName() string {
@@ -3851,7 +3943,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\x98\v\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xf0\v\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -3886,7 +3978,15 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\ffeeds_notice\x18\x1c \x01(\tR\vfeedsNotice\x129\n" +
 	"\btransfer\x18\x1d \x01(\v2\x1d.honua.gitops.v1.DataTransferR\btransfer\x12#\n" +
 	"\rdata_warnings\x18\x1e \x03(\tR\fdataWarnings\x125\n" +
-	"\bplanning\x18( \x01(\v2\x19.honua.gitops.v1.PlanningR\bplanning\"\xca\x01\n" +
+	"\bplanning\x18( \x01(\v2\x19.honua.gitops.v1.PlanningR\bplanning\x128\n" +
+	"\x06policy\x18) \x01(\v2 .honua.gitops.v1.EffectivePolicyR\x06policy\x12\x1c\n" +
+	"\treexposed\x18* \x01(\tR\treexposed\"~\n" +
+	"\x0fEffectivePolicy\x12\x1f\n" +
+	"\vpolicy_json\x18\x01 \x01(\tR\n" +
+	"policyJson\x12\x16\n" +
+	"\x06source\x18\x02 \x01(\tR\x06source\x12\x16\n" +
+	"\x06commit\x18\x03 \x01(\tR\x06commit\x12\x1a\n" +
+	"\bretained\x18\x04 \x01(\bR\bretained\"\xca\x01\n" +
 	"\bPlanning\x12\x16\n" +
 	"\x06commit\x18\x01 \x01(\tR\x06commit\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12\x1d\n" +
@@ -4126,7 +4226,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -4145,93 +4245,95 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*Hold)(nil),                  // 14: honua.gitops.v1.Hold
 	(*Pause)(nil),                 // 15: honua.gitops.v1.Pause
 	(*Environment)(nil),           // 16: honua.gitops.v1.Environment
-	(*Planning)(nil),              // 17: honua.gitops.v1.Planning
-	(*Operation)(nil),             // 18: honua.gitops.v1.Operation
-	(*Outcome)(nil),               // 19: honua.gitops.v1.Outcome
-	(*ServedBy)(nil),              // 20: honua.gitops.v1.ServedBy
-	(*DriftFinding)(nil),          // 21: honua.gitops.v1.DriftFinding
-	(*PlanChange)(nil),            // 22: honua.gitops.v1.PlanChange
-	(*FieldChange)(nil),           // 23: honua.gitops.v1.FieldChange
-	(*ColumnChanges)(nil),         // 24: honua.gitops.v1.ColumnChanges
-	(*DataChange)(nil),            // 25: honua.gitops.v1.DataChange
-	(*ExportSign)(nil),            // 26: honua.gitops.v1.ExportSign
-	(*Plan)(nil),                  // 27: honua.gitops.v1.Plan
-	(*PlanReason)(nil),            // 28: honua.gitops.v1.PlanReason
-	(*AuditRecord)(nil),           // 29: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 30: honua.gitops.v1.BackupStatus
-	(*DataProgress)(nil),          // 31: honua.gitops.v1.DataProgress
-	(*DataTransfer)(nil),          // 32: honua.gitops.v1.DataTransfer
-	(*ColumnChanges_Renamed)(nil), // 33: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 34: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 35: honua.gitops.v1.ColumnChanges.ChangedEntry
-	(*timestamppb.Timestamp)(nil), // 36: google.protobuf.Timestamp
+	(*EffectivePolicy)(nil),       // 17: honua.gitops.v1.EffectivePolicy
+	(*Planning)(nil),              // 18: honua.gitops.v1.Planning
+	(*Operation)(nil),             // 19: honua.gitops.v1.Operation
+	(*Outcome)(nil),               // 20: honua.gitops.v1.Outcome
+	(*ServedBy)(nil),              // 21: honua.gitops.v1.ServedBy
+	(*DriftFinding)(nil),          // 22: honua.gitops.v1.DriftFinding
+	(*PlanChange)(nil),            // 23: honua.gitops.v1.PlanChange
+	(*FieldChange)(nil),           // 24: honua.gitops.v1.FieldChange
+	(*ColumnChanges)(nil),         // 25: honua.gitops.v1.ColumnChanges
+	(*DataChange)(nil),            // 26: honua.gitops.v1.DataChange
+	(*ExportSign)(nil),            // 27: honua.gitops.v1.ExportSign
+	(*Plan)(nil),                  // 28: honua.gitops.v1.Plan
+	(*PlanReason)(nil),            // 29: honua.gitops.v1.PlanReason
+	(*AuditRecord)(nil),           // 30: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 31: honua.gitops.v1.BackupStatus
+	(*DataProgress)(nil),          // 32: honua.gitops.v1.DataProgress
+	(*DataTransfer)(nil),          // 33: honua.gitops.v1.DataTransfer
+	(*ColumnChanges_Renamed)(nil), // 34: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 35: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 36: honua.gitops.v1.ColumnChanges.ChangedEntry
+	(*timestamppb.Timestamp)(nil), // 37: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	36, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	37, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	36, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
-	31, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
+	37, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	32, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	36, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	36, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	36, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	37, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	37, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	37, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	6,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	7,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	36, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	37, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	8,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	36, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	37, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
 	12, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	11, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	10, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	36, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	36, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	36, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	36, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	37, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	37, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	37, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	37, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
 	9,  // 26: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
 	2,  // 27: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
 	3,  // 28: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	36, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	37, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
 	15, // 30: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
 	14, // 31: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	20, // 32: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	18, // 33: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	19, // 34: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	21, // 32: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	19, // 33: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	20, // 34: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
 	9,  // 35: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	32, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
-	17, // 37: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
-	36, // 38: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
-	1,  // 39: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	7,  // 40: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	36, // 41: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	36, // 42: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	36, // 43: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	25, // 44: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	23, // 45: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	33, // 46: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	34, // 47: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	35, // 48: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 49: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	24, // 50: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	26, // 51: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	4,  // 52: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	22, // 53: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	22, // 54: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	22, // 55: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	28, // 56: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	4,  // 57: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	36, // 58: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	31, // 59: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	60, // [60:60] is the sub-list for method output_type
-	60, // [60:60] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	33, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	18, // 37: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
+	17, // 38: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
+	37, // 39: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	1,  // 40: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	7,  // 41: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	37, // 42: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	37, // 43: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	37, // 44: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	26, // 45: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	24, // 46: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	34, // 47: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	35, // 48: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	36, // 49: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 50: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	25, // 51: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	27, // 52: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	4,  // 53: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	23, // 54: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	23, // 55: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	23, // 56: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	29, // 57: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	4,  // 58: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	37, // 59: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	32, // 60: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	61, // [61:61] is the sub-list for method output_type
+	61, // [61:61] is the sub-list for method input_type
+	61, // [61:61] is the sub-list for extension type_name
+	61, // [61:61] is the sub-list for extension extendee
+	0,  // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -4239,14 +4341,14 @@ func file_honua_gitops_v1_types_proto_init() {
 	if File_honua_gitops_v1_types_proto != nil {
 		return
 	}
-	file_honua_gitops_v1_types_proto_msgTypes[19].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[20].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   30,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

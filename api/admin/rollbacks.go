@@ -1,0 +1,75 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// rollbacks is the RollbackService.
+type rollbacks struct {
+	pb.UnimplementedRollbackServiceServer
+	*core
+}
+
+// GetRollback returns a running or finished rollback.
+func (s *rollbacks) GetRollback(ctx context.Context, r *pb.GetRollbackRequest) (*pb.GetRollbackResponse, error) {
+	var c check
+	c.name("environment", r.GetEnvironment())
+	if r.GetOperationId() == 0 {
+		c.add("operation_id", "is required")
+	}
+	if err := c.err(); err != nil {
+		return nil, err
+	}
+	if _, err := s.mayRead(ctx, r.GetEnvironment()); err != nil {
+		return nil, err
+	}
+	state, err := s.read(ctx, r.GetConsistency())
+	if err != nil {
+		return nil, err
+	}
+	env, err := findEnvironment(state, r.GetEnvironment())
+	if err != nil {
+		return nil, err
+	}
+	if op := env.Operation; op != nil && op.Kind == fsm.Rollback && op.ID == r.GetOperationId() {
+		return &pb.GetRollbackResponse{Operation: operationMessage(op), AppliedIndex: state.Index()}, nil
+	}
+	outcome := state.RollbackOutcome(env, r.GetOperationId())
+	if outcome == nil {
+		return nil, &problem{
+			failure: NotFound, reason: "unknown_rollback",
+			message: fmt.Sprintf("environment %q has no rollback %d, or no longer retains it", env.Name, r.GetOperationId()),
+		}
+	}
+	return &pb.GetRollbackResponse{Outcome: outcomeMessage(outcome), AppliedIndex: state.Index()}, nil
+}
+
+// checkActiveID checks expected_active_id until format 6 lets the state machine do so. It misses only an activation
+// between its read and the command.
+func (s *deployments) checkActiveID(ctx context.Context, r *pb.RollbackDeploymentRequest) error {
+	if r.GetExpectedActiveId() == "" || s.Store.State().FormatEnabled(fsm.SixthFormat) {
+		return nil
+	}
+	if _, err := s.mayRead(ctx, r.GetEnvironment()); err != nil {
+		return err
+	}
+	state, err := s.read(ctx, pb.Consistency_CONSISTENCY_LINEARIZABLE)
+	if err != nil {
+		return err
+	}
+	if state.Request(r.GetRequestId()) != nil {
+		return nil // a retry gets its first result (I3)
+	}
+	env, err := findEnvironment(state, r.GetEnvironment())
+	if err != nil {
+		return err
+	}
+	if refusal := fsm.ActiveChanged(env, r.GetExpectedActiveId()); refusal != nil {
+		return s.changeFailed(refusal, r.GetRequestId())
+	}
+	return nil
+}

@@ -1,0 +1,30 @@
+package view
+
+import (
+	"encoding/json"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// EffectivePolicy is the policy in effect for an environment, and where it comes from.
+type EffectivePolicy struct {
+	// Values has the keys of a policy file.
+	Values json.RawMessage `json:"values"`
+	// Source is repository or settings.
+	Source string `json:"source"`
+	Commit string `json:"commit,omitempty"`
+	// Retained means that a rollback kept it, so it is not the policy of the active version.
+	Retained bool `json:"retained"`
+}
+
+// NewEffectivePolicy converts a policy, which may be nil.
+func NewEffectivePolicy(m *pb.EffectivePolicy) *EffectivePolicy {
+	if m == nil {
+		return nil
+	}
+	p := &EffectivePolicy{Source: m.GetSource(), Commit: m.GetCommit(), Retained: m.GetRetained()}
+	if values := []byte(m.GetPolicyJson()); json.Valid(values) { // a retired environment may have none
+		p.Values = values
+	}
+	return p
+}

@@ -1,0 +1,71 @@
+package fsm
+
+import pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+
+// PreviousPolicy is the policy that was in effect before a deployment was activated. It is zero for that of the settings.
+type PreviousPolicy struct {
+	Policy *Policy
+	Commit string
+}
+
+var previousPolicyCodec = codec[PreviousPolicy]{
+	policyField(1, func(p *PreviousPolicy) **Policy { return &p.Policy }),
+	textField(2, func(p *PreviousPolicy) *string { return &p.Commit }),
+}
+
+// PolicySource returns the commit whose policy is in effect, or "" if the settings decide. a may be nil.
+func (a *Active) PolicySource() string {
+	if a == nil || a.Policy == nil {
+		return ""
+	}
+	return orText(a.PolicyCommit, a.Commit)
+}
+
+// VersionPolicy returns the policy in a deployment's content, or that of the settings if it has none.
+func (s *State) VersionPolicy(d *Deployment) *Policy { return versionPolicy(s.meta.Settings, d) }
+
+func versionPolicy(settings *Settings, d *Deployment) *Policy {
+	if d.NextPolicy != nil {
+		return d.NextPolicy
+	}
+	return policyInForce(settings, nil, d.Environment)
+}
+
+// rollbackWeakens reports whether an operation is a manual rollback whose target has a weaker policy (I24). Only the leader
+// can read whole policies, so the command carries its verdict. That is refused if the settings or the format changed since.
+func (c *change) rollbackWeakens(env *Environment, target *Deployment, verdict *pb.PolicyComparison) (bool, error) {
+	if op := env.Operation; c.meta.Format < SixthFormat || op.Kind != Rollback || op.Automatic {
+		return false, nil
+	}
+	current := policyInForce(c.meta.Settings, env, env.Name)
+	next := versionPolicy(c.meta.Settings, target)
+	if current.same(next) {
+		return false, nil
+	}
+	if verdict.GetCurrentDigest() != current.Digest() || verdict.GetTargetDigest() != next.Digest() {
+		return false, refuse(ClassAborted, "stale_base", "the policy of %s was not compared with the one in effect", target.ID)
+	}
+	return !verdict.GetRestore(), nil
+}
+
+// carryPolicy decides the policy of a new activation, which starts with that of its content (I24).
+func (c *change) carryPolicy(before, active *Active, op *Operation, keepCurrent bool) {
+	switch {
+	case c.meta.Format < SixthFormat || before == nil:
+	case op.Kind == Deploy:
+		active.PreviousPolicy = &PreviousPolicy{Policy: before.Policy, Commit: before.PolicySource()}
+	case op.Automatic && before.PreviousPolicy != nil:
+		active.retainPolicy(before.PreviousPolicy.Policy, before.PreviousPolicy.Commit)
+	case keepCurrent:
+		active.retainPolicy(before.Policy, before.PolicySource())
+	}
+}
+
+func (a *Active) retainPolicy(policy *Policy, commit string) {
+	if policy.same(a.Policy) {
+		return
+	}
+	a.Policy = policy
+	a.PolicyCommit = commit
+	a.PolicyRetained = true
+}

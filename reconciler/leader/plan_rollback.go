@@ -1,0 +1,60 @@
+package leader
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+// addRollbackVerdicts adds to the activation of a rollback what the state machine cannot work out itself.
+func addRollbackVerdicts(m *pb.Activate, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
+	target := state.Deployment(op.TargetID)
+	if op.Kind != fsm.Rollback || target == nil || !state.FormatEnabled(fsm.SixthFormat) {
+		return
+	}
+	if op.Automatic {
+		m.Reexposed = truncate(planning.ListNames(reexposed(state, env, op)), maxErrorText)
+		return
+	}
+	current := fsm.PolicyInForce(state, env.Name)
+	next := state.VersionPolicy(target)
+	m.PolicyComparison = &pb.PolicyComparison{
+		CurrentDigest: current.Digest(),
+		TargetDigest:  next.Digest(),
+		Restore:       planning.Weakening(current, next) == "",
+	}
+}
+
+// reexposed describes the layers in which a rollback shows rows or columns that the active version withdrew, whether by
+// its configuration or by its data files.
+func reexposed(state *fsm.State, env *fsm.Environment, op *fsm.Operation) []string {
+	active, activeErr := planning.Stored(state, env.Name, activeDigest(env))
+	target, targetErr := planning.Stored(state, env.Name, op.Digest)
+	if activeErr != nil || targetErr != nil {
+		return []string{"any layer (the versions cannot be compared)"}
+	}
+	before := active.Model.Restricted(state.Restrictions(env.Name))
+	after := target.Model.Restricted(planning.RestrictionsAfterRollback(state, env, op.Digest))
+	layers := catalog.Reexposed(before, after)
+
+	plan, _ := content.DecodePlan(state.Deployment(op.DeploymentID).Plan) // without it, only the configuration counts
+	for _, change := range plan.Modified {
+		data := change.Data
+		if data == nil {
+			continue
+		}
+		fewerRows := data.Before != nil && data.After != nil && *data.After < *data.Before
+		if data.Removed > 0 || fewerRows {
+			layers = append(layers, change.ID+" (rows)")
+		}
+		if data.Columns != nil && len(data.Columns.Removed)+len(data.Columns.Emptied) > 0 {
+			layers = append(layers, change.ID+" (columns)")
+		}
+	}
+	slices.Sort(layers)
+	return slices.Compact(layers)
+}
