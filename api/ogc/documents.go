@@ -120,6 +120,7 @@ func collectionDocument(base string, served *registry.Layer) collection {
 			{Href: at + "/items?f=json", Rel: "items", Type: typeJSON, Title: titleOf(layer)},
 			{Href: at + "/items?f=csv", Rel: "enclosure", Type: typeCSV, Title: "Download as CSV"},
 			{Href: at + "/items?f=gpkg", Rel: "enclosure", Type: typeGeoPackage, Title: "Download as GeoPackage"},
+			{Href: at + "/items?f=" + formatGeoJSONFile, Rel: "enclosure", Type: typeGeoJSON, Title: "Download as GeoJSON"},
 			{Href: at + "/tiles", Rel: relVectorTiles, Type: typeJSON, Title: "Vector tiles"},
 			{Href: at + "/queryables", Rel: relQueryables, Type: typeSchema, Title: "Queryables"},
 			{Href: at + "/sortables", Rel: relSortables, Type: typeSchema, Title: "Sortables"},

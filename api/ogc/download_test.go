@@ -90,7 +90,7 @@ func TestDownloadsAreBounded(t *testing.T) {
 	} {
 		scratch := t.TempDir()
 		b := townBench(t, func(c *Config) { c.Scratch = filepath.Join(scratch, "new"); change(c) })
-		for _, f := range []string{"csv", "gpkg"} {
+		for _, f := range []string{"csv", "gpkg", "geojson-file"} {
 			if want != "within 1ns" && f == "gpkg" {
 				continue // an empty GeoPackage is larger than the limit already
 			}
@@ -255,5 +255,45 @@ func TestDownloadsThatCannotBeWritten(t *testing.T) {
 	layer, _ := current.Layer("towns")
 	if err := everything(t.Context(), layer, geo.Query{Limit: 10}, failing{}); !errors.Is(err, errWriting) || !errors.Is(err, errFull) {
 		t.Error(err)
+	}
+}
+
+func TestDownloadAsGeoJSON(t *testing.T) {
+	b := townBench(t, nil)
+	model := townModel()
+	model.Settings.Ogc.MaxLimit = 20
+	b.activate("digest-2", model)
+	type file struct {
+		CRS      struct{ Properties struct{ Name string } }
+		Features []struct {
+			Properties map[string]any
+			Geometry   struct{ Coordinates []float64 }
+		}
+	}
+	const crs = "crs=http://www.opengis.net/def/crs/EPSG/0/"
+	for _, test := range []struct {
+		query, crs                string
+		features, columns, firstX int
+	}{
+		{"", "", 100, 8, -180},
+		{"port=false&properties=name", "", 50, 1, -179},
+		{"name=nowhere", "", 0, 0, 0},
+		{crs + "4326", "", 100, 8, -180},
+		{crs + "3857", "urn:ogc:def:crs:EPSG::3857", 100, 8, -20037508},
+	} {
+		response := b.get("/ogc/collections/towns/items?f=geojson-file&" + test.query)
+		if name := response.Header.Get("Content-Disposition"); name != "attachment; filename=towns.geojson" {
+			t.Errorf("%s: saved as %q", test.query, name)
+		}
+		got := decode[file](t, response)
+		if len(got.Features) != test.features || got.CRS.Properties.Name != test.crs {
+			t.Fatalf("%s: %d features in %+v", test.query, len(got.Features), got.CRS)
+		}
+		if test.features == 0 {
+			continue
+		}
+		if first := got.Features[0]; len(first.Properties) != test.columns || int(first.Geometry.Coordinates[0]) != test.firstX {
+			t.Errorf("%s: the first feature is %+v", test.query, first)
+		}
 	}
 }

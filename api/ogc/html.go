@@ -140,6 +140,8 @@ type pageData struct {
 	Properties []catalog.Property
 	// Columns are the properties of the features, in the order of the layer.
 	Columns []column
+	// IDColumn is the column that has the feature ids. If it is empty, a table adds one.
+	IDColumn string
 	// Form adds a condition, and Chips are the conditions of the page.
 	Form  conditionForm
 	Chips []chip
@@ -201,6 +203,9 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	if len(data.Chips) > 0 && at.route == routeItems && answer.status == http.StatusOK {
 		data.All = h.countAll(r)
+	}
+	if slices.ContainsFunc(about.properties, func(p catalog.Property) bool { return p.Name == about.idColumn }) {
+		data.IDColumn = about.idColumn
 	}
 	x.offerSignIn(&data, w, r)
 	if x.view.private {
@@ -356,7 +361,7 @@ func (d *pageData) complete(query url.Values, properties []catalog.Property) {
 	if sorted := query.Get(sortParameter); sorted != "" {
 		selected.Set(sortParameter, sorted)
 	}
-	for _, file := range []crumb{{"CSV", "csv"}, {"GeoPackage", "gpkg"}} {
+	for _, file := range []crumb{{"CSV", "csv"}, {"GeoPackage", "gpkg"}, {"GeoJSON", formatGeoJSONFile}} {
 		selected.Set("f", file.Path)
 		d.Downloads = append(d.Downloads, crumb{file.Title, collection + "/items?" + selected.Encode()})
 	}
@@ -369,6 +374,7 @@ type layerFacts struct {
 	catalog     string             // the title of all services
 	description string             // of all services
 	terms       catalog.Terms
+	idColumn    string
 }
 
 // aboutLayer returns the facts about the layer that a request names, if its sender may see it.
@@ -399,6 +405,10 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 		}
 		if description, err := layer.Describe(ctx); err == nil { // otherwise the document says what is wrong
 			facts.properties = description.Properties
+			facts.idColumn = layer.Definition().IDColumn
+			if facts.idColumn == "" && !description.OwnIDs {
+				facts.idColumn = description.Key
+			}
 		}
 	})
 	return facts

@@ -307,3 +307,34 @@ func TestTextsForTheirPlaces(t *testing.T) {
 		}
 	}
 }
+
+func TestPortalShowsCatalogTitleAndGeoJSONDownload(t *testing.T) {
+	b := pageBench(t)
+	model := townModel()
+	model.About.Title = "City parks"
+	b.activate("digest-2", model)
+	for _, path := range []string{"/ogc/collections/towns", "/ogc/collections/towns/items"} {
+		b.get(path+"?f=html").shows(t, `height="24">City parks</a>`, `items?f=geojson-file">Download as GeoJSON`)
+	}
+}
+
+func TestTableShowsIDColumnOnce(t *testing.T) {
+	got := pageBench(t).get("/ogc/collections/" + url.PathEscape("odd id/ä") + "/items?f=html")
+	got.shows(t, `/items/town%203">town 3</a>`)
+	if n := strings.Count(string(got.body), ">town 3<"); n != 1 {
+		t.Errorf("the id is shown %d times", n)
+	}
+}
+
+func TestPrivatePortalAsksVisitorsToSignIn(t *testing.T) {
+	b := privateBench(t)
+	model := townModel()
+	for i := range model.Services[0].Layers {
+		model.Services[0].Layers[i].Private = true
+	}
+	b.activate("digest-3", model)
+	for _, path := range []string{"/ogc?f=html", "/ogc/collections?f=html"} {
+		b.get(path).shows(t, `There are no public layers. <a href="/ogc?login">Sign in</a>`)
+		b.get(path, "Authorization", "water").shows(t, "No layers are available to you.")
+	}
+}

@@ -81,7 +81,7 @@ func appendText(out []byte, text string) []byte {
 func (l *linkList) representations(offers []format, chosen format) {
 	l.add("", "", "self", chosen.mediaType, "This document")
 	for _, offer := range offers {
-		if offer.name != chosen.name {
+		if offer.name != chosen.name && offer.name != formatGeoJSONFile { // one link for each media type
 			l.add("f", offer.name, "alternate", offer.mediaType, "This document as "+offer.mediaType)
 		}
 	}

@@ -20,6 +20,7 @@ type format struct {
 	name      string // value of the parameter f
 	mediaType string
 	header    []string // mediaType, ready for the header map
+	extension string   // of the file, if it is a download
 }
 
 // offers lists the formats of each kind of resource. The first of a list is the default.
@@ -31,7 +32,9 @@ func newOffers() offers {
 		api:      []format{newFormat("json", typeOpenAPI), newFormat("", typeJSON)},
 		features: []format{newFormat("geojson", typeGeoJSON), newFormat("json", typeJSON)},
 		items: []format{
-			newFormat("geojson", typeGeoJSON), newFormat("json", typeJSON), newFormat("csv", typeCSV), newFormat("gpkg", typeGeoPackage),
+			newFormat("geojson", typeGeoJSON), newFormat("json", typeJSON),
+			newDownload("csv", typeCSV, ".csv"), newDownload("gpkg", typeGeoPackage, ".gpkg"),
+			newDownload(formatGeoJSONFile, typeGeoJSON, ".geojson"),
 		},
 		tileset: []format{newFormat("json", typeJSON), newFormat("tilejson", typeTileJSON)},
 		tile:    []format{newFormat("mvt", typeTile)},
@@ -41,6 +44,12 @@ func newOffers() offers {
 
 func newFormat(name, mediaType string) format {
 	return format{name: name, mediaType: mediaType, header: []string{mediaType}}
+}
+
+func newDownload(name, mediaType, extension string) format {
+	f := newFormat(name, mediaType)
+	f.extension = extension
+	return f
 }
 
 // negotiate picks the format that the parameter f names, otherwise the one with the greatest weight in the header

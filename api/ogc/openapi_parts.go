@@ -51,8 +51,8 @@ func apiParameters(settings catalog.OgcSettings, layers []*registry.Layer) objec
 		"documentFormat": query("f", "Format of the response.", object{"type": "string", "enum": []string{"json"}}),
 		"format": query("f", "Format of the response; the header Accept decides otherwise.", object{
 			"type": "string", "enum": []string{"geojson", "json"}}),
-		"itemsFormat": query("f", "Format of the response; the header Accept decides otherwise. csv and gpkg are downloads of all selected features, or of as many as limit says.",
-			object{"type": "string", "enum": []string{"geojson", "json", "csv", "gpkg"}}),
+		"itemsFormat": query("f", "Format of the response; the header Accept decides otherwise. csv, gpkg and geojson-file are downloads of all selected features, or of as many as limit says.",
+			object{"type": "string", "enum": []string{"geojson", "json", "csv", "gpkg", formatGeoJSONFile}}),
 	}
 }
 
