@@ -53,6 +53,8 @@ type Config struct {
 	// PublicURL is the address that people use, such as https://honua.example.org. Empty: the address in the browser's
 	// request.
 	PublicURL string
+	// LayersURL is where other people reach the layers, without /ogc. Empty: the URL at which the console was requested.
+	LayersURL string
 	// CommitPage returns the URL of a commit on its Git host, with the placeholder {commit}, or empty if it is not known.
 	// Required.
 	CommitPage func() string

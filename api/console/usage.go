@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 
@@ -36,9 +37,10 @@ func (h *Handler) serveClientExamples(w http.ResponseWriter, r *http.Request) {
 	if private {
 		usages = ogc.PrivateUsages
 	}
+	base := cmp.Or(h.config.LayersURL, origin.Of(r).URL())
 	answer(w, http.StatusOK, map[string]any{
 		"private":   private,
-		"usages":    usages(origin.Of(r).URL()+"/environments/"+url.PathEscape(environment)+"/ogc", layer),
+		"usages":    usages(base+"/environments/"+url.PathEscape(environment)+"/ogc", layer),
 		"webClosed": !current.Model().Settings.Cors.Enabled,
 	})
 }

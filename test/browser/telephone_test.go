@@ -52,6 +52,11 @@ func TestPagesFitOnATelephone(t *testing.T) {
 	p.shows("This is what production serves.")
 	fits("/ui/layers/production/zones", "Show all 50 columns")
 	fits("/ui/layers/production/zones", "Show with")
+	fits("/ogc/collections/zones/items", "Download as GeoJSON")
+	p.await("labels within their rows", `[...document.querySelectorAll('td:not(:empty)')].every((cell) => {
+		cell.textContent = '1';
+		return parseFloat(getComputedStyle(cell, '::before').height) <= cell.offsetHeight;
+	})`)
 	for path, whole := range map[string]string{
 		"/ui/deployments": "Publish_what", "/ui/environments/production": "Served", "/ui/environments/production/compare": "Differences",
 		"/ui/layers": "Land use", "/ui/cluster": "Applied index", "/ui/audit": "Reason",

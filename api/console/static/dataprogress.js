@@ -6,7 +6,7 @@
  */
 
 /** @param {string | undefined} bytes */
-const megabytes = (bytes) => (Number(bytes ?? 0) / 1e6).toFixed(1);
+const mebibytes = (bytes) => (Number(bytes ?? 0) / 2 ** 20).toFixed(1);
 
 /**
  * @param {DataProgress} progress
@@ -14,7 +14,7 @@ const megabytes = (bytes) => (Number(bytes ?? 0) / 1e6).toFixed(1);
  */
 export function progressText(progress) {
   const verb = progress.step === 'import' ? 'imports' : 'fetches';
-  return `${verb} data: ${megabytes(progress.doneBytes)} of ${megabytes(progress.totalBytes)} MB`;
+  return `${verb} data: ${mebibytes(progress.doneBytes)} of ${mebibytes(progress.totalBytes)} MiB`;
 }
 
 /**

@@ -46,7 +46,11 @@ function add(element, child) {
 export function show(element, ...children) {
   const next = document.createElement('div');
   add(next, children);
+  const focused = document.activeElement;
+  const region = focused?.parentElement?.closest('[tabindex="-1"]');
   patchChildren(element, next);
+  // A button such as Approve disappears after its use. Keyboard users continue from the region that it was in.
+  if (region && !focused.isConnected) (region.isConnected ? region : document.getElementById('main'))?.focus({ preventScroll: true });
 }
 
 function patchChildren(old, next) {

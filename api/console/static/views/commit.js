@@ -4,7 +4,7 @@ import { h } from '../dom.js';
 import { call } from '../api.js';
 import { live, may, stands } from '../live.js';
 import { ask, commit, change, failed, learn, loaded, riskBadge, section, stateBadge, title } from '../parts.js';
-import { approved, remarked, remarks, seen } from './deployment.js';
+import { approved, copyComment, remarked, remarks, seen } from './deployment.js';
 import { planKey } from './gate.js';
 import { Maps } from './maps.js';
 import { risks } from './overview.js';
@@ -71,8 +71,7 @@ export function page([id], redraw) {
   }
 
   async function rejectAll(button, list) {
-    remarked();
-    const answers = await ask({ label: `Reject for ${list.map((d) => d.environment).join(', ')}`, submit: 'Reject', reason: 'required', fields: [] });
+    const answers = await ask({ label: `Reject for ${list.map((d) => d.environment).join(', ')}`, submit: 'Reject', reason: 'required', opened: copyComment });
     if (answers) await decideAll(button, list, (d) => change('RejectDeployment', { id: d.id, reason: answers.reason }).then(() => 'Rejected.'));
   }
 

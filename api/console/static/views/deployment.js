@@ -107,7 +107,7 @@ function progress(d, answer) {
   const approvals = d.approvals || [];
   const asked = stateOf(d) === 'AwaitingApproval' || gated(d);
   const why = asked ? d.approvalReasons || [] : [];
-  return h('section.gates', { 'data-key': 'progress', class: `tone-${tones[stateOf(d)] || 'none'}`, 'aria-label': 'Progress' },
+  return h('section.gates', { 'data-key': 'progress', class: `tone-${tones[stateOf(d)] || 'none'}`, 'aria-label': 'Progress', tabindex: '-1' },
     answer?.plan && d.risk && verdict(answer),
     h('p.gate-title', { role: 'status' }, sentence(d)),
     why.length > 0 && h('p.soft', { 'data-key': 'reasons' }, why.filter((reason) => reason !== 'risk' || !why.includes('requires_approval')).map((reason) => reasons[reason] || reason).join(' '),
@@ -149,6 +149,11 @@ export function remarks() {
     !named && h('label', { 'data-key': 'name' }, 'Your name', h('input', { id: 'approver', maxlength: 64, placeholder: 'anonymous', autocomplete: 'off' })));
 }
 
+// copyComment proposes the typed comment as the reason in a dialog.
+export function copyComment(form) {
+  form.elements.reason.value = remarked().comment;
+}
+
 // remarked returns the comment, and remembers the name.
 export function remarked() {
   const name = document.getElementById('approver')?.value.trim();
@@ -174,7 +179,7 @@ function buttons(d, asked) {
   });
   const all = [
     approve,
-    asked && action({ ...common, label: 'Reject', title: `Reject for ${d.environment}`, submit: 'Reject', role: 'approver', reason: 'required', method: 'RejectDeployment', request: ({ reason }) => ({ id: d.id, reason }), done: gated(d) ? 'Rejected. Everything stays as it is.' : 'Rejected. These files are not deployed again unless somebody retries it.' }),
+    asked && action({ ...common, label: 'Reject', title: `Reject for ${d.environment}`, submit: 'Reject', opened: copyComment, role: 'approver', reason: 'required', method: 'RejectDeployment', request: ({ reason }) => ({ id: d.id, reason }), done: gated(d) ? 'Rejected. Everything stays as it is.' : 'Rejected. These files are not deployed again unless somebody retries it.' }),
     ['Failed', 'RolledBack'].includes(state) && !d.imported && !needsCommit(d) && action({ ...common, label: 'Retry', role: 'deployer', method: 'RetryDeployment', request: () => ({ id: d.id }), done: 'The deployment is retried.' }),
     state === 'Pending' && d.waitingCode && d.waitingCode !== 'turn' && action({
       ...common, label: 'Start now', role: 'admin', reason: 'required', method: 'ApproveDeployment', confirm: 'This overrides missing approvals, a gate, the deployment window and a pause. The audit log records your name and the reason.',

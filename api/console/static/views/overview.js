@@ -5,6 +5,7 @@ import { badge, causeText, commit, deploymentLink, healthBadge, learn, productio
 import { newsButton } from '../news.js';
 import { activeOf, gated, given, nothingNewer, outageText, outages } from '../standing.js';
 import { attentionEntries, attentionItem, describe } from './attention.js';
+import { pipelines } from './pipeline.js';
 import { summary } from './plan.js';
 import { count, healthOf, number, riskOf, short, stateOf } from '../text.js';
 
@@ -29,8 +30,7 @@ export function page(_, redraw) {
           newsButton(redraw)),
         attention(),
         information(),
-        // Environments without news need less room.
-        [false, true].map((calm) => h('div.cards', { 'data-key': `calm ${calm}` }, found.slice(0, most).filter((e) => quiet(e, waiting(e)) === calm).map((e) => card(e, waiting(e))))),
+        pipelines(found.slice(0, most), (e) => card(e, waiting(e))),
         !all.length && h('div.empty', { 'data-key': 'none' }, h('p', 'No environment is configured yet.'), h('p.soft', 'Name one in ', h('code', 'GitOps.Environments'), ' of the nodes, and commit its files to the repository.')),
         all.length > 0 && !found.length && h('p.empty', { 'data-key': 'unknown' }, 'No environment has that name.'),
         found.length > most && h('button', { type: 'button', 'data-key': 'more', onclick: () => { most += 200; redraw(); } }, `Show ${count(found.length - most, 'more environment')}`),
@@ -131,7 +131,6 @@ function information() {
 const link = (e) => h('a', { href: `/ui/environments/${encodeURIComponent(e.name)}` }, e.name);
 
 const behind = (e, waiting) => !waiting.length && !e.pause && (e.syncStatus === 'SYNC_STATUS_OUT_OF_SYNC' || Boolean(e.pollError));
-const quiet = (e, waiting) => !waiting.length && !e.pause && !broken(e) && !behind(e, waiting);
 
 function card(e, waiting) {
   const active = activeOf(e);
@@ -142,7 +141,7 @@ function card(e, waiting) {
         h('small', [active?.author, active && when(active.completedAt || active.updatedAt)].filter(Boolean).map((part, i) => [i ? ' · ' : '', part])))
       : h('p.deployed.soft', 'Nothing is deployed yet.'),
     broken(e) && h('div.next', { 'data-key': 'outage' }, outages(e).slice(0, 2).map((c) => h('p', causeText(outageText(c))))),
-    waiting.map((d) => h('div.next', { 'data-key': d.id }, stateBadge(d), h('p', deploymentLink(d)), h('p.soft', stateOf(d) === 'AwaitingApproval' ? `${given(d)} approvals given` : waits(d)))),
+    waiting.map((d) => h('div.next', { 'data-key': d.id }, stateBadge(d), h('p', commit(d.commit), ' ', deploymentLink(d)), h('p.soft', stateOf(d) === 'AwaitingApproval' ? `${given(d)} approvals given` : waits(d)))),
     e.pause && h('div.next', { 'data-key': 'pause' }, badge('Paused', 'wait'), h('p', `by ${e.pause.actor}: ${e.pause.reason}`)),
     behind(e, waiting) && h('div.next', { 'data-key': 'behind' }, h('p', nothingNewer(e, waiting))));
 }

@@ -32,7 +32,7 @@ func (srv *Server) openConsole() (web.Console, error) {
 		Conn: conn, Identify: srv.admin.Identify, History: srv.history, Catalogs: srv.registry, Restrictions: srv.node.Restrictions, Logger: srv.component("console"),
 		Authentication: srv.config.AuthEnabled(), LocalOnly: srv.config.ConsoleLocalOnly(), CommitPage: srv.commitPage,
 		BaseMap: console.BaseMap{URL: srv.config.UI.BaseMap.URL, Attribution: srv.config.UI.BaseMap.Attribution},
-		Hosts:   srv.consoleHosts(), PublicURL: srv.config.UI.PublicURL,
+		Hosts:   srv.consoleHosts(), PublicURL: srv.config.UI.PublicURL, LayersURL: srv.layersURL(),
 		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Build(),
 	}
 	if srv.issuer != nil && srv.config.Auth.OIDC.ClientID != "" {
@@ -107,11 +107,24 @@ func (srv *Server) consoleURL() string {
 	if srv.config.UI.Address != "" {
 		address = consoleAddress(address, srv.config.UI.Address)
 	}
-	scheme := "http://"
-	if srv.config.API.TLS.Enabled() {
-		scheme = "https://"
+	return srv.httpURL(address) + consolePath
+}
+
+// layersURL returns the URL for the console's code samples, or "" if the console's own will do. A console with a listener
+// of its own and no public URL is usually reached through a tunnel, which colleagues do not have.
+func (srv *Server) layersURL() string {
+	if srv.config.UI.Address != "" && srv.config.UI.PublicURL == "" {
+		return srv.httpURL(srv.addresses().HTTP)
 	}
-	return scheme + address + consolePath
+	return srv.config.API.PublicURL
+}
+
+// httpURL returns the URL of one of this node's HTTP listeners.
+func (srv *Server) httpURL(hostPort string) string {
+	if srv.config.API.TLS.Enabled() {
+		return "https://" + hostPort
+	}
+	return "http://" + hostPort
 }
 
 // consoleAddress returns where people reach a console with a listener of its own. On loopback it does not answer at the

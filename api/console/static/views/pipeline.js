@@ -1,0 +1,142 @@
+// @ts-check
+// Draws the way of a change: from a branch of the repository, through environments and their gates.
+
+import { h } from '../dom.js';
+import { live } from '../live.js';
+import { badge, commit, when } from '../parts.js';
+import { count } from '../text.js';
+
+/** @typedef {{id: string, commit: string, gate?: {environment: string, waitingFor?: string}}} Deployment */
+/** @typedef {{environment: string, healthyFor?: string}} Gate */
+/**
+ * @typedef {object} Environment
+ * @property {string} name
+ * @property {string} branch
+ * @property {string} [latestCommit]
+ * @property {string} [lastUpdated]
+ * @property {string} [pollError]
+ * @property {Deployment[]} [waiting]
+ * @property {{policyJson?: string}} [policy]
+ */
+/** @typedef {{environment: Environment, gate?: Gate, next: Stage[]}} Stage */
+/** @typedef {(e: Environment) => Element} Card */
+
+const mostArrows = 3;
+
+/**
+ * Draws a pipeline for each branch that the environments follow.
+ * @param {Environment[]} environments the most urgent first
+ * @param {Card} card draws one environment
+ */
+export function pipelines(environments, card) {
+  return [...arrange(environments)].map(([branch, stages]) => {
+    const attributes = { 'data-key': `pipeline ${branch}`, 'aria-label': `Pipeline of ${branch}` };
+    return h('section.pipeline', attributes, flow('repository', repository(branch), paths(stages, card)));
+  });
+}
+
+/**
+ * Puts each environment behind the source of its gate, and returns the first stages of each branch. A source is included
+ * even if a search left it out. If the user may not see it, the gate follows the repository.
+ * @param {Environment[]} environments
+ */
+function arrange(environments) {
+  /** @type {Map<string, Stage[]>} */
+  const branches = new Map();
+  /** @type {Map<string, Stage | undefined>} */
+  const placed = new Map();
+  /** @param {Environment} environment */
+  const place = (environment) => {
+    if (placed.has(environment.name)) return;
+    placed.set(environment.name, undefined); // until its source is placed, which breaks a cycle of gates
+    /** @type {Gate | undefined} */
+    const gate = JSON.parse(environment.policy?.policyJson || '{}').after || environment.waiting?.at(-1)?.gate;
+    const source = live.environments.get(gate?.environment);
+    const follows = source?.branch === environment.branch;
+    if (follows) place(source);
+    const first = branches.get(environment.branch) ?? [];
+    branches.set(environment.branch, first);
+    const previous = follows ? placed.get(source.name) : undefined;
+    const stage = { environment, gate, next: [] };
+    (previous?.next ?? first).push(stage);
+    placed.set(environment.name, stage);
+  };
+  environments.forEach(place);
+  return branches;
+}
+
+/**
+ * Draws a step with an arrow to each of the paths that follow it.
+ * @param {string} key
+ * @param {Element} step
+ * @param {Element[]} following
+ */
+function flow(key, step, following) {
+  if (!following.length) return step;
+  const items = following.map((path) => h('li', { 'data-key': path.getAttribute('data-key') }, path));
+  return h('div.flow', { 'data-key': key }, h('div', step, h('ul.paths', items)));
+}
+
+/**
+ * Draws stages that follow the same step. If there are many, those that have no part in a promotion share one arrow.
+ * @param {Stage[]} stages
+ * @param {Card} card
+ * @returns {Element[]}
+ */
+function paths(stages, card) {
+  const drawn = [];
+  const independent = h('div.cards', { 'data-key': 'independent environments' });
+  for (const { environment, gate, next } of stages) {
+    const onward = flow(environment.name, card(environment), paths(next, card));
+    if (gate) {
+      drawn.push(flow(`gate ${environment.name}`, gateStep(environment, gate), [onward]));
+    } else if (next.length || stages.length <= mostArrows) {
+      drawn.push(onward);
+    } else {
+      independent.append(onward);
+    }
+  }
+  return independent.hasChildNodes() ? [...drawn, independent] : drawn;
+}
+
+/**
+ * Draws the head of a branch. Polls are recorded for each environment, so it takes the newest one.
+ * @param {string} branch
+ */
+function repository(branch) {
+  /** @type {Environment[]} */
+  const followers = [...live.environments.values()].filter((e) => e.branch === branch);
+  const polled = (/** @type {Environment} */ e) => new Date(e.lastUpdated ?? 0).getTime();
+  const head = followers.reduce((newest, e) => (polled(e) > polled(newest) ? e : newest));
+  const session = /** @type {{commitPage?: string} | null} */ (live.session);
+  const url = session?.commitPage?.replace(/(\/-)?\/commits?\/\{commit\}$/, '');
+  const followed = branch.startsWith('tag:') ? `tag ${branch.slice('tag:'.length)}` : branch;
+  return h('article.step.repository',
+    h('header', h('h2', 'Repository'), head.pollError && badge('Unreadable', 'bad')),
+    url && h('a', { href: url, rel: 'noreferrer', target: '_blank' }, url.replace(/^https?:\/\//, '')),
+    h('p', commit(head.latestCommit), ' ', followed),
+    h('small', head.lastUpdated ? ['Polled ', when(head.lastUpdated)] : 'Waits for the first poll'));
+}
+
+/**
+ * Draws the gate before an environment, with the commits that have reached it.
+ * @param {Environment} environment
+ * @param {Gate} gate
+ */
+function gateStep(environment, gate) {
+  const arrived = (environment.waiting ?? []).filter((d) => d.gate);
+  const waiting = arrived.some((d) => d.gate?.waitingFor);
+  const state = waiting ? badge('Waiting', 'wait') : badge('Open', 'good');
+  const trial = gate.healthyFor ? `, healthy for ${durationText(gate.healthyFor)}` : '';
+  return h('article.step.gate', { 'aria-label': `Gate of ${environment.name}` },
+    h('header', h('h2', 'Gate'), arrived.length > 0 && state),
+    arrived.map((d) => h('p', { 'data-key': d.id }, commit(d.commit), ' ', d.gate?.waitingFor || 'has passed')),
+    !arrived.length && h('p.soft', 'No change is waiting.'),
+    !waiting && h('small', `After ${gate.environment}${trial}`));
+}
+
+/** @param {string} duration as in a policy: HH:MM:SS */
+function durationText(duration) {
+  const units = ['hour', 'minute', 'second'];
+  return duration.split(':').flatMap((part, i) => (Number(part) ? count(Number(part), units[i]) : [])).join(' ');
+}
