@@ -115,8 +115,8 @@ func TestRefusedDataFiles(t *testing.T) {
 		limits Limits
 		want   string
 	}{
-		{"a/x", gitserver.File{Content: "12345"}, Limits{MaxDataFileBytes: 4}, "4 bytes (GitOps.Limits.MaxDataFileBytes)"},
-		{"a/x", gitserver.File{Content: "12345"}, Limits{MaxFileBytes: 4}, "4 bytes (GitOps.Limits.MaxDataFileBytes)"},
+		{"a/x", gitserver.File{Content: "12345"}, Limits{MaxDataFileBytes: 4}, "4 B (GitOps.Limits.MaxDataFileBytes)"},
+		{"a/x", gitserver.File{Content: "12345"}, Limits{MaxFileBytes: 4}, "4 B (GitOps.Limits.MaxDataFileBytes)"},
 		{"a/x", gitserver.File{Content: "12345"}, Limits{MaxHistoryBytes: 4}, "MaxHistoryBytes"},
 		{"a/x", gitserver.File{}, Limits{MaxFiles: 1}, "MaxFiles"},
 		{"a/x", gitserver.File{Content: lfsPointer + "v1"}, Limits{}, "git lfs untrack"},

@@ -98,6 +98,7 @@ func (d documentedCommand) understand(root *cobra.Command) error {
 		}
 	}
 	words = slices.DeleteFunc(words, func(w string) bool { return w == "" })
+	root.InitDefaultCompletionCmd()
 	command, rest, err := root.Find(words)
 	if err != nil {
 		return err

@@ -22,6 +22,9 @@ func TestCommandsPage(t *testing.T) {
 
 This page lists every command of the CLI. ` + "`honua COMMAND --help`" + ` has the details and examples.
 
+Wherever a command takes an environment, you can pass it with ` + "`-e`" + `. Commands that only read need none if the cluster has just one.
+Durations can have days, as in ` + "`90d` or `1d12h`" + `.
+
 `)
 	_, codes, _ := strings.Cut(root.Long, "Exit codes: ")
 	fmt.Fprintf(&page, "Exit codes: %s\n\nEvery command has these flags:\n\n", strings.Join(strings.Fields(codes), " "))

@@ -78,7 +78,15 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 		author.NewSchemaCommand(s),
 	)...)
 	root.AddCommand(node.WorkerCommands()...)
-	root.AddCommand(newVersionCommand(s))
+	addVersion(root, s)
+	for _, command := range root.Commands() {
+		complete := author.CompleteEnvironments
+		if command.GroupID == groupOperate {
+			complete = s.CompleteEnvironments
+		}
+		cli.CompleteFlag(command, "environment", complete)
+	}
+	cli.AcceptDays(root)
 	cli.ExplainUsage(root)
 	return root
 }

@@ -10,6 +10,20 @@ import (
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
 )
 
+// addVersion adds `honua version`, and `honua --version` as another way to run it.
+func addVersion(root *cobra.Command, s *cli.Session) {
+	version := newVersionCommand(s)
+	root.AddCommand(version)
+	wanted := root.Flags().Bool("version", false, "print the version")
+	otherwise := root.RunE
+	root.RunE = func(cmd *cobra.Command, args []string) error {
+		if *wanted {
+			return version.RunE(cmd, args)
+		}
+		return otherwise(cmd, args)
+	}
+}
+
 func newVersionCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",

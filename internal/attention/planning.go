@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/scheduler"
+	"github.com/honua-io/honua-gitops/internal/syntax/bytesize"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -24,12 +25,12 @@ func DescribePlanning(p *pb.Planning) string {
 	default:
 		text += "is being transferred to the nodes"
 	}
-	done, total := float64(p.GetDoneBytes())/1e6, float64(p.GetTotalBytes())/1e6
+	done, total := p.GetDoneBytes(), p.GetTotalBytes()
 	switch {
 	case total > 0:
-		return fmt.Sprintf("%s: %.1f of %.1f MB", text, done, total)
+		return fmt.Sprintf("%s: %s of %s", text, bytesize.Format(done), bytesize.Format(total))
 	case done > 0:
-		return fmt.Sprintf("%s: %.1f MB so far", text, done)
+		return fmt.Sprintf("%s: %s so far", text, bytesize.Format(done))
 	}
 	return text
 }

@@ -10,8 +10,8 @@ func TestWorkInProgressNamesCommitStepAndProgress(t *testing.T) {
 	for want, p := range map[string]*pb.Planning{
 		"is queued behind other work":                      {Step: "queued"},
 		"is being fetched":                                 {Step: "fetch"},
-		"is being fetched: 2.5 MB so far":                  {Step: "fetch", DoneBytes: 2_500_000},
-		"is being imported: 0.0 of 400.0 MB":               {Step: "import", TotalBytes: 400_000_000},
+		"is being fetched: 2.4 MiB so far":                 {Step: "fetch", DoneBytes: 2_500_000},
+		"is being imported: 0 B of 381.5 MiB":              {Step: "import", TotalBytes: 400_000_000},
 		"is being compared with the active version":        {Step: "compare"},
 		"waits until the environment before it has a plan": {Step: "gate"},
 		"is being transferred to the nodes":                {Step: "transfer"},

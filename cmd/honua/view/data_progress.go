@@ -3,6 +3,7 @@ package view
 import (
 	"fmt"
 
+	"github.com/honua-io/honua-gitops/internal/syntax/bytesize"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -28,5 +29,5 @@ func (p *DataProgress) String() string {
 	if p.Step == "import" {
 		verb = "imports"
 	}
-	return fmt.Sprintf("%s data: %.1f of %.1f MB", verb, float64(p.DoneBytes)/1e6, float64(p.TotalBytes)/1e6)
+	return fmt.Sprintf("%s data: %s of %s", verb, bytesize.Format(p.DoneBytes), bytesize.Format(p.TotalBytes))
 }

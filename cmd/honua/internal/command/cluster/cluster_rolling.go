@@ -87,7 +87,7 @@ func (r *rolling) run(ctx context.Context) error {
 			return fmt.Errorf("%w at %s: %w; not begun: %s. Once `honua cluster status` shows all nodes healthy, run it again for those that are left",
 				errRolling, node, err, cmp.Or(strings.Join(order[i+1:], ", "), "none"))
 		}
-		fmt.Fprintf(r.session.Out, "%s was restarted and is well, after %.1f s\n", node, time.Since(begun).Seconds())
+		fmt.Fprintf(r.session.Out, "%s was restarted and is healthy, after %.1f s\n", node, time.Since(begun).Seconds())
 	}
 	return nil
 }

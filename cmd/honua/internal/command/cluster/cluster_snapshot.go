@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
+	"github.com/honua-io/honua-gitops/internal/syntax/bytesize"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -125,7 +126,8 @@ func printLaterSnapshot(s *cli.Session, path string) error {
 		return err
 	}
 	return s.Print(snapshotView{File: path, Size: info.Size(), Records: map[string]uint64{}}, func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "%s is whole: %d bytes, in a later format: inspect and restore it with the cluster's version of honua\n", path, info.Size())
+		_, err := fmt.Fprintf(w, "%s is intact: %s, in a later format: inspect and restore it with the cluster's version of honua\n",
+			path, bytesize.Format(info.Size()))
 		return err
 	})
 }
@@ -174,7 +176,7 @@ func inspectSnapshot(s *cli.Session, path string) error {
 	}
 	warnOfMissingData(s, shown)
 	return s.Print(shown, func(w io.Writer) error {
-		fmt.Fprintf(w, "%s is whole: %d bytes, format %d\n", path, shown.Size, shown.StateFormat)
+		fmt.Fprintf(w, "%s is intact: %s, format %d\n", path, bytesize.Format(shown.Size), shown.StateFormat)
 		cli.PrintField(w, "Cluster", shown.ClusterName+" "+shown.ClusterID)
 		cli.PrintField(w, "Time", shown.Time)
 		cli.PrintField(w, "Epoch", cli.Number(shown.Epoch))

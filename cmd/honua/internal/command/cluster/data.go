@@ -15,6 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/syntax/bytesize"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -81,7 +82,8 @@ func newDataListCommand(s *cli.Session) *cobra.Command {
 				if err := printDataFiles(w, list.Files); err != nil {
 					return err
 				}
-				if _, err := fmt.Fprintf(w, "%d of %d bytes are in use (GitOps.Limits.MaxDataBytes)\n", list.Bytes, list.MaxBytes); err != nil {
+				used := bytesize.Format(list.Bytes) + " of " + bytesize.Format(list.MaxBytes)
+				if _, err := fmt.Fprintf(w, "%s in use (GitOps.Limits.MaxDataBytes)\n", used); err != nil {
 					return err
 				}
 				for _, r := range list.Remains {
@@ -96,7 +98,7 @@ func newDataListCommand(s *cli.Session) *cobra.Command {
 }
 
 func printDataFiles(w io.Writer, files []dataFileView) error {
-	t := cli.NewTable(w, "SHA256", "BYTES", "VERSIONS", "PATH", "COMMIT", "DATE", "ENVIRONMENTS", "NODES")
+	t := cli.NewTable(w, "SHA256", "SIZE", "VERSIONS", "PATH", "COMMIT", "DATE", "ENVIRONMENTS", "NODES")
 	byAge := func(a, b dataFileView) int {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(b.CommittedAt, a.CommittedAt))
 	}
@@ -105,7 +107,7 @@ func printDataFiles(w io.Writer, files []dataFileView) error {
 		if f.RemovedAt != "" {
 			path += " (removed by " + f.RemovedBy + ": " + f.Reason + ")"
 		}
-		t.Row(f.SHA256, fmt.Sprint(f.Size), fmt.Sprint(f.Contents), terminal.Sanitize(path), view.Short(f.Commit), f.CommittedAt,
+		t.Row(f.SHA256, bytesize.Format(f.Size), fmt.Sprint(f.Contents), terminal.Sanitize(path), view.Short(f.Commit), f.CommittedAt,
 			terminal.Sanitize(strings.Join(f.Environments, ",")), fmt.Sprint(len(f.Nodes)))
 	}
 	return t.Flush()

@@ -8,18 +8,25 @@ import (
 
 // NewDeploymentCommand returns `honua deployment`.
 func NewDeploymentCommand(s *cli.Session) *cobra.Command {
+	withID := func(command *cobra.Command) *cobra.Command {
+		cli.CompleteArgument(command, s.CompleteDeployments)
+		return command
+	}
 	group := cli.NewGroup("deployment", "Show deployments; approve, reject and roll them back",
 		newDeploymentListCommand(s),
-		newDeploymentShowCommand(s),
+		withID(newDeploymentShowCommand(s)),
 		newDeploymentHistoryCommand(s),
-		newDeploymentWatchCommand(s),
+		withID(newDeploymentWatchCommand(s)),
 		newDeploymentPlanCommand(s),
-		newDeploymentApproveCommand(s),
-		newDeploymentRejectCommand(s),
-		newDeploymentCancelCommand(s),
-		newDeploymentRetryCommand(s),
+		withID(newDeploymentApproveCommand(s)),
+		withID(newDeploymentRejectCommand(s)),
+		withID(newDeploymentCancelCommand(s)),
+		withID(newDeploymentRetryCommand(s)),
 		newDeploymentRollbackCommand(s),
 	)
 	group.Aliases = []string{"deployments", "deploy"}
+	for _, flag := range []string{"id", "from", "to"} {
+		cli.CompleteFlag(group, flag, s.CompleteDeployments)
+	}
 	return group
 }

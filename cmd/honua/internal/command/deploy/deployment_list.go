@@ -37,7 +37,7 @@ func newDeploymentHistoryCommand(s *cli.Session) *cobra.Command {
 	var environment string
 	var limit uint32
 	command := &cobra.Command{
-		Use:     "history -e ENVIRONMENT",
+		Use:     "history [-e ENVIRONMENT]",
 		Short:   "Show the deployments of an environment, with their results",
 		Example: "  honua deployment history -e production",
 		Args:    cobra.NoArgs,
@@ -58,9 +58,9 @@ func newDeploymentHistoryCommand(s *cli.Session) *cobra.Command {
 			})
 		},
 	}
-	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (required)")
+	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment, if there are several")
 	command.Flags().Uint32Var(&limit, "limit", 10, "maximum number of rows; 0 shows all")
-	cli.RequireFlag(command, "environment")
+	command.PreRunE = defaultEnvironment(s)
 	read.Register(command.Flags())
 	return command
 }

@@ -17,7 +17,7 @@ func newDeploymentPlanCommand(s *cli.Session) *cobra.Command {
 	var environment, id string
 	var exitCode bool
 	command := &cobra.Command{
-		Use:     "plan -e ENVIRONMENT",
+		Use:     "plan [-e ENVIRONMENT]",
 		Short:   "Show what the waiting deployment would change",
 		Long:    "Show what the waiting deployment would change. With --id, show the plan of any deployment.",
 		Example: "  honua deployment plan -e production\n  honua deployment plan -e production -o markdown",
@@ -41,10 +41,10 @@ func newDeploymentPlanCommand(s *cli.Session) *cobra.Command {
 			return nil
 		},
 	}
-	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (required)")
+	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment, if there are several")
 	command.Flags().StringVar(&id, "id", "", "the plan of this deployment")
 	command.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if something changes")
-	cli.RequireFlag(command, "environment")
+	command.PreRunE = defaultEnvironment(s)
 	read.Register(command.Flags())
 	return command
 }

@@ -10,13 +10,13 @@ import (
 func NewEnvironmentCommand(s *cli.Session) *cobra.Command {
 	group := cli.NewGroup("environment", "Show environments; sync, pause and resume them",
 		newEnvironmentListCommand(s),
-		newEnvironmentShowCommand(s),
-		newEnvironmentHistoryCommand(s),
-		newEnvironmentDriftCommand(s),
-		newEnvironmentSyncCommand(s),
-		newEnvironmentWaitCommand(s),
-		newEnvironmentPauseCommand(s),
-		newEnvironmentResumeCommand(s),
+		withEnvironmentArgument(s, newEnvironmentShowCommand(s)),
+		withEnvironmentArgument(s, newEnvironmentHistoryCommand(s)),
+		withEnvironmentArgument(s, newEnvironmentDriftCommand(s)),
+		withEnvironmentArgument(s, newEnvironmentSyncCommand(s)),
+		withEnvironmentArgument(s, newEnvironmentWaitCommand(s)),
+		withEnvironmentArgument(s, newEnvironmentPauseCommand(s)),
+		withEnvironmentArgument(s, newEnvironmentResumeCommand(s)),
 		newEnvironmentImportCommand(s),
 	)
 	group.Aliases = []string{"environments", "env"}

@@ -45,7 +45,7 @@ func newEnvironmentPauseCommand(s *cli.Session) *cobra.Command {
 		},
 	}
 	command.Flags().BoolVar(&all, "all", false, "every environment, present and future")
-	command.Flags().StringVar(&until, "until", "", "when the pause expires: a time (RFC 3339) or a duration such as 2h")
+	command.Flags().StringVar(&until, "until", "", "when the pause expires: a time (RFC 3339) or a duration such as 2h or 3d")
 	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
 	cli.RequireFlag(command, "reason")
 	write.Register(command.Flags())
@@ -96,7 +96,7 @@ func parseUntil(text string, now time.Time) (*timestamppb.Timestamp, error) {
 	if text == "" {
 		return nil, nil
 	}
-	if d, err := time.ParseDuration(text); err == nil {
+	if d, err := cli.ParseDuration(text); err == nil {
 		return timestamppb.New(now.Add(d)), nil
 	}
 	moment, err := time.Parse(time.RFC3339, text)
