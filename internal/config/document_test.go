@@ -63,6 +63,9 @@ func keyTable() string {
 		if found := explainedDefault.FindStringSubmatch(meaning); found != nil && (shown == "" || shown == "[]") {
 			meaning, shown = found[1], found[2]
 		}
+		if strings.HasPrefix(e.Key, "GitOps.DeploymentPolicy.") && strings.Contains(shown, " for ") {
+			shown = "[by environment](../guides/approvals-and-policies.md#the-policy)"
+		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", e.Key, text.Replace(e.Type), cmp.Or(text.Replace(shown), "–"), text.Replace(meaning))
 	}
 	return b.String() + "\n"
