@@ -1,0 +1,91 @@
+//go:build system
+
+package browser
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+// steps is the JavaScript for the boxes of the pipelines, in reading order.
+const steps = "[...document.querySelectorAll('.pipeline article')]"
+
+// showsSteps waits until the first boxes match these regular expressions.
+func (p *page) showsSteps(patterns ...string) {
+	p.t.Helper()
+	for i, pattern := range patterns {
+		p.await(pattern, fmt.Sprintf("new RegExp(%s, 's').test(%s[%d]?.innerText)", quote(pattern), steps, i))
+	}
+}
+
+func TestOverviewDrawsThePipeline(t *testing.T) {
+	environments := []string{"production", "staging"}
+	for i := range 48 {
+		environments = append(environments, fmt.Sprintf("district-%02d", i))
+	}
+	c := harness.Start(t, harness.Options{
+		Nodes: 1, Environments: environments, Unready: true,
+		Policies: map[string]harness.Section{
+			"production": {"After": harness.Section{"Environment": "staging", "HealthyFor": "24:00:00"}},
+		},
+	})
+	commit := c.Repo.Commits()[0][:7]
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/")
+	p.showsSteps(
+		"^Repository.*"+commit+" main",
+		"^staging.*Healthy.*"+commit,
+		"^Gate.*"+commit+" waits for staging: healthy for 0 of 24 hours",
+		"^production.*Nothing is deployed.*"+commit+".*0 of 1 approvals",
+	)
+	p.await("fifty environments", "document.querySelectorAll('.pipeline .card').length === 50")
+	const boxes = steps + ".slice(0, 4).map((e) => e.getBoundingClientRect())"
+	p.await("one row", boxes+".every((box, i, all) => !i || (box.left > all[i-1].right && box.top === all[0].top))")
+	p.do(chromedp.EmulateViewport(390, 800))
+	p.await("one column", boxes+".every((box, i, all) => box.width > 300 && (!i || box.top > all[i-1].bottom))")
+	p.await("nothing wider than the screen", "document.documentElement.scrollWidth <= 390")
+
+	evaluate[any](p, "document.querySelector('main [type=search]').focus()")
+	p.do(chromedp.KeyEvent("prod"))
+	p.await("only the way to production", steps+".length === 4")
+
+	c.CLI("deployment", "approve", waiting(t, c), "--override", "--reason", "launch").Expect(t, 0)
+	p.showsSteps("^Repository", "^staging", "No change is waiting.*After staging, healthy for 24 hours", "^production.*Healthy")
+}
+
+func TestDecisionsKeepTheCommentAndTheFocus(t *testing.T) {
+	c := startApproved(t, 1)
+	commit := c.Repo.AddLayer("production", "rivers")
+	id := waiting(t, c)
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/")
+	p.showsSteps("^Repository.*"+commit[:7], "^production.*"+c.Repo.Commits()[0][:7]+".*"+commit[:7])
+	for _, path := range []string{"/ui/commits/" + commit, "/ui/deployments/" + id} {
+		p.open(address(c.Nodes[0]) + path)
+		p.fill("Comment", "the Rhine is missing")
+		p.press("Reject")
+		p.await("the comment as the reason", "document.querySelector('dialog textarea')?.value === 'the Rhine is missing'")
+		p.press("Back")
+	}
+	evaluate[any](p, "document.querySelector('[data-key=Approve]').focus()")
+	p.press("Approve")
+	p.shows("This is what production serves.")
+	p.await("the focus on the outcome", "document.activeElement.matches('.gates')")
+}
+
+// A console with a port of its own is reached through a tunnel, which the readers of its samples do not have.
+func TestConsoleSamplesUseThePortOfTheLayers(t *testing.T) {
+	console := fmt.Sprint("127.0.0.1:", harness.TakePorts(t).HTTP())
+	c := harness.Start(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
+		settings["Ui"] = harness.Section{"Address": console}
+	}})
+	got, err := harness.Get(t.Context(), "http://"+console+"/ui/api/usage?environment=development&layer=cities")
+	if err != nil || !strings.Contains(string(got.Body), address(c.Nodes[0])+"/environments/development/ogc") {
+		t.Errorf("%v: %s", err, got.Body)
+	}
+}
