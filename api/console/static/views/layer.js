@@ -87,7 +87,7 @@ function looks(environment, layer, map, look, features, others, redraw) {
 function use({ usages, webClosed, private: needsToken }) {
   return h('details.diff.use', { 'data-key': 'use' }, h('summary', 'Use this layer'),
     needsToken && h('p.soft', 'This layer is private. An administrator creates a token for it with ', h('code', 'honua token create --role reader@ENVIRONMENT'), '.'),
-    webClosed && h('p.soft', 'Pages of other sites cannot read this layer, because ', h('code', 'Cors.Enabled'), ' is off in the settings of this environment. The web pages below need it.'),
+    webClosed && h('p.soft', 'The web pages below need CORS. To let every site read this environment, add ', h('code', '"Cors": { "Enabled": true, "AllowedOrigins": ["*"] }'), ' to its appsettings.json.'),
     h('dl', usages.map(({ program, text }) => [h('dt', program), h('dd', h('pre', text))])));
 }
 
