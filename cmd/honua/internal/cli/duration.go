@@ -2,7 +2,6 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"regexp"
 	"time"
@@ -61,13 +60,8 @@ func (v daysValue) Set(text string) error {
 }
 
 func (v daysValue) String() string {
-	const day = 24 * time.Hour
-	d, err := time.ParseDuration(v.Value.String())
-	switch {
-	case err != nil || d%day != 0:
-		return v.Value.String()
-	case d == 0:
-		return "0" // the help omits this default
+	if text := v.Value.String(); text != "0s" {
+		return text
 	}
-	return fmt.Sprintf("%dd", d/day)
+	return "0" // the help omits this default
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -64,7 +65,7 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 	flags.StringVar(&o.Dir, "dir", devcluster.DefaultDir, "directory for the repository and the nodes' data")
 	flags.StringVar(&o.Repo, "repo", "", "follow the branch that is checked out in this Git working tree, instead of creating one")
 	flags.VarP(&environments, "environment", "e",
-		"the environments to serve, with commas; the first is at /ogc (default: as last time, or development)")
+		"the environments to serve, with commas; the first is at /ogc, and later runs remember them")
 	flags.IntVar(&o.BaseHTTP, "base-http", devcluster.DefaultBaseHTTP, "HTTP port of the first node; the others follow")
 	flags.IntVar(&o.BasePort, "base-port", devcluster.DefaultBasePort, "gRPC port of the first node; its Raft and gossip ports come next, and each further node is ten higher")
 	flags.BoolVar(&o.PostGIS, "postgis", false, "create an example whose cities are in PostGIS, in $DB_CONNECTION_STRING or the database of 'make dev-postgis'")
@@ -77,7 +78,7 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 // environmentList is the value of a flag that can be repeated, or have commas.
 type environmentList []string
 
-func (l *environmentList) String() string { return strings.Join(*l, ",") }
+func (l *environmentList) String() string { return cmp.Or(strings.Join(*l, ","), "development") }
 
 func (l *environmentList) Type() string { return "string" }
 
