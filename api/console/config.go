@@ -36,6 +36,9 @@ type Config struct {
 	Restrictions func(environment, digest string) (entries []string, known bool)
 	// LocalOnly refuses requests that came through a proxy.
 	LocalOnly bool
+	// Joining reports that the node does not know the cluster's tokens and sessions yet. Requests through a proxy then get
+	// 503, so that the proxy tries another node and nobody is signed out. It may be nil.
+	Joining func() bool
 	// SignIn lets people sign in at an OpenID Connect issuer. Nil: they must enter a token.
 	SignIn SignIn
 	// Sessions keeps people signed in who signed in at SignIn. Nil: they stay signed in as long as the issuer's ID token is

@@ -77,6 +77,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			"Set Api.PublicUrl to the URL that people use, or name the proxy in Api.TrustedProxies.")
 		return
 	}
+	if h.config.Joining != nil && origin.Proxied(r) && h.config.Joining() {
+		fail(w, http.StatusServiceUnavailable, "This node has not joined its cluster yet. honua status says what it waits for.")
+		return
+	}
 	h.routes.ServeHTTP(w, r)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/web"
 	"github.com/honua-io/honua-gitops/cluster/backup"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -61,6 +62,13 @@ func activeDataBytes(state *fsm.State) (size int64) {
 func (srv *Server) runBackups(ctx context.Context) error {
 	if srv.backups == nil {
 		return nil
+	}
+	// A new node has nothing to save while it waits for the other machines, which is no failure.
+	isNew := srv.cluster.Status().ClusterID == ""
+	for isNew && !srv.cluster.Status().CaughtUp {
+		if !clock.Sleep(ctx, 100*time.Millisecond) {
+			return nil
+		}
 	}
 	return srv.backups.Run(ctx)
 }

@@ -35,6 +35,9 @@ func (srv *Server) openConsole() (web.Console, error) {
 		Hosts:   srv.consoleHosts(), PublicURL: srv.config.UI.PublicURL, LayersURL: srv.layersURL(),
 		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Build(),
 	}
+	if srv.config.AuthEnabled() {
+		c.Joining = func() bool { return srv.credentials.leaderSeen.Load() == 0 && !srv.cluster.Status().CaughtUp }
+	}
 	if srv.issuer != nil && srv.config.Auth.OIDC.ClientID != "" {
 		c.SignIn, c.Sessions = srv.issuer.SignIn(srv.config.Auth.OIDC.ClientID, srv.config.Auth.OIDC.ClientSecret.Expand), srv.sessions
 	}
