@@ -78,7 +78,8 @@ func (c Target) explain(address, name string, err error) string {
 	)
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return fmt.Sprintf("the certificate of the node at %s is valid from %s to %s: replace its file on that node, Cluster.Tls.CertFile or Api.Tls.CertFile; nothing has to be restarted",
+		return fmt.Sprintf("the certificate of the node at %s is valid from %s to %s: renew it with honua tls renew, "+
+			"and replace its file on that node with honua node install; nothing has to be restarted",
 			address, date(invalid.Cert.NotBefore), date(invalid.Cert.NotAfter))
 	case errors.As(err, &unknownCA):
 		issuer := "another CA"

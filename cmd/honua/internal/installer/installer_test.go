@@ -1,0 +1,61 @@
+package installer
+
+import (
+	"crypto/x509"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
+)
+
+func TestHostMustLeadToThisMachine(t *testing.T) {
+	node := nodearchive.Node{Name: "node1", Host: "gis.example"}
+	interfaces := []net.Addr{&net.IPNet{IP: net.ParseIP("192.0.2.1")}}
+	for resolved, want := range map[string]string{
+		"192.0.2.1": "<nil>",
+		"192.0.2.2": "for node1 at gis.example, but this machine has the IP addresses 192.0.2.1",
+		"127.0.1.1": "/etc/hosts", // as Debian resolves a machine's own name
+	} {
+		if err := matchHost(node, []net.IP{net.ParseIP(resolved)}, interfaces); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: got %v, want %q", resolved, err, want)
+		}
+	}
+}
+
+func TestCertificateMustBeValidNow(t *testing.T) {
+	now := time.Now()
+	for want, certificate := range map[string]*x509.Certificate{
+		"honua tls renew":   {NotAfter: now.Add(-time.Hour)},
+		"correct the clock": {NotBefore: now.Add(time.Hour), NotAfter: now.Add(2 * time.Hour)},
+	} {
+		if err := checkValidity(certificate); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestRenewalWithAShorterLifetimeIsNewer(t *testing.T) {
+	now := time.Now()
+	long := &x509.Certificate{NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(1, 0, 0)}
+	short := &x509.Certificate{NotBefore: now, NotAfter: now.AddDate(0, 1, 0)}
+	if !newer(short, long) || newer(long, short) {
+		t.Error("the time of issue does not decide")
+	}
+}
+
+func TestEnvironmentFileAllowsCommentsAndQuotes(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "honua.env")
+	if err := os.WriteFile(path, []byte("# A=1\n\nB=\"x y\"\r\n C = Host=db;Port=1\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	got, err := readEnvironmentFile(path)
+	if want := []string{"B=x y", "C=Host=db;Port=1"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}

@@ -1,0 +1,150 @@
+package security
+
+import (
+	"crypto/tls"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/test/compat/released"
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+// expire replaces a certificate in prod with one that expired a minute ago.
+func (w *workstation) expire(name string) {
+	w.t.Helper()
+	read := func(file string) []byte { return []byte(w.run("cat prod/" + file)) }
+	ca, err := tlsfiles.OpenAuthority(tlsfiles.Pair{Cert: read("ca.pem"), Key: read("ca.key")}, time.Now().Add(-2*time.Minute))
+	w.must(err)
+	leaf, err := tlsfiles.Pair{Cert: read(name + ".pem")}.Leaf()
+	w.must(err)
+	expired, err := ca.Renew(leaf, time.Minute)
+	w.must(err)
+	w.must(os.WriteFile(w.path("prod/"+name+".pem"), expired, 0o644))
+}
+
+func TestRenewalAfterExpiryNeedsNoRestart(t *testing.T) {
+	t.Parallel()
+	w := newWorkstation(t)
+	w.run(initProd + w.specs(1, 2, 3) + "; cp prod/node1.tar.gz old.tar.gz")
+	for node := 1; node <= 3; node++ {
+		w.run(installNode(node))
+		w.start(node)
+	}
+	w.awaitMembers(1, 3, 0)
+
+	w.expire("admin")
+	for node := 1; node <= 3; node++ {
+		w.nodes[node].Kill()
+		w.expire(fmt.Sprintf("node%d", node))
+		w.run(fmt.Sprintf("cp prod/node%d.pem host%[1]d/etc/honua/tls/node.pem", node))
+		w.start(node)
+		w.await("honua health ready --http-address "+w.endpoint(node, 3), "expired at", "honua tls renew")
+	}
+	w.fails("honua status --timeout 2s", "honua tls renew")
+
+	w.run("honua tls renew --dir prod --valid 9000h")
+	for node := 1; node <= 3; node++ {
+		w.run(installNode(node), "Renewed")
+	}
+	w.awaitMembers(1, 3, 0)
+	w.run("honua environment pause development --reason renewed")
+	w.run("honua node install old.tar.gz --root host1; cmp prod/node1.pem host1/etc/honua/tls/node.pem", "Kept the certificate")
+
+	// A certificate without its key is reported, and the archive repairs it although it is older.
+	w.run("honua tls server --dir prod --name new --valid 10000h; mv prod/new.pem host2/etc/honua/tls/node.pem")
+	w.await("honua status --exit-code || echo code $?", "could not restart", "node.pem", "node.key", "code 2")
+	w.run(installNode(2), "Renewed")
+	w.nodes[2].Kill()
+	w.start(2)
+	w.awaitMembers(2, 3, 0)
+}
+
+// The certificates, settings and nodes are those of 0.5.0 and its guide.
+func TestRenewalOfAClusterFromTheReleasedGuide(t *testing.T) {
+	t.Parallel()
+	w := newWorkstation(t)
+	old := released.Binary(t, released.Fifth)
+	guide, err := os.ReadFile(filepath.Join(released.Source(t, released.Fifth), "docs/operations/install-linux.md"))
+	w.must(err)
+	block := func(info string) string {
+		_, rest, _ := strings.Cut(string(guide), "```"+info+"\n")
+		text, _, _ := strings.Cut(rest, "```")
+		return text
+	}
+	w.run(strings.NewReplacer("$ honua", old, "$ ", "").Replace(block("console systemd certificates")))
+	w.run("export HONUA_CA=pki/ca.pem HONUA_CERT=pki/alice.pem HONUA_KEY=pki/alice.key")
+	for node := 1; node <= 3; node++ {
+		settings := w.installByHand(node, block("json appsettings"))
+		w.startCommand(node, exec.Command(old, "server", "--config", settings))
+	}
+	w.awaitMembers(1, 3, 0)
+
+	w.run("honua tls renew --dir pki --valid 9000h", "pki/alice.pem is valid until")
+	if files := w.run("tar -tzf pki/node1.tar.gz"); files != "ca.pem\nnode.json\nnode.pem\n" {
+		t.Errorf("the archive has:\n%s", files)
+	}
+	w.fails("honua node install pki/node1.tar.gz --root empty", "only renews a certificate")
+	w.fails("honua cluster add-node --dir pki"+w.specs(4), "honua tls server")
+	for node := 1; node <= 3; node++ {
+		w.run(fmt.Sprintf("honua node install pki/node%d.tar.gz --root host%[1]d", node), "Renewed")
+		w.awaitCertificate(node, fmt.Sprintf("pki/node%d.pem", node))
+	}
+	w.nodes[1].Kill()
+	w.startCommand(1, exec.Command(harness.Binary(t), "server", "--config", w.path("host1/etc/honua/appsettings.Production.json")))
+	w.awaitMembers(1, 3, 0)
+}
+
+// installByHand copies a node's files from pki, moves the documented settings to loopback, and returns their path.
+func (w *workstation) installByHand(node int, settings string) string {
+	w.t.Helper()
+	root := w.path(fmt.Sprintf("host%d", node))
+	w.run(fmt.Sprintf("mkdir -p %s; cp pki/{ca.pem,gossip.key} %[1]s; cp pki/node%d.pem %[1]s/node.pem; cp pki/node%[2]d.key %[1]s/node.key",
+		root+"/etc/honua/tls", node))
+	settings = strings.NewReplacer(
+		`["10.0.0.1:7702`, `["`+w.endpoint(1, 2),
+		"10.0.0.2:7702", w.endpoint(2, 2),
+		"10.0.0.3:7702", w.endpoint(3, 2),
+		"10.0.0.1:7700", w.endpoint(node, 0),
+		"10.0.0.1:7701", w.endpoint(node, 1),
+		"10.0.0.1:7702", w.endpoint(node, 2),
+		":5000", w.endpoint(node, 3),
+		"127.0.0.1:5080", w.endpoint(node, 4),
+		"node1", fmt.Sprintf("node%d", node),
+		"/etc/honua", root+"/etc/honua",
+		"/var/honua", root+"/var/honua",
+		"git@github.com:your-org/honua-config.git", "file://"+w.path("config"),
+	).Replace(settings)
+	if strings.Contains(settings, "10.0.0.") || strings.Contains(settings, "github.com") {
+		w.t.Fatalf("the settings name another machine:\n%s", settings)
+	}
+	path := root + "/etc/honua/appsettings.Production.json"
+	w.must(os.WriteFile(path, []byte(settings), 0o600))
+	return path
+}
+
+// awaitCertificate waits until a node presents the certificate in a file.
+func (w *workstation) awaitCertificate(node int, file string) {
+	w.t.Helper()
+	want, err := tlsfiles.Pair{Cert: []byte(w.run("cat " + file))}.Leaf()
+	w.must(err)
+	config, err := connection.LoadTLS(w.path("pki/ca.pem"), "", "")
+	w.must(err)
+	harness.Eventually(w.t, harness.StartWithin, func() error {
+		conn, err := tls.Dial("tcp", w.endpoint(node, 0), config)
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		if !conn.ConnectionState().PeerCertificates[0].Equal(want) {
+			return fmt.Errorf("node%d does not present %s", node, file)
+		}
+		return nil
+	})
+}
