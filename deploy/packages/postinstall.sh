@@ -40,7 +40,8 @@ TEXT
 else
   cat <<'TEXT'
 honua: try a cluster on this machine, as any user:  honua dev
-       To run a node, write /etc/honua/appsettings.Production.json; /usr/share/doc/honua/appsettings.example.json
+       To install a node from the archive that honua cluster init wrote:  sudo honua node install ARCHIVE
+       Or write /etc/honua/appsettings.Production.json; /usr/share/doc/honua/appsettings.example.json
        is a beginning. Then: sudo systemctl enable --now honua
 TEXT
 fi

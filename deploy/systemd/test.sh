@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs three hosts with systemd exactly as the documentation says, as an operator who has sudo: it runs the blocks
-# that are marked `console systemd NAME`. Then it kills, stops and restarts nodes, fills a disk, and removes everything.
+# that are marked `console systemd NAME`. Under load through the documented proxy, it renews the certificates, restarts each
+# node and replaces a machine. Then it kills and stops nodes, fills a disk, reinstalls in other ways, and removes everything.
 # The hosts are containers in which systemd is the first process. Needs root, Docker, Go, git, jq and debootstrap with a
 # Debian mirror. HONUA_TEST_ROOT names a tar file that keeps the root of the hosts for the next run. SUITE is a release
 # other than bookworm, and MIRROR another mirror.
@@ -12,6 +13,9 @@ project=honua-systemd-$$
 image=$project-host network=$project
 work=$(mktemp -d)
 nodes=(node1 node2 node3)
+declare -A ip=([node1]=10.0.0.1 [node2]=10.0.0.2 [node3]=10.0.0.3)
+repository=your-org/honua-config.git
+exports=: # the variables that the operator has exported
 
 source deploy/testing.sh
 fail() { echo "test.sh: $*" >&2; return 1; }
@@ -23,7 +27,7 @@ finish() {
       docker exec "$project-$host" sh -c 'systemctl status honua -n 0; journalctl -u honua -n 25 --no-pager' >&2 || true
     done
   fi
-  for host in git operator "${nodes[@]}"; do docker rm -f -v "$project-$host" >/dev/null 2>&1 || true; done
+  for host in git operator proxy "${nodes[@]}"; do docker rm -f -v "$project-$host" >/dev/null 2>&1 || true; done
   docker network rm "$network" >/dev/null 2>&1 || true
   docker rmi -f "$image" >/dev/null 2>&1 || true
   rm -rf "$work"
@@ -34,9 +38,9 @@ trap finish EXIT
 # as USER HOST COMMANDS: runs commands in a shell on a host.
 as() { timeout 300 docker exec -i -u "$1" -w / "$project-$2" bash -euo pipefail -c "$3"; }
 root() { as root "$@"; }
-# Operators work in this folder. The one on the host operator has typed the documented exports before.
+# Operators work in this folder.
 admin() { as admin "$1" "cd ~/honua-gitops; $2"; }
-operator() { admin operator "$(documented 'systemd operator' | grep '^export'); $1"; }
+operator() { admin operator "$exports; $1"; }
 
 # run HOST MARK [SED]: runs the documentation's commands with this mark on a host, as its operator.
 run() {
@@ -50,13 +54,36 @@ run() {
   }
   ok "$2, on $1"
 }
-# in_order PAGE: checks that the blocks up to here were run in the order in which the page has them.
-in_order() {
-  grep -o '^```console systemd.*' "$1" | sed 's/.*console //' | head -n "$(sort -u "$work/ran" | wc -l)" | diff - <(awk '!seen[$0]++' "$work/ran") ||
-    fail "the test runs the commands of $1 in another order than a reader meets them"
-}
+# shown MARK: the last commands printed what the documentation shows.
+shown() { printed "$1" <(tr -d '\r' <"$work/said") || fail "they printed: $(<"$work/said")"; }
+# This sed script for run gives an approval a terminal, and confirms it there.
+confirm='/deployment approve/s|.*|NO_COLOR=1 TERM=dumb script -qec "&" /dev/null <<<yes|'
 here() { # here HOST: prints the sed script that changes the commands for node1 to those for another host
-  echo "s/node1/$1/g; s/--advertise 10\\.0\\.0\\.1/--advertise 10.0.0.${1#node}/"
+  echo "s/node1/$1/g; /^\\(scp\\|ssh\\) /s/10\\.0\\.0\\.1/${ip[$1]}/; s/--advertise 10\\.0\\.0\\.1/--advertise ${ip[$1]}/"
+}
+# refused HOST ARCHIVE PATTERN: the installation fails with such a message, and installs no settings.
+refused() {
+  ! operator "scp bin/honua prod/$2 ${ip[$1]}: && ssh ${ip[$1]} sudo ./honua node install $2" >"$work/said" 2>&1 || fail "$1 accepted $2"
+  grep -q "$3" "$work/said" || fail "$1 does not say $3: $(<"$work/said")"
+  root "$1" 'test ! -e /etc/honua/appsettings.Production.json'
+  ok "$1 says: $3"
+}
+# add_deploy_key adds the key that the last commands printed to the repository.
+add_deploy_key() { grep -o 'ssh-ed25519 .*' "$work/said" | tail -n 1 | as git git 'cat >>~/.ssh/authorized_keys'; }
+cluster_id() { operator 'honua cluster status -o json' | jq -er .clusterId; }
+serial() { root "$1" 'openssl s_client -alpn h2 -connect 127.0.0.1:7700 2>/dev/null || true' | root "$1" 'openssl x509 -noout -serial'; }
+renewed() { [[ $(serial "$1") == "$(operator "openssl x509 -noout -serial -in $2/$1.pem")" ]]; }
+# renew DIRECTORY: renews all certificates. Each node has to present its new one without a restart.
+renew() {
+  local name pid once=''
+  for name in "${nodes[@]}"; do
+    pid=$(of "$name" MainPID)
+    run operator 'systemd renew' "$once s/prod/$1/; $(here "$name")"
+    [[ -n $once || $1 != prod ]] || shown 'systemd renew'
+    eventually "$name presents its new certificate" renewed "$name" "$1"
+    is "$name" MainPID "$pid"
+    once='/tls renew/d;'
+  done
 }
 
 # of HOST PROPERTY: prints a property of the unit.
@@ -102,8 +129,8 @@ restarted() { # restarted HOST BEFORE: systemd has restarted the unit more often
 }
 data=environments/common/data/cities.geojson
 serves() { # serves HOST COMMIT: the node serves the content of the commit, with its data
-  local address="10.0.0.${1#node}:7700" name
-  name=$(as git git "git -C ~/your-org/honua-config.git show $2:$data" | jq -r '.features[0].properties.name')
+  local address="${ip[$1]}:7700" name
+  name=$(as git git "git -C ~/$repository show $2:$data" | jq -r '.features[0].properties.name')
   operator "honua environment show production --stale -o json --address $address" | jq -e --arg c "$2" '.deployedCommit == $c' &&
     root "$1" 'curl -fsS http://127.0.0.1:5000/health/ready' | jq -e '.environments[0] | .servedIndex > 0 and .servedIndex == .activeIndex' &&
     root "$1" 'curl -fsS http://127.0.0.1:5000/ogc/collections/cities/items/1' | jq -e --arg name "$name" '.properties.name == $name'
@@ -121,7 +148,7 @@ leader() { operator 'honua cluster status -o json' | jq -er .leaderId; }
 well() { operator 'honua cluster status -o json' | jq -e '.hasQuorum and (.servers | length == 3 and all(.healthy and .voter))'; }
 follower() { local lead node; lead=$(leader); for node in "${nodes[@]}"; do [[ $node == "$lead" ]] || { echo "$node"; return; }; done; }
 commit() { # commit TITLE: commits a changed title and changed data, and prints the commit
-  as git git "rm -rf /tmp/config && git clone -q /home/git/your-org/honua-config.git /tmp/config && cd /tmp/config &&
+  as git git "rm -rf /tmp/config && git clone -q /home/git/$repository /tmp/config && cd /tmp/config &&
     sed -i 's/\"title\": \"[^\"]*\"/\"title\": \"$1\"/' environments/production/metadata.json &&
     sed -i '/\"id\": 1,/s/\"name\": \"[^\"]*\"/\"name\": \"$1\"/' $data &&
     git -c user.name=Ada -c user.email=ada@example.com commit -qam '$1' && git push -q origin HEAD:main && git rev-parse HEAD"
@@ -136,6 +163,29 @@ host() {
     -e container=docker --stop-signal SIGRTMIN+3 --tmpfs /run --tmpfs /tmp "$@" "$image" >/dev/null
 }
 running() { root "$1" 'systemctl is-system-running' | grep -qx running; }
+admin_key() { as admin operator 'cat ~/.ssh/id_ed25519.pub'; }
+# machines HOST…: destroys the machines of these nodes, and starts empty ones that the operator can log in to.
+machines() {
+  local name disk
+  for name in "$@"; do docker rm -f -v "$project-$name" >/dev/null 2>&1 || true; done
+  for name in "$@"; do
+    disk=(-v /var/honua)
+    [[ $name != node3 ]] || disk=(--tmpfs /var/honua:size=256m) # it will be full later
+    host "$name" "${ip[$name]}" "${disk[@]}"
+  done
+  for name in "$@"; do
+    eventually "systemd runs on $name" running "$name"
+    admin_key | as admin "$name" 'mkdir -m 700 ~/.ssh ~/honua-gitops; cat >~/.ssh/authorized_keys'
+    eventually "$name accepts SSH" operator "ssh-keyscan $name ${ip[$name]} >>~/.ssh/known_hosts"
+  done
+}
+# deploys_under_load waits until the load has deployed two more commits.
+deploys_under_load() {
+  local before
+  before=$(operator 'wc -l <load/commits')
+  eventually 'the load deploys more commits' operator "[[ -s load/failures ]] || ((\$(wc -l <load/commits) >= $before + 2))"
+  operator '! grep . load/failures' || fail 'the load had failures'
+}
 
 say 'hosts'
 for program in docker go git jq debootstrap; do command -v "$program" >/dev/null || fail "there is no $program on this machine"; done
@@ -148,46 +198,113 @@ docker import -c 'CMD ["/bin/sh", "-c", "umount -R /sys/fs/cgroup && mount -t cg
 docker network create --internal --subnet 10.0.0.0/24 --gateway 10.0.0.254 -o com.docker.network.bridge.inhibit_ipv4=true "$network" >/dev/null
 host git 10.0.0.8 --network-alias github.com
 host operator 10.0.0.9
-host node1 10.0.0.1 -v /var/honua
-host node2 10.0.0.2 -v /var/honua
-# The disk of this node will be full later.
-host node3 10.0.0.3 --tmpfs /var/honua:size=256m
-for name in git operator "${nodes[@]}"; do eventually "systemd runs on $name" running "$name"; done
-root node1 'systemctl --version | head -n 1'
+host proxy 10.0.0.10 --network-alias gis.example.org
+for name in git operator proxy; do eventually "systemd runs on $name" running "$name"; done
+root git 'systemctl --version | sed -n 1p'
 
 say 'what the reader has: a checkout, an account at the Git host, and ssh to each host'
-admin_key() { as admin operator 'cat ~/.ssh/id_ed25519.pub'; }
 as admin operator 'mkdir ~/honua-gitops; ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519'
 tar -c deploy | docker exec -i -u admin "$project-operator" tar -xC /home/admin/honua-gitops
-for name in "${nodes[@]}"; do admin_key | as admin "$name" 'mkdir -m 700 ~/.ssh; cat >~/.ssh/authorized_keys'; done
-admin_key | as git git 'mkdir -m 700 ~/.ssh; cat >~/.ssh/authorized_keys; git init -q --bare -b main ~/your-org/honua-config.git'
-as admin operator 'ssh-keyscan github.com node1 node2 node3 10.0.0.1 10.0.0.2 10.0.0.3 >~/.ssh/known_hosts 2>/dev/null'
+admin_key | as git git "mkdir -m 700 ~/.ssh; cat >~/.ssh/authorized_keys; git init -q --bare -b main ~/$repository"
+as admin operator 'ssh-keyscan -H github.com >~/.ssh/known_hosts 2>/dev/null'
+machines "${nodes[@]}"
 
-say 'three nodes, in the order of docs/operations/install-linux.md'
+say 'a binary and a repository'
 # This machine has Go, and builds the program for the reader.
 documented 'systemd build' | grep '^make' | bash -euo pipefail
 tar -c bin/honua | docker exec -i -u admin "$project-operator" tar -xC /home/admin/honua-gitops
 run operator 'systemd build' '/^make/d'
 run operator 'systemd repository'
-run operator 'systemd certificates'
+
+say 'three nodes, in the order of docs/operations/install-linux.md'
+run operator 'systemd init'
+shown 'systemd init'
+refused node2 node1.tar.gz 'this archive is for node1 at 10.0.0.1, but this machine has .*10.0.0.2'
+refused node1 node1.tar.gz 'Add this key to the repository'
+add_deploy_key
+run operator 'systemd nodes'
+shown 'systemd nodes'
+run operator 'systemd approve' "$confirm"
+shown 'systemd approve'
+grep -q '"type": *"Feature"' "$work/said" || fail "no node serves the example: $(<"$work/said")"
+sed -n 's/^```console //p; /^### 4/q' docs/operations/install-linux.md | diff - "$work/ran" || fail 'the guide has other steps'
+typed=$(sed -n '/^## Install$/,/^### 4/p' docs/operations/install-linux.md | grep -c '^\$ ')
+((typed <= 10)) || fail "the installation takes $typed commands"
+ok "a layer is served after $typed commands"
 for name in "${nodes[@]}"; do
-  run operator 'systemd copy' "$(here "$name")"
-  run "$name" 'systemd install' "$(here "$name")"
-  tail -n 1 "$work/said" | as git git 'cat >>~/.ssh/authorized_keys'
-done
-for name in "${nodes[@]}"; do
-  run "$name" 'systemd start'
   is "$name" Type notify
   is "$name" ActiveState active
   is "$name" UnitFileState enabled
+  eventually "$name has a backup" root "$name" 'honua cluster snapshot inspect /var/honua/backups/*.snap'
 done
-eventually 'the nodes have a leader' leader
-run operator 'systemd operator'
-run operator 'systemd approve'
-grep -q '"type": *"Feature"' "$work/said" || fail "no node serves the example: $(<"$work/said")"
-run operator 'systemd console' '/^ssh/s|$| >/dev/null 2>\&1|' # the tunnel would keep the output open
-eventually 'the reader is signed in to the console' signed_in operator "$work/said"
-in_order docs/operations/install-linux.md
+operator 'HONUA_CONTEXTS_FILE=/dev/null honua status --address 10.0.0.1 --ca prod/ca.pem && exit 1; (($? == 4))'
+ok 'a caller without a certificate is denied'
+eventually 'nothing needs attention' operator 'honua status --exit-code'
+
+say 'one URL, as in docs/operations/proxy.md'
+sed -n '/^```text nginx$/,/^```$/{/^```/!p}' docs/operations/proxy.md | root proxy 'cat >/etc/nginx/conf.d/honua.conf'
+root proxy 'mkdir /etc/nginx/tls; cd /etc/nginx/tls
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout gis.key -out gis.crt \
+    -subj /CN=gis.example.org -addext subjectAltName=DNS:gis.example.org 2>/dev/null
+  systemctl start nginx; cat gis.crt' | operator 'cat >~/gis.crt; echo "cacert = $HOME/gis.crt" >~/.curlrc'
+run operator proxy
+shown proxy
+run operator 'systemd token'
+token=$(grep -Em 1 '^[[:graph:]]{32,}$' "$work/said")
+operator "mkdir load; touch load/{commits,failures}; curl -fsS -c load/cookies -d '{\"token\":\"$token\"}' https://gis.example.org/geo/ui/api/session" |
+  jq -e '.name == "alice"' >/dev/null
+ok 'the reader is signed in to the console'
+
+say 'under load: renew the certificates, restart each node, replace a machine'
+founded=$(cluster_id)
+operator "setsid -f deploy/systemd/testing/load.sh https://gis.example.org/geo git@github.com:$repository >/dev/null 2>>load/failures"
+deploys_under_load
+renew prod
+deploys_under_load
+for name in "${nodes[@]}"; do
+  root "$name" 'systemctl restart honua'
+  eventually "$name is back" well
+  deploys_under_load
+done
+[[ $(leader) == node3 ]] || operator 'honua cluster transfer-leader node3'
+ip[node3]=10.0.0.4
+machines node3
+run operator 'systemd replace'
+eventually 'the new machine is a voter' well
+root proxy 'sed -i s/10.0.0.3:/10.0.0.4:/ /etc/nginx/conf.d/honua.conf; systemctl reload nginx'
+deploys_under_load
+
+say 'under load: the wiped founder is reinstalled, even with --new-cluster'
+machines node1
+run operator 'systemd nodes' '/node1/!d; /^ssh/s/$/ --new-cluster/'
+eventually 'the founder is a voter again' well
+[[ $(root node1 'jq -r .clusterId /var/honua/cluster/lineage.json') == "$founded" ]] || fail 'node1 created a second cluster'
+deploys_under_load
+operator 'touch load/stop'
+eventually 'the load has stopped' operator 'test -e load/stopped'
+operator '! grep . load/failures' || fail 'the load had failures'
+root proxy "awk '\$9 != 200 { print; failed = 1 } END { exit failed }' /var/log/nginx/access.log" || fail 'requests failed'
+ok "none of $(root proxy 'wc -l </var/log/nginx/access.log') requests through the proxy failed"
+# deployed_once: each commit has one completed deployment, and the cluster has activated nothing else.
+deployed_once() {
+  operator 'git -C config rev-list HEAD' | sort >"$work/commits"
+  operator 'honua deployment list -e production --limit 0 -o json' | jq -r '.deployments[] | "\(.commit) \(.state)"' | sort |
+    diff - <(sed 's/$/ Completed/' "$work/commits") &&
+    root node2 'curl -fsS http://127.0.0.1:5000/health/ready' | jq -e ".environments[0].activeIndex == $(wc -l <"$work/commits")"
+}
+eventually 'each commit was deployed once' deployed_once
+for name in "${nodes[@]}"; do
+  root "$name" 'cat /var/honua/cluster/journal.jsonl' |
+    jq -se 'map(select(.phase == "Active").digest) | length > 0 and length == (unique | length)' >/dev/null || fail "$name activated a version twice"
+done
+ok "no node activated one of the $(wc -l <"$work/commits") commits twice"
+
+say 'the repository moves'
+as git git "mv ~/$repository ~/your-org/maps.git"
+repository=your-org/maps.git
+run operator 'systemd move'
+eventually 'the cluster reads the new repository' operator 'honua environment sync production'
+eventually 'nothing was deployed again' deployed_once
 
 say 'more commits'
 for name in "${nodes[@]}"; do root "$name" 'echo GitOps__Watcher__PollIntervalSeconds=2 >>/etc/honua/honua.env; systemctl restart honua'; done
@@ -233,7 +350,8 @@ say 'a place for backups'
 root node1 'echo Backup__Directory=/srv/honua-backups >> /etc/honua/honua.env'
 run node1 'systemd drop-in'
 eventually 'node1 saves backups there' root node1 'ls /srv/honua-backups/*.snap'
-admin node1 'sudo deploy/install.sh' >/dev/null
+operator 'tar -c bin deploy | ssh node1 tar -xC honua-gitops'
+admin node1 'sudo deploy/install.sh; sudo honua node install ~/node1.tar.gz' >/dev/null
 root node1 'cat /etc/systemd/system/honua.service.d/override.conf' >/dev/null
 eventually 'all is well' well
 
@@ -306,12 +424,59 @@ eventually 'systemd runs on node1' running node1
 eventually "node1 restarts automatically and serves $next" serves node1 "$next"
 eventually 'all is well' well
 
+operator 'honua cluster snapshot save backup.snap'
+
 say 'stopped on all hosts'
 for name in "${nodes[@]}"; do
   stop "$name"
   others=$(root "$name" 'find /var/honua -not -user honua')
   [[ -z $others ]] || fail "$name: not the node's any more: $others"
 done
+
+say 'all machines are lost'
+ip[node3]=10.0.0.3
+machines "${nodes[@]}"
+operator 'honua cluster add-node --dir prod node3=10.0.0.3; honua tls renew --dir prod' >/dev/null
+run operator 'systemd nodes' '/^scp/!d'
+run operator 'systemd reinstall' '/^ssh/!d'
+operator 'honua status' | grep -i paused || fail 'the new cluster is not paused'
+run operator 'systemd reinstall' '/^ssh/d'
+for name in "${nodes[@]}"; do eventually "$name serves $next" serves "$name" "$next"; done
+eventually 'all is well' well
+
+say 'one node grows to three'
+as git git "mv ~/$repository ~/your-org/honua-config.git"
+repository=your-org/honua-config.git
+machines "${nodes[@]}"
+run operator 'systemd single' '1!d'
+add_deploy_key
+run operator 'systemd single' '1d'
+operator 'honua context use small'
+eventually "node1 serves $next" approved "$next" node1
+run operator 'systemd grow'
+run operator 'systemd nodes' '/node1/d; s/prod/small/'
+eventually 'all is well' well
+eventually "all serve $next" approved "$next"
+
+say 'a manual installation, and its renewal'
+machines "${nodes[@]}"
+run operator 'systemd certificates'
+for name in "${nodes[@]}"; do
+  operator "tar -c bin deploy pki/{ca.pem,gossip.key,$name.pem,$name.key} | ssh $name tar -xC honua-gitops"
+  run "$name" 'systemd install' "$(here "$name")"
+  add_deploy_key
+  run "$name" 'systemd start'
+done
+exports=$(documented 'systemd operator' | grep '^export')
+eventually "all serve $next" approved "$next"
+run operator 'systemd operator'
+run operator 'systemd tunnel' 's|$| >/dev/null 2>\&1|' # the tunnel would keep the output open
+run operator 'systemd token'
+eventually 'the reader is signed in to the console' signed_in operator "$work/said"
+renew pki
+for name in "${nodes[@]}"; do root "$name" 'systemctl restart honua'; done
+eventually 'all is well' well
+
 grep -oh '^ *```console systemd.*' docs/*/*.md | sed 's/.*console //' | sort -u | while read -r mark; do
   grep -qx "$mark" "$work/ran" || fail "nothing here runs the blocks marked console $mark"
 done

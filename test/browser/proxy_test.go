@@ -58,8 +58,10 @@ func newProxied(t *testing.T) *proxied {
 	key := filepath.Join(p.dir, "gis.key")
 	p.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", key, "-out", p.certificate(),
 		"-days", "2", "-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost")
+	down := fmt.Sprintf("127.0.0.1:%d", ports.Base()+2) // nothing listens there
 	manual := strings.NewReplacer(
-		"127.0.0.1:5000", first, "listen 443", fmt.Sprintf("listen 127.0.0.1:%d", ports.Base()), "gis.example.org", "localhost",
+		"10.0.0.1:5000", down, "10.0.0.2:5000", first, "10.0.0.3:5000", first,
+		"listen 443", fmt.Sprintf("listen 127.0.0.1:%d", ports.Base()), "gis.example.org", "localhost",
 		"/etc/nginx/tls/gis.crt", p.certificate(), "/etc/nginx/tls/gis.key", key,
 	).Replace(pages.One(t, "text nginx").Text)
 	p.startNginx(manual + "\n" + p.ingressServer(second, ports.Base()+1, key))

@@ -87,7 +87,8 @@ func (g *guide) here(text string, node int) string {
 		text = regexp.MustCompile(`(10\.0\.0\.\d:)`+port).ReplaceAllString(text, "${1}"+strconv.Itoa(g.base.Base()+offset))
 	}
 	for from, to := range map[string]string{
-		"10.0.0.": "127.0.0.", "/etc/honua": g.etc(node), "/var/honua": filepath.Join(g.dir, "node"+strconv.Itoa(node)),
+		"--dir prod": "--dir pki",
+		"10.0.0.":    "127.0.0.", "/etc/honua": g.etc(node), "/var/honua": filepath.Join(g.dir, "node"+strconv.Itoa(node)),
 		"git@github.com:your-org/honua-config.git": "file://" + filepath.Join(g.dir, "config"),
 	} {
 		text = strings.ReplaceAll(text, from, to)
