@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the programs of Kubernetes, and the images of the pods: build.sh PROGRAMS IMAGES. The folder PROGRAMS is kept, because
+# Builds the programs of Kubernetes, and the image of its pause container: build.sh PROGRAMS IMAGES. The folder PROGRAMS is kept, because
 # the first build takes 20 minutes of CPU time. The others only compare.
 set -euo pipefail
 programs=$1 images=$2
@@ -13,9 +13,9 @@ nice go build -C test/kubernetes/kube -trimpath -ldflags "-s -w -X k8s.io/compon
 nice go build -C test/kubernetes/dns -trimpath -ldflags '-s -w' -o "$programs/dns" .
 for name in etcd kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet kubectl; do ln -sf kube "$programs/$name"; done
 
-image() { # image NAME CONTEXT [FLAGS…]: builds the image of a folder, and writes it to a file. Docker does not keep it.
+image() { # image NAME CONTEXT: builds the image of a folder, and writes it to a file. Docker does not keep it.
   local name=$1 id
-  id=$(docker build -q -f "$2.Dockerfile" "${@:3}" "$2")
+  id=$(docker build -q -f "$2.Dockerfile" "$2")
   mkdir "$work/image"
   docker save "$id" | tar -xC "$work/image"
   docker rmi -f "$id" >/dev/null
@@ -29,11 +29,3 @@ mkdir "$work/pause"
 go build -C test/kubernetes/kube -trimpath -o "$work/pause/pause" ./pause
 printf 'FROM scratch\nCOPY pause /pause\nUSER 65535:65535\nENTRYPOINT ["/pause"]\n' >"$work/pause.Dockerfile"
 image honua.test/pause:1 "$work/pause"
-
-# The last stage of the project's own image, under the name in the overlay for production, and the next version of it.
-overlay=deploy/kubernetes/overlays/production/kustomization.yaml
-name=$(awk '$2 == "name:" && /honua-gitops/ {print $3}' $overlay) tag=$(awk '$1 == "newTag:" {print $2}' $overlay)
-VERSION=$tag deploy/docker/rootfs.sh "$work/honua"
-sed -n '/^FROM scratch/,$p' deploy/docker/Dockerfile | sed 's|--from=build ||; s|/rootfs/|.|' >"$work/honua.Dockerfile"
-image "$name:$tag" "$work/honua"
-image "$name:next" "$work/honua" --label version=next

@@ -13,7 +13,7 @@ programs=${XDG_CACHE_HOME:-$HOME/.cache}/honua-kubernetes
 here=$PWD/test/kubernetes page=docs/operations/install-kubernetes.md
 
 source deploy/testing.sh
-for part in network control node githost remove; do source "$here/$part.sh"; done
+for part in network control node githost registry remove; do source "$here/$part.sh"; done
 fail() { echo "test.sh: $*" >&2; return 1; }
 finish() {
   local code=$?
@@ -69,6 +69,9 @@ done
 mkdir -p "$programs" "$work"/{images,log,pid,pki,checkout,reader/programs}
 chmod 711 "$work" # the user of the Git host comes through here
 "$here/build.sh" "$programs" "$work/images"
+# The guide's image comes first, because nodes cannot pull. The second one is for the upgrade.
+documented 'kubernetes image' | publish
+documented 'kubernetes image' | sed 's/-dev/-next/' | publish
 
 say 'what the reader has: Kubernetes with three nodes and a StorageClass, a Git host, a checkout'
 bridge
@@ -92,6 +95,7 @@ for terminal in reader operator; do echo "$work/checkout" >"$work/$terminal/fold
 
 say "$page, from its first command to the first approved deployment"
 run 'kubernetes build'
+echo 'kubernetes image' >>"$work/ran"
 repository your-org/honua-config.git
 run 'kubernetes repository'
 run 'kubernetes secrets'
@@ -170,10 +174,10 @@ ctr -a "$work/$node/containerd.sock" -n k8s.io tasks ls | awk -v id="${id#contai
 eventually 'honua-0 is not ready' kubectl -n honua wait --for=condition=Ready=false pod/honua-0 --timeout=1s
 made() { kubectl -n honua get events --field-selector reason=SuccessfulCreate -o json | jq '[.items[] | select(.involvedObject.kind == "StatefulSet") | .count // 1] | add'; }
 before=$(made)
-sed -i '/^# images:/,+1s/^# //; s/newTag: .*/newTag: next }/' "$overlay/kustomization.yaml"
+sed -i '/newTag:/s/-dev/-next/' "$overlay/kustomization.yaml"
 run 'kubernetes upgrade'
 (($(made) - before == 3)) || fail "$(($(made) - before)) pods were made for three voters"
-for n in 0 1 2; do [[ $(pod "honua-$n" .spec.containers[0].image) == *:next ]] || fail "honua-$n runs the old version"; done
+for n in 0 1 2; do [[ $(pod "honua-$n" .spec.containers[0].image) == *-next-* ]] || fail "honua-$n runs the old version"; done
 ok 'each voter was replaced once'
 eventually 'all is well' well
 diff <(sed -n 's/^ *```console //p' $page) "$work/ran" || fail "the test runs the commands of $page in another order than a reader meets them"

@@ -16,4 +16,5 @@ resources:
 images:
   - name: honua-gitops
     newName: ghcr.io/honua-io/honua-gitops
-    newTag: latest
+    # deploy/packages/release-notes.sh refuses a release with another tag.
+    newTag: v0.6.0

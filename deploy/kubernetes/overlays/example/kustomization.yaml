@@ -9,9 +9,9 @@ resources:
 # With the Prometheus operator:
 # components:
 #   - ../../components/prometheus
-# Another image, or another version than the one in ../production:
-# images:
-#   - { name: ghcr.io/honua-io/honua-gitops, newTag: v0.2.0 }
+# The image that you built. In a checkout of a published release, delete this to use the release's image.
+images:
+  - { name: ghcr.io/honua-io/honua-gitops, newName: registry.example.com/honua-gitops, newTag: v0.6.0-dev-amd64 }
 configMapGenerator:
   - name: honua-environment
     literals:

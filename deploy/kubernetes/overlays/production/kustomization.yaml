@@ -4,9 +4,6 @@ namespace: honua
 resources:
   - namespace.yaml
   - ../../base
-images:
-  - name: ghcr.io/honua-io/honua-gitops
-    newTag: v0.1.0
 patches:
   - target: { kind: StatefulSet, name: honua }
     path: voters.yaml
