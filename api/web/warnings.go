@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 )
 
