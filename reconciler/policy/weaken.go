@@ -79,6 +79,10 @@ func weakensGate(current, next Gate) bool {
 }
 
 func weakensLossRule(current, next RemovedFeatures) bool {
+	if current.IsDefault() && !next.IsDefault() {
+		const countDropped = 0.2 // the share of the sign that any other rule replaces
+		current.Share = countDropped
+	}
 	return next.Share > current.Share || next.Risk < current.Risk
 }
 

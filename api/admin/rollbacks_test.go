@@ -1,0 +1,70 @@
+package admin
+
+import (
+	"strings"
+	"testing"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/prototest"
+)
+
+func TestRollbackUndoesOnlyTheExpectedDeployment(t *testing.T) {
+	for _, format := range []uint32{fsm.FifthFormat, fsm.SixthFormat} {
+		a := serve(t)
+		a.node.Raise(format)
+		a.node.Deploy("first")
+		good, bad := a.node.Deploy("good"), a.node.Deploy("bad")
+		undo := func(id string) (*pb.RollbackDeploymentResponse, error) {
+			return a.deployments.RollbackDeployment(t.Context(), &pb.RollbackDeploymentRequest{
+				RequestId: id, Environment: "development", ExpectedActiveId: bad, Reason: "incident",
+			})
+		}
+		id := uuid.NewV7(epoch)
+		started := must(undo(id))(t)
+		_, err := undo("")
+		wantCode(t, err, codes.Aborted, "BUSY")
+		a.deploy("")
+		_, err = undo("")
+		wantCode(t, err, codes.Aborted, "ACTIVE_CHANGED")
+		prototest.Has(t, must(undo(id))(t), `operation_id: %d`, started.GetOperationId()) // a retry gets the first result (I3)
+		if env := a.node.Environment("development"); env.Active.DeploymentID != good || env.Operation != nil {
+			t.Errorf("format %d: %+v", format, env)
+		}
+	}
+}
+
+func TestGetRollbackFindsAnOutcomeAfterLaterOnes(t *testing.T) {
+	a := serve(t)
+	a.node.Raise(fsm.SixthFormat)
+	good, bad := a.node.Deploy("good"), a.node.Deploy("bad")
+	get := func(id uint64) (*pb.GetRollbackResponse, error) {
+		return pb.NewRollbackServiceClient(a.conn).GetRollback(t.Context(), &pb.GetRollbackRequest{Environment: "development", OperationId: id})
+	}
+	_, err := get(a.node.Environment("development").LastOutcome.Operation) // that of a deployment
+	wantCode(t, err, codes.NotFound, "UNKNOWN_ROLLBACK")
+
+	request := &pb.RollbackDeploymentRequest{Environment: "development", Reason: "incident"}
+	id := must(a.deployments.RollbackDeployment(t.Context(), request))(t).GetOperationId()
+	prototest.Has(t, must(get(id))(t), `operation { target_id: %q }`, good)
+	a.deploy("")
+	a.rollBack(bad)
+	prototest.Has(t, must(get(id))(t), `outcome { ok: true deployment_id: %q target_id: %q }`, bad, good)
+}
+
+func TestReexposedDataNeedsAttentionUntilTheNextActivation(t *testing.T) {
+	a := serve(t)
+	a.node.Deploy("first")
+	a.node.Environment("development").Active.Reexposed = "wells (rows)"
+	if got := a.entry(t, attention.CodeDataReexposed); !strings.HasSuffix(got.GetMessage(), "visible again: wells (rows)") {
+		t.Errorf("%v", got)
+	}
+	a.node.Deploy("second")
+	if got := a.entry(t, attention.CodeDataReexposed); got != nil {
+		t.Errorf("%v", got)
+	}
+}
