@@ -113,7 +113,7 @@ func (f *fakeAPI) PlanDeployment(context.Context, *pb.PlanDeploymentRequest) (*p
 }
 
 func (f *fakeAPI) GetEnvironment(context.Context, *pb.GetEnvironmentRequest) (*pb.GetEnvironmentResponse, error) {
-	return &pb.GetEnvironmentResponse{Environment: &pb.Environment{Waiting: f.deployments}}, nil
+	return &pb.GetEnvironmentResponse{Environment: &pb.Environment{Waiting: f.deployments, Policy: &pb.EffectivePolicy{}}}, nil
 }
 
 func (f *fakeAPI) ListEnvironments(context.Context, *pb.ListEnvironmentsRequest) (*pb.ListEnvironmentsResponse, error) {

@@ -2,6 +2,8 @@ package view
 
 import (
 	"encoding/json"
+	"fmt"
+	"strings"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -27,4 +29,28 @@ func NewEffectivePolicy(m *pb.EffectivePolicy) *EffectivePolicy {
 		p.Values = values
 	}
 	return p
+}
+
+// Origin says in words where the policy comes from.
+func (p *EffectivePolicy) Origin() string {
+	if p.Commit == "" {
+		return "the cluster's settings"
+	}
+	return "the repository, commit " + Short(p.Commit)
+}
+
+// Flat returns the policy's keys with their values, sorted. Nested keys have names like after.healthyFor.
+func (p *EffectivePolicy) Flat() ([]Setting, error) {
+	if p.Values == nil {
+		return nil, nil
+	}
+	var tree map[string]any
+	if err := json.Unmarshal(p.Values, &tree); err != nil {
+		return nil, fmt.Errorf("read the policy: %w", err)
+	}
+	list, err := flatten("", tree, nil)
+	for i := range list {
+		list[i].Key = strings.TrimPrefix(list[i].Key, ".")
+	}
+	return list, err
 }

@@ -15,8 +15,10 @@ import (
 type Settings struct {
 	GitOps        GitOps                          `json:"gitOps"`
 	Notifications map[string]NotificationSettings `json:"notifications"`
-	FileDigest    string                          `json:"fileDigest"`
-	AppliedIndex  uint64                          `json:"appliedIndex"`
+	// OverruledBy has the repository's policies that are in effect instead of GitOps.DeploymentPolicies, by environment.
+	OverruledBy  map[string]*EffectivePolicy `json:"overruledBy,omitempty"`
+	FileDigest   string                      `json:"fileDigest"`
+	AppliedIndex uint64                      `json:"appliedIndex"`
 }
 
 // NotificationSettings are the settings of one target. URL, Secret and Token only refer to secrets.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,6 +35,8 @@ type restoredView struct {
 	AppliedIndex uint64 `json:"appliedIndex"`
 	// MissingData names the data files that active versions need and do not get.
 	MissingData []string `json:"missingData,omitempty"`
+	// WeakenedPolicies describes the environments whose policy is weaker than before the restore.
+	WeakenedPolicies []string `json:"weakenedPolicies,omitempty"`
 	// PublicLayers are those of environments that served nothing before, as environment/layer.
 	PublicLayers []string `json:"publicLayers,omitempty"`
 }
@@ -106,14 +109,15 @@ func restoreSnapshot(ctx context.Context, s *cli.Session, path string, tries int
 	}
 	shown := restoredView{File: path, Epoch: answer.GetEpoch(), Environments: answer.GetEnvironments(), AppliedIndex: answer.GetAppliedIndex()}
 	shown.MissingData = answer.GetMissingData()
+	shown.WeakenedPolicies = answer.GetWeakenedPolicies()
 	shown.PublicLayers = answer.GetPublicLayers()
 	return s.Print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s is restored at index %d: epoch %d, %s activated again\n", path, shown.AppliedIndex, shown.Epoch, cli.Count(int(shown.Environments), "environment"))
 		if len(shown.PublicLayers) > 0 {
 			fmt.Fprintf(w, "These layers are public, even if they were made private after the backup: %s\n", terminal.Sanitize(strings.Join(shown.PublicLayers, ", ")))
 		}
-		for _, missing := range shown.MissingData {
-			fmt.Fprintln(w, terminal.Sanitize(missing))
+		for _, line := range slices.Concat(shown.WeakenedPolicies, shown.MissingData) {
+			fmt.Fprintln(w, terminal.Sanitize(line))
 		}
 		return err
 	})

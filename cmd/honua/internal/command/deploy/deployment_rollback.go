@@ -1,12 +1,15 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
@@ -18,16 +21,20 @@ import (
 
 func newDeploymentRollbackCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
-	var environment, to string
+	var environment, from, to string
 	var dryRun bool
 	command := &cobra.Command{
 		Use:   "rollback -e ENVIRONMENT --reason WHY",
 		Short: "Roll back to an earlier deployment, and wait until it is served",
 		Long: `Roll back to an earlier completed deployment, and wait until it is served. Without --to, the target is the newest
 earlier deployment that was not itself rolled back. The current deployment's files are then on hold: they are not
-deployed again until someone retries that deployment or syncs with --lift-hold.`,
+deployed again until someone retries that deployment or syncs with --lift-hold.
+
+Use --from in scripts: if another deployment is active by then, the rollback is refused and changes nothing. At a
+terminal, --from defaults to the deployment that the displayed plan undoes. A rollback never weakens the policy.`,
 		Example: `  honua deployment rollback -e production --dry-run
   honua deployment rollback -e production --reason "tiles are empty"
+  honua deployment rollback -e production --from production-20261121-143000 --reason "tiles are empty"
   honua deployment rollback -e production --to production-20261120-091500 --reason "tiles are empty"`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if !dryRun {
@@ -36,16 +43,20 @@ deployed again until someone retries that deployment or syncs with --lift-hold.`
 			return cobra.NoArgs(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if dryRun {
-				return rollbackDryRun(cmd.Context(), s, environment, to)
+			if cmd.Flags().Changed("from") && from == "" { // such as an unset variable in a script
+				return errors.New("--from is empty: name the deployment to undo")
 			}
 			request := &pb.RollbackDeploymentRequest{
-				RequestId: write.ID(), Environment: environment, ToId: to, Reason: write.Reason, Actor: write.Approver,
+				Environment: environment, ExpectedActiveId: from, ToId: to, Reason: write.Reason, Actor: write.Approver,
+			}
+			if dryRun {
+				return rollbackDryRun(cmd.Context(), s, request)
 			}
 			return rollback(cmd.Context(), s, &write, request)
 		},
 	}
 	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (required)")
+	command.Flags().StringVar(&from, "from", "", "the deployment to undo; refuse if another one is active")
 	command.Flags().StringVar(&to, "to", "", "the deployment to go back to")
 	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
 	cli.RequireFlag(command, "environment")
@@ -58,54 +69,106 @@ deployed again until someone retries that deployment or syncs with --lift-hold.`
 // rollbackPlanWait is how long a rollback waits for its plan. Comparing large files must not delay an emergency.
 const rollbackPlanWait = 3 * time.Second
 
-func rollbackDryRun(ctx context.Context, s *cli.Session, environment, to string) error {
+func rollbackDryRun(ctx context.Context, s *cli.Session, request *pb.RollbackDeploymentRequest) error {
 	if err := s.CheckFormat(cli.FormatMarkdown); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.Flags.ForOutcome())
 	defer cancel()
-	plan, err := rollbackPlan(ctx, s, environment, to)
+	answer, err := rollbackPlan(ctx, s, request)
 	if err != nil {
 		return err
 	}
-	return s.PrintPlan(plan, false)
+	return s.PrintPlan(view.NewPlan(answer.GetPlan()), false)
 }
 
-// rollbackPlan returns what a rollback would change, and names its target.
-func rollbackPlan(ctx context.Context, s *cli.Session, environment, to string) (catalog.Plan, error) {
+// rollbackPlan returns what a rollback would change, and prints which deployment it undoes and which it returns to.
+func rollbackPlan(ctx context.Context, s *cli.Session, request *pb.RollbackDeploymentRequest) (*pb.PlanDeploymentResponse, error) {
 	c, err := s.Client()
 	if err != nil {
-		return catalog.Plan{}, err
+		return nil, err
 	}
-	answer, err := c.Deployments().PlanDeployment(ctx, &pb.PlanDeploymentRequest{Environment: environment, Id: to, Rollback: true})
+	answer, err := c.Deployments().PlanDeployment(ctx, &pb.PlanDeploymentRequest{
+		Environment: request.GetEnvironment(), Id: request.GetToId(), Rollback: true,
+	})
 	if err != nil {
-		return catalog.Plan{}, err
+		return nil, err
 	}
 	if !answer.GetRollback() {
-		return catalog.Plan{}, errors.New("this node does not plan rollbacks: upgrade it")
+		return nil, errors.New("this node does not plan rollbacks: upgrade it")
+	}
+	active := answer.GetReplaces().GetDeploymentId()
+	if err := checkActive(request, active); err != nil {
+		return nil, err
 	}
 	if target := answer.GetDeployment(); !s.Structured() {
+		fmt.Fprintf(s.Err, "Undoes %s\n", active)
 		fmt.Fprintf(s.Err, "Back to %s: %s\n", target.GetId(), terminal.Sanitize(view.FirstLine(target.GetMessage())))
 	}
-	return view.NewPlan(answer.GetPlan()), nil
+	return answer, nil
+}
+
+func checkActive(request *pb.RollbackDeploymentRequest, active string) error {
+	if from := request.GetExpectedActiveId(); from != "" && from != active {
+		return fmt.Errorf("environment %q serves %s, not %s, so nothing was rolled back", request.GetEnvironment(), active, from)
+	}
+	return nil
+}
+
+// showRollbackPlan prints the plan if it arrives in time, and returns the deployment that it undoes, or "".
+func showRollbackPlan(ctx context.Context, s *cli.Session, request *pb.RollbackDeploymentRequest) string {
+	ctx, cancel := context.WithTimeout(ctx, rollbackPlanWait)
+	defer cancel()
+	answer, err := rollbackPlan(ctx, s, request)
+	if err != nil {
+		return "" // the rollback says what is wrong
+	}
+	_ = catalog.WriteText(s.Err, view.NewPlan(answer.GetPlan()))
+	return answer.GetReplaces().GetDeploymentId()
+}
+
+// checkActiveOnOldNode checks --from if the node is older than 0.6.0, and would ignore it. Such a node reports no policy.
+func checkActiveOnOldNode(ctx context.Context, c *client.Client, request *pb.RollbackDeploymentRequest) error {
+	if request.GetExpectedActiveId() == "" {
+		return nil
+	}
+	answer, err := c.Environments().GetEnvironment(ctx, &pb.GetEnvironmentRequest{Name: request.GetEnvironment()})
+	if err != nil || answer.GetEnvironment().GetPolicy() != nil {
+		return err
+	}
+	return checkActive(request, answer.GetEnvironment().GetActiveDeploymentId())
+}
+
+// startRollback shows the plan and sends the request. At a terminal, the request names the deployment that was shown.
+func startRollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, request *pb.RollbackDeploymentRequest) (*pb.RollbackDeploymentResponse, error) {
+	defaultsFrom := s.Interactive && request.GetExpectedActiveId() == ""
+	switch {
+	case s.Structured():
+	case !defaultsFrom:
+		showRollbackPlan(ctx, s, request)
+	case write.RequestID == "": // else it may be a retry, which has to equal the first attempt
+		request.ExpectedActiveId = showRollbackPlan(ctx, s, request)
+	}
+	request.RequestId = write.ID()
+	var answer *pb.RollbackDeploymentResponse
+	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		if err := checkActiveOnOldNode(ctx, c, request); err != nil {
+			return err
+		}
+		answer, err = c.Deployments().RollbackDeployment(ctx, request)
+		return err
+	})
+	if err != nil && !errors.Is(err, client.ErrRefused) && defaultsFrom && request.GetExpectedActiveId() != "" {
+		fmt.Fprintf(s.Err, "If you repeat this rollback, add --from %s\n", request.GetExpectedActiveId())
+	}
+	return answer, err
 }
 
 func rollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, request *pb.RollbackDeploymentRequest) error {
 	if err := s.CheckFormat(); err != nil {
 		return err
 	}
-	if !s.Structured() {
-		brief, cancel := context.WithTimeout(ctx, rollbackPlanWait)
-		if plan, err := rollbackPlan(brief, s, request.GetEnvironment(), request.GetToId()); err == nil { // else the rollback says what is wrong
-			_ = catalog.WriteText(s.Err, plan)
-		}
-		cancel()
-	}
-	var answer *pb.RollbackDeploymentResponse
-	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Deployments().RollbackDeployment(ctx, request)
-		return err
-	})
+	answer, err := startRollback(ctx, s, write, request)
 	if err != nil {
 		return err
 	}
@@ -132,6 +195,13 @@ func untilRolledBack(ctx context.Context, s *cli.Session, environment string, an
 		e := m.GetEnvironment()
 		state = fmt.Sprintf("rolling back %s to %s", environment, target)
 		display.Show(rollbackLines(state, e, answer.GetOperationId()))
+		if e.GetLastOutcome().GetOperationId() > answer.GetOperationId() { // the watch skipped its end
+			outcome, err := rollbackOutcome(bounded, s, environment, answer.GetOperationId())
+			if err != nil {
+				return err
+			}
+			e.LastOutcome = cmp.Or(outcome, e.GetLastOutcome())
+		}
 		done, err := rolledBack(e, answer)
 		if done && err == nil {
 			return cli.ErrSettled
@@ -139,6 +209,19 @@ func untilRolledBack(ctx context.Context, s *cli.Session, environment string, an
 		return err
 	})
 	return cli.WatchError(ctx, s, err, state)
+}
+
+// rollbackOutcome looks up a finished rollback. It returns nil if the cluster does not retain it, as before format 6.
+func rollbackOutcome(ctx context.Context, s *cli.Session, environment string, operation uint64) (*pb.Outcome, error) {
+	c, err := s.Client()
+	if err != nil {
+		return nil, err
+	}
+	answer, err := c.Rollbacks().GetRollback(ctx, &pb.GetRollbackRequest{Environment: environment, OperationId: operation})
+	if code := status.Code(err); code == codes.NotFound || code == codes.Unimplemented {
+		err = nil
+	}
+	return answer.GetOutcome(), err
 }
 
 // rollbackLines returns a line for the rollback, and one for each node below

@@ -182,7 +182,7 @@ func approvals(w io.Writer, d view.Deployment) {
 		cli.PrintField(w, "Approved by", strings.TrimSpace(a.Approver+"  "+cli.UTC(a.At)+"  "+a.Comment))
 	}
 	if d.State == "AwaitingApproval" {
-		cli.PrintField(w, "Expires", cli.UTC(d.ApprovalExpiresAt))
+		cli.PrintField(w, "Expires", approvalExpiry(d))
 		cli.PrintField(w, "Next", "honua deployment approve "+d.ID)
 	}
 }
@@ -232,4 +232,12 @@ func printTransitions(s *cli.Session, w io.Writer, d view.Deployment) {
 		}
 		fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("  %s  %s  %s", cli.UTC(step.Timestamp), to, terminal.Sanitize(step.Message)), " "))
 	}
+}
+
+// approvalExpiry says when a deployment stops waiting for approval.
+func approvalExpiry(d view.Deployment) string {
+	if d.ApprovalExpiresAt == nil && d.Gate != nil {
+		return "only after the trial in " + d.Gate.Environment
+	}
+	return cli.UTC(d.ApprovalExpiresAt)
 }

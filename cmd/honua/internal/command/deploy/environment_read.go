@@ -69,9 +69,9 @@ func newEnvironmentShowCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "show ENVIRONMENT",
 		Short: "Show one environment: what it serves, on which nodes, and what newer commits wait for",
-		Long: `Show what an environment serves, on which nodes, and what newer commits are waiting for. With -o json or yaml, it also
-shows the effective configuration: each server setting and data source, with the file and line that set it and the
-value that it overrides. The table omits defaults.`,
+		Long: `Show what an environment serves, on which nodes, what newer commits are waiting for, and the policy in effect. With
+-o json or yaml, it also shows the effective configuration: each server setting and data source, with the file and
+line that set it and the value that it overrides. The table omits defaults.`,
 		Example: "  honua environment show production\n  honua environment show production -o json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -90,6 +90,9 @@ value that it overrides. The table omits defaults.`,
 				if err := environmentDetails(s, w, e.Environment); err != nil {
 					return err
 				}
+				if err := policyTable(w, e.Policy); err != nil {
+					return err
+				}
 				return configurationTable(s, w, e.Configuration)
 			})
 		},
@@ -102,6 +105,26 @@ value that it overrides. The table omits defaults.`,
 type shownEnvironment struct {
 	view.Environment
 	Configuration *view.Configuration `json:"configuration"`
+}
+
+// policyTable prints the policy in effect, if the node reports it.
+func policyTable(w io.Writer, p *view.EffectivePolicy) error {
+	if p == nil {
+		return nil
+	}
+	rules, err := p.Flat()
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(w, "\nThe policy in effect comes from %s.\n", terminal.Sanitize(p.Origin()))
+	if p.Retained {
+		fmt.Fprintln(w, "A rollback retained it, and it stays until the next deployment.")
+	}
+	t := cli.NewTable(w, "POLICY", "VALUE")
+	for _, rule := range rules {
+		t.Row(terminal.Sanitize(rule.Key), terminal.Sanitize(rule.Value))
+	}
+	return t.Flush()
 }
 
 // configurationTable prints the settings that are in a file. The JSON output
@@ -137,6 +160,7 @@ func environmentDetails(s *cli.Session, w io.Writer, e view.Environment) error {
 	cli.PrintField(w, "Polled", cli.UTC(e.LastUpdated))
 	cli.PrintField(w, "Poll error", e.PollError)
 	cli.PrintField(w, "Kept private", strings.Join(e.KeptPrivate, ", "))
+	cli.PrintField(w, "Visible again", e.Reexposed)
 	if e.Pause != nil {
 		fmt.Fprintf(w, "Paused%s. Next: honua environment resume %s\n", pauseText(*e.Pause), e.Name)
 	}

@@ -140,7 +140,7 @@ func printOverview(s *cli.Session, w io.Writer, o overview) error {
 	for _, d := range o.AwaitingApproval {
 		fmt.Fprintf(w, "  %s  %s  %s  risk %s, %d of %d approvals, expires %s\n    honua deployment plan -e %s · honua deployment approve %s\n",
 			d.ID, view.Short(d.Commit), cli.Clip(view.FirstLine(d.Message), 50), d.Risk, len(d.Approvals), d.RequiredApprovers,
-			cli.UTC(d.ApprovalExpiresAt), d.Environment, d.ID)
+			approvalExpiry(d), d.Environment, d.ID)
 		decisionNotes(w, d)
 		for _, person := range unidentified(d) {
 			fmt.Fprintf(w, "    %s\n", person)
