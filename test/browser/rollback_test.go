@@ -3,6 +3,8 @@
 package browser
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/harness"
@@ -45,4 +47,74 @@ func TestPagesAfterARollback(t *testing.T) {
 	p.fill("Your name", "grace")
 	p.press("Approve")
 	p.shows("This is what production serves.")
+}
+
+// A layer's page shows only the active version, whether the browser's cache has an earlier one, or the node still serves it.
+func TestLayerPageNeverShowsAnEarlierVersion(t *testing.T) {
+	c := harness.Start(t, harness.Options{Nodes: 1})
+	c.Repo.Write("environments/development/appsettings.json", `{"ResponseCaching": {"Enabled": true, "MaxAgeSeconds": 3600}}`)
+	for _, name := range []string{"Oldtown", "Righton", "Wrongham"} {
+		c.Repo.WriteCities("development", name, 3)
+		c.AwaitServed("development", c.Repo.Commit(name))
+	}
+	p := openBrowser(t)
+	mapHas := func(name string) { // the legend lists the values that the map has loaded
+		p.await("the choice of colours", `(() => {
+			const by = document.querySelector('.legend select');
+			if (by) by.value = 'name';
+			return by?.dispatchEvent(new Event('change'));
+		})()`)
+		p.await(name+" on the map", "document.querySelector('.legend').innerText.includes("+quote(name)+")")
+	}
+	p.open(address(c.Nodes[0]) + "/ui/layers/development/cities")
+	p.shows("Wrongham")
+	mapHas("Wrongham")
+	c.CLI("deployment", "rollback", "-e", "development", "--reason", "wrong").Expect(t, 0)
+	p.shows("Righton")
+	mapHas("Righton")
+
+	// From here on, the page gets stored responses, as from a proxy that ignores no-cache.
+	evaluate[bool](p, `window.direct = fetch.bind(window);
+		window.fetch = (url, options) => direct(url, { ...options, cache: 'force-cache' }); true`)
+	c.CLI("deployment", "rollback", "-e", "development", "--reason", "wrong too").Expect(t, 0)
+	p.shows("does not serve the active version yet")
+	if strings.Contains(p.text(), "Righton") {
+		t.Error("the page still shows the data that was rolled back")
+	}
+	evaluate[bool](p, "window.fetch = direct; true")
+	p.shows("Oldtown")
+}
+
+// The dialog keeps its field on screen below a long plan, and undoes only the deployment that it displayed.
+func TestRollbackDialogUndoesWhatItDisplayed(t *testing.T) {
+	c := harness.Start(t, harness.Options{Nodes: 1})
+	c.AwaitServed("development", c.Repo.SetTitle("development", "Towns"))
+	var layers []harness.Layer
+	for i := range 40 {
+		layers = append(layers, harness.Layer{ID: fmt.Sprint("layer", i), Title: "Layer", Source: "files"})
+	}
+	c.Repo.WriteMetadata("development", layers...)
+	c.Repo.Write(".gitops/deployment-policy.yaml", "environments:\n  development: {minimumApprovers: 7}\n")
+	strict := c.Repo.Commit("Add layers and a policy")
+	c.CLI("environment", "sync", "development")
+	c.CLI("deployment", "approve", "-e", "development", "--commit", strict, "--approver", "ken").Expect(t, 0)
+
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/environments/development")
+	p.shows("The policy in effect comes from the repository")
+	p.press("Roll back")
+	p.shows("the current policy stays in effect")
+	p.await("the focused field on screen", `(() => {
+		const field = document.activeElement, box = field.getBoundingClientRect();
+		const long = field.closest('dialog').scrollHeight > innerHeight;
+		return long && field.name === 'reason' && document.elementFromPoint(box.x + 9, box.y + 9) === field;
+	})()`)
+
+	c.CLI("deployment", "rollback", "-e", "development", "--reason", "someone else was first").Expect(t, 0)
+	p.shows("A rollback retained it")
+	p.await("the retained value", `/minimumApprovers\s+7/.test(document.body.innerText)`)
+	p.fill("Your name", "grace")
+	p.fill("Reason", "too many layers")
+	evaluate[bool](p, "document.querySelector('dialog button.primary').click(); true")
+	p.shows("nothing was rolled back")
 }

@@ -19,7 +19,7 @@ export class Refused extends Error {
 }
 
 // answered returns the body of a response, or throws Refused. After a 401 the page checks whether the session has ended.
-async function answered(response) {
+export async function answered(response) {
   const body = await response.json().catch(() => null);
   if (response.status === 401) dispatchEvent(new Event('refused'));
   if (!response.ok) throw new Refused(response.status, body && { ...body, message: body.message || body.detail || body.title });

@@ -19,7 +19,8 @@ export class HonuaMap {
   // layer is { url, title }: the path of a collection, as the node knows it; changes is the path of a map of differences
   // instead.
   // baseMap is { url, attribution } or nothing.
-  constructor(root, { layers = [], context = [], baseMap, label = 'Map', filter } = {}) {
+  constructor(root, { layers = [], context = [], baseMap, label = 'Map', filter, request = fetch.bind(window) } = {}) {
+    this.request = request;
     this.root = root;
     this.layers = layers.map((layer) => ({ features: [], ...layer }));
     this.context = context.map((layer) => ({ features: [], ...layer })); // drawn in grey, below all others
@@ -261,7 +262,7 @@ export class HonuaMap {
   async fit() {
     let placeless = 0;
     const boxes = await Promise.all(this.layers.map(async (layer) => {
-      if (!layer.feature) layer.extent ??= await fetch(outside(layer.url), { headers: { Accept: 'application/json' } })
+      if (!layer.feature) layer.extent ??= await this.request(outside(layer.url), { headers: { Accept: 'application/json' } })
         .then((r) => (r.ok ? r.json() : {})).then((c) => addCredit(this.attribution, c).extent?.spatial?.bbox?.[0]).catch(() => null);
       const extent = layer.extent?.length === 6 ? [layer.extent[0], layer.extent[1], layer.extent[3], layer.extent[4]] : layer.extent;
       if (extent && extent[2] - extent[0] < 350 && !layer.changes) return [extent];
@@ -354,7 +355,7 @@ export class HonuaMap {
     // Of other features, only the values that give them their colour are read, unless they have no ids to read the others later.
     const drawn = layer.nameless ? '' : `&properties=${encodeURIComponent(layer !== this.under && this.by || '')}`;
     const several = layer.changes ? layer.changes + box : `${layer.url}/items?f=json&limit=${LIMIT}${drawn}${this.selection(layer, box)}`;
-    const response = await fetch(outside(one || several), { signal });
+    const response = await this.request(outside(one || several), { signal });
     const body = await response.json().catch(() => null);
     if (!body) throw Object.assign(new Error('The node did not answer with features.'), { status: response.ok ? 404 : response.status });
     if (one && response.ok) return { features: [body], numberMatched: 1 };
@@ -380,7 +381,7 @@ export class HonuaMap {
   selection(layer, box) { return box + (layer !== this.under && this.filter && '&' + this.filter || ''); }
 
   async count(layer, box, signal) {
-    const response = await fetch(outside(`${layer.url}/items?f=json&limit=1&properties=${this.selection(layer, box)}`), { signal });
+    const response = await this.request(outside(`${layer.url}/items?f=json&limit=1&properties=${this.selection(layer, box)}`), { signal });
     return response.ok ? (await response.json()).numberMatched : 0;
   }
 
@@ -390,7 +391,7 @@ export class HonuaMap {
     const columns = layer.numbered ? `&properties=${encodeURIComponent(layer !== this.under && this.by || '')}` : '';
     const selection = (columns + this.selection(layer, '')).replace(/^&/, '?');
     const tiles = await Promise.all([...squares(from, to, scale)].map(async ([path, place]) => {
-      const response = await fetch(outside(`${layer.url}/tiles/WebMercatorQuad/${path}${selection}`), { signal });
+      const response = await this.request(outside(`${layer.url}/tiles/WebMercatorQuad/${path}${selection}`), { signal });
       if (!response.ok) throw Object.assign(new Error((await response.json().catch(() => ({}))).detail || `HTTP status ${response.status}`), { status: response.status });
       return decode(await response.arrayBuffer(), place);
     }));
@@ -674,7 +675,7 @@ export class HonuaMap {
       return;
     }
     this.describe({ feature: { ...feature, properties: {} }, layer }, 'Reading …');
-    const all = await fetch(outside(`${layer.url}/items/${encodeURIComponent(feature.id)}?f=json`)).then((r) => (r.ok ? r.json() : null)).catch(() => null);
+    const all = await this.request(outside(`${layer.url}/items/${encodeURIComponent(feature.id)}?f=json`)).then((r) => (r.ok ? r.json() : null)).catch(() => null);
     if (this.chosen !== feature) return;
     this.describe({ feature: all || feature, layer }, all || Object.keys(feature.properties || {}).length ? '' : 'Its values cannot be read at the moment.');
     if (all && feature.square) { // a tile has only a part of it

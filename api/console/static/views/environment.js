@@ -1,6 +1,7 @@
 import { h } from '../dom.js';
 import { planningText, transferText } from '../dataprogress.js';
 import { call } from '../api.js';
+import { servedKey } from '../current.js';
 import { live, may } from '../live.js';
 import { action, badge, commit, deploymentLink, facts, failed, healthBadge, paused, section, stateBadge, table, title, waits, when } from '../parts.js';
 import { entry, scheduled, stopped } from '../scheduled.js';
@@ -8,6 +9,7 @@ import { final, ofNewest, onItsWay, outageNotice, standing, whyHeld } from '../s
 import { count, moment, number, short, span, word } from '../text.js';
 import { deploymentTable, pager } from './deployments.js';
 import { catalog, layerLink } from './layers.js';
+import { policySection } from './policy.js';
 import { showRollbackPlan, undone } from './rollback.js';
 
 export function page([name], redraw) {
@@ -23,7 +25,7 @@ export function page([name], redraw) {
       const e = live.environments.get(name);
       if (!live.ready || !history.read || !deployments.read || !layers.read) return [h('div.heading', h('h1', name)), h('p.soft', 'Reading …')];
       if (!e) return failed({ message: `There is no environment ${name}, or you may not see it.`, status: 404 });
-      const now = `${e.activationIndex} ${e.currentDeployment?.id}`;
+      const now = `${servedKey(e)} ${e.currentDeployment?.id}`;
       if (seen !== undefined && seen !== now) [history, deployments, layers].forEach((list) => list.again());
       seen = now;
       const open = onItsWay(name);
@@ -41,6 +43,7 @@ export function page([name], redraw) {
         section('Deployments', deploymentTable(deployments.rows, 'There is none yet.'), deployments.button()),
         section('Layers', layers.total ? h('details.diff', { open: layers.total <= 12 }, h('summary', `${count(layers.total, 'layer')} ${layers.total === 1 ? 'is' : 'are'} served`),
           h('ul.links', layers.layers.map((l) => h('li', { 'data-key': l.id }, h('a', { href: layerLink(l) }, l.title || l.id)))), layers.button()) : h('p.soft', 'None is served.')),
+        policySection(e.policy),
         section('Drift', h('p.soft', 'Every node compares what it serves, and its files, with what is deployed.'),
           h('button', { type: 'button', onclick: async () => { drift = { busy: true }; redraw(); drift = await call('EnvironmentService', 'CheckDrift', { environment: name }).catch((error) => ({ error })); redraw(); }, disabled: drift?.busy }, 'Check now'),
           drift?.error && failed(drift.error),
@@ -60,6 +63,7 @@ function notices(e) {
     h('ul', holds.map((hold) => h('li', hold.deploymentId ? h('a', { href: `/ui/deployments/${encodeURIComponent(hold.deploymentId)}` }, short(hold.commit)) : short(hold.commit), ` ${whyHeld(hold.reason)} `, when(hold.since)))));
   const all = [
     outageNotice(e),
+    e.reexposed && h('p.notice.tone-bad', { 'data-key': 'reexposed' }, `An automatic rollback made withdrawn data visible again: ${e.reexposed}`),
     e.pause && h('p.notice.tone-wait', { 'data-key': 'pause' }, paused(e)),
     e.pollError && h('p.notice.tone-bad', { 'data-key': 'poll' }, e.pollError),
     e.transfer && h('p.notice.tone-wait', { 'data-key': 'transfer' }, transferText(e.transfer)),
@@ -83,8 +87,9 @@ function rollBack(e, activations, known, { label, name, kind, to }) {
   return targets.length > 0 && action({
     label, name, kind, title: `Roll back ${e.name}`, submit: 'Roll back', environment: e.name, service: 'DeploymentService', role: 'approver', reason: 'required', method: 'RollbackDeployment',
     fields: () => [{ name: 'to', label: 'To what was served', value: proposed, options: [...none, ...targets.map((a) => ({ value: a.deploymentId, label: what(a) }))] }],
+    confirm: `This undoes ${short(e.deployedCommit)} (${e.activeDeploymentId}).`,
     opened: (form) => showRollbackPlan(e.name, form),
-    request: ({ reason, to: toId }) => ({ environment: e.name, toId, reason }), done: 'The rollback has started.',
+    request: ({ reason, to: toId }) => ({ environment: e.name, expectedActiveId: e.activeDeploymentId, toId, reason }), done: 'The rollback has started.',
   });
 }
 

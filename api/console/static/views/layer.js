@@ -1,6 +1,7 @@
 import { h } from '../dom.js';
 import { inside } from '../address.js';
 import { call, get } from '../api.js';
+import { fetchCurrent, getCurrent, servedKey } from '../current.js';
 import { live } from '../live.js';
 import { HonuaMap, written } from '../map.js';
 import { facts, failed, loaded, section } from '../parts.js';
@@ -9,8 +10,8 @@ import { number } from '../text.js';
 
 export function page([environment, layer], redraw) {
   const base = `/environments/${encodeURIComponent(environment)}/ogc/collections/${encodeURIComponent(layer)}`;
-  const read = loaded();
-  const items = loaded();
+  let read = loaded();
+  let items = loaded();
   const readActive = loaded();
   const readUsage = loaded();
   const first = `${base}/items?f=json&limit=20`;
@@ -26,11 +27,19 @@ export function page([environment, layer], redraw) {
     draw() {
       const e = live.environments.get(environment);
       const digest = e?.activeDigest;
-      if (shown !== digest) address = first; // a link to a page of another content may not work
-      const collection = read(digest, () => get(base), redraw);
-      const page = items(address + digest, () => get(address), redraw);
+      if (shown !== digest) { // nothing of another version stays on the page
+        shown = digest;
+        address = first;
+        read = loaded();
+        items = loaded();
+        map?.destroy();
+        map = undefined;
+        look.under = '';
+      }
+      const collection = read(digest, () => getCurrent(base), redraw);
+      const page = items(address + digest, () => getCurrent(address), redraw);
       const active = readActive(`${e?.activationIndex}`, () => call('EnvironmentService', 'ListActivations', { environment, pageSize: 1 }), redraw);
-      const ways = readUsage(digest, () => get(`/ui/api/usage?${new URLSearchParams({ environment, layer })}`), redraw);
+      const ways = readUsage(servedKey(e), () => get(`/ui/api/usage?${new URLSearchParams({ environment, layer })}`), redraw);
       const top = (title, description) => [
         h('div.top', { 'data-key': 'top' },
           h('p.crumbs', h('a', { href: `/ui/environments/${encodeURIComponent(environment)}` }, environment)),
@@ -44,10 +53,9 @@ export function page([environment, layer], redraw) {
       requestAnimationFrame(() => {
         const root = document.getElementById('map');
         if (root && !map) {
-          map = new HonuaMap(root, { layers: [{ url: base, title: collection.value.title, heard: () => redraw() }], baseMap: live.session?.baseMap, label: collection.value.title });
+          map = new HonuaMap(root, { layers: [{ url: base, title: collection.value.title, heard: () => redraw() }], baseMap: live.session?.baseMap, label: collection.value.title, request: fetchCurrent });
           redraw();
-        } else if (shown && shown !== digest) map?.fit();
-        shown = digest;
+        }
       });
       const link = (rel) => page.value?.links?.find((l) => l.rel === rel);
       const turn = (rel, label) => h('button', { type: 'button', disabled: !link(rel) || page.loading, onclick: () => { address = local(link(rel).href); redraw(); } }, label);

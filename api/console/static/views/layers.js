@@ -1,5 +1,6 @@
 import { h } from '../dom.js';
 import { get } from '../api.js';
+import { servedKey } from '../current.js';
 import { live } from '../live.js';
 import { again, choice, failed, filters, productionFirst, search, section } from '../parts.js';
 import { count, number } from '../text.js';
@@ -43,7 +44,7 @@ export function page(_, redraw) {
   return {
     title: 'Layers',
     draw() {
-      const now = [...live.environments.values()].map((e) => e.activeDigest).join();
+      const now = [...live.environments.values()].map(servedKey).join();
       if (active !== undefined && active !== now && live.ready) list.again();
       if (live.ready) active = now;
       const names = [...new Set(list.layers.map((l) => l.environment))].sort(productionFirst);

@@ -2,6 +2,7 @@
 
 import { h } from '../dom.js';
 import { get } from '../api.js';
+import { fetchCurrent, getCurrent } from '../current.js';
 import { live, may } from '../live.js';
 import { HonuaMap } from '../map.js';
 import { action, filters, loaded, section } from '../parts.js';
@@ -105,7 +106,7 @@ export class Maps {
   earlier(d) { return this.against ? `/ui/preview/${encodeURIComponent(this.against)}` : `/environments/${encodeURIComponent(d.environment)}`; }
 
   tables(d, chosen) {
-    const first = async (base) => (await get(`${base}/ogc/collections/${encodeURIComponent(chosen.id)}/items?f=json&limit=10`)).features;
+    const first = async (base) => (await getCurrent(`${base}/ogc/collections/${encodeURIComponent(chosen.id)}/items?f=json&limit=10`)).features;
     const read = !this.held ? this.readTables(`${chosen.id} ${this.version}`, async () => ({
       now: chosen.now ? await first(this.earlier(d)) : null, after: await first(`/ui/preview/${d.id}`),
     }), this.redraw) : this.lastTables;
@@ -157,7 +158,7 @@ export class Maps {
       const root = document.getElementById(place);
       if (!root || this.made.has(place)) return null;
       this.made.add(place);
-      const map = new HonuaMap(root, { layers: [layer], baseMap: live.session.baseMap, label });
+      const map = new HonuaMap(root, { layers: [layer], baseMap: live.session.baseMap, label, request: fetchCurrent });
       this.open.push(map);
       return map;
     };

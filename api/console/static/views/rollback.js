@@ -42,10 +42,13 @@ export function showRollbackPlan(environment, form) {
     const shown = await call('DeploymentService', 'PlanDeployment', { environment, id, rollback: true }).then((answer) => [
       riskReasons(answer.plan),
       h('p', 'What changes: ', !answer.plan.reasons?.length && riskBadge(riskOf(answer.plan.risk))),
-      (answer.plan.warnings || []).map((/** @type {string} */ text) => h('p.notice.tone-wait', text)),
       h('ul.changes', changesOf(answer).map(line)),
+      (answer.plan.warnings || []).map((/** @type {string} */ text) => h('p.notice.tone-wait', text)),
     ], (error) => h('p.notice.tone-bad', error.message));
-    if (targets.value === id) show(place, shown);
+    if (targets.value !== id) return;
+    show(place, shown);
+    // A long plan pushes the fields below it off the screen.
+    if (form.contains(document.activeElement)) document.activeElement?.scrollIntoView({ block: 'center' });
   };
   targets.required = true;
   targets.onchange = read;
