@@ -124,6 +124,10 @@ test-kubernetes: ## render the Kubernetes manifests and check them against the A
 lint-js: ## ESLint and tsc --checkJs on the console's JavaScript; Debian packages needed
 	@bash $(TOOLS)/javascript/check.sh
 
+.PHONY: lint-python
+lint-python: ## flake8 and mypy on the release bot; Debian packages needed
+	@bash $(TOOLS)/python-check.sh
+
 .PHONY: lint-workflows
 lint-workflows: ## actionlint on this project's GitHub workflows, and on those that it offers to users
 	$(ACTIONLINT) -shellcheck= -pyflakes= .github/workflows/*.yml deploy/ci/github*.yml

@@ -48,6 +48,7 @@ func typists() map[string]typist {
 		"dev":        {"test/system/docs_test.go", "TestDocumentedFirstMinute"},
 		"own":        {"test/system/docs_test.go", "TestDocumentedOwnFile"},
 		"logs":       {"test/system/docs_runbook_test.go", "TestDocumentedLogQueries"},
+		"bot":        {"test/system/release_bot_test.go", "TestReleaseBot"},
 		"mapserver":  {"test/system/docs_runbook_test.go", "TestDocumentedMapServer"},
 		"proxy":      {"test/browser/proxy_test.go", "TestBehindAProxy"},
 		"publish":    {"test/system/publish_test.go", "TestDocumentedPublishing"},

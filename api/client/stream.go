@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // NewStream opens a stream on a node that can be reached. The caller has to open a broken stream again, as
@@ -22,7 +24,12 @@ func (c *Client) NewStream(ctx context.Context, desc *grpc.StreamDesc, method st
 		release()
 		return nil, &Error{Method: method, Reason: ErrRefused, Cause: err}
 	}
-	opts = append(slices.Clip(opts), grpc.OnFinish(func(error) { release() }))
+	opts = append(slices.Clip(opts), grpc.OnFinish(func(err error) {
+		release()
+		if status.Code(err) == codes.Unavailable { // it may still accept streams, for example without a quorum
+			c.pool.avoid(node, time.Now().Add(avoidUnhelpful))
+		}
+	}))
 	stream, err := conn.NewStream(ctx, desc, method, opts...)
 	if err != nil {
 		release()

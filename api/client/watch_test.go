@@ -173,3 +173,26 @@ func TestWatchRepeatsNoEventOfALogEntry(t *testing.T) {
 		t.Errorf("received %v: %v", got, err)
 	}
 }
+
+func TestWatchLeavesANodeWithoutQuorum(t *testing.T) {
+	var opened atomic.Pointer[fakeNode] // the first node that is asked has no quorum
+	var addresses []string
+	for range 2 {
+		node := &fakeNode{}
+		node.watch = func(request *pb.WatchDeploymentsRequest, stream pb.DeploymentService_WatchDeploymentsServer) error {
+			opened.CompareAndSwap(nil, node)
+			if opened.Load() == node {
+				return noLeader("")
+			}
+			return stream.Send(&pb.WatchDeploymentsResponse{Heartbeat: request.GetHeartbeats()})
+		}
+		addresses = append(addresses, startNode(t, node).address)
+	}
+	c := newTestClient(t, Config{Addresses: addresses})
+	for m, err := range c.WatchDeployments(withDeadline(t, 30*time.Second), &pb.WatchDeploymentsRequest{Heartbeats: true}) {
+		if !m.GetHeartbeat() {
+			t.Errorf("%v, %v", m, err)
+		}
+		break
+	}
+}

@@ -1,0 +1,129 @@
+#!/usr/bin/python3
+"""Approve a commit, wait until it is served, and roll it back if a check fails.
+
+    release_bot.py release ENVIRONMENT COMMIT [CHECK...]
+    release_bot.py undo ENVIRONMENT DEPLOYMENT
+
+Set HONUA_ADDRESS (host:port, comma-separated), HONUA_CA and HONUA_TOKEN.
+docs/reference/api.md shows how to generate the stubs.
+"""
+
+import os
+import subprocess
+import sys
+import time
+import uuid
+from collections import deque
+from collections.abc import Callable
+from pathlib import Path
+from typing import TypeVar
+
+import grpc
+from honua.gitops.v1 import deployment_service_pb2 as deployments
+from honua.gitops.v1 import rollback_service_pb2 as rollbacks
+from honua.gitops.v1 import types_pb2 as types
+from honua.gitops.v1.deployment_service_pb2_grpc import DeploymentServiceStub
+from honua.gitops.v1.rollback_service_pb2_grpc import RollbackServiceStub
+
+T = TypeVar("T")
+Code = grpc.StatusCode
+RETRYABLE = {Code.UNAVAILABLE, Code.UNKNOWN, Code.DEADLINE_EXCEEDED, Code.CANCELLED, Code.RESOURCE_EXHAUSTED}
+STOPPED = {types.DEPLOYMENT_STATE_FAILED, types.DEPLOYMENT_STATE_ROLLED_BACK, types.DEPLOYMENT_STATE_SUPERSEDED}
+CALL_SECONDS = 10  # also for watches, so that a frozen node cannot hold the bot
+STEP_SECONDS = 30 * 60
+
+
+def request_id() -> str:
+    """Return a UUIDv7. Its timestamp lets the cluster refuse a retry that is too old to recognise."""
+    random = uuid.uuid4().hex
+    return str(uuid.UUID(f"{time.time_ns() // 1_000_000:012x}7{random[13:]}"))
+
+
+class Bot:
+    def __init__(self, environment: str) -> None:
+        credentials = grpc.composite_channel_credentials(
+            grpc.ssl_channel_credentials(Path(os.environ["HONUA_CA"]).read_bytes()),
+            grpc.access_token_call_credentials(os.environ["HONUA_TOKEN"]),
+        )
+        self.nodes = deque(grpc.secure_channel(node, credentials) for node in os.environ["HONUA_ADDRESS"].split(","))
+        self.environment = environment
+        self.index = 0  # where the watch resumes
+
+    def retry(self, attempt: Callable[[grpc.Channel], T | None]) -> T:
+        """Repeat an attempt until it has a result, moving to the next node after each error."""
+        deadline = time.monotonic() + STEP_SECONDS
+        while time.monotonic() < deadline:
+            try:
+                if (result := attempt(self.nodes[0])) is not None:
+                    return result
+            except grpc.RpcError as error:
+                if error.code() not in RETRYABLE:
+                    raise
+                if error.code() != Code.DEADLINE_EXCEEDED:
+                    print("retrying:", error.details(), file=sys.stderr)
+                self.nodes.rotate(-1)
+            time.sleep(0.3)
+        sys.exit("timed out")
+
+    def watch(self, node: grpc.Channel, commit: str) -> str | None:
+        """Approve the commit whenever it needs that, and return its deployment once it is served."""
+        request = deployments.WatchDeploymentsRequest(environment=self.environment, after_index=self.index, heartbeats=True)
+        for message in DeploymentServiceStub(node).WatchDeployments(request, timeout=CALL_SECONDS):
+            deployment: types.Deployment = message.deployment
+            if not message.heartbeat and deployment.commit.startswith(commit):
+                if deployment.state == types.DEPLOYMENT_STATE_COMPLETED:
+                    return deployment.id
+                if deployment.state in STOPPED:
+                    sys.exit(f"{deployment.id}: {types.DeploymentState.Name(deployment.state)} {deployment.error_message}")
+                if deployment.state == types.DEPLOYMENT_STATE_AWAITING_APPROVAL:
+                    self.approve(deployment)
+            self.index = max(self.index, message.index)
+        return None
+
+    def approve(self, deployment: types.Deployment) -> None:
+        request = deployments.ApproveDeploymentRequest(
+            request_id=request_id(), id=deployment.id, expected_plan_id=deployment.plan_id)
+        try:
+            self.retry(lambda node: DeploymentServiceStub(node).ApproveDeployment(request, timeout=CALL_SECONDS))
+            print("approved", deployment.id, flush=True)
+        except grpc.RpcError as error:
+            if error.code() != Code.FAILED_PRECONDITION:  # else it has changed, and the watch reports how
+                raise
+
+    def undo(self, deployment_id: str, reason: str) -> None:
+        """Roll back exactly this deployment. If someone else was first, the call fails with ABORTED."""
+        request = deployments.RollbackDeploymentRequest(
+            request_id=request_id(), environment=self.environment, expected_active_id=deployment_id, reason=reason)
+        started: deployments.RollbackDeploymentResponse = self.retry(
+            lambda node: DeploymentServiceStub(node).RollbackDeployment(request, timeout=CALL_SECONDS))
+        outcome = self.retry(lambda node: self.outcome(node, started.operation_id))
+        if not outcome.ok:
+            sys.exit(f"the rollback failed: {outcome.message}")
+        print("rolled back to", outcome.target_id, flush=True)
+
+    def outcome(self, node: grpc.Channel, operation_id: int) -> types.Outcome | None:
+        request = rollbacks.GetRollbackRequest(environment=self.environment, operation_id=operation_id)
+        rollback: rollbacks.GetRollbackResponse = RollbackServiceStub(node).GetRollback(request, timeout=CALL_SECONDS)
+        return rollback.outcome if rollback.HasField("outcome") else None
+
+
+def main(arguments: list[str]) -> None:
+    match arguments:
+        case ["release", environment, commit, *check] if environment and len(commit) >= 7:
+            bot = Bot(environment)
+            served = bot.retry(lambda node: bot.watch(node, commit))
+            print("serving", served, flush=True)
+            if check and subprocess.run(check).returncode != 0:
+                bot.undo(served, "the release check failed")
+                sys.exit(1)
+        case ["undo", environment, deployment_id] if deployment_id:
+            Bot(environment).undo(deployment_id, "undone by the release bot")
+        case _:
+            sys.exit(__doc__)
+
+
+if __name__ == "__main__":
+    try:
+        main(sys.argv[1:])
+    except grpc.RpcError as refusal:
+        sys.exit(f"{refusal.code().name}: {refusal.details()}")

@@ -1,0 +1,132 @@
+//go:build system
+
+package system
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/pages"
+	"github.com/honua-io/honua-gitops/test/wait"
+)
+
+// botRun is one process of the release bot.
+type botRun struct {
+	command *exec.Cmd
+	process *harness.Process
+	log     string
+}
+
+func (r botRun) awaitOutput(t *testing.T, text string) {
+	t.Helper()
+	harness.Eventually(t, harness.StartWithin, func() error {
+		if out := read(t, r.log); !strings.Contains(out, text) {
+			return fmt.Errorf("the bot has not printed %q:\n%s", text, out)
+		}
+		return nil
+	})
+}
+
+func (r botRun) exitCode(t *testing.T) int {
+	t.Helper()
+	wait.Receive(t, r.process.Ended())
+	return r.command.ProcessState.ExitCode()
+}
+
+// installBot follows the manual, which releases the first commit. It returns a function that starts the bot.
+func installBot(t *testing.T, c *harness.Cluster) func(args ...string) botRun {
+	dir := t.TempDir()
+	for _, name := range []string{"proto", "deploy"} {
+		must(t, os.Symlink(filepath.Join(pages.Root(t), name), filepath.Join(dir, name)))
+	}
+	cluster := []string{"HONUA_ADDRESS=" + strings.Join(c.Addresses(), ","), "HONUA_CA=" + c.CAFile()}
+	shell := pages.Shell{Dir: dir, Env: append([]string{
+		"PATH=" + harness.Programs(t) + ":" + os.Getenv("PATH"), "COMMIT=" + c.Repo.Commits()[0],
+		"HONUA_CERT=" + c.Admin().Cert, "HONUA_KEY=" + c.Admin().Key,
+	}, cluster...)}
+	block := pages.One(t, "console bot")
+	for _, line := range block.Commands() {
+		out, err := shell.Run(t, line)
+		must(t, err)
+		block.CheckOutput(t, line, out)
+	}
+	token := strings.TrimSpace(read(t, filepath.Join(dir, "bot.token")))
+	return func(args ...string) botRun {
+		command := exec.Command("deploy/release-bot/release_bot.py", args...)
+		command.Dir = dir
+		command.Env = append([]string{"HONUA_TOKEN=" + token, "PYTHONPATH=stubs"}, cluster...)
+		log := filepath.Join(t.TempDir(), "bot.log")
+		process, err := harness.StartProcess(command, log)
+		must(t, err)
+		t.Cleanup(process.Kill)
+		return botRun{command: command, process: process, log: log}
+	}
+}
+
+// The bot works over TLS while leaders are killed, and two bots that undo one deployment cause one rollback (I3, I7).
+func TestReleaseBot(t *testing.T) {
+	t.Parallel()
+	c := harness.Start(t, harness.Options{
+		Secure: true, Unready: true, Environments: []string{"production"},
+		Policies: map[string]harness.Section{"production": {"RequiresApproval": true}},
+	})
+	c.Leader()
+	bot := installBot(t, c)
+	killLeader := func() {
+		leader := c.Leader()
+		leader.Kill()
+		leader.Start()
+	}
+
+	// The pause keeps the bot watching while first the leader is lost, and then the quorum.
+	c.CLI("environment", "pause", "production", "--reason", "test").Expect(t, 0)
+	good := c.Repo.SetTitle("production", "Towns")
+	release := bot("release", "production", good)
+	release.awaitOutput(t, "approved")
+	leader := c.Leader()
+	follower := c.Others(leader)[0]
+	leader.Kill()
+	follower.Kill()
+	release.awaitOutput(t, "cannot confirm that the watch is current")
+	leader.Start()
+	follower.Start()
+	c.Leader()
+	c.CLI("environment", "resume", "production").Expect(t, 0)
+	if release.exitCode(t) != 0 {
+		t.Fatal(read(t, release.log))
+	}
+	target := c.AwaitServed("production", good).GetActiveDeploymentId()
+
+	checked := bot("release", "production", c.Repo.SetTitle("production", "Broken"), "false")
+	checked.awaitOutput(t, "serving")
+	killLeader()
+	checked.awaitOutput(t, "rolled back to "+target)
+	if checked.exitCode(t) != 1 {
+		t.Error("a release that failed its check is reported as a success")
+	}
+
+	bad := c.Repo.SetTitle("production", "Wrong")
+	bot("release", "production", bad).awaitOutput(t, "serving")
+	incident := c.AwaitServed("production", bad).GetActiveDeploymentId()
+	first, second := bot("undo", "production", incident), bot("undo", "production", incident)
+	killLeader()
+	if first.exitCode(t)+second.exitCode(t) != 1 {
+		t.Errorf("exactly one bot has to succeed:\n%s\n%s", read(t, first.log), read(t, second.log))
+	}
+	bot("undo", "production", incident).awaitOutput(t, `ABORTED: environment "production" serves `+target)
+
+	activations, err := c.Activations("production")
+	must(t, err)
+	kinds := map[string]int{}
+	for _, a := range activations {
+		kinds[a.GetKind()]++
+	}
+	if kinds["deploy"] != 4 || kinds["rollback"] != 2 {
+		t.Errorf("activations: %v, want 4 deployments and 2 rollbacks", kinds)
+	}
+}
