@@ -55,6 +55,7 @@ func TestEnvironmentIsOptionalOnlyForReading(t *testing.T) {
 		{two, "environment show", choose},
 		{two, "environment drift", choose},
 		{two, "deployment plan", choose},
+		{two, "deployment show", choose},
 		{two, "environment show production -e staging", "wrong number of arguments"},
 		{one, "environment sync", "an argument is missing"},
 		{one, "environment resume", "name one environment, or --all"},

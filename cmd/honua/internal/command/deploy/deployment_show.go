@@ -22,9 +22,10 @@ func newDeploymentShowCommand(s *cli.Session) *cobra.Command {
 	var read cli.ReadFlags
 	var choice deploymentChoice
 	command := &cobra.Command{
-		Use:     "show ID | -e ENVIRONMENT",
+		Use:     "show [ID | -e ENVIRONMENT]",
 		Short:   "Show one deployment: its state, nodes, approvals, errors and history",
 		Example: "  honua deployment show production-20261121-143022",
+		PreRunE: defaultEnvironment(s),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.CheckFormat(); err != nil {
 				return err
