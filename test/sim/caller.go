@@ -44,7 +44,11 @@ func (c *caller) act() {
 	if w.calm {
 		return
 	}
-	if w.harm(0.012, "backups and restores") && c.restore() {
+	restores := 0.012
+	if w.aboutPolicies() {
+		restores = 0.04
+	}
+	if w.harm(restores, "backups and restores") && c.restore() {
 		return
 	}
 	payload := c.choose()

@@ -19,6 +19,9 @@ type choices struct {
 }
 
 func (cs *choices) add(weight float64, payload *pb.Payload) {
+	if cs.w.aboutPolicies() && payload.GetApprove() != nil {
+		weight *= 8
+	}
 	cs.list = append(cs.list, choice{weight, payload})
 }
 
@@ -91,6 +94,9 @@ func (cs *choices) environment(s *fsm.State, env *fsm.Environment) {
 		conditional.GetRollback().ExpectedActiveId = env.Active.DeploymentID
 		cs.add(0.6, conditional)
 		cs.add(0.6, rollback(env.Name, ""))
+	}
+	if w.aboutPolicies() && env.Operation == nil && env.LastActivation > 1 && !env.AfterRollback {
+		cs.add(20, rollback(env.Name, ""))
 	}
 	cs.add(0.3, pause(env.Name, 10_000, w))
 	if env.Pause != nil {

@@ -17,6 +17,9 @@ func (w *world) disturb() {
 	if !w.happens("disturbances") {
 		return
 	}
+	if w.aboutPolicies() && w.chance(0.9) {
+		return
+	}
 	if w.alwaysGated && w.chance(0.7) {
 		if w.chance(0.1) {
 			w.isolate()
@@ -172,7 +175,11 @@ func (w *world) push() {
 		return
 	}
 	b := w.git.branches[pick(w, slices.Sorted(maps.Keys(w.git.branches)))]
-	switch w.random.IntN(20) {
+	kind := w.random.IntN(20)
+	if w.aboutPolicies() {
+		kind = pick(w, []int{0, 0, 0, 8}) // commits and reverts
+	}
+	switch kind {
 	case 0, 1, 2, 3, 4, 5, 16, 17, 18, 19:
 		w.advance(b, b.head, w.newContent(w.git.commits[b.head].content))
 	case 6, 7:

@@ -162,11 +162,15 @@ func (t *transition) told() {
 	if t.payload.GetRestoreBackup() == nil {
 		return
 	}
+	pristine := t.prev.Meta().Epoch == 1 && !servedOnce(t.prev)
+	if pristine {
+		clear(box.chat) // deliveries continue from where the backup had them
+	}
 	for id := range box.expected {
 		if waiting[id] || box.hook[id] {
 			continue
 		}
-		if t.prev.Meta().Epoch > 1 || servedOnce(t.prev) {
+		if !pristine {
 			t.broken("messages", "a restore forgets event %s", id)
 		}
 		delete(box.expected, id) // a cluster that never served anything takes over the events of the backup

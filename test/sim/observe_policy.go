@@ -9,10 +9,18 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
+// policyRunEvery says which runs are about policies: those whose seed is two more than a multiple of it.
+const policyRunEvery = 48
+
+// aboutPolicies reports whether this run is long and has few outages, but many policy changes, rollbacks and restores.
+func (w *world) aboutPolicies() bool { return w.config.Seed%policyRunEvery == 2 }
+
 // policyModel is the policy in effect for one environment, as it follows from the commands alone. Policies are normalised
 // JSON, and "" stands for that of the settings.
 type policyModel struct {
 	current string
+	// retained means that current is not the policy of the active version.
+	retained bool
 	// beforeDeployment is what an automatic rollback returns to. It is nil unless a deployment was activated in format 6.
 	beforeDeployment *string
 }
@@ -68,6 +76,7 @@ func (t *transition) activatePolicy(environment string, op *fsm.Operation) {
 	case next.current != before.current:
 		w.count("policies: restored by a manual rollback")
 	}
+	next.retained = next.current != w.library.policyIn[op.Digest]
 	t.b.policies[environment] = next
 }
 
@@ -82,6 +91,21 @@ func (t *transition) policiesMatch() {
 		if (want == "" && got != settings.Policy) || (want != "" && string(got.Canonical) != want) {
 			t.broken("I24", "the policy of %s is %s, want %s", name, got.Canonical, cmp.Or(want, "that of the settings"))
 		}
+		if t.b.policies[name].retained {
+			t.countRetained(t.next.Environment(name), got)
+		}
+	}
+}
+
+// countRetained counts what a retained policy has survived.
+func (t *transition) countRetained(env *fsm.Environment, policy *fsm.Policy) {
+	switch {
+	case t.payload.GetRestoreBackup() != nil:
+		t.b.w.count("policies: retained through a restore")
+	case env.LatestDigest == env.Active.Digest && env.LatestDigest != t.prev.Environment(env.Name).LatestDigest:
+		t.b.w.count("policies: retained through a revert")
+	case t.payload.GetActivate().GetEnvironment() == env.Name && policy.After != nil:
+		t.b.w.count("policies: retained with a gate")
 	}
 }
 

@@ -74,6 +74,8 @@ const (
 	OpenGate Fault = "open a gate early"
 	// KeepPlan lets a deployment keep its plan when another version becomes active (I18).
 	KeepPlan Fault = "keep a stale plan"
+	// RollBackPolicy lets every rollback restore the policy of its target, as formats before 6 do (I24).
+	RollBackPolicy Fault = "roll back the policy"
 	// HideBuild reports every node's build as the newest one, so that a format
 	// comes into force that not all nodes know.
 	HideBuild Fault = "hide an old build"
@@ -85,7 +87,7 @@ func Faults() []Fault {
 	return []Fault{
 		ActivateTwice, SkipIntent, SkipSync, SkipBundleSync, SkipDirectorySync, SwapStaged, ServeForeign, ActOnOld, DropAcknowledged, ExecuteTwice, DenyExecuted,
 		CountTwice, ForgeTerm, ReuseIndex, RollBackAnywhere, LoseEntry, CopyRecord, HideRewrite, ForgeAudit, MisreadCommit,
-		ForgetFinish, ForgetFollow, ReadAnywhere, ReadAtOnce, ShowOlder, OpenGate, SkipDataSync, KeepPlan,
+		ForgetFinish, ForgetFollow, ReadAnywhere, ReadAtOnce, ShowOlder, OpenGate, SkipDataSync, KeepPlan, RollBackPolicy,
 	}
 }
 
@@ -95,7 +97,7 @@ func (w *world) planted(f Fault) bool { return w.config.Fault == f }
 // makes the states of nodes differ.
 func (w *world) mutates() bool {
 	switch w.config.Fault {
-	case CountTwice, ReuseIndex, RollBackAnywhere, CopyRecord, ForgeAudit, OpenGate, KeepPlan:
+	case CountTwice, ReuseIndex, RollBackAnywhere, CopyRecord, ForgeAudit, OpenGate, KeepPlan, RollBackPolicy:
 		return true
 	default:
 		return false
@@ -155,6 +157,10 @@ func (w *world) plantExecution(n *node, entry *logEntry, result fsm.Result) {
 				base := env.Base()
 				state.Deployment(id).Base = &base
 			}
+		}
+	case RollBackPolicy:
+		if env := state.Environment(result.Environment); env != nil && entry.proposal.payload.GetActivate() != nil {
+			env.Active.Policy = state.Deployment(env.Active.DeploymentID).NextPolicy
 		}
 	case ReuseIndex:
 		if entry.proposal.payload.GetFinishDeployment() != nil {

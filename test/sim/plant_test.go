@@ -18,7 +18,7 @@ func TestPlantedFaults(t *testing.T) {
 		DropAcknowledged: {"I3"}, ExecuteTwice: {"I3"}, DenyExecuted: {"I3"}, CountTwice: {"I5"}, ForgeTerm: {"I10"}, ReuseIndex: {"I4", "I11"},
 		RollBackAnywhere: {"I7"}, LoseEntry: {"I11"}, CopyRecord: {"I12"}, HideRewrite: {"I13"}, ForgeAudit: {"I16"}, MisreadCommit: {"I17"},
 		ForgetFinish: {"liveness"}, ForgetFollow: {"liveness"}, ReadAnywhere: {"I8"}, ReadAtOnce: {"I8"}, ShowOlder: {"I9"}, OpenGate: {"gates"},
-		SkipDataSync: {"I20"}, KeepPlan: {"I18"},
+		SkipDataSync: {"I20"}, KeepPlan: {"I18"}, RollBackPolicy: {"I24"},
 	}
 	for _, fault := range Faults() {
 		t.Run(string(fault), func(t *testing.T) {

@@ -78,6 +78,10 @@ func (w *world) populateGit() {
 		for _, v := range w.library.variants[name] {
 			nature := nature{}
 			switch {
+			case w.aboutPolicies():
+				if v.name == "v7" || v.name == "v10" {
+					nature.fails = "node1"
+				}
 			case w.chance(0.12):
 				nature.rejects = fmt.Sprintf("node%d", w.between(1, 3))
 			case w.chance(0.18):
@@ -104,6 +108,9 @@ func (w *world) newContent(old map[string]*variant) map[string]*variant {
 			next[name] = w.library.variants[name][same]
 		} else if !w.alwaysGated && (old == nil || w.chance(0.6)) {
 			next[name] = pick(w, w.library.variants[name])
+			if w.aboutPolicies() { // two of these have no policy
+				next[name] = pick(w, w.library.variants[name][6:])
+			}
 			if old != nil && w.commitsData() && w.chance(0.8) {
 				next[name] = pick(w, w.library.withData[name])
 			}

@@ -58,6 +58,9 @@ func (c *caller) restore() bool {
 		return false
 	}
 	b := pick(w, w.backups)
+	if w.aboutPolicies() { // earlier backups rarely have a rollback behind them
+		b = w.backups[len(w.backups)-1]
+	}
 	id := w.id("backup")
 	upload := &pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: &pb.StoreBackup{UploadId: id, Digest: b.digest, Total: 1, Data: b.data}}}
 	restore := &pb.Payload{Command: &pb.Payload_RestoreBackup{RestoreBackup: &pb.RestoreBackup{

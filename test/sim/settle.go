@@ -33,6 +33,9 @@ func (w *world) chaos() {
 	if w.alwaysGated || w.fastBranch() {
 		end += 1000
 	}
+	if w.aboutPolicies() {
+		end = 6000
+	}
 	if w.config.steps > 0 {
 		end = min(end, w.config.steps)
 	}

@@ -11,7 +11,7 @@ const newest = fsm.FormatVersion
 
 // upgrades lets most runs begin with the release before, and plans the first upgrade of a node.
 func (w *world) upgrades() {
-	if newest == fsm.FirstFormat || w.alwaysGated || w.chance(0.4) {
+	if newest == fsm.FirstFormat || w.alwaysGated || w.aboutPolicies() || w.chance(0.4) {
 		return
 	}
 	for _, n := range w.nodes {
