@@ -1,6 +1,9 @@
 package fsm
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // assess derives an environment's health from the reports of its nodes. It does
 // not overwrite the result of an operation: Progressing lasts until the
@@ -45,13 +48,15 @@ func (n *Node) finding(env *Environment) string {
 // before is nil for a new node, and after for one that was removed.
 func (c *change) assessAll(before, after *Node) {
 	for env := range c.environments.all("") {
-		if env.Active == nil || before.finding(env) == after.finding(env) {
+		sameFaults := slices.EqualFunc(before.FaultsIn(env.Name), after.FaultsIn(env.Name), ServingFault.equal)
+		if env.Active == nil || (sameFaults && before.finding(env) == after.finding(env)) {
 			continue
 		}
 		updated := *env
 		c.assess(&updated)
 		c.noteHealthy(&updated)
-		if updated.Health != env.Health || updated.HealthMessage != env.HealthMessage || updated.AilingSince != env.AilingSince {
+		sameHealth := updated.Health == env.Health && updated.HealthMessage == env.HealthMessage && updated.AilingSince == env.AilingSince
+		if !sameHealth || !sameFaults || !slices.Equal(updated.LayerOutages, env.LayerOutages) {
 			c.touch(&updated)
 		}
 	}

@@ -45,7 +45,7 @@ func TestSettingsAreWhole(t *testing.T) {
 // joins and when it reports.
 func TestNodesAreWhole(t *testing.T) {
 	l := newLab(t)
-	names := filled.Names{"node_id": "ID", "activation_index": "Index"}
+	names := filled.Names{"node_id": "ID", "activation_index": "Index", "faults": filled.Other}
 	joined := &pb.RegisterNode{}
 	filled.Message(joined)
 	l.ok(l.lead(joined))

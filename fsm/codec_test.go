@@ -42,6 +42,7 @@ func recordKinds() []recordKind {
 		kindOf(reservationCodec, &pb.ReservationRecord{}),
 		kindOf(tokenCodec, &pb.TokenRecord{}),
 		kindOf(restrictionsCodec, &pb.RestrictionsRecord{}),
+		kindOf(layerRowsCodec, &pb.LayerRowsRecord{}),
 		kindOf(layerTimesCodec, &pb.LayerTimesRecord{}),
 		kindOf(rollbackCodec, &pb.RollbackRecord{}),
 		kindOf(sessionCodec, &pb.SessionRecord{}),

@@ -32,16 +32,31 @@ const (
 	EventNodeBack
 	EventGitUnreachable
 	EventGitBack
+	// EventDataAlert and EventDataCleared are about the live rows of database layers.
+	EventDataAlert
+	EventDataCleared
 )
 
 var eventNames = [...]string{
 	"", "approval", "reminder", "expired", "approved", "rejected", "completed", "failed", "rolled-back",
 	"degraded", "recovered", "paused", "resumed", "superseded", "dropped",
-	"node-lost", "node-back", "git-unreachable", "git-back",
+	"node-lost", "node-back", "git-unreachable", "git-back", "data-alert", "data-cleared",
 }
 
 // String returns the spelling of the settings.
 func (k EventKind) String() string { return eventNames[k] }
+
+// selectedBy returns the event that a target has to list to get this one.
+func (k EventKind) selectedBy() EventKind {
+	switch k {
+	case EventDataAlert:
+		return EventDegraded
+	case EventDataCleared:
+		return EventRecovered
+	default:
+		return k
+	}
+}
 
 // EventNames returns the events that settings can choose.
 func EventNames() []string {
@@ -88,6 +103,8 @@ type Event struct {
 	NodeID string
 	// Reexposed describes the withdrawn rows and columns that an automatic rollback made visible again.
 	Reexposed string
+	// Layers has the ids of up to 100 layers that a fault or a finding is about, separated by spaces.
+	Layers string
 }
 
 const (

@@ -27,13 +27,18 @@ func (c *change) noteHealthChange(env *Environment) {
 // HealthDue returns the time at which people are told of the health, in Unix milliseconds, or 0 if there is nothing to
 // tell.
 func (e *Environment) HealthDue() int64 {
-	if _, settled := e.Health.troubled(); !settled || e.TurnedAt == 0 {
+	troubled, settled := e.Health.troubled()
+	if troubled && e.hasFailingLayers() {
+		return e.outagesDue()
+	}
+	if !settled || e.TurnedAt == 0 {
 		return 0
 	}
 	return e.TurnedAt + healthSettles
 }
 
-// reportHealth records that an environment has been in trouble, or well again, for a minute.
+// reportHealth records that an environment has been in trouble, or well again, for a minute. From format 6 on, a
+// further layer that fails is recorded too.
 func (c *change) reportHealth(command *pb.ReportHealth) (Result, error) {
 	env, err := c.environment(command.GetEnvironment())
 	if err != nil {
@@ -47,8 +52,12 @@ func (c *change) reportHealth(command *pb.ReportHealth) (Result, error) {
 	if env.Troubled {
 		kind, action = EventDegraded, "environment.degraded"
 	}
-	c.audit(action, env.Name, env.Name, env.Health.String(), env.HealthMessage)
-	c.emit(Event{Kind: kind, Environment: env.Name, Reason: env.HealthMessage})
+	event := Event{Kind: kind, Environment: env.Name, Reason: env.HealthMessage}
+	if c.meta.Format >= SixthFormat && env.Troubled {
+		c.announceOutages(env, &event)
+	}
+	c.audit(action, env.Name, env.Name, env.Health.String(), event.Reason)
+	c.emit(event)
 	c.touch(env)
 	return result(env, ""), nil
 }

@@ -80,6 +80,12 @@ func ChangedComponents(before, after []Component) iter.Seq2[Component, Component
 // AccessPrefix begins the name of the component that a layer has beside its own while it is private.
 const AccessPrefix = "access to "
 
+// SourcePrefix begins the name of a data source's component, and SettingsComponent is that of the settings.
+const (
+	SourcePrefix      = "data source "
+	SettingsComponent = "the settings"
+)
+
 // removal stands for the definition of a component that is removed.
 const removal = "removed"
 

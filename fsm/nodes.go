@@ -82,6 +82,9 @@ func (c *change) report(n *Node, command *pb.ObserveNode) {
 	}
 	reported := make([]Served, 0, len(command.GetServes()))
 	for _, s := range command.GetServes() {
+		if c.meta.Format >= SixthFormat && !n.KnowsFaults(s) {
+			n.setFaults(s.GetEnvironment(), faultsOf(s))
+		}
 		reported = append(reported, Served{
 			Environment: s.GetEnvironment(), Epoch: s.GetEpoch(), Index: s.GetActivationIndex(),
 			Digest: s.GetDigest(), Healthy: s.GetHealthy(), Message: s.GetMessage(),
@@ -152,6 +155,9 @@ func (c *change) noteServed(p *Participant, active *Active, environment string) 
 	served := Served{Environment: environment, Epoch: active.Epoch, Index: active.Index, Digest: active.Digest, Healthy: true}
 	if c.meta.Format >= ThirdFormat && len(p.Problems) > 0 {
 		served.Healthy, served.Message = false, strings.Join(p.Problems, "; ")
+	}
+	if served.Healthy { // else the next report brings the faults up to date
+		n.setFaults(environment, nil)
 	}
 	if s := n.serves(environment); s != nil {
 		*s = served

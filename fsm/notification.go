@@ -132,7 +132,7 @@ func (n *Notification) Wants(e *Event) bool {
 	case IsOutageEvent(e.Kind.String()):
 		return slices.Contains(n.Events, e.Kind.String())
 	default:
-		return len(n.Events) == 0 || slices.Contains(n.Events, e.Kind.String())
+		return len(n.Events) == 0 || slices.Contains(n.Events, e.Kind.selectedBy().String())
 	}
 }
 

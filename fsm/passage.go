@@ -22,7 +22,7 @@ func (r rules) passageByContent(own, other *Environment, d *Deployment, now int6
 		return Passage{Lost: r.lost(other, d)}
 	}
 	p := Passage{Replaced: len(e.Replaced) > 0 && !d.AfterReplaced}
-	since := other.healthySince(now)
+	since := other.healthyDespite(e.outage(), now)
 	if since == 0 {
 		return p
 	}
@@ -35,7 +35,7 @@ func (r rules) passageByContent(own, other *Environment, d *Deployment, now int6
 	op := other.Operation
 	settled := op == nil || (op.Kind == Deploy && op.Phase != Verifying)
 	final := other.TrialIndex == other.Base().Activation && settled && d.Head == own.KnownHead()
-	over := now >= p.Opens && other.AilingSince == 0 && final
+	over := now >= p.Opens && other.AilingSince == 0 && e.FaultSince == 0 && final
 	p.Open, p.Asks = over && !p.Replaced, over && p.Replaced
 	return p
 }

@@ -40,6 +40,7 @@ var eventCodec = codec[Event]{
 	textField(20, func(e *Event) *string { return &e.AskedAgain }),
 	textField(21, func(e *Event) *string { return &e.NodeID }),
 	textField(22, func(e *Event) *string { return &e.Reexposed }),
+	textField(30, func(e *Event) *string { return &e.Layers }),
 }
 
 var deliveryCodec = codec[Delivery]{

@@ -67,6 +67,10 @@ type Environment struct {
 	Head string
 	// Planning is the leader's work on a commit that has no deployment yet, or nil. Earlier formats have none.
 	Planning *Planning
+	// LayerOutages are the present and past faults of single layers. From format 6 on, AilingSince leaves those out, and
+	// AilingAnnounced means that an event has told of the other trouble.
+	LayerOutages    []LayerOutage
+	AilingAnnounced bool
 }
 
 var environmentCodec = codec[Environment]{
@@ -107,6 +111,8 @@ var environmentCodec = codec[Environment]{
 	numberField(35, func(e *Environment) *uint64 { return &e.TrialIndex }),
 	textField(36, func(e *Environment) *string { return &e.Head }),
 	optionalField(37, planningCodec, func(e *Environment) **Planning { return &e.Planning }),
+	listField(50, layerOutageCodec, func(e *Environment) *[]LayerOutage { return &e.LayerOutages }),
+	flagField(51, func(e *Environment) *bool { return &e.AilingAnnounced }),
 }
 
 var faultCodec = codec[Fault]{

@@ -87,6 +87,8 @@ type Evidence struct {
 	Rejected []string
 	// Replaced were changed again there before the time was over.
 	Replaced []Replacement
+	// FaultSince and FaultEnded merge the LayerOutages there that hold these changes.
+	FaultSince, FaultEnded int64
 }
 
 var evidenceCodec = codec[Evidence]{
@@ -95,6 +97,8 @@ var evidenceCodec = codec[Evidence]{
 	textsField(3, func(e *Evidence) *[]string { return &e.Untried }),
 	textsField(4, func(e *Evidence) *[]string { return &e.Rejected }),
 	listField(5, replacementCodec, func(e *Evidence) *[]Replacement { return &e.Replaced }),
+	numberField(6, func(e *Evidence) *int64 { return &e.FaultSince }),
+	numberField(7, func(e *Evidence) *int64 { return &e.FaultEnded }),
 }
 
 // Replacement names a component, and the deployment at the gate that replaced it.

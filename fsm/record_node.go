@@ -15,6 +15,8 @@ type Node struct {
 	GossipAddress  string
 	Since          int64
 	Serves         []Served
+	// Faults are the causes behind the messages in Serves.
+	Faults []ServingFault
 }
 
 var nodeCodec = codec[Node]{
@@ -31,6 +33,7 @@ var nodeCodec = codec[Node]{
 	textField(11, func(n *Node) *string { return &n.GossipAddress }),
 	numberField(12, func(n *Node) *int64 { return &n.Since }),
 	listField(13, servedCodec, func(n *Node) *[]Served { return &n.Serves }),
+	listField(14, servingFaultCodec, func(n *Node) *[]ServingFault { return &n.Faults }),
 }
 
 // Served is what a node reported last about one environment.

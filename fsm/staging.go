@@ -140,6 +140,9 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 		late = false
 	}
 	code, problems := c.stagingFault(op, late)
+	if failed := command.GetFailedChecks(); len(failed) > 0 && c.meta.Format >= SixthFormat && op.Kind == Deploy {
+		code, problems = ReasonCheckFailed, failed
+	}
 	switch {
 	case code != "":
 		err = c.stagingFailed(env, op, code, problems)
@@ -250,8 +253,12 @@ func (c *change) stagingFault(op *Operation, late bool) (code string, problems [
 	}
 }
 
-// stagingEnded reports whether a reason code is one that stagingFault gives.
-func stagingEnded(code string) bool {
+// failedInStaging reports whether a deployment began, and failed before its activation.
+func failedInStaging(d *Deployment) bool {
+	code := d.ReasonCode
+	if code == ReasonCheckFailed {
+		return d.HasContent // the checks of files fail a commit before its content is stored
+	}
 	return code == "staging_rejected" || code == "staging_timeout" || code == "no_majority" || code == ReasonNoRoom
 }
 

@@ -22,6 +22,7 @@ type tables struct {
 	restrictions table[Restrictions]
 	layerTimes   table[layerTimes]
 	rollbacks    table[rollbackRecord]
+	layerRows    table[LayerRows]
 	manifests    table[Manifest]
 	trials       table[Trial]
 	reservations table[Reservation]
@@ -106,6 +107,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[rollbackRecord] { return &t.rollbacks }, schema[rollbackRecord]{
 		id: 27, kind: pb.SnapshotKind_SNAPSHOT_KIND_ROLLBACK, codec: rollbackCodec,
 		key: (*rollbackRecord).key,
+	}),
+	declare(func(t *tables) *table[LayerRows] { return &t.layerRows }, schema[LayerRows]{
+		id: 28, kind: pb.SnapshotKind_SNAPSHOT_KIND_LAYER_ROWS, codec: layerRowsCodec,
+		key: func(r *LayerRows) string { return join(r.Environment, r.Layer) },
 	}),
 	declare(func(t *tables) *table[Manifest] { return &t.manifests }, schema[Manifest]{
 		id: 30, kind: pb.SnapshotKind_SNAPSHOT_KIND_MANIFEST, codec: manifestCodec,

@@ -66,7 +66,7 @@ func (c *change) updateTrials(env *Environment) {
 		index = a.Index
 	}
 	c.noteRefusals(env)
-	if env.Health == Healthy && env.Operation == nil {
+	if (env.Health == Healthy || c.onlyLayersFail(env)) && env.Operation == nil {
 		c.acceptServed(env)
 	}
 	if index != env.TrialIndex {
@@ -83,12 +83,13 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 		served = append(served, t.current())
 	}
 	undone := c.undoneSince(a)
+	outages := env.outagesByComponent()
 	for was, is := range ChangedComponents(served, m.Components) {
 		t := c.editTrial(env.Name, is.Name)
 		if n := len(t.Periods); n > 0 {
 			last := &t.Periods[n-1]
 			last.Until, last.ReplacedBy = a.At, a.DeploymentID
-			if since := env.healthySince(a.At); since > 0 {
+			if since := env.healthyDespite(outages[is.Name], a.At); since > 0 {
 				last.Healthy = max(0, a.At-max(since, last.Since))
 			}
 			if last.Healthy > 0 {
@@ -146,10 +147,11 @@ func refusesContent(reason string) bool {
 	return slices.Contains([]string{"staging_rejected", "verification_failed", "rollback_failed", "rejected", "cancelled"}, reason)
 }
 
-// acceptServed takes back the rejection of what a healthy environment serves.
+// acceptServed takes back the rejection of what an environment serves without a fault.
 func (c *change) acceptServed(env *Environment) {
+	outages := env.outagesByComponent()
 	for known := range c.trials.all(env.Name + "\x00") {
-		if served := known.current(); slices.ContainsFunc(known.Rejected, served.Has) {
+		if served := known.current(); outages[known.Name].Since == 0 && slices.ContainsFunc(known.Rejected, served.Has) {
 			t := c.editTrial(env.Name, known.Name)
 			t.Rejected = slices.DeleteFunc(t.Rejected, served.Has)
 			c.trials.put(t)

@@ -211,7 +211,7 @@ const internalCodes = `
 	bad_action bad_chunk bad_denials bad_key bad_part bad_record bad_session bundle_digest bundle_too_large
 	bundle_unreadable chunk_out_of_order format_in_force initialised key_exists no_cluster_id no_majority no_record
 	not_due not_initialised not_needed not_staged part_out_of_order part_unreadable settings_known stale_base
-	stale_delivery stale_head stale_incarnation stale_operation stale_participants stale_sequence stale_term
+	stale_delivery stale_epoch stale_head stale_incarnation stale_operation stale_participants stale_sequence stale_term
 	time_right too_many_sessions`
 
 // The troubleshooting guide explains every code that the program can show, and no others.

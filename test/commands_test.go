@@ -100,7 +100,7 @@ func parsed() map[string][]string {
 var (
 	remark    = regexp.MustCompile(`\s+#.*$`)
 	goingOn   = regexp.MustCompile(`\s*\\\n\s*`)
-	languages = []string{"", "console", "go", "json", "mermaid", "text", "yaml"}
+	languages = []string{"", "console", "go", "json", "mermaid", "sql", "text", "yaml"}
 )
 
 // Every block of a page is fenced and names its language. If it holds commands, its mark says which test types them.

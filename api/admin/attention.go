@@ -59,7 +59,7 @@ func (v serverView) attentionNode(server *pb.Server, databaseLayers map[string]f
 				Remedy: "people with a role there see what is wrong",
 			})
 		case current:
-			n.Faults = append(n.Faults, attention.DecodeFaults(e.Name, served.Message, databaseLayers[e.Name])...)
+			n.Faults = append(n.Faults, faultsOf(v.node, served, databaseLayers[e.Name])...)
 		default:
 			n.Behind = append(n.Behind, e.Name)
 		}

@@ -20,6 +20,8 @@ func environmentMessage(state *fsm.State, e *fsm.Environment) *pb.Environment {
 	}
 	m.Operation, m.LastOutcome = operationMessage(e.Operation), outcomeMessage(e.LastOutcome)
 	m.Transfer, m.DataWarnings = transferMessage(state, e.Name), findingTexts(dataProblems(state, e))
+	m.Faults = faultMessages(state, e)
+	m.RowFindings = rowFindingMessages(state, e.Name)
 	if p := e.Planning; p != nil {
 		m.Planning = &pb.Planning{Commit: p.Commit, Step: p.Step, DoneBytes: p.Done, TotalBytes: p.Total, Since: timestamp(p.Since)}
 		m.Planning.Description = attention.DescribePlanning(m.GetPlanning())

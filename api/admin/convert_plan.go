@@ -111,6 +111,10 @@ func dataMessage(c *catalog.DataChange) *pb.DataChange {
 	if c.Columns == nil { // the plan of an earlier release
 		edited = c.Added + c.Removed + c.Moved + c.Changed
 	}
+	var profiledAt int64
+	if !c.ProfiledAt.IsZero() {
+		profiledAt = c.ProfiledAt.UnixMilli()
+	}
 	return &pb.DataChange{
 		Added: uint64(c.Added), Removed: uint64(c.Removed), Moved: uint64(c.Moved), Changed: uint64(c.Changed),
 		Before: known(c.Before), After: known(c.After), Compared: c.Compared, Reason: c.Reason,
@@ -120,6 +124,7 @@ func dataMessage(c *catalog.DataChange) *pb.DataChange {
 		Displaced: uint64(c.Displaced), Distance: c.Distance, Replaced: uint64(c.Replaced), Incomplete: c.Incomplete,
 		MedianMove: c.MedianMove, LargestMove: c.LargestMove, Revealed: uint64(c.Revealed), Signs: signMessages(c.Signs),
 		StableIdColumn: c.StableIDColumn, StableIdGaps: uint64(c.StableIDGaps),
+		ProfiledAt: timestamp(profiledAt), WholeTable: c.WholeTable, Estimated: c.Estimated,
 	}
 }
 

@@ -27,41 +27,45 @@ func (s *environments) CheckDrift(ctx context.Context, r *pb.CheckDriftRequest) 
 	if _, err := findEnvironment(s.Store.State(), r.GetEnvironment()); err != nil {
 		return nil, err
 	}
-	nodes := s.inspectDrift(ctx, r.GetEnvironment())
+	nodes, rows := s.inspectDrift(ctx, r.GetEnvironment())
 	state := s.Store.State()
 	e, err := findEnvironment(state, r.GetEnvironment())
 	if err != nil {
 		return nil, err
 	}
-	return &pb.CheckDriftResponse{Environment: environmentMessage(state, e), AppliedIndex: state.Index(), Nodes: nodes}, nil
+	return &pb.CheckDriftResponse{Environment: environmentMessage(state, e), AppliedIndex: state.Index(), Nodes: nodes, Rows: rows}, nil
 }
 
-// inspectDrift asks all nodes at once. A node that does not answer is in the answer with the reason.
-func (c *core) inspectDrift(ctx context.Context, environment string) []*pb.NodeDrift {
+// inspectDrift asks all nodes at once. A node that does not answer is in the answer with the reason. Only the leader
+// reports on rows.
+func (c *core) inspectDrift(ctx context.Context, environment string) ([]*pb.NodeDrift, *pb.RowReport) {
 	if c.Nodes == nil {
-		return nil
+		return nil, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, driftTime)
 	defer cancel()
 	servers := c.Membership.Status().Servers
-	messages, files := make([]*pb.NodeDrift, len(servers)), make([]map[string]string, len(servers))
+	messages := make([]*pb.NodeDrift, len(servers))
+	files := make([]map[string]string, len(servers))
+	rows := make([]*pb.RowReport, len(servers))
 	var asking sync.WaitGroup
 	for i, server := range servers {
-		asking.Go(func() { messages[i], files[i] = c.nodeDrift(ctx, server.ID, environment) })
+		asking.Go(func() {
+			answer, err := c.Nodes.InspectDrift(ctx, server.ID, environment)
+			if err != nil {
+				c.Logger.Debug("node did not say whether it drifted", "node_id", server.ID, "environment", environment, "error", err)
+				messages[i] = &pb.NodeDrift{NodeId: server.ID, Error: err.Error()}
+				return
+			}
+			messages[i] = &pb.NodeDrift{
+				NodeId: server.ID, ActivationIndex: answer.GetActivationIndex(), Digest: answer.GetDigest(), Findings: answer.GetFindings(),
+			}
+			files[i] = answer.GetDataFiles()
+			rows[i] = answer.GetRows()
+		})
 	}
 	asking.Wait()
 	compareFiles(messages, files)
 	slices.SortFunc(messages, func(a, b *pb.NodeDrift) int { return cmp.Compare(a.GetNodeId(), b.GetNodeId()) })
-	return messages
-}
-
-func (c *core) nodeDrift(ctx context.Context, id, environment string) (*pb.NodeDrift, map[string]string) {
-	answer, err := c.Nodes.InspectDrift(ctx, id, environment)
-	if err != nil {
-		c.Logger.Debug("node did not say whether it drifted", "node_id", id, "environment", environment, "error", err)
-		return &pb.NodeDrift{NodeId: id, Error: err.Error()}, nil
-	}
-	return &pb.NodeDrift{
-		NodeId: id, ActivationIndex: answer.GetActivationIndex(), Digest: answer.GetDigest(), Findings: answer.GetFindings(),
-	}, answer.GetDataFiles()
+	return messages, cmp.Or(rows...)
 }

@@ -17,7 +17,7 @@ type deploymentCollector struct {
 	total, success, failure, duration          *prometheus.Desc
 	pending, awaiting, oldestApproval, expired *prometheus.Desc
 	rollbacks, holds, paused                   *prometheus.Desc
-	lastPoll, outOfSync, health                *prometheus.Desc
+	lastPoll, outOfSync, health, rowFindings   *prometheus.Desc
 }
 
 func newDeploymentCollector(node Node, now func() time.Time) *deploymentCollector {
@@ -40,6 +40,7 @@ func newDeploymentCollector(node Node, now func() time.Time) *deploymentCollecto
 		lastPoll:       d("last_poll_timestamp_seconds", "Unix time of the last successful poll; 0 if there was none."),
 		outOfSync:      d("out_of_sync", "1 while the deployed version is not the head of the branch."),
 		health:         d("environment_health", "1 for the environment's current health status, 0 for the others.", "health"),
+		rowFindings:    d("row_findings", "Findings about the live rows of database layers, seen in two runs in a row.", "code"),
 	}
 }
 
@@ -47,7 +48,7 @@ func newDeploymentCollector(node Node, now func() time.Time) *deploymentCollecto
 func (c *deploymentCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		c.total, c.success, c.failure, c.duration, c.pending, c.awaiting, c.oldestApproval, c.expired,
-		c.rollbacks, c.holds, c.paused, c.lastPoll, c.outOfSync, c.health,
+		c.rollbacks, c.holds, c.paused, c.lastPoll, c.outOfSync, c.health, c.rowFindings,
 	} {
 		out <- d
 	}
@@ -61,6 +62,7 @@ func (c *deploymentCollector) Collect(out chan<- prometheus.Metric) {
 			c.counters(out, e)
 			c.gauges(out, state, e)
 			c.waiting(out, state, e)
+			c.rows(out, state, e)
 		}
 	}
 }
@@ -89,6 +91,18 @@ func (c *deploymentCollector) gauges(out chan<- prometheus.Metric, state *fsm.St
 	gauge(out, c.outOfSync, truth(fsm.SyncOf(e) == fsm.OutOfSync), e.Name)
 	for h := fsm.HealthUnknown; h <= fsm.Unhealthy; h++ {
 		gauge(out, c.health, truth(e.Health == h), e.Name, h.String())
+	}
+}
+
+func (c *deploymentCollector) rows(out chan<- prometheus.Metric, state *fsm.State, e *fsm.Environment) {
+	counts := map[string]int{fsm.FindingLayerEmpty: 0, fsm.FindingColumnAppeared: 0, fsm.FindingCheckFailed: 0}
+	for rows := range state.WatchedLayers(e.Name) {
+		for _, f := range rows.Findings {
+			counts[f.Code]++
+		}
+	}
+	for code, count := range counts {
+		gauge(out, c.rowFindings, float64(count), e.Name, code)
 	}
 }
 

@@ -172,6 +172,16 @@ groups:
           description: "A data source does not answer as it did when the configuration was staged"
           remedy: "honua environment drift {{ $labels.environment }} names the layer"
 
+      - alert: HonuaRowFindings
+        expr: max by (job, environment, code) (honua_gitops_row_findings) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Database rows of {{ $labels.environment }} need attention: {{ $labels.code }}"
+          description: "A layer is empty, fails a check, or publishes a new column"
+          remedy: "honua environment drift {{ $labels.environment }} names the layer"
+
       - alert: HonuaEnvironmentUnhealthy
         expr: max by (job, environment) (honua_gitops_environment_health{health="Unhealthy"}) == 1
         for: 1m

@@ -32,7 +32,7 @@ type environmentRule func(Environment) []Finding
 // environmentRules returns the rules for environments, the most urgent first.
 func environmentRules() []environmentRule {
 	return []environmentRule{
-		failedRollback, reexposedData, dataProblems, pollError, health, keptPrivate, unlistedChanges,
+		failedRollback, reexposedData, dataProblems, pollError, health, rowFindings, keptPrivate, unlistedChanges,
 		paused, failedDeployment, closedGates, onHold, waitingRevert, planning,
 	}
 }

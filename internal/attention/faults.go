@@ -42,13 +42,15 @@ type Fault struct {
 	Environment string
 	// Layer is empty unless Kind is FaultFile or FaultDatabase.
 	Layer string
-	Cause string
+	// Source is the id of its data source, and Partial means that only some features are affected. Both need format 6.
+	Source  string
+	Partial bool
+	Cause   string
 	// Truncated means that the node reported only some of its faults.
 	Truncated bool
 }
 
-// The replicated state stores a node's faults as one string: "layer ID: CAUSE; data: CAUSE; and N more". Every release
-// writes this encoding.
+// Before format 6, the state has a node's faults only as a string: "layer ID: CAUSE; data: CAUSE; and N more".
 var (
 	faultSeparator = regexp.MustCompile(`; (layer |data: )`)
 	layerFault     = regexp.MustCompile(`(?s)^layer (.+?): (?:data source "[^"]*": )?(.*)$`)

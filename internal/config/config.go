@@ -39,6 +39,8 @@ type Registry struct {
 	DataDirectory string
 	// ProbeInterval is the time between two checks of the services against their data sources.
 	ProbeInterval time.Duration
+	// DataCheckInterval is the time between two looks at the rows of database layers; 0 means never.
+	DataCheckInterval time.Duration
 }
 
 // sections are the sections that environment variables can set.
@@ -144,6 +146,8 @@ func (c *Config) describe(t *table) {
 			"Folder of GeoJSON, GeoPackage and SQLite files. Data sources cannot read other folders.")
 		one(r, "ProbeInterval", span(), &c.Registry.ProbeInterval, defaultsTo("00:00:10"),
 			"How often layers are compared with their data sources.")
+		one(r, "DataCheckInterval", spanOrNever(), &c.Registry.DataCheckInterval, defaultsTo("00:05:00"),
+			"How often the leader checks the rows of database layers; 0 for never.")
 	})
 	t.section("Serilog", c.Serilog.describe)
 	t.section("Logging", c.Logging.describe)

@@ -52,7 +52,7 @@ func TestLoadFullFile(t *testing.T) {
 		UI:       UI{Preview: "approvers"},
 		Auth:     Auth{ReadersWithoutLeader: 24 * time.Hour, OIDC: OIDC{IdentityClaim: "email", GroupsClaim: "groups"}},
 		Backup:   Backup{Directory: "/var/honua/backups", Interval: 6 * time.Hour, Keep: 7},
-		Registry: Registry{DataDirectory: "/var/honua/cluster/data", ProbeInterval: 10 * time.Second},
+		Registry: Registry{DataDirectory: "/var/honua/cluster/data", ProbeInterval: 10 * time.Second, DataCheckInterval: 5 * time.Minute},
 		Serilog:  Serilog{MinimumLevel{Default: "Warning", Override: map[string]string{"Honua.Server.Core.GitOps": "Debug"}}},
 		Logging:  Logging{Format: "json"},
 	}
@@ -112,6 +112,16 @@ func TestVariableReplacesOneListElement(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{"a:1", "c:1", "d:1"}, c.Cluster.Join); diff != "" {
 		t.Errorf("join (-want +got):\n%s", diff)
+	}
+}
+
+func TestDataChecksCanBeTurnedOff(t *testing.T) {
+	for _, never := range []string{`0`, `"0"`, `"00:00:00"`} {
+		file := strings.TrimSuffix(minimal, "}") + `, "Registry": { "DataCheckInterval": ` + never + ` } }`
+		c, err := Parse("f.json", []byte(file), nil)
+		if err != nil || c.Registry.DataCheckInterval != 0 {
+			t.Errorf("%s: got %+v, %v", never, c, err)
+		}
 	}
 }
 

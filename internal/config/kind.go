@@ -71,6 +71,18 @@ func count(high int) kind[int] {
 	}}
 }
 
+// spanOrNever is a span, or zero.
+func spanOrNever() kind[time.Duration] {
+	k := span()
+	k.parse = func(s string) (time.Duration, error) {
+		if d, err := duration.Parse(s); s == "0" || (err == nil && d == 0) {
+			return 0, nil
+		}
+		return span().parse(s)
+	}
+	return k
+}
+
 // span is a duration of a second or more.
 func span() kind[time.Duration] {
 	return kind[time.Duration]{

@@ -43,7 +43,7 @@ func (v Version) Components() []fsm.Component {
 	}
 	settings := v.Model.Settings
 	settings.Sources, settings.Overridden, settings.Ogc.Private = nil, nil, false
-	list := []fsm.Component{{Name: "the settings", Definition: digest(settings, v.Model.About)}}
+	list := []fsm.Component{{Name: fsm.SettingsComponent, Definition: digest(settings, v.Model.About)}}
 	if len(v.Policy) > 0 {
 		list = append(list, fsm.Component{Name: "the policy", Definition: digest(string(v.Policy))})
 	}
@@ -51,7 +51,7 @@ func (v Version) Components() []fsm.Component {
 	for _, s := range v.Model.DataSources {
 		sources[s.ID] = s
 		if s.Data.SHA256 == "" { // each environment has a database of its own, which says nothing about the layers
-			list = append(list, fsm.Component{Name: "data source " + strings.ToLower(s.ID), Definition: digest(s.Type, s.ConnectionString)})
+			list = append(list, fsm.Component{Name: fsm.SourcePrefix + strings.ToLower(s.ID), Definition: digest(s.Type, s.ConnectionString)})
 		}
 	}
 	for _, service := range v.Model.Services {

@@ -107,7 +107,7 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 		plan.Warnings = append(plan.Warnings, problem.Error())
 	}
 	plan.Warnings = append(plan.Warnings, r.After.Warnings...)
-	plan.Migrations = catalog.Migrations(r.Before.Model, r.After.Model, cql.PropertyNames)
+	plan.Migrations = catalog.MigrationsWithData(r.Before.Model, r.After.Model, cql.PropertyNames, changes)
 	if r.Compare == nil {
 		return plan, nil
 	}

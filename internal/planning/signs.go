@@ -16,11 +16,13 @@ type SignRules struct {
 	Feeds []string
 	// WarnOnly means that format 5 is not enabled yet.
 	WarnOnly bool
+	// TablesWarnOnly means that format 6, which brings the signs of database layers, is not enabled yet.
+	TablesWarnOnly bool
 }
 
 // SignRulesOf returns the rules of an environment.
 func SignRulesOf(state *fsm.State, environment string) SignRules {
-	rules := SignRules{WarnOnly: !state.FormatEnabled(fsm.FifthFormat)}
+	rules := SignRules{WarnOnly: !state.FormatEnabled(fsm.FifthFormat), TablesWarnOnly: !state.FormatEnabled(fsm.SixthFormat)}
 	for env, gate := range state.Gates() {
 		if env.Name == environment || gate.Environment == environment {
 			rules.Feeds = append(rules.Feeds, strings.Fields(gate.Feeds)...)
@@ -41,6 +43,12 @@ func (r Request) applySignRules(changes []catalog.LayerData) {
 	for i := range changes {
 		c := &changes[i]
 		c.Feed, c.WarnOnly = rules.isFeed(c.Layer.ID), rules.WarnOnly
+		if c.Table != nil {
+			c.WarnOnly = rules.TablesWarnOnly
+			if c.Table.Replaced && !c.WarnOnly {
+				c.Change.Risk = max(c.Change.Risk, policy.LossIn(r.policyOf(r.Before)).Judge(c.Change))
+			}
+		}
 		if ownLossRule {
 			c.Change.Signs = slices.DeleteFunc(slices.Clone(c.Change.Signs), func(s catalog.Sign) bool { return s.Code == catalog.SignCountDropped })
 		}

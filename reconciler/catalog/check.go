@@ -12,7 +12,7 @@ import (
 // CodeCheckFailed is the code of a problem about a check that fails, or that cannot be evaluated.
 const CodeCheckFailed = "check_failed"
 
-// Check is what a publisher asserts about all rows of a layer's files, hidden ones included. Exactly one of Every, Unique
+// Check is what a publisher asserts about all rows of a layer's data, hidden ones included. Exactly one of Every, Unique
 // and Count is set.
 type Check struct {
 	// Every is a condition in CQL2 text that must be true for each row.
@@ -88,6 +88,7 @@ func missingChecks(checks, other []Check) []Check {
 // The changes of what guards a layer's data.
 const (
 	changeCheckAdded      = "check added"
+	changeCheckHidden     = "check on hidden data"
 	changeCheckRemoved    = "check removed" // or changed
 	changeExpectedAdded   = "expected change added"
 	changeExpectedRemoved = "expected change removed"

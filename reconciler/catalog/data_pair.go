@@ -91,6 +91,23 @@ func pairer(before, after *Model) func(old, next *Layer) DataPair {
 // committed reports whether the data are in the repository.
 func (s *DataSource) committed() bool { return s.Data.SHA256 != "" }
 
+// IsDatabase reports whether the source has tables whose rows change without a commit: PostgreSQL, or an SQLite or
+// GeoPackage file on the nodes. s may be nil.
+func (s *DataSource) IsDatabase() bool {
+	return s != nil && s.Path == "" && !s.committed() && s.Type != TypeGeoJSON
+}
+
+// SameRows reports whether the layer selects the same rows before and after, with the same geometries and ids.
+func (p DataPair) SameRows() bool {
+	return p.SameGeometries() && p.Before.Filter == p.After.Filter && p.Before.IDColumn == p.After.IDColumn &&
+		p.Before.GeometryType == p.After.GeometryType
+}
+
+// SameGeometries reports whether the layer reads the same geometry column of the same table, in the same CRS.
+func (p DataPair) SameGeometries() bool {
+	return p.sameTable() && p.Before.GeometryColumn == p.After.GeometryColumn && p.Before.SRID == p.After.SRID
+}
+
 // committed reports whether the layer reads a file of the repository both before and after.
 func (p DataPair) committed() bool { return p.Old.SHA256 != "" && p.New.SHA256 != "" }
 

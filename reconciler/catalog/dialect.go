@@ -19,8 +19,10 @@ const (
 	// DialectV5 also reads checks, restricts rows and columns as well as layers, and imports data files by stricter
 	// rules. Nodes know it from format 5 of the log on.
 	DialectV5 Dialect = 5
+	// DialectV6 also reads the checks of database layers. Nodes know it from format 6 of the log on.
+	DialectV6 Dialect = 6
 	// NewestDialect is the latest that this build reads.
-	NewestDialect = DialectV5
+	NewestDialect = DialectV6
 )
 
 // Parsed is the result of reading files in a dialect.
@@ -36,6 +38,8 @@ type Parsed struct {
 	Must bool
 	// Ignored is the first place for which Must holds in the dialects before DialectV4 only, or zero.
 	Ignored Problem
+	// Disabled are the layers that the model leaves out, because they or their services are not enabled.
+	Disabled []Layer
 }
 
 // need records a place at which a dialect before DialectV2 would refuse the file or read something else.

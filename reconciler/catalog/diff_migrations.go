@@ -5,9 +5,14 @@ import "fmt"
 // tableKey names a table. With another connection it may be in another database, whatever the id of the data source.
 type tableKey struct{ sourceType, connection, table string }
 
+func tableKeyOf(source *DataSource, layer *Layer) tableKey {
+	return tableKey{source.Type, source.ConnectionString, layer.Table}
+}
+
 // tableUse is what the layers of a model read from a table.
 type tableUse struct {
 	source  string
+	layers  []string
 	columns []string
 	has     map[string]bool
 }
@@ -21,15 +26,16 @@ func (m *Model) tables(filterColumns func(string) []string) (map[tableKey]*table
 		for i := range m.Services[s].Layers {
 			layer := &m.Services[s].Layers[i]
 			source := sources[fold(layer.DataSource)]
-			if source == nil || source.committed() || source.Type == TypeGeoJSON {
+			if !source.IsDatabase() {
 				continue
 			}
-			key := tableKey{source.Type, source.ConnectionString, layer.Table}
+			key := tableKeyOf(source, layer)
 			use := uses[key]
 			if use == nil {
 				use = &tableUse{source: source.ID, has: map[string]bool{}}
 				uses[key], order = use, append(order, key)
 			}
+			use.layers = append(use.layers, layer.ID)
 			columns := append([]string{layer.IDColumn, layer.GeometryColumn}, propertyNames(layer.Properties)...)
 			if filterColumns != nil && layer.Filter != "" {
 				columns = append(columns, filterColumns(layer.Filter)...)
@@ -47,12 +53,21 @@ func (m *Model) tables(filterColumns func(string) []string) (map[tableKey]*table
 // Migrations lists the tables and columns that only the new model names: somebody must have created them first.
 // filterColumns returns the columns in a filter, which this package cannot read. It and the models may be nil.
 func Migrations(before, after *Model, filterColumns func(filter string) []string) (list []string) {
+	return MigrationsWithData(before, after, filterColumns, nil)
+}
+
+// MigrationsWithData is Migrations for a caller that has looked up the tables. It marks what exists already.
+func MigrationsWithData(before, after *Model, filterColumns func(filter string) []string, data []LayerData) (list []string) {
+	fits := map[string]bool{}
+	for _, d := range data {
+		fits[d.Layer.ID] = d.Table != nil && d.Table.Fits
+	}
 	old, _ := orEmpty(before).tables(filterColumns)
 	now, order := orEmpty(after).tables(filterColumns)
 	for _, key := range order {
 		use, earlier := now[key], old[key]
 		if earlier == nil {
-			list = append(list, fmt.Sprintf("%s needs the table %s with %s", use.source, key.table, theColumns(use.columns)))
+			list = append(list, fmt.Sprintf("%s needs the table %s with %s%s", use.source, key.table, theColumns(use.columns), use.mark(fits)))
 			continue
 		}
 		var added []string
@@ -62,8 +77,23 @@ func Migrations(before, after *Model, filterColumns func(filter string) []string
 			}
 		}
 		if len(added) > 0 {
-			list = append(list, fmt.Sprintf("%s needs %s in the table %s", use.source, theColumns(added), key.table))
+			list = append(list, fmt.Sprintf("%s needs %s in the table %s%s", use.source, theColumns(added), key.table, use.mark(fits)))
 		}
 	}
 	return list
+}
+
+// mark returns the suffix for a table that fits all of its layers that were looked up, or "".
+func (u *tableUse) mark(fits map[string]bool) string {
+	mark := ""
+	for _, layer := range u.layers {
+		fit, lookedUp := fits[layer]
+		switch {
+		case fit:
+			mark = " (exists already)"
+		case lookedUp:
+			return ""
+		}
+	}
+	return mark
 }

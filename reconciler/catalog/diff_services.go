@@ -40,13 +40,15 @@ func serviceFields(old, next *Service) (fields fieldList) {
 func (d *differ) layers(before, after *Model, gains *exposureDiff) {
 	old, now := layersByID(before), layersByID(after)
 	pair := pairer(before, after)
+	public := PublicTablesOf(before, after)
 	d.plan.Removal.LayersBefore = before.LayerCount()
 	for layer := range after.layers() {
 		p := pair(old[fold(layer.ID)], layer)
+		exposure := append(gains.changes(p.Before, layer), public.hiddenChecks(p)...)
 		if p.Before == nil {
-			d.addedLayer(p, gains.changes(nil, layer))
+			d.addedLayer(p, exposure)
 		} else {
-			d.modifiedLayer(p, gains.changes(p.Before, layer))
+			d.modifiedLayer(p, exposure)
 		}
 	}
 	for layer := range before.layers() {
@@ -60,11 +62,16 @@ func (d *differ) layers(before, after *Model, gains *exposureDiff) {
 // addedLayer adds a new layer, and says what it shows to whom.
 func (d *differ) addedLayer(p DataPair, exposure []fieldChange) {
 	var columns []string
+	published := *p.After
 	if data := d.data[fold(p.After.ID)]; data != nil {
 		columns = data.Columns
+		if data.Table != nil && data.Table.Key != "" {
+			columns = data.Table.Columns
+			published.IDColumn = data.Table.Key
+		}
 	}
 	s := layerSubject(p.After)
-	s.detail = joinClauses(append(accessClauses(exposure), publication(p.After, p.NewSource, columns)))
+	s.detail = joinClauses(append(accessClauses(exposure), publication(&published, p.NewSource, columns)))
 	d.added(s)
 	for _, c := range exposure {
 		d.judgeField(s, c)
@@ -80,6 +87,9 @@ func (d *differ) modifiedLayer(p DataPair, exposure []fieldChange) {
 	}
 	if !d.data[fold(p.After.ID)].namesColumns() {
 		clauses = append(clauses, words)
+	}
+	if data := d.data[fold(p.After.ID)]; data != nil && data.Table != nil && data.Table.Key != "" && !p.SameRows() {
+		clauses = append(clauses, "ids from "+data.Table.Key)
 	}
 	s := layerSubject(p.After)
 	s.detail = joinClauses(clauses)

@@ -65,7 +65,7 @@ func ParseWith(dialect Dialect, environment string, files []File, data []DataFil
 	p.checkHidingKeys()
 	parsed := Parsed{
 		Model: p.model, Problems: p.problems.sorted(), Dialect: p.problems.earliest(), Need: p.problems.needed, Must: p.problems.must,
-		Ignored: p.problems.ignored,
+		Ignored: p.problems.ignored, Disabled: p.disabled,
 	}
 	if HasErrors(parsed.Problems) {
 		parsed.Model = nil
@@ -106,6 +106,8 @@ type parser struct {
 	named             []string // the paths and patterns of data files, from the root of the configuration
 	unread            []string // files that exist, and were not read
 	patterns, matches int      // the numbers of paths with wildcards, and of their files
+
+	disabled []Layer
 
 	ownIncludes, commonIncludes []value             // the roots of the included files
 	ownLayers                   map[string]Position // by folded id, while the common files are read

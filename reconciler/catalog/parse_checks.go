@@ -17,9 +17,7 @@ func severities() []string { return []string{Error.String(), Warning.String()} }
 func (p *parser) checks(v value, l *Layer) {
 	p.problems.needFrom(DialectV5, v.position(), v.path(), "checks")
 	p.problems.must = true // an earlier dialect would deploy what they refuse
-	if i, found := p.sources[fold(l.DataSource)]; found && p.model.DataSources[i].Path == "" {
-		v.fail(CodeUnsupported, "checks run only on files of the repository, and data source %s has no path; in a database, use constraints",
-			shorten(l.DataSource))
+	if i, found := p.sources[fold(l.DataSource)]; found && !p.supportsChecks(v, &p.model.DataSources[i]) {
 		return
 	}
 	if v.count() > maxChecks {
@@ -29,6 +27,24 @@ func (p *parser) checks(v value, l *Layer) {
 	for element := range v.elements() {
 		l.Checks = append(l.Checks, p.check(element))
 	}
+}
+
+// supportsChecks reports whether checks can run on a data source, and reports a problem if not.
+func (p *parser) supportsChecks(v value, source *DataSource) bool {
+	switch {
+	case source.Path != "":
+		return true
+	case p.problems.dialect < DialectV6:
+		v.fail(CodeUnsupported, "checks run only on files of the repository, and data source %s has no path; in a database, use constraints",
+			shorten(source.ID))
+	case source.IsDatabase():
+		v.needDialect(DialectV6, "checks of a database layer")
+		return true
+	default:
+		v.fail(CodeUnsupported, "checks run only on files of the repository and on databases, and data source %s is neither; "+
+			"commit the file, and name it in path", shorten(source.ID))
+	}
+	return false
 }
 
 func (p *parser) check(v value) Check {

@@ -202,7 +202,9 @@ func (p *parser) hide() {
 	}
 	var shown []Service
 	for i, service := range p.model.Services {
-		if !hidden[i] {
+		if hidden[i] {
+			p.disabled = append(p.disabled, service.Layers...)
+		} else {
 			shown = append(shown, service)
 		}
 	}

@@ -25,7 +25,7 @@ func (c DataChange) text(wide bool) string {
 // loss says how many features are removed, as far as that is known.
 func (c DataChange) loss() string {
 	switch {
-	case c.Before == nil || (!c.Compared && c.After == nil):
+	case c.Before == nil || (!c.Compared && (c.After == nil || (c.Estimated && *c.After >= *c.Before))):
 		return "nobody knows how many features are removed"
 	case c.LostGeometry > 0:
 		return fmt.Sprintf("%s of %s features are removed or lose their geometry", quantity.Number(c.Removed+c.LostGeometry), quantity.Number(*c.Before))
@@ -195,7 +195,11 @@ func (c DataChange) sizes() string {
 			continue
 		}
 		text := quantity.Number(*side.count)
-		if len(parts) == 0 {
+		switch {
+		case len(parts) > 0:
+		case c.WholeTable:
+			text += " rows"
+		default:
 			text += " features"
 		}
 		text += " " + side.when

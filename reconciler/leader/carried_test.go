@@ -80,6 +80,9 @@ func TestEverythingThatANodeReportsIsNews(t *testing.T) {
 		if field.IsList() {
 			served := kept.Get(i).Message().Fields()
 			for k := range served.Len() {
+				if served.Get(k).Name() == "faults" { // see TestFaultsAreRecordedOnce
+					continue
+				}
 				news := proto.CloneOf(said)
 				alter(news.ProtoReflect().Get(field).List().Get(1).Message(), field.Message().Fields().ByName(served.Get(k).Name()))
 				if reported(node, news) {

@@ -70,6 +70,9 @@ type Config struct {
 	Tracer trace.Tracer
 	// Transfer makes another voter the leader. If it is nil, a leader stays although it cannot store a commit.
 	Transfer func(ctx context.Context, nodeID string) error
+	// CheckRows runs the checks of the database layers that an environment's operation changes, and returns the failures
+	// that prevent its activation. If it is nil, they are not checked.
+	CheckRows func(ctx context.Context, state *fsm.State, env *fsm.Environment) []string
 	// WithoutAuth means that nobody can sign in at this node. Private layers then fail before anybody is asked to approve them.
 	WithoutAuth bool
 }

@@ -34,6 +34,8 @@ const (
 	reviewPlan     reviewKind = "plan"
 	reviewAncestry reviewKind = "ancestry"
 	reviewManifest reviewKind = "manifest"
+	// reviewRows is answered by Config.CheckRows, not by a watcher. Its object is the id of an operation.
+	reviewRows reviewKind = "rows"
 )
 
 const (

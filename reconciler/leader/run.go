@@ -58,6 +58,9 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 
 		uploadSlot: make(chan struct{}, 1),
 	}
+	if t.CheckRows != nil {
+		t.planner.rowChecks = map[string]rowCheck{}
+	}
 	defer t.workers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -196,6 +199,8 @@ func (t *tenure) semaphoreFor(action Action) (*semaphore.Weighted, int64) {
 
 func (t *tenure) carryOut(ctx context.Context, action Action, by *reviewer) func() {
 	switch {
+	case action.Review != nil && action.Review.kind == reviewRows:
+		return t.checkRows(ctx, *action.Review)
 	case action.Review != nil:
 		return t.review(ctx, by, *action.Review)
 	case action.Question != nil:

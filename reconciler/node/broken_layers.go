@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -16,12 +17,15 @@ type layerProbes struct {
 type layerProbe struct {
 	epoch, index uint64
 	broken       []string
+	// remote means that some layers are probed in the background.
+	remote bool
 }
 
 func (p *layerProbes) record(of Entry, results []registry.ProbeResult) {
 	probe := layerProbe{epoch: of.Epoch, index: of.ActivationIndex}
 	for _, r := range results {
-		if fails(r) {
+		probe.remote = probe.remote || r.Remote
+		if fails(r) || r.Stalled || (r.Remote && r.Unknown) { // a read replica must not be ready without its database
 			probe.broken = append(probe.broken, r.Layer)
 		}
 	}
@@ -44,10 +48,34 @@ func (p *layerProbes) broken(environment string, epoch, index uint64) ([]string,
 	return probe.broken, true
 }
 
+// needsRefresh reports whether the health of an activation's layers may change before the next search for drift.
+func (p *layerProbes) needsRefresh(s Serving) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	probe := p.byName[s.Environment]
+	return probe.epoch == s.Epoch && probe.index == s.ActivationIndex && (probe.remote || len(probe.broken) > 0)
+}
+
+// scopedProber is a Registry that can probe a part of the layers.
+type scopedProber interface {
+	ProbeLayers(ctx context.Context, environment string, scope registry.ProbeScope) ([]registry.ProbeResult, bool)
+	TakeProbeWork() time.Duration
+}
+
+func (n *Node) probe(ctx context.Context, environment string, scope registry.ProbeScope) ([]registry.ProbeResult, bool) {
+	if prober, ok := n.config.Registry.(scopedProber); ok {
+		return prober.ProbeLayers(ctx, environment, scope)
+	}
+	if scope == registry.ProbeNone {
+		return nil, false
+	}
+	return n.config.Registry.Probe(ctx, environment)
+}
+
 // probeLayers probes what an environment serves, and records which layers are broken.
-func (n *Node) probeLayers(ctx context.Context, environment string) ([]registry.ProbeResult, bool) {
+func (n *Node) probeLayers(ctx context.Context, environment string, scope registry.ProbeScope) ([]registry.ProbeResult, bool) {
 	s, _, _ := n.served(environment) // first, so that old results never pass for those of a newer activation
-	results, ok := n.config.Registry.Probe(ctx, environment)
+	results, ok := n.probe(ctx, environment, scope)
 	if ok {
 		n.probes.record(s.Entry, results)
 	}
@@ -66,6 +94,6 @@ func (n *Node) BrokenLayers(ctx context.Context, environment string) ([]string, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	n.probeLayers(ctx, environment)
+	n.probeLayers(ctx, environment, registry.ProbeAll)
 	return n.probes.broken(environment, s.Epoch, s.ActivationIndex)
 }

@@ -70,6 +70,9 @@ type Config struct {
 	Addresses   Addresses
 	// ProbeInterval is how often the node looks for drift; 0 means 10 s.
 	ProbeInterval time.Duration
+	// InspectRows returns the findings about the rows of an environment's database layers if this node leads, and
+	// otherwise nil; optional.
+	InspectRows func(ctx context.Context, environment string) *pb.RowReport
 	// Backup returns the state of this node's scheduled backups; optional.
 	Backup func() *pb.BackupStatus
 	// Warnings returns what else people have to know of this node, each with the remedy; optional.

@@ -2,7 +2,9 @@ package node
 
 import (
 	"context"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -19,6 +21,8 @@ const (
 	defaultProbeInterval = 10 * time.Second
 	// probeShare limits the cost of a comparison: the pause after it is at least this many times as long.
 	probeShare = 20
+	// maxDatabasePause limits that pause for the probes of many tables.
+	maxDatabasePause = time.Minute
 	// shownDrift is how many differences a message names.
 	shownDrift = 8
 )
@@ -32,6 +36,11 @@ func (n *Node) searchDrift(ctx context.Context) {
 		interval = defaultProbeInterval
 	}
 	for pause := interval; clock.Sleep(ctx, pause); {
+		if prober, ok := n.config.Registry.(scopedProber); ok { // databases were probed during the pause
+			if rest := min(probeShare*prober.TakeProbeWork(), maxDatabasePause) - pause; rest > 0 && !clock.Sleep(ctx, rest) {
+				return
+			}
+		}
 		begun := time.Now()
 		n.LookForDrift(ctx)
 		pause = max(interval, probeShare*time.Since(begun))
@@ -64,21 +73,21 @@ func (n *Node) lookForDrift(ctx context.Context, s Serving, files bool) (inspect
 // report logs and counts new drift, and records the drift that could not be repaired.
 func (n *Node) report(ctx context.Context, s Serving, found inspection) {
 	n.meter.record(s.Environment, found)
-	var broken []string
+	var broken []Drift
 	for _, d := range found.drift {
 		switch {
 		case d.Corrected && d.Kind != DriftFile: // the writer of the files logs this itself
 			n.config.Logger.WarnContext(ctx, msgDriftCorrected, "environment", s.Environment, "kind", d.Kind,
 				"object", d.Object, "problem", d.Message)
 		case !d.Corrected:
-			broken = append(broken, d.text())
+			broken = append(broken, d)
 		}
 	}
 	message := driftMessage(broken)
 	if message == "" && !found.complete {
 		return // an incomplete inspection does not show that all is well
 	}
-	if !n.noteDrift(s, message) {
+	if !n.noteDrift(s, broken) {
 		return
 	}
 	if message == "" {
@@ -97,17 +106,21 @@ func (d Drift) text() string {
 }
 
 // driftMessage returns the first few differences in one line, or "" if there are none.
-func driftMessage(broken []string) string {
-	return strings.Join(quantity.Truncate(broken, shownDrift), "; ")
+func driftMessage(broken []Drift) string {
+	texts := make([]string, len(broken))
+	for i, d := range broken {
+		texts[i] = d.text()
+	}
+	return strings.Join(quantity.Truncate(texts, shownDrift), "; ")
 }
 
 // noteDrift records the result of an inspection, unless another activation is served by now. It reports whether the
 // result is new.
-func (n *Node) noteDrift(inspected Serving, found string) bool {
+func (n *Node) noteDrift(inspected Serving, found []Drift) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	s := n.serves[inspected.Environment]
-	if s.Epoch != inspected.Epoch || s.ActivationIndex != inspected.ActivationIndex || s.drift == found {
+	if s.Epoch != inspected.Epoch || s.ActivationIndex != inspected.ActivationIndex || slices.Equal(s.drift, found) {
 		return false
 	}
 	s.drift = found
@@ -127,7 +140,12 @@ func (n *Node) InspectDrift(ctx context.Context, request *pb.InspectDriftRequest
 			response.Findings = append(response.Findings, &pb.DriftFinding{Kind: DriftCatalog, Object: s.Environment, Message: s.Problem})
 			return response, nil
 		}
+		var rows sync.WaitGroup
+		if n.config.InspectRows != nil {
+			rows.Go(func() { response.Rows = n.config.InspectRows(ctx, s.Environment) })
+		}
 		found, err := n.lookForDrift(ctx, s, true)
+		rows.Wait()
 		if err != nil {
 			return nil, status.FromContextError(err).Err()
 		}

@@ -37,6 +37,11 @@ type Drift struct {
 	Message string
 	// Corrected means that the node has repaired it.
 	Corrected bool
+
+	// These describe drift of the kind DriftSource: the layer's data source, whether that is a database server, and
+	// whether only some features are affected.
+	source          string
+	remote, partial bool
 }
 
 // inspection is the result of looking at one environment.
@@ -60,18 +65,18 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 		found.digest = bundle.Digest(encoded)
 		found.drift = append(found.drift, n.inspectCatalog(ctx, s, encoded)...)
 	}
+	scope := registry.ProbeDue
 	if files {
+		scope = registry.ProbeAll
 		found.drift = append(found.drift, n.inspectFiles(ctx, s.Environment)...)
 		found.drift = append(found.drift, n.inspectIndexes(ctx, s.Environment)...)
 	}
-	results, ok := n.probeLayers(ctx, s.Environment)
+	results, ok := n.probeLayers(ctx, s.Environment, scope)
 	if (files || slices.ContainsFunc(results, n.failsOnDataFile(s.Environment))) && n.repairData(ctx, s.Environment) {
 		found.drift = append(found.drift, Drift{Kind: DriftContent, Object: s.Environment, Message: "a data file was damaged or missing on this node's disk", Corrected: true})
-		results, ok = n.probeLayers(ctx, s.Environment)
+		results, ok = n.probeLayers(ctx, s.Environment, scope)
 	}
-	for _, r := range results {
-		found.drift = append(found.drift, driftOf(r)...)
-	}
+	found.drift = append(found.drift, layerDrift(results)...)
 	found.complete = ok && ctx.Err() == nil
 	found.drift = append(found.drift, n.inspectCopies(ctx, s.Environment)...)
 	return found
@@ -101,10 +106,17 @@ func (n *Node) failsOnDataFile(environment string) func(registry.ProbeResult) bo
 func driftOf(r registry.ProbeResult) []Drift {
 	var found []Drift
 	if fails(r) {
-		found = append(found, Drift{Kind: DriftSource, Object: r.Layer, Message: r.Reason})
+		found = append(found, Drift{Kind: DriftSource, Object: r.Layer, Message: r.Reason, source: r.Source, remote: r.Remote})
 	}
 	if r.Damaged != "" {
-		found = append(found, Drift{Kind: DriftSource, Object: r.Layer, Message: r.Damaged})
+		found = append(found, Drift{Kind: DriftSource, Object: r.Layer, Message: r.Damaged, source: r.Source, remote: r.Remote, partial: true})
+	}
+	return found
+}
+
+func layerDrift(results []registry.ProbeResult) (found []Drift) {
+	for _, r := range results {
+		found = append(found, driftOf(r)...)
 	}
 	return found
 }

@@ -253,14 +253,14 @@ func TestDriftOfAnUnknownEnvironment(t *testing.T) {
 func TestDriftOfAnEarlierActivationIsDropped(t *testing.T) {
 	n := &Node{serves: map[string]serving{}, advanced: make(chan struct{})}
 	n.note("production", serving{Entry: Entry{ActivationIndex: 4}})
-	if n.noteDrift(Serving{Environment: "production", ActivationIndex: 3}, "layer roads: gone") {
+	if n.noteDrift(Serving{Environment: "production", ActivationIndex: 3}, []Drift{{Kind: DriftSource, Object: "roads"}}) {
 		t.Error("the drift of activation 3 was put down to activation 4")
 	}
 }
 
 func TestDriftMessageIsBounded(t *testing.T) {
-	many := strings.Split("a b c d e f g h i j", " ")
-	if got, want := driftMessage(many), "a; b; c; d; e; f; g; h; and 2 more"; got != want {
+	many := slices.Repeat([]Drift{{Kind: DriftSource, Object: "a", Message: "gone"}}, 10)
+	if got, want := driftMessage(many), strings.Repeat("layer a: gone; ", 8)+"and 2 more"; got != want {
 		t.Errorf("%q, not %q", got, want)
 	}
 }

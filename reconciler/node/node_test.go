@@ -307,7 +307,7 @@ func TestWhatANodeHasReached(t *testing.T) {
 			t.Errorf("%v: %t", request, !want)
 		}
 	}
-	if n.noteDrift(Serving{Environment: "production", Epoch: 1, ActivationIndex: 4}, "layer roads: gone") {
+	if n.noteDrift(Serving{Environment: "production", Epoch: 1, ActivationIndex: 4}, []Drift{{Kind: DriftSource, Object: "roads"}}) {
 		t.Error("the drift from before a restore was put down to what is served now")
 	}
 }

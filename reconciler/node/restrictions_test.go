@@ -141,15 +141,15 @@ func TestRestrictionsOnDiskOutlastAnOlderState(t *testing.T) {
 	}
 }
 
-// An unchanged layer that is broken already does not stop a version that only narrows exposure. It stops any other.
-func TestNarrowingPassesAnUnrelatedOutage(t *testing.T) {
+// I25
+func TestOnlyChangedLayersFailStaging(t *testing.T) {
 	const sources = `{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"points.geojson"},{"id":"bus","type":"GeoJSON","connectionString":"buses.geojson"}]}`
 	metadata := func(member string) string {
 		const rest = `"title":"t","geometryType":"Point","srid":4326`
 		return `{"services":[{"id":"s","title":"s","layers":[{"id":"buses","datasource":"bus",` + rest + `},{"id":"cities","datasource":"files",` + rest + member + `}]}]}`
 	}
 	for member, accepted := range map[string]bool{
-		`,"access":"private"`: true, `,"description":"d"`: false,
+		`,"access":"private"`: true, `,"description":"d"`: true, `,"idColumn":"name"`: true, `,"idColumn":"missing"`: false,
 	} {
 		l := newAccessLab(t)
 		buses := filepath.Join(l.dir, "data", "buses.geojson")

@@ -31,15 +31,3 @@ func (n *Node) checkAccess(environment string, op *fsm.Operation, model *catalog
 		"upgrade all nodes, run `honua cluster finish-upgrade`, and commit again"
 	return ignored
 }
-
-// onlyNarrows reports whether a version revokes some of the access that the active version grants, and adds none. Such a
-// change can be as urgent as a rollback, so it must not be blocked by an unchanged layer that is already broken.
-func (n *Node) onlyNarrows(environment string, model *catalog.Model) bool {
-	active, release, found := n.config.Registry.Current(environment)
-	if !found {
-		return false
-	}
-	defer release()
-	restrictions, known := n.Restrictions(environment, active.Digest())
-	return known && catalog.OnlyNarrows(active.Model().Restricted(restrictions), model)
-}

@@ -14,6 +14,7 @@ func TestJudge(t *testing.T) {
 	fine := registry.ProbeResult{Layer: "fine", OK: true, PassedAtStaging: true}
 	broken := registry.ProbeResult{Layer: "broken", PassedAtStaging: true, Reason: "no answer"}
 	unknown := registry.ProbeResult{Layer: "unknown", PassedAtStaging: true, Reason: "the time is over", Unknown: true}
+	locked := registry.ProbeResult{Layer: "locked", PassedAtStaging: true, Reason: "for minutes", Stalled: true}
 	before := registry.ProbeResult{Layer: "before", Reason: "was so already"}
 	damaged := registry.ProbeResult{Layer: "damaged", OK: true, PassedAtStaging: true, Damaged: "feature 7 has no geometry"}
 	for name, test := range map[string]struct {
@@ -24,7 +25,8 @@ func TestJudge(t *testing.T) {
 		"nothing to ask":                          {nil, true, false, nil},
 		"fine":                                    {[]registry.ProbeResult{fine, fine}, true, false, nil},
 		"broken":                                  {[]registry.ProbeResult{fine, broken}, true, true, []string{"layer broken: no answer"}},
-		"not asked in time":                       {[]registry.ProbeResult{fine, unknown}, false, false, nil},
+		"not asked in time":                       {[]registry.ProbeResult{fine, unknown}, true, false, nil},
+		"a lock causes no rollback (I25)":         {[]registry.ProbeResult{locked}, true, false, []string{"layer locked: for minutes"}},
 		"broken, and others not asked in time":    {[]registry.ProbeResult{broken, unknown}, true, true, []string{"layer broken: no answer"}},
 		"others not asked in time, and broken":    {[]registry.ProbeResult{unknown, broken}, true, true, []string{"layer broken: no answer"}},
 		"what had not passed at staging is known": {[]registry.ProbeResult{fine, before}, true, false, []string{"layer before: was so already"}},
@@ -61,7 +63,11 @@ func TestStatusHasAllThatTheNodeKnows(t *testing.T) {
 		prototest.Has(t, got, `node_id: "n1" incarnation: "i1" version: "v1" applied_index: %d state_hash_index: %[1]d now_ms: 5 started_ms: 5
 			raft_address: "raft" grpc_address: "grpc" http_address: "http" gossip_address: "gossip" settings_digest: "digest" settings: "file"
 			own_settings { key: "key" value: "value" } backup {} warnings: "warning" removed_data: "the log" free_bytes: 7 serves {}`, l.index)
-		prototest.Equal(t, got.GetServes()[0], `environment: %q epoch: 2 activation_index: 3 digest: %q healthy: %t message: %q`, labEnvironment, digest, problem == "", problem)
+		health := "healthy: true"
+		if problem != "" {
+			health = `message: "it is broken" faults { kind: "node" message: "it is broken" }`
+		}
+		prototest.Equal(t, got.GetServes()[0], `environment: %q epoch: 2 activation_index: 3 digest: %q %s`, labEnvironment, digest, health)
 		if err != nil {
 			t.Error(err)
 		}

@@ -11,6 +11,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // message is what people read, before it has the format of a target. Texts may come from a repository or from a user,
@@ -54,6 +55,7 @@ func compose(console string, events []*fsm.Event) message {
 	}
 	m.add("Node", e.NodeID)
 	m.add("Environment", e.Environment)
+	m.add("Layers", quantity.List(strings.Fields(e.Layers), listed))
 	m.add("Deployment", e.DeploymentID)
 	m.add("Commit", strings.TrimSpace(short(e.Commit)+" "+e.Summary))
 	m.add("Author", e.Author)
@@ -305,7 +307,7 @@ func urgency(kind fsm.EventKind) int {
 		return -1
 	case fsm.EventApproval, fsm.EventReminder:
 		return 0
-	case fsm.EventFailed, fsm.EventDegraded, fsm.EventRolledBack, fsm.EventExpired:
+	case fsm.EventFailed, fsm.EventDegraded, fsm.EventDataAlert, fsm.EventRolledBack, fsm.EventExpired:
 		return 1
 	default:
 		return 2

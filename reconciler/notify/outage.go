@@ -2,7 +2,7 @@ package notify
 
 import "github.com/honua-io/honua-gitops/fsm"
 
-// outageText has the texts of an event about a node or the Git server.
+// outageText has the texts of an event about a node, the Git server or the rows of a database.
 type outageText struct{ title, why, command string }
 
 func outageTextOf(e *fsm.Event) (outageText, bool) {
@@ -23,6 +23,18 @@ func outageTextOf(e *fsm.Event) (outageText, bool) {
 		}, true
 	case fsm.EventGitBack:
 		return outageText{"Git is back", "New commits are deployed again.", "honua status"}, true
+	case fsm.EventDataAlert:
+		return outageText{
+			"Data alert: " + e.Environment,
+			"Two runs in a row found this in the database. The rows are served as they are, and a rollback does not restore them.",
+			"honua environment drift " + e.Environment,
+		}, true
+	case fsm.EventDataCleared:
+		return outageText{
+			"Data alert cleared: " + e.Environment,
+			"This no longer applies, because the rows or the layer have changed.",
+			"honua environment drift " + e.Environment,
+		}, true
 	}
 	return outageText{}, false
 }

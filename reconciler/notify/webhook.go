@@ -31,6 +31,7 @@ type webhookData struct {
 	Why               string     `json:"why"`
 	Environment       string     `json:"environment"`
 	NodeID            string     `json:"nodeId,omitempty"`
+	Layers            []string   `json:"layers,omitempty"`
 	DeploymentID      string     `json:"deploymentId"`
 	Commit            string     `json:"commit"`
 	Author            string     `json:"author"`
@@ -75,6 +76,7 @@ func (s *sender) postWebhook(ctx context.Context, to *fsm.Notification, m *messa
 		data.Until, data.AskedAgain = known(e.Until), e.AskedAgain
 		data.Reexposed = e.Reexposed
 		data.NodeID = e.NodeID
+		data.Layers = strings.Fields(e.Layers)
 		if e.EarlierID != "" {
 			data.Earlier = &webhookEarlier{DeploymentID: e.EarlierID, Message: e.EarlierSummary, BeginsAt: known(e.EarlierBegins)}
 		}

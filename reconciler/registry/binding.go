@@ -24,6 +24,8 @@ type binding struct {
 	key     string
 
 	open atomic.Pointer[opened]
+	// probes limits the background probes of a database server.
+	probes lanes
 
 	// token is a lock for the fields below. It is a channel, so that a request that waits for it can give up when
 	// its context ends.
@@ -70,6 +72,9 @@ func (m *binder) bind(layer *catalog.Layer) *binding {
 	b := m.shared[[2]string{source.ID, key}]
 	if b == nil {
 		b = &binding{spec: *source, driver: driver, registry: m.registry, index: index, dataset: dataset, key: key, token: make(chan struct{}, 1)}
+		if source.Type == catalog.TypePostgreSQL {
+			b.probes = newLanes(probesPerLane)
+		}
 		m.shared[[2]string{source.ID, key}] = b
 		m.all = append(m.all, b)
 	}
@@ -108,8 +113,6 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 	if b.driver == nil {
 		return nil, fmt.Errorf("data source %q: %w %q", b.spec.ID, ErrUnknownType, b.spec.Type)
 	}
-	ctx, cancel := b.openContext(ctx)
-	defer cancel()
 	expanded, err := b.registry.expander.expand(b.spec.ConnectionString)
 	if err != nil {
 		return nil, fmt.Errorf("data source %q: %w", b.spec.ID, err)
@@ -117,6 +120,8 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 	if b.spec.Type != catalog.TypePostgreSQL && b.registry.namesStoredFile(expanded.value) {
 		return nil, fmt.Errorf("data source %q: %w: it names a file that came with a commit; use path for those", b.spec.ID, ErrConnectionString)
 	}
+	ctx, cancel := b.openContext(ctx, expanded.value)
+	defer cancel()
 	key := expanded.value
 	if strings.Contains(b.spec.ConnectionString, "${file:") {
 		key += "\x00" + b.spec.ConnectionString // files that are equal now can rotate apart
@@ -139,8 +144,11 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 
 // openContext ends at the open timeout or at the caller's deadline, but not when the caller's context is
 // cancelled.
-func (b *binding) openContext(ctx context.Context) (context.Context, context.CancelFunc) {
+func (b *binding) openContext(ctx context.Context, connectionString string) (context.Context, context.CancelFunc) {
 	end := time.Now().Add(b.registry.config.OpenTimeout)
+	if driver, ok := b.driver.(FailoverDriver); ok {
+		end = end.Add(driver.FailoverTimeout(connectionString))
+	}
 	if deadline, ok := ctx.Deadline(); ok && deadline.Before(end) {
 		end = deadline
 	}

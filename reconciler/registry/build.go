@@ -27,8 +27,10 @@ type BuildInput struct {
 	Model           *catalog.Model // as catalog.Parse returns it
 	Checks          Checks
 	// OnlyChanged leaves out of the strict checks the layers that the environment serves in the same way already. If they are
-	// broken, the new catalog makes nothing worse, and a rollback must not wait for them.
+	// broken, the new catalog makes nothing worse (I25).
 	OnlyChanged bool
+	// Active is the model with which OnlyChanged compares, if this registry lags and does not serve it yet.
+	Active *catalog.Model
 }
 
 // Build makes a catalog. It returns all problems at once; the catalog is nil if and only if one of them is an Error.
@@ -46,12 +48,22 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 	c.bindings = bindings.all
 	slices.SortStableFunc(c.bindings, func(a, b *binding) int { return a.index - b.index })
 	r.adopt(c)
+	var unchanged map[*Layer]*Layer
+	if current, release, ok := r.Current(in.Environment); ok {
+		defer release()
+		unchanged = c.unchangedFrom(current)
+	}
 	if in.Checks == Strict && !catalog.HasErrors(problems) {
-		problems = append(problems, r.checkSources(ctx, c, r.layersToCheck(c, in.OnlyChanged))...)
+		problems = append(problems, r.checkSources(ctx, c, r.layersToCheck(c, in, unchanged))...)
 	}
 	if catalog.HasErrors(problems) {
 		c.Release()
 		return nil, problems
+	}
+	for layer, served := range unchanged {
+		if layer.unchecked || in.Checks == Structural {
+			layer.inherit(served)
+		}
 	}
 	return c, problems
 }
@@ -62,7 +74,7 @@ func (c *Catalog) addLayers(bindings *binder) []catalog.Problem {
 	for s := range c.model.Services {
 		service := &c.model.Services[s]
 		for l := range service.Layers {
-			layer := &Layer{definition: &service.Layers[l], index: layerIndex{s, l}}
+			layer := &Layer{definition: &service.Layers[l], index: layerIndex{s, l}, health: new(layerHealth)}
 			layer.binding = bindings.bind(layer.definition)
 			if layer.binding == nil {
 				problems = append(problems, layer.problem(geo.Finding{

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -16,39 +18,106 @@ import (
 // layerCheck is the result of comparing one layer with its source.
 type layerCheck struct {
 	layer    *Layer
+	started  time.Time
 	findings []geo.Finding
 	err      error // why the source could not be read
 	cut      bool  // the context ended before the source answered
 }
 
+// checksPerServer is how many layers of one database server are checked at the same time.
+const checksPerServer = 4
+
 // checkLayers compares layers with their live sources, several sources at a time, and returns the results in the
-// order of the layers. If patience is not 0, it limits each check, and a source that fails one is not asked again:
-// its remaining layers get the same error. If patience is 0, only the context limits the checks.
-func (r *Registry) checkLayers(ctx context.Context, c *Catalog, layers []*Layer, patience time.Duration) []layerCheck {
+// order of the layers.
+func (r *Registry) checkLayers(ctx context.Context, layers []*Layer, mode checkMode) []layerCheck {
 	checks := make([]layerCheck, len(layers))
-	bySource := make(map[*binding][]int)
+	var order []*binding
+	bySource := make(map[*binding][]*layerCheck)
 	for i, layer := range layers {
 		checks[i].layer = layer
-		bySource[layer.binding] = append(bySource[layer.binding], i)
+		if bySource[layer.binding] == nil {
+			order = append(order, layer.binding)
+		}
+		bySource[layer.binding] = append(bySource[layer.binding], &checks[i])
 	}
-	var group sync.WaitGroup
-	slots := make(chan struct{}, r.config.Parallel)
-	for _, b := range c.bindings {
-		slots <- struct{}{}
-		group.Go(func() {
-			defer func() { <-slots }()
-			var failed error
-			var round inspection
-			for _, i := range bySource[b] {
-				if failed == nil || patience == 0 {
-					checks[i].findings, failed = checks[i].layer.checkWithin(ctx, patience, &round)
-				}
-				checks[i].err, checks[i].cut = failed, failed != nil && ctx.Err() != nil
-			}
+	var group errgroup.Group
+	group.SetLimit(r.config.Parallel)
+	for _, b := range order {
+		group.Go(func() error {
+			checkSource(ctx, bySource[b], mode)
+			return nil
 		})
 	}
-	group.Wait()
+	_ = group.Wait() // the errors are in the results
 	return checks
+}
+
+// checkSource fills in the results for the layers of one source. A server that is unreachable is not asked again.
+func checkSource(ctx context.Context, checks []*layerCheck, mode checkMode) {
+	if !checks[0].layer.Remote() {
+		var round inspection
+		for _, check := range checks {
+			*check = check.layer.checkIn(ctx, mode, &round)
+		}
+		return
+	}
+	var unreachable atomic.Pointer[error]
+	var group errgroup.Group
+	group.SetLimit(checksPerServer)
+	for _, check := range checks {
+		group.Go(func() error {
+			if err := unreachable.Load(); err != nil {
+				check.started = time.Now()
+				check.err = *err
+				return nil
+			}
+			*check = check.layer.checkIn(ctx, mode, new(inspection))
+			if errors.Is(check.err, ErrUnreachable) {
+				unreachable.Store(&check.err)
+			}
+			return nil
+		})
+	}
+	_ = group.Wait() // the errors are in the results
+}
+
+// checkMode says how long a check waits.
+type checkMode int
+
+const (
+	// forStaging waits for locks and slow sources until the context is done.
+	forStaging checkMode = iota
+	// forProbe does not wait for locks, and gives each layer its own deadline.
+	forProbe
+)
+
+// checkIn compares the layer with its live source.
+func (l *Layer) checkIn(ctx context.Context, mode checkMode, round *inspection) layerCheck {
+	bounded := ctx
+	timeout := l.probeTimeout()
+	if mode == forProbe {
+		var cancel context.CancelFunc
+		bounded, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+	result := layerCheck{layer: l, started: time.Now()}
+	result.findings, result.err = l.check(bounded, mode, round)
+	switch {
+	case result.err == nil:
+	case ctx.Err() != nil:
+		result.cut = true
+	case bounded.Err() != nil:
+		result.err = fmt.Errorf("data source %q: %w: it does not answer within %v", l.definition.DataSource, ErrTimeout, timeout)
+	}
+	return result
+}
+
+// probeTimeout is long for a database, so that a slow view that still answers its clients passes.
+func (l *Layer) probeTimeout() time.Duration {
+	if l.Remote() {
+		return stallLimit
+	}
+	return l.binding.registry.config.OpenTimeout
 }
 
 // checkSources returns the problems of the layers: one for each finding, and one for each source that cannot be
@@ -56,7 +125,8 @@ func (r *Registry) checkLayers(ctx context.Context, c *Catalog, layers []*Layer,
 func (r *Registry) checkSources(ctx context.Context, c *Catalog, layers []*Layer) []catalog.Problem {
 	var problems []catalog.Problem
 	failed := make(map[*binding][]layerCheck)
-	for _, check := range r.checkLayers(ctx, c, layers, 0) {
+	for _, check := range r.checkLayers(ctx, layers, forStaging) {
+		check.layer.health.record(check)
 		if check.err != nil {
 			failed[check.layer.binding] = append(failed[check.layer.binding], check)
 		}

@@ -25,6 +25,8 @@ type Discovery struct {
 	Count     int
 	Estimated bool
 	Extent    *geo.BBox // nil if it is not known
+	// Table is zero unless the source is a database.
+	Table Table
 	// Findings are those of Check for the completed layer.
 	Findings []geo.Finding
 }
@@ -44,4 +46,37 @@ func (l *Layer) Discover(ctx context.Context) (Discovery, error) {
 		return Discovery{}, l.binding.fail(open, err)
 	}
 	return found, nil
+}
+
+// TableLister is a Source that can list its tables.
+type TableLister interface {
+	// ListTables returns the tables and views of all schemas, sorted, without those of the system and of extensions.
+	ListTables(ctx context.Context) ([]ListedTable, error)
+}
+
+// ListedTable is a table or view of a database.
+type ListedTable struct {
+	Schema, Name string
+	// OnSearchPath means that the name alone finds it.
+	OnSearchPath bool
+	HasGeometry  bool
+	// Partition means that another table includes its rows.
+	Partition bool
+}
+
+// ListTables lists the tables of the layer's source. The error wraps errors.ErrUnsupported if it is no TableLister.
+func (l *Layer) ListTables(ctx context.Context) ([]ListedTable, error) {
+	open, err := l.binding.source(ctx)
+	if err != nil {
+		return nil, err
+	}
+	lister, ok := open.entry.source.(TableLister)
+	if !ok {
+		return nil, fmt.Errorf("list the tables of data source %q: %w", l.definition.DataSource, errors.ErrUnsupported)
+	}
+	tables, err := lister.ListTables(ctx)
+	if err != nil {
+		return nil, l.binding.fail(open, err)
+	}
+	return tables, nil
 }

@@ -10,6 +10,12 @@ import (
 var (
 	// ErrBusy is the ErrUnavailable of a source that works, but had no free connection in time.
 	ErrBusy = fmt.Errorf("%w", geo.ErrUnavailable)
+	// ErrLocked is the ErrUnavailable of a table that another session has locked.
+	ErrLocked = fmt.Errorf("%w", geo.ErrUnavailable)
+	// ErrTimeout is the ErrUnavailable of a source that did not answer in time.
+	ErrTimeout = fmt.Errorf("%w", geo.ErrUnavailable)
+	// ErrUnreachable is the ErrUnavailable of a server that accepts no connection. It affects all layers of the source.
+	ErrUnreachable = fmt.Errorf("%w", geo.ErrUnavailable)
 	// ErrConnectionString says that a connection string cannot be understood or expanded on this node.
 	ErrConnectionString = errors.New("invalid connection string")
 	// ErrUnknownType says that no driver is known for a data source's type.
@@ -17,3 +23,8 @@ var (
 	// ErrConfig says that a Config cannot be used.
 	ErrConfig = errors.New("invalid registry configuration")
 )
+
+// isStall reports whether an error is a lock or a timeout. These usually pass, and say nothing about a layer's definition.
+func isStall(err error) bool {
+	return errors.Is(err, ErrLocked) || errors.Is(err, ErrTimeout) || errors.Is(err, ErrBusy)
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -130,21 +131,19 @@ func (x expansion) redact(text string) string {
 	return text
 }
 
-// redactError returns an error without expanded values in its text. err is not nil. errors.Is still finds the sentinel that err
+// redactError returns an error without expanded values in its text. err is not nil. errors.Is still finds the sentinels that err
 // wraps, but not err itself, because its text may hold a secret.
 func (x expansion) redactError(err error) error {
 	if len(x.secrets) == 0 {
 		return err
 	}
-	var kind error
-	sentinels := []error{context.Canceled, ErrBusy, geo.ErrUnavailable, ErrConnectionString, geo.ErrFeatureNotFound, geo.ErrCRS, geo.ErrCursor, context.DeadlineExceeded}
-	for _, sentinel := range sentinels {
-		if errors.Is(err, sentinel) {
-			kind = sentinel
-			break
-		}
+	sentinels := []error{
+		context.Canceled, context.DeadlineExceeded, errors.ErrUnsupported,
+		ErrBusy, ErrLocked, ErrTimeout, ErrUnreachable, ErrConnectionString,
+		geo.ErrUnavailable, geo.ErrFeatureNotFound, geo.ErrCRS, geo.ErrCursor,
 	}
-	return redactedError{text: x.redact(err.Error()), kind: kind}
+	wrapped := slices.DeleteFunc(sentinels, func(sentinel error) bool { return !errors.Is(err, sentinel) })
+	return redactedError{text: x.redact(err.Error()), kind: errors.Join(wrapped...)}
 }
 
 type redactedError struct {

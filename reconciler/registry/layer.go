@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"sync/atomic"
@@ -26,6 +25,8 @@ type Layer struct {
 	filter atomic.Pointer[cql.Filter]
 	// unchecked means that the strict checks left it out.
 	unchecked bool
+	// health is shared with the unchanged layer of the previous catalog.
+	health *layerHealth
 }
 
 // layerIndex is the position of the layer in metadata.json, which problems name.
@@ -152,27 +153,13 @@ func (l *Layer) Version(ctx context.Context) (string, error) {
 	return version, nil
 }
 
-// checkWithin is check with its own time limit; 0 means none.
-func (l *Layer) checkWithin(ctx context.Context, patience time.Duration, round *inspection) ([]geo.Finding, error) {
-	if patience == 0 {
-		return l.check(ctx, round)
-	}
-	bounded, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	findings, err := l.check(bounded, round)
-	if err != nil && ctx.Err() == nil && bounded.Err() != nil {
-		return findings, fmt.Errorf("data source %q: %w: it does not answer within %v", l.definition.DataSource, geo.ErrUnavailable, patience)
-	}
-	return findings, err
-}
-
 // check compares the layer with its live source.
-func (l *Layer) check(ctx context.Context, round *inspection) ([]geo.Finding, error) {
+func (l *Layer) check(ctx context.Context, mode checkMode, round *inspection) ([]geo.Finding, error) {
 	open, err := l.binding.source(ctx)
 	if err != nil {
 		return nil, err
 	}
-	findings, err := round.of(ctx, open.entry.source, l.definition)
+	findings, err := round.of(ctx, open.entry.source, l.definition, mode)
 	for i := range findings {
 		if !l.binding.registry.config.QuoteFeatures {
 			findings[i] = geo.Redact(findings[i])

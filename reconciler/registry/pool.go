@@ -26,6 +26,8 @@ type pooled struct {
 	holders int // guarded by pool.mu
 	token   chan struct{}
 	source  Source // nil until opened; guarded by token until then
+	// scans limits the queries that read whole tables.
+	scans lanes
 }
 
 func newPool() *pool { return &pool{open: make(map[poolKey]*pooled)} }
@@ -48,7 +50,7 @@ func (p *pool) hold(key poolKey) *pooled {
 	defer p.mu.Unlock()
 	entry := p.open[key]
 	if entry == nil {
-		entry = &pooled{key: key, token: make(chan struct{}, 1)}
+		entry = &pooled{key: key, token: make(chan struct{}, 1), scans: newLanes(1)}
 		p.open[key] = entry
 	}
 	entry.holders++

@@ -18,29 +18,94 @@ type ProbeResult struct {
 	// Damaged names features that are served without their geometry, or is empty if none is known. They do not make OK
 	// false.
 	Damaged string
-	// Unknown says that the probe ended before the source answered. OK is false then, but says nothing about the layer.
+	// Unknown says that no probe has finished yet, or that the layer has been Stalled for less than a minute. OK is false
+	// then, but the layer has no fault.
 	Unknown bool
+	// Stalled says that the latest probe met a lock or a timeout.
+	Stalled bool
+	// Remote says that the layer reads a database server.
+	Remote bool
 }
 
-// Probe repeats the staging checks on what an environment serves. It returns one result for each layer, in their order, or
-// false if the environment serves nothing. Each source has to answer within the open timeout, so that one that hangs does
-// not prevent the results of the others.
+// ProbeScope selects the layers that are probed.
+type ProbeScope int
+
+const (
+	// ProbeAll selects every layer.
+	ProbeAll ProbeScope = iota
+	// ProbeDue leaves out the slow layers that worked a short time ago.
+	ProbeDue
+	// ProbeFailing selects the layers that failed their latest probe.
+	ProbeFailing
+	// ProbeStaged selects the layers that were checked at staging.
+	ProbeStaged
+	// ProbeNone only returns the latest results.
+	ProbeNone
+)
+
+func (s ProbeScope) selects(c *Catalog, l *Layer) bool {
+	switch s {
+	case ProbeAll:
+		return true
+	case ProbeDue:
+		return !l.Remote() || !l.health.resting()
+	case ProbeFailing:
+		return l.Failing() && !l.Committed() // a file of the repository must be repaired first
+	case ProbeStaged:
+		return c.checks == Strict && !l.unchecked
+	default:
+		return false
+	}
+}
+
+// Probe is ProbeLayers for all layers.
 func (r *Registry) Probe(ctx context.Context, environment string) ([]ProbeResult, bool) {
+	return r.ProbeLayers(ctx, environment, ProbeAll)
+}
+
+// ProbeLayers repeats the staging checks on some layers of an environment. It returns the latest result of every layer, in
+// their order, or false if the environment serves nothing. Each layer has its own deadline.
+//
+// Except for ProbeStaged, databases are probed in the background. ProbeAll waits for them briefly, and
+// the other scopes do not wait, so a later call has their results.
+func (r *Registry) ProbeLayers(ctx context.Context, environment string, scope ProbeScope) ([]ProbeResult, bool) {
 	current, release, ok := r.Current(environment)
 	if !ok {
 		return nil, false
 	}
 	defer release()
-	checks := r.checkLayers(ctx, current, current.layers, r.config.OpenTimeout)
-	results := make([]ProbeResult, len(checks))
-	for i, check := range checks {
-		reason := check.reason()
-		results[i] = ProbeResult{
-			Layer: check.layer.definition.ID, Source: check.layer.definition.DataSource,
-			OK: reason == "", PassedAtStaging: current.checks == Strict && !check.layer.unchecked, Reason: reason, Damaged: check.damagedFeatures(), Unknown: check.cut,
+	var foreground []*Layer
+	var background []<-chan struct{}
+	for _, layer := range current.layers {
+		switch {
+		case !scope.selects(current, layer):
+		case layer.Remote() && scope != ProbeStaged:
+			background = append(background, r.probeInBackground(ctx, current, layer))
+		default:
+			foreground = append(foreground, layer)
 		}
 	}
+	for _, check := range r.checkLayers(ctx, foreground, forProbe) {
+		check.layer.health.record(check)
+	}
+	if scope == ProbeAll {
+		waitForAll(ctx, background)
+	}
+	results := make([]ProbeResult, len(current.layers))
+	for i, layer := range current.layers {
+		results[i] = layer.health.result(layer)
+		results[i].PassedAtStaging = ProbeStaged.selects(current, layer)
+	}
 	return results, true
+}
+
+// Failing reports whether the layer's latest probe failed, also because of a lock or a timeout.
+func (l *Layer) Failing() bool { return l.health.failing() }
+
+// Check compares the layer with its live source. It does not wait for locks, and does not affect the layer's health.
+func (l *Layer) Check(ctx context.Context) ([]geo.Finding, error) {
+	result := l.checkIn(ctx, forProbe, new(inspection))
+	return result.findings, result.err
 }
 
 // damagedFeatures names the features that the source cannot show completely. Those of a committed file were in the plan, and

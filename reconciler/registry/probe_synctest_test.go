@@ -30,7 +30,7 @@ func (s hangingSource) Check(ctx context.Context, _ *catalog.Layer) ([]geo.Findi
 	return nil, ctx.Err()
 }
 
-// A probe waits only once for a source that hangs. All its layers report that, and other sources are still checked.
+// Each layer of a source that hangs has its own deadline, and other sources are still checked.
 func TestProbeGivesUpAHangingSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, _ := newTestRegistry(t, hanging{&fakeDriver{}}, nil)
@@ -40,10 +40,10 @@ func TestProbeGivesUpAHangingSource(t *testing.T) {
 		model.Services[0].Layers = append(model.Services[0].Layers, again)
 		r.Swap("production", mustBuild(t, r, "d", Structural, model))
 		begun := time.Now()
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		results, _ := r.Probe(ctx, "production")
-		if took := time.Since(begun); took != 5*time.Second || ctx.Err() != nil {
+		if took := time.Since(begun); took != 10*time.Second || ctx.Err() != nil {
 			t.Errorf("it took %v, %v", took, ctx.Err())
 		}
 		for i, want := range []bool{false, true, false} {
@@ -69,10 +69,10 @@ func TestProbeThatEndsEarly(t *testing.T) {
 		results, _ := r.Probe(ctx, "production")
 		unknown := 0
 		for _, result := range results {
-			if result.OK || result.Unknown == strings.Contains(result.Reason, "does not answer within 5s") {
+			if result.OK || result.Stalled != strings.Contains(result.Reason, "does not answer within 5s") {
 				t.Errorf("%+v", result)
 			}
-			if result.Unknown {
+			if !result.Stalled {
 				unknown++
 			}
 		}

@@ -14,6 +14,7 @@ type Registry struct {
 	expander expander
 	pool     *pool
 	tiles    *tileCache
+	probes   runningProbes
 
 	// current points to a map that is never changed: each swap replaces it, so that readers need no lock.
 	current atomic.Pointer[map[string]*Catalog]
@@ -105,6 +106,7 @@ func (r *Registry) Close(ctx context.Context) error {
 	for _, environment := range r.Environments() {
 		r.Swap(environment, nil)
 	}
+	r.probes.cancelAll()
 	r.mu.Lock()
 	live := slices.Collect(maps.Keys(r.live))
 	r.mu.Unlock()

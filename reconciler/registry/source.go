@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
@@ -81,12 +82,27 @@ type Inspector interface {
 	Inspect(ctx context.Context) (check func(layer *catalog.Layer) []geo.Finding, err error)
 }
 
+// Prober is a Source whose Check waits for locked tables.
+type Prober interface {
+	// Probe is like Check, but returns an error that wraps ErrLocked instead of waiting.
+	Probe(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error)
+}
+
+// FailoverDriver is a Driver whose connection strings can name several hosts.
+type FailoverDriver interface {
+	// FailoverTimeout returns how long the driver may wait for other hosts before it tries the last one.
+	FailoverTimeout(connectionString string) time.Duration
+}
+
 // inspection is one round of checks of the layers of one source. It keeps the result of Inspect for all of them.
 type inspection struct {
 	check func(layer *catalog.Layer) []geo.Finding
 }
 
-func (i *inspection) of(ctx context.Context, source Source, layer *catalog.Layer) ([]geo.Finding, error) {
+func (i *inspection) of(ctx context.Context, source Source, layer *catalog.Layer, mode checkMode) ([]geo.Finding, error) {
+	if prober, ok := source.(Prober); ok && mode == forProbe {
+		return prober.Probe(ctx, layer)
+	}
 	inspector, ok := source.(Inspector)
 	if !ok {
 		return source.Check(ctx, layer)

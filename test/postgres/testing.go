@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/jackc/pgx/v5"
 )
 
 // ForTest starts a server, and stops it after the test. If the test fails, its output contains the server's log.
@@ -15,6 +17,43 @@ func ForTest(t testing.TB) *Server {
 	if err := unpackData(t.Context(), dir); err != nil {
 		t.Fatal(err)
 	}
+	return startForTest(t, dir)
+}
+
+// Standby starts a streaming replica of the server, and stops it after the test. SELECT pg_promote() makes it a primary.
+func (s *Server) Standby(t testing.TB) *Server {
+	t.Helper()
+	standby := &Server{Dir: TempDir(t)}
+	if err := give(standby.Dir); err != nil {
+		t.Fatal(err)
+	}
+	backup := standby.command(t.Context(), "pg_basebackup", "-d", s.URL(Admin, AdminPassword, "postgres"), "-D", standby.data(),
+		"--write-recovery-conf", "--checkpoint=fast", "--no-sync")
+	if out, err := backup.CombinedOutput(); err != nil {
+		t.Fatalf("pg_basebackup: %v\n%s", err, out)
+	}
+	return startForTest(t, standby.Dir)
+}
+
+// Begin runs SQL in a transaction, which holds its locks until commit is called.
+func (s *Server) Begin(t testing.TB, database, sql string) (commit func()) {
+	t.Helper()
+	conn, err := pgx.Connect(t.Context(), s.URL(Admin, AdminPassword, database))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close(t.Context()) })
+	run := func(sql string) {
+		if _, err := conn.Exec(t.Context(), sql); err != nil {
+			t.Fatalf("%s: %v", sql, err)
+		}
+	}
+	run("BEGIN; " + sql)
+	return func() { run("COMMIT") }
+}
+
+func startForTest(t testing.TB, dir string) *Server {
+	t.Helper()
 	server, err := New(t.Context(), dir, 0)
 	if err != nil {
 		t.Fatal(err)

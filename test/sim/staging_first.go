@@ -124,6 +124,10 @@ func (t *transition) passes(env *fsm.Environment, d *fsm.Deployment, gate *fsm.G
 	at := slices.IndexFunc(trials.served, func(one trial) bool {
 		return slices.ContainsFunc(w.atGate(d, gate), func(tested *variant) bool { return tested.digest == one.digest })
 	})
+	changesFaulty := slices.ContainsFunc(w.library.changedLayers(digestOf(env.Active), d.Digest), func(v layerVersion) bool { return v.name == faultyLayer })
+	if t.next.FormatEnabled(fsm.SixthFormat) && !changesFaulty { // I25
+		trials.ails, trials.healthy = 0, 0
+	}
 	tried := t.passesByContent(env, d, gate) && len(d.Evidence.Tried) > 0
 	switch {
 	case at < 0 && !tried:
@@ -233,6 +237,9 @@ func (w *world) setOutage(environment string) {
 
 // damage is what the nodes find in broken data.
 const damage = "its features have no geometry"
+
+// faultyLayer is the layer that outages and failed verifications affect.
+const faultyLayer = "roads"
 
 // inspectEvery is how often a node looks for broken data, in milliseconds. Here it does so only while there is something to
 // find.

@@ -73,24 +73,53 @@ ogr2ogr -oo X_POSSIBLE_NAMES=lon -oo Y_POSSIBLE_NAMES=lat -s_srs EPSG:4326 -t_sr
 func TestDocumentedTableBecomesALayer(t *testing.T) {
 	t.Parallel()
 	server, dir := postgres.ForTest(t), t.TempDir()
-	must(t, server.Run(t.Context(), "postgres", `CREATE EXTENSION postgis;
+	sql := func(text string) { must(t, server.Run(t.Context(), "postgres", text)) }
+	sql(`CREATE EXTENSION postgis;
 CREATE TABLE roads (code text NOT NULL UNIQUE, geom geometry(LineString, 25832), lanes integer, note text, secret text);
 INSERT INTO roads VALUES ('A1', 'SRID=25832;LINESTRING(500000 5600000, 500100 5600100)', 2, '', '');
 CREATE VIEW ends AS SELECT code, ST_StartPoint(geom) AS a, ST_EndPoint(geom) AS b FROM roads;
-CREATE ROLE honua LOGIN PASSWORD '`+readerPassword+`'; GRANT SELECT (code, geom, lanes, note) ON roads TO honua; GRANT SELECT ON ends TO honua`))
-	run := typeIn(t, dir, "DB="+server.Net("honua", readerPassword, "postgres"))
-	run("git init -q && honua init .", "")
+CREATE TABLE owners (name text)`)
+	sql(strings.Replace(pages.One(t, "sql role").Text, "change-me", readerPassword, 1))
+	sql("REVOKE SELECT ON roads FROM honua; GRANT SELECT (code, geom, lanes, note) ON roads TO honua")
+	run := typeIn(t, dir, "DB="+server.Net("honua", readerPassword, "postgres"),
+		"DB_URL="+strings.Replace(server.URL("honua", readerPassword, "postgres"), "postgres://", "postgresql://", 1),
+		"CHECKS="+pages.One(t, "yaml table-checks").Text)
+	run("git init -q && git config user.name test && git config user.email test@example.org && honua init .", "")
 	sources := regexp.MustCompile(`Host=[^"]*`).ReplaceAllLiteralString(pages.One(t, "json datasources").Text, "${DB}")
 	must(t, os.WriteFile(filepath.Join(dir, "environments/production/datasources.json"), []byte(sources), 0o600))
-	block := pages.One(t, "console table")
-	command := block.Commands()[0]
-	block.CheckOutput(t, command, run(command, " code, lanes, note\n"))
+	const layers = "environments/production/layers/"
+	blocks := pages.Marked(t, "table")
+	onboard, validate, export := blocks[0].Commands()[0], blocks[1].Commands()[0], blocks[2].Commands()
+	blocks[0].CheckOutput(t, onboard, run(onboard, `CREATE INDEX ON "public"."roads" USING gist ("geom")`))
+	run(onboard, "Skipped public.roads: it has the layer roads already")
+	run(`git add . && echo "$CHECKS" >> `+layers+"roads.yaml", "")
+	blocks[1].CheckOutput(t, validate, run("exec 2>&1; ! "+validate, "no spatial index"))
+	run("git checkout -q . && "+strings.Join(export, " && ")+" && git show HEAD:roads.geojson", `"code": "A1"`)
+
 	const add = "honua layer add -e production --datasource gis 2>&1 --table "
 	run("! "+add+"road", `did you mean "public.roads"`)
+	run("! "+add+"'rail.*'", "no table or view matches")
 	run("! "+add+"ends", "--geometry-column")
 	run("! "+add+"ends --geometry-column b", "--id-column")
-	run(add+"ends --geometry-column b --id-column code && cat environments/production/layers/ends.yaml", "srid: 25832")
-	must(t, server.Run(t.Context(), "postgres", "ALTER TABLE roads DROP note, ALTER lanes TYPE real; GRANT SELECT ON roads TO honua"))
+	run(add+"ends --geometry-column b --id-column code && cat "+layers+"ends.yaml", "srid: 25832")
+	sql("ALTER TABLE roads DROP note, ALTER lanes TYPE real; GRANT SELECT ON roads TO honua")
 	run("honua layer add --update roads", "lanes changes from integer to number, note is removed\n")
 	run("! grep -r -e secret -e "+readerPassword+" environments && honua validate . -e production --data .", "2 layers")
+
+	sql(`CREATE TABLE hives (email text PRIMARY KEY, name text, geom geometry(Point, 4326));
+CREATE TABLE "Old.Wells" (LIKE hives INCLUDING ALL);
+CREATE TABLE trees (LIKE hives INCLUDING ALL) PARTITION BY LIST (email);
+CREATE TABLE trees_rest PARTITION OF trees DEFAULT;
+CREATE SCHEMA archive; CREATE TABLE archive.trees (LIKE hives INCLUDING ALL); CREATE TABLE archive.closed (LIKE hives)`)
+	if out := run(add+"hives --id bees --column name", "the primary key email"); strings.Contains(out, "Not published") {
+		t.Errorf("the feature ids are public:\n%s", out)
+	}
+	run("echo '        enabled: false' >> "+layers+"bees.yaml", "")
+	run(add+"trees --table 'Old*' --table public.trees | grep -c ^Added", "2")
+	for _, skipped := range []string{
+		"public.hives: it has the layer bees", "public.trees_rest: it is a partition", "archive.trees: ", "the user may not read",
+	} {
+		run(add+"'*.*'", skipped)
+	}
+	run("honua validate . -e production --data .", "4 layers")
 }

@@ -84,41 +84,26 @@ export function standing(e, active) {
     nothingNewer(e));
 }
 
-// outages groups what is wrong with the served data by its cause, because the nodes report it for each layer:
-// "node n1: layer roads: no such file; layer rivers: no such file; and 2 more; node n2: …".
+// outages returns what is wrong with the served data, by cause. Other trouble, such as a node that lags, has only a message.
 export function outages(e) {
-  const causes = new Map();
-  const add = (why, name, value) => {
-    if (!causes.has(why)) causes.set(why, { why, layers: new Set(), nodes: new Set() });
-    if (value) causes.get(why)[name].add(value);
-  };
-  let more = 0;
-  for (const part of (e.healthMessage || '').split(/; (?=node \S+:? )/)) {
-    const [, node, text] = part.match(/^node (\S+?):? (.*)$/s) || [null, '', part];
-    for (const one of text.split(/; (?=layer |data: |and \d+ more$)/)) {
-      const rest = one.match(/^and (\d+) more$/);
-      const [, layer, why] = one.match(/^layer (.+?): (.*)$/s) || [null, '', one];
-      if (rest) more = Math.max(more, Number(rest[1]));
-      if (rest || !why) continue;
-      const said = plainly(why);
-      add(said, 'layers', layer);
-      add(said, 'nodes', node);
-    }
-  }
-  return [...causes.values()].map((c) => ({ why: c.why, layers: [...c.layers], nodes: [...c.nodes], more: causes.size === 1 ? more : 0 }));
+  const faults = (e.faults || []).map((f) => ({
+    why: plainly(f.source ? `data source "${f.source}": ${f.message}` : f.message).replace(`data source "${f.source}": `, ''),
+    layers: f.layers || [], nodes: f.nodes || [], more: Boolean(f.truncated),
+  }));
+  return faults.length > 0 || !e.healthMessage ? faults : [{ why: e.healthMessage, layers: [], nodes: [], more: false }];
 }
 
 // outageText writes one cause in a sentence.
 export function outageText({ why, layers, nodes, more }) {
   const voters = (live.status?.servers || []).filter((n) => n.voter).length;
   const where = nodes.length && (nodes.length >= voters ? (voters > 1 ? ' on all nodes' : '') : ` on ${nodes.join(', ')}`);
-  const which = layers.length + more > 3 ? count(layers.length + more, 'layer') : layers.join(', ');
+  const which = layers.length > 3 ? `${more ? 'over ' : ''}${count(layers.length, 'layer')}` : layers.join(', ');
   return `${which ? `${which}${where || ''}: ` : nodes.length ? `${nodes.join(', ')}: ` : ''}${why}`;
 }
 
 // outageNotice shows what is wrong with the data of an environment, or of one of its layers.
 export function outageNotice(e, layer) {
-  const found = outages(e).filter((c) => !layer || !c.layers.length || c.layers.includes(layer) || c.more > 0);
+  const found = outages(e).filter((c) => !layer || !c.layers.length || c.layers.includes(layer) || c.more);
   if (!found.length || !['Unhealthy', 'Degraded'].includes(healthOf(e))) return null;
   return h('div.notice.tone-warn', { 'data-key': 'outage', role: 'status' }, found.map((c) => h('p', cause(outageText(c)))),
     h('p', 'Clients get the last data that could be read, where there are any.'));

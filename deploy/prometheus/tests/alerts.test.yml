@@ -414,6 +414,30 @@ tests:
         eval_time: 15m
         exp_alerts: []
 
+  - name: HonuaRowFindings fires
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_row_findings{job="honua",instance="node1:5000",environment="production",code="layer_empty"}', values: '0x5 2x20'}
+      - {series: 'honua_gitops_row_findings{job="honua",instance="node2:5000",environment="production",code="layer_empty"}', values: '0x5 2x20'}
+    alert_rule_test:
+      - alertname: HonuaRowFindings
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: 'warning', job: 'honua', environment: 'production', code: 'layer_empty'}
+            exp_annotations:
+              summary: 'Database rows of production need attention: layer_empty'
+              description: 'A layer is empty, fails a check, or publishes a new column'
+              remedy: 'honua environment drift production names the layer'
+
+  - name: HonuaRowFindings does not fire, the finding has cleared
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_row_findings{job="honua",instance="node1:5000",environment="production",code="layer_empty"}', values: '1x5 0x20'}
+    alert_rule_test:
+      - alertname: HonuaRowFindings
+        eval_time: 10m
+        exp_alerts: []
+
   - name: HonuaEnvironmentUnhealthy fires
     interval: 1m
     input_series:

@@ -231,6 +231,8 @@ tests:
       - {alertname: HonuaCommitSlow, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaDrift, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaDrift, eval_time: 23h, exp_alerts: []}
+      - {alertname: HonuaRowFindings, eval_time: 2h, exp_alerts: []}
+      - {alertname: HonuaRowFindings, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaEnvironmentUnhealthy, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaEnvironmentUnhealthy, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaOutOfSync, eval_time: 2h, exp_alerts: []}

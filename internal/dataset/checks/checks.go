@@ -37,8 +37,7 @@ func Run(ctx context.Context, x *index.Index, layer *catalog.Layer, path string)
 	for i, check := range layer.Checks {
 		if check.Count != nil {
 			if !check.Count.Contains(x.Len()) {
-				summary := fmt.Sprintf("the check %s fails with %s", check.Name(), quantity.Count(x.Len(), "row", "rows"))
-				failures = append(failures, newFailure(layer, i, summary, fmt.Sprintf(" in %s; expected %s", path, check.Count)))
+				failures = append(failures, countFailure(layer, i, x.Len(), path))
 			}
 			continue
 		}
@@ -51,11 +50,30 @@ func Run(ctx context.Context, x *index.Index, layer *catalog.Layer, path string)
 		case err != nil:
 			failures = append(failures, NotEvaluated(layer, i, err))
 		case failed.count > 0:
-			summary := fmt.Sprintf("the check %s fails in %s of %s", check.Name(), quantity.Number(failed.count), quantity.Count(x.Len(), "row", "rows"))
-			failures = append(failures, newFailure(layer, i, summary, ": "+failed.describe(x, path)))
+			failures = append(failures, rowFailure(layer, i, x.Len(), failed.count, ": "+failed.describe(x, path)))
 		}
 	}
 	return failures
+}
+
+// JudgeTable returns the failure of a check that a database has evaluated, or false if the check holds.
+func JudgeTable(layer *catalog.Layer, check, rows, violations int) (Failure, bool) {
+	if count := layer.Checks[check].Count; count != nil {
+		return countFailure(layer, check, rows, layer.Table), !count.Contains(rows)
+	}
+	return rowFailure(layer, check, rows, violations, " of "+layer.Table), violations > 0
+}
+
+func countFailure(layer *catalog.Layer, check, rows int, data string) Failure {
+	c := layer.Checks[check]
+	summary := fmt.Sprintf("the check %s fails with %s", c.Name(), quantity.Count(rows, "row", "rows"))
+	return newFailure(layer, check, summary, fmt.Sprintf(" in %s; expected %s", data, c.Count))
+}
+
+func rowFailure(layer *catalog.Layer, check, rows, failed int, details string) Failure {
+	summary := fmt.Sprintf("the check %s fails in %s of %s",
+		layer.Checks[check].Name(), quantity.Number(failed), quantity.Count(rows, "row", "rows"))
+	return newFailure(layer, check, summary, details)
 }
 
 // NotEvaluated returns the failure of a check that has a mistake, or whose data cannot be read. It is an error whatever the

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -13,11 +12,7 @@ import (
 // condition can use every column of the file, with the type that the layer lists for it. The geometry is in longitude and
 // latitude, and is called "geometry" or as the layer's geometryColumn says.
 func (x *Index) Predicate(ctx context.Context, layer *catalog.Layer, text string) (func(feature int) bool, error) {
-	schema := cql.Schema{Properties: slices.Concat(layer.Properties, x.Columns()), Geometry: "geometry", EPSG: geo.WGS84, Degrees: true}
-	if slices.Contains(cql.PropertyNames(text), layer.GeometryColumn) {
-		schema.Geometry = layer.GeometryColumn
-	}
-	where, err := cql.ParseText(text, schema)
+	where, err := cql.ParseCheck(text, slices.Concat(layer.Properties, x.Columns()), layer.GeometryColumn)
 	if err != nil {
 		return nil, err
 	}

@@ -59,7 +59,7 @@ func TestTablesAreLookedUpOnlyInDatabasesInUse(t *testing.T) {
 		t.Errorf("a missing table: %+v", found)
 	}
 	for _, after := range []*catalog.Model{model("ours", "roads"), model("foreign", "raods"), model("unused", "raods")} {
-		if found := c.Models(t.Context(), model("foreign", "roads"), after, nil); len(found) > 0 {
+		if found := c.Models(t.Context(), model("foreign", "roads"), after, nil); len(found) != 1 || len(found[0].Problems) > 0 {
 			t.Errorf("%+v", found)
 		}
 	}

@@ -35,6 +35,8 @@ type Comparer struct {
 	MaxTime time.Duration
 	// MaxMemory limits the child process, in bytes. Default 384 MiB.
 	MaxMemory int64
+	// MaxScanTime limits one query over the rows of a table. Default 10 seconds.
+	MaxScanTime time.Duration
 	// SkipChecks leaves out the checks of layers, as the plan of a rollback does.
 	SkipChecks bool
 	// CheckAll also runs the checks of the layers that do not change. That is for an earlier version that was never deployed,
@@ -89,7 +91,7 @@ func (c *Comparer) Models(ctx context.Context, before, after *catalog.Model, ope
 	if c.CheckAll {
 		found = append(found, checkUnchanged(ctx, from, after, pairs)...)
 	}
-	return append(found, c.checkTables(ctx, before, after)...)
+	return c.addTables(ctx, before, after, found)
 }
 
 // layer checks and compares one layer. model is the new one.

@@ -60,13 +60,7 @@ func (f *file) extent(ctx context.Context, t *table) (*geo.BBox, error) {
 		if err != nil || root == nil {
 			return nil, err
 		}
-		extent := projection.Extent(*root, func(points []orb.Point) bool {
-			for i, p := range points {
-				points[i][0], points[i][1] = transform(p[0], p[1])
-			}
-			return true
-		})
-		if extent != nil {
+		if extent := t.inDegrees(*root); extent != nil {
 			return extent, nil
 		}
 	}

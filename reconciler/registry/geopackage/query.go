@@ -167,8 +167,13 @@ func (r *reader) note(row []any, property string, problem error) {
 	r.source.altered.Note(r.source.config.Logger, r.layer, idText(row[0]), property, problem.Error())
 }
 
+// querier is a database or a transaction.
+type querier interface {
+	QueryContext(ctx context.Context, statement string, args ...any) (*sql.Rows, error)
+}
+
 // each passes the rows to take one by one, until take returns false. A row is valid only during the call.
-func (r *reader) each(ctx context.Context, db *sql.DB, statement string, args []any, take func([]any) (bool, error)) error {
+func (r *reader) each(ctx context.Context, db querier, statement string, args []any, take func([]any) (bool, error)) error {
 	rows, err := db.QueryContext(ctx, statement, args...)
 	if err != nil {
 		return r.source.failed(ctx, err)

@@ -115,8 +115,17 @@ func (s *source) failed(ctx context.Context, err error) error {
 	case errors.Is(err, geo.ErrUnavailable), errors.Is(err, geo.ErrCRS), errors.Is(err, geo.ErrCursor),
 		errors.Is(err, geo.ErrFeatureNotFound):
 		return err
+	case isLocked(err):
+		return fmt.Errorf("%w: another process has locked %s while it writes", registry.ErrLocked, s.path)
 	}
 	return datadir.FileError(s.path, err)
+}
+
+// isLocked reports whether SQLite gave up waiting for a writer.
+func isLocked(err error) bool {
+	const sqliteBusy, primaryCode = 5, 0xff
+	var coded interface{ Code() int }
+	return errors.As(err, &coded) && coded.Code()&primaryCode == sqliteBusy
 }
 
 // Check compares a layer with the file that is on disk now.

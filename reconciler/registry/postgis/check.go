@@ -16,17 +16,37 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// Check compares a layer with the live table, and returns all differences at once. Only if there is no error, it also
-// tries to read features.
+// lockRetry is the pause before a locked table is checked again.
+const lockRetry = 200 * time.Millisecond
+
+// Check is like Probe, but waits for a locked table, because a nightly load must not fail a deployment. It waits until
+// the context's deadline, or else for as long as a statement may take.
 func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+	deadline, ok := ctx.Deadline()
+	if !ok {
+		deadline = time.Now().Add(defaultStatementTimeout)
+	}
+	for {
+		findings, err := s.Probe(ctx, layer)
+		if !isLocked(err) || time.Now().After(deadline) || !clock.Sleep(ctx, lockRetry) {
+			return findings, err
+		}
+	}
+}
+
+// Probe compares a layer with the live table, and returns all differences at once. Only if there is no error, it also
+// tries to read features.
+func (s *source) Probe(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
 	var findings []geo.Finding
-	err := s.borrow(ctx, layer.Table, func(conn *pgxpool.Conn) (err error) {
-		defer s.patient(ctx, conn)()
-		findings, err = s.checkTable(ctx, conn, layer)
-		return err
+	err := s.inBackground(ctx, func(conn *pgxpool.Conn) error {
+		return s.readOnly(ctx, conn, func() (err error) {
+			findings, err = s.checkTable(ctx, conn, layer)
+			return err
+		})
 	})
 	if err != nil || slices.ContainsFunc(findings, isError) {
 		return findings, err
@@ -35,32 +55,19 @@ func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding
 	return slices.Concat(findings, tried, s.damaged.Findings(layer), s.altered.Findings(layer)), err
 }
 
-// patient lets the statements of a connection wait for locked tables as long as they may take at all, until the returned
-// function is called. A nightly import must not make a deployment fail. Behind a pooler, each statement brings its own limit.
-func (s *source) patient(ctx context.Context, conn *pgxpool.Conn) (end func()) {
-	if s.shared.Load() != nil {
-		return func() {}
-	}
-	limit := func(value string) {
-		// If this fails, the connection is broken, and the next statement says so.
-		_, _ = conn.Exec(context.WithoutCancel(ctx), "SELECT pg_catalog.set_config('lock_timeout', $1, false)", value)
-	}
-	limit("0")
-	return func() { limit(s.lockTimeout) }
-}
-
 // checkTable compares the layer with the database's catalog.
 func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer) ([]geo.Finding, error) {
 	t, err := s.tables.load(ctx, conn, layer.Table)
 	if err != nil {
-		return nil, failed(ctx, s.where, err)
+		return nil, err
 	}
 	if t == nil {
 		return s.missingTable(ctx, conn, layer)
 	}
 	sampled, err := s.checkSample(ctx, conn, t, layer)
-	if err != nil && !isRefused(err) { // what the database refuses here, it refuses again when features are read
-		return t.check(layer), failed(ctx, s.where, err)
+	// What the database refuses here, it refuses again when features are read.
+	if err != nil && (!isRefused(err) || hasCode(err, codeLocked, codeQueryCanceled)) {
+		return t.check(layer), err
 	}
 	return append(t.check(layer), sampled...), nil
 }
@@ -75,19 +82,19 @@ WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname !~ '^pg_' AND n.nspna
 ORDER BY 1 LIMIT 200`
 	rows, err := conn.Query(ctx, selectNames)
 	if err != nil {
-		return nil, failed(ctx, s.where, err)
+		return nil, err
 	}
 	defer rows.Close()
 	var names []string
 	for rows.Next() {
 		var name string
 		if err := rows.Scan(&name); err != nil {
-			return nil, failed(ctx, s.where, err)
+			return nil, err
 		}
 		names = append(names, name)
 	}
 	if err := rows.Err(); err != nil {
-		return nil, failed(ctx, s.where, err)
+		return nil, err
 	}
 	return []geo.Finding{{Field: "table", Code: geo.CodeTable, Message: fmt.Sprintf(
 		"found no table or view %q in the database%s", layer.Table, suggestTable(layer.Table, names))}}, nil
@@ -337,18 +344,11 @@ func (s *source) tryQuery(ctx context.Context, layer *catalog.Layer) ([]geo.Find
 			_, _ = s.Get(ctx, layer, id, geo.CRS{})
 		}
 	}
-	try := func() error {
-		_, err := s.Query(ctx, layer, geo.Query{Limit: limit}, func([]byte) error { return nil })
-		return err
-	}
-	var answer *pgconn.PgError
-	err := try()
-	for errors.As(err, &answer) && answer.Code == codeLocked && ctx.Err() == nil && time.Since(begun) < defaultStatementTimeout {
-		err = try()
-	}
+	_, err := s.Query(ctx, layer, geo.Query{Limit: limit}, func([]byte) error { return nil })
 	if limit > 1 {
 		s.tables.hasRead(layer, begun)
 	}
+	var answer *pgconn.PgError
 	if errors.As(err, &answer) && !isConnectionClass(answer.Code) && answer.Code != codeQueryCanceled && answer.Code != codeLocked {
 		const format = "reading %q fails: %s (SQLSTATE %s); expected a table that can be queried"
 		return []geo.Finding{{

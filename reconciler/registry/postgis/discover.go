@@ -40,7 +40,8 @@ func (s *source) Discover(ctx context.Context, layer catalog.Layer) (registry.Di
 		return d, err
 	}
 	d.Extent, _ = s.Extent(ctx, &d.Layer) // a layer works without it
-	return d, nil
+	d.Table, err = s.Table(ctx, &d.Layer)
+	return d, err
 }
 
 func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Discovery) error {
@@ -86,4 +87,48 @@ func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Di
 		d.Count = max(d.Count, int(t.rows))
 	}
 	return err
+}
+
+const selectTables = `
+SELECT n.nspname::text, c.relname::text, pg_catalog.pg_table_is_visible(c.oid),
+       EXISTS (SELECT FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid
+               WHERE a.attrelid = c.oid AND NOT a.attisdropped
+                 AND t.typoutput IN (SELECT typoutput FROM pg_catalog.pg_type WHERE typname IN ('geometry', 'geography'))),
+       c.relispartition
+FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'
+  AND NOT EXISTS (SELECT FROM pg_catalog.pg_depend d
+                  WHERE d.classid = 'pg_catalog.pg_class'::pg_catalog.regclass AND d.objid = c.oid AND d.deptype = 'e')
+ORDER BY n.nspname, c.relname`
+
+// ListTables implements registry.TableLister.
+func (s *source) ListTables(ctx context.Context) ([]registry.ListedTable, error) {
+	var tables []registry.ListedTable
+	err := s.inBackground(ctx, func(conn *pgxpool.Conn) error {
+		rows, err := conn.Query(ctx, selectTables)
+		if err != nil {
+			return err
+		}
+		tables, err = pgx.CollectRows(rows, pgx.RowToStructByPos[registry.ListedTable])
+		return err
+	})
+	if len(s.tables.schemas) > 0 {
+		applySearchPath(tables, s.tables.schemas)
+	}
+	return tables, err
+}
+
+// applySearchPath replaces the server's search path by that of the connection string.
+func applySearchPath(tables []registry.ListedTable, schemas []string) {
+	found := map[string]string{} // the first schema that has each name
+	for _, schema := range slices.Backward(schemas) {
+		for _, t := range tables {
+			if t.Schema == schema {
+				found[t.Name] = schema
+			}
+		}
+	}
+	for i, t := range tables {
+		tables[i].OnSearchPath = found[t.Name] == t.Schema
+	}
 }

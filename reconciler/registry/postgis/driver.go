@@ -60,11 +60,13 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 	if err != nil {
 		return nil, err
 	}
-	if spec.Secrets != nil {
-		config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
+	var hosts hostOrder
+	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
+		if spec.Secrets != nil {
 			refreshLogin(c, spec)
-			return nil
 		}
+		hosts.apply(&c.Config)
+		return nil
 	}
 	where := serverAddress(config, spec.Template)
 	schemas := searchPath(config)
@@ -74,6 +76,7 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 		return nil, unreachable(ctx, where, err)
 	}
 	s := newSource(d.config, pool, where)
+	s.config.AcquireTimeout += failoverTimeout(&config.ConnConfig.Config)
 	s.tables.schemas = schemas
 	s.timeout, s.lockTimeout = timeout, lockTimeout
 	if shared {

@@ -52,7 +52,7 @@ func (s *source) Extent(ctx context.Context, layer *catalog.Layer) (*geo.BBox, e
 			return s.classify(ctx, err)
 		}
 		if box != nil {
-			extent = projection.Extent(*box, func(points []orb.Point) bool { return p.inDegrees(ctx, conn, points) })
+			extent = p.boxInDegrees(ctx, conn, *box)
 			if extent != nil {
 				return nil
 			}

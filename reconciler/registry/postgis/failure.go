@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // connectionFailure is the wording that the operator runbook uses.
@@ -31,12 +32,36 @@ const (
 	codeTooMany         = "53300" // the server, the database or the user has no free session
 )
 
+// connectionError is the error of a connection that cannot be made, or that broke.
+type connectionError struct {
+	message string
+	kinds   []error
+}
+
+func (e connectionError) Error() string   { return e.message }
+func (e connectionError) Unwrap() []error { return e.kinds }
+
+func newConnectionError(kind error, where string, err error) error {
+	e := connectionError{
+		message: fmt.Sprintf("%s: %s: %s: %s", geo.ErrUnavailable, connectionFailure, where, connectReason(err)),
+		kinds:   []error{kind},
+	}
+	if isTimeout(err) {
+		e.kinds = append(e.kinds, registry.ErrTimeout)
+	}
+	return e
+}
+
+func isTimeout(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) || pgconn.Timeout(err)
+}
+
 // unreachable returns the error for a connection that cannot be made.
 func unreachable(ctx context.Context, where string, err error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	return fmt.Errorf("%w: %s: %s: %s", geo.ErrUnavailable, connectionFailure, where, connectReason(err))
+	return newConnectionError(registry.ErrUnreachable, where, err)
 }
 
 // failed returns the error for a statement that failed.
@@ -48,7 +73,7 @@ func failed(ctx context.Context, where string, err error) error {
 	if errors.As(err, &answer) && !isConnectionClass(answer.Code) {
 		return refused{answer}
 	}
-	return unreachable(ctx, where, err)
+	return newConnectionError(geo.ErrUnavailable, where, err)
 }
 
 // refused is the error for a statement that the database received but did not execute.
@@ -63,7 +88,15 @@ func (r refused) Error() string {
 		geo.ErrUnavailable, messageWithoutValues(r.answer), r.answer.Code)
 }
 
-func (r refused) Unwrap() []error { return []error{geo.ErrUnavailable, r.answer} }
+func (r refused) Unwrap() []error {
+	switch r.answer.Code {
+	case codeLocked:
+		return []error{registry.ErrLocked, r.answer}
+	case codeQueryCanceled:
+		return []error{registry.ErrTimeout, r.answer}
+	}
+	return []error{geo.ErrUnavailable, r.answer}
+}
 
 // messageWithoutValues returns the message of an error, unless it may quote a row. Data exceptions and constraints do, and
 // PostGIS and procedures can.
@@ -114,7 +147,7 @@ func connectReason(err error) string {
 		return "the server's certificate is for another host"
 	case errors.As(err, &invalid):
 		return "the server's certificate is not valid"
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded), pgconn.Timeout(err):
+	case isTimeout(err):
 		return "no answer in time"
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET),
 		errors.Is(err, syscall.EPIPE), errors.Is(err, net.ErrClosed):

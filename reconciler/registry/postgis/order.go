@@ -97,3 +97,27 @@ func (p *plan) setCursors(page *geo.Page, q geo.Query, first, last []byte, more 
 		page.SetCursors(q, key, p.idText(first), p.idText(last), more)
 	}
 }
+
+// maxTieBreakers keeps a statement below PostgreSQL's limit of 1,664 output and sort expressions.
+const maxTieBreakers = 200
+
+// orderByID adds the sort keys that end each ORDER BY. If ids may repeat, the rest of the feature decides, so that
+// pages at different offsets agree on the order. direction is "" or " DESC".
+func (p *plan) orderByID(s *statement, direction string) {
+	s.add(p.quoted(p.id), direction)
+	if p.key() != "" {
+		return
+	}
+	s.add(", ", p.quoted(p.geometry), direction)
+	for _, property := range p.properties[:min(len(p.properties), maxTieBreakers)] {
+		s.add(", ", property.column.sortable(), direction)
+	}
+}
+
+// sortable returns SQL for the column's value in a type that can be sorted and grouped.
+func (c *column) sortable() string {
+	if c.isNumber() || c.isTime() || c.hasType("bool", "uuid", "text", "varchar") {
+		return c.quoted
+	}
+	return c.quoted + asText
+}

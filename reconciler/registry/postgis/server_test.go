@@ -209,13 +209,13 @@ func (s *server) reply(sql, values string) reply {
 	case sql == selectTable && s.hidden:
 		return reply{}
 	case sql == selectTable: // a materialized view of unknown size
-		return reply{rows: [][][]byte{texts("1", "public", "cities", "t", "t", "-1", "0", "public", "f")}}
+		return reply{rows: [][][]byte{texts("1", "public", "cities", "t", "m", "-1", "0", "public", "f")}}
 	case sql == selectColumns:
 		const point = "1107460" // the type modifier of geometry(Point,4326)
 		return reply{rows: [][][]byte{
-			texts("id", "int4", "N", "pg_catalog.int4", "integer", "t", "-1", "t", "t", "t"),
-			texts("geom", "geometry", "U", "public.geometry", "geometry(Point,4326)", "t", point, "f", "f", "t"),
-			texts("name", "text", "S", "pg_catalog.text", "text", "f", "-1", "f", "f", "t"),
+			texts("id", "int4", "N", "pg_catalog.int4", "integer", "t", "-1", "t", "t", "t", "f"),
+			texts("geom", "geometry", "U", "public.geometry", "geometry(Point,4326)", "t", point, "f", "f", "t", "t"),
+			texts("name", "text", "S", "pg_catalog.text", "text", "f", "-1", "f", "f", "t", "f"),
 		}}
 	case sql == indexHoldsAll:
 		return reply{rows: [][][]byte{texts("f")}}

@@ -107,7 +107,7 @@ func (p part) orderBy(s *statement, backwards bool) {
 	for _, t := range p.terms[1:] {
 		s.add(t.value(), direction(t.descending), []string{" NULLS LAST, ", " NULLS FIRST, "}[btoi(backwards)])
 	}
-	s.add(p.plan.quoted(p.plan.id), direction(false))
+	p.plan.orderByID(s, direction(false))
 }
 
 func btoi(b bool) int {

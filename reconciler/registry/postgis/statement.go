@@ -318,7 +318,9 @@ func (p *plan) selectPage(q geo.Query, c *conditions) *statement {
 	p.addFrom(s)
 	c.where(s)
 	c.within(s)
-	s.add(" ORDER BY ", p.quoted(p.id), " LIMIT ")
+	s.add(" ORDER BY ")
+	p.orderByID(s, "")
+	s.add(" LIMIT ")
 	s.bind(int64(q.Limit)+1, "::int8")
 	if q.Offset > 0 {
 		s.add(" OFFSET ")

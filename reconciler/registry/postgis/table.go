@@ -14,6 +14,7 @@ import (
 // table is a table or view as the database's own catalog describes it. It is immutable, except the cache of plans.
 type table struct {
 	schema, name string
+	kind         string // pg_class.relkind
 	columns      []column
 	key          string   // the column of the primary key; empty if there is none or it has several columns
 	unique       []string // columns with a unique index of their own
@@ -35,17 +36,18 @@ type table struct {
 
 // column is a column of the live table.
 type column struct {
-	name     string
-	quoted   string // name as a quoted identifier, with the row's alias
-	typeName string // name in pg_type; for a domain, that of its base type
-	cast     string // the same type in SQL, with its schema
-	category string // pg_type.typcategory
-	declared string // the column's type as SQL writes it, for messages
-	notNull  bool
-	scale    int    // of numeric; -1 if none is declared
-	digits   int    // of numeric; 0 if none are declared
-	geometry string // from a geometry column's type modifier, such as Point or Geometry; without Z and M
-	srid     int    // from a geometry column's type modifier; 0 if there is none
+	name         string
+	quoted       string // name as a quoted identifier, with the row's alias
+	typeName     string // name in pg_type; for a domain, that of its base type
+	cast         string // the same type in SQL, with its schema
+	category     string // pg_type.typcategory
+	declared     string // the column's type as SQL writes it, for messages
+	notNull      bool
+	spatialIndex bool
+	scale        int    // of numeric; -1 if none is declared
+	digits       int    // of numeric; 0 if none are declared
+	geometry     string // from a geometry column's type modifier, such as Point or Geometry; without Z and M
+	srid         int    // from a geometry column's type modifier; 0 if there is none
 }
 
 func (t *table) column(name string) *column {
@@ -62,7 +64,7 @@ const smallBytes = 4 << 20
 
 // selectTable finds a table, view, materialized view or foreign table. Names are passed as values and must match exactly.
 const selectTable = `
-SELECT c.oid::int8, n.nspname::text, c.relname::text, has_any_column_privilege(c.oid, 'SELECT'), c.relkind = 'm',
+SELECT c.oid::int8, n.nspname::text, c.relname::text, has_any_column_privilege(c.oid, 'SELECT'), c.relkind::text,
        CASE WHEN c.relkind IN ('r', 'm') THEN pg_relation_size(c.oid) ELSE -1 END,
        CASE WHEN c.relkind IN ('r', 'm') THEN c.reltuples::float8 ELSE 0 END,
        coalesce((SELECT en.nspname::text FROM pg_extension e JOIN pg_namespace en ON en.oid = e.extnamespace
@@ -89,7 +91,11 @@ WITH RECURSIVE types AS (
 )
 SELECT a.attname::text, t.typname::text, t.typcategory::text, pg_catalog.format('%I.%I', n.nspname, t.typname),
        format_type(a.atttypid, a.atttypmod), a.attnotnull, b.typmod, coalesce(i.indisprimary, false), coalesce(i.indisunique, false),
-       pg_catalog.has_column_privilege($1::int8::oid, a.attnum, 'SELECT')
+       pg_catalog.has_column_privilege($1::int8::oid, a.attnum, 'SELECT'),
+       t.typname IN ('geometry', 'geography') AND EXISTS (
+         SELECT FROM pg_catalog.pg_index x JOIN pg_catalog.pg_class ic ON ic.oid = x.indexrelid
+         JOIN pg_catalog.pg_am m ON m.oid = ic.relam AND m.amname IN ('gist', 'spgist', 'brin')
+         WHERE x.indrelid = a.attrelid AND x.indisvalid AND a.attnum = ANY (x.indkey))
 FROM pg_catalog.pg_attribute a
 JOIN types b ON b.attnum = a.attnum
 JOIN pg_catalog.pg_type t ON t.oid = b.oid AND t.typtype <> 'd'
@@ -113,10 +119,9 @@ type rowQuerier interface {
 func describe(ctx context.Context, q rowQuerier, name string, schemas []string) (*table, error) {
 	t := &table{loaded: time.Now()}
 	var oid int64
-	var materialized bool
 	err := pgx.ErrNoRows
 	for _, candidate := range candidates(name, schemas) {
-		err = q.QueryRow(ctx, selectTable, candidate.Schema, candidate.Table).Scan(&oid, &t.schema, &t.name, &t.readable, &materialized, &t.bytes, &t.rows, &t.postgis, &t.settled)
+		err = q.QueryRow(ctx, selectTable, candidate.Schema, candidate.Table).Scan(&oid, &t.schema, &t.name, &t.readable, &t.kind, &t.bytes, &t.rows, &t.postgis, &t.settled)
 		if !errors.Is(err, pgx.ErrNoRows) {
 			break
 		}
@@ -142,7 +147,7 @@ func describe(ctx context.Context, q rowQuerier, name string, schemas []string) 
 		}
 	}
 	rows.Close()
-	if err := rows.Err(); err != nil || !materialized {
+	if err := rows.Err(); err != nil || t.kind != "m" {
 		return t, err
 	}
 	return t, t.findNulls(ctx, q)
@@ -187,7 +192,7 @@ func (t *table) addColumn(rows pgx.Rows) error {
 	var c column
 	var modifier int32
 	var primary, unique, readable bool
-	err := rows.Scan(&c.name, &c.typeName, &c.category, &c.cast, &c.declared, &c.notNull, &modifier, &primary, &unique, &readable)
+	err := rows.Scan(&c.name, &c.typeName, &c.category, &c.cast, &c.declared, &c.notNull, &modifier, &primary, &unique, &readable, &c.spatialIndex)
 	if err != nil {
 		return err
 	}

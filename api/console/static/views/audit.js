@@ -2,7 +2,6 @@ import { h } from '../dom.js';
 import { call } from '../api.js';
 import { live } from '../live.js';
 import { choice, failed, filters, productionFirst, search, stamp, table } from '../parts.js';
-import { outageText, outages } from '../standing.js';
 import { by, number } from '../text.js';
 import { pager } from './deployments.js';
 
@@ -12,7 +11,7 @@ const needed = (detail) => (detail || '').replace(/^approval is needed: .*/, (te
 
 // told returns the reason and the details of a record. Digests and commits are shortened, because their beginning is
 // enough to tell them apart.
-export const told = (r) => [r.reason, r.action === 'environment.degraded' ? outages({ healthMessage: r.detail }).map(outageText).join('; ') : needed(r.detail)].filter(Boolean).join('; ').replace(/\b([0-9a-f]{12})[0-9a-f]{20,}\b/g, '$1…');
+export const told = (r) => [r.reason, r.action === 'environment.degraded' ? r.detail : needed(r.detail)].filter(Boolean).join('; ').replace(/\b([0-9a-f]{12})[0-9a-f]{20,}\b/g, '$1…');
 
 export function page(_, redraw) {
   const filter = filters(['environment', 'who', 'find', 'before']);

@@ -11,6 +11,7 @@ import { deploymentTable, pager } from './deployments.js';
 import { catalog, layerLink } from './layers.js';
 import { policySection } from './policy.js';
 import { showRollbackPlan, undone } from './rollback.js';
+import { rowsNotice } from './rows.js';
 
 export function page([name], redraw) {
   const history = pager('EnvironmentService', 'ListActivations', { environment: name }, 'activations', redraw);
@@ -64,6 +65,7 @@ function notices(e) {
   const all = [
     outageNotice(e),
     e.reexposed && h('p.notice.tone-bad', { 'data-key': 'reexposed' }, `An automatic rollback made withdrawn data visible again: ${e.reexposed}`),
+    rowsNotice(e),
     e.pause && h('p.notice.tone-wait', { 'data-key': 'pause' }, paused(e)),
     e.pollError && h('p.notice.tone-bad', { 'data-key': 'poll' }, e.pollError),
     e.transfer && h('p.notice.tone-wait', { 'data-key': 'transfer' }, transferText(e.transfer)),

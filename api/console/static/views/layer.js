@@ -7,6 +7,7 @@ import { HonuaMap, written } from '../map.js';
 import { facts, failed, loaded, section } from '../parts.js';
 import { outageNotice, standing } from '../standing.js';
 import { number } from '../text.js';
+import { rowsNotice } from './rows.js';
 
 export function page([environment, layer], redraw) {
   const base = `/environments/${encodeURIComponent(environment)}/ogc/collections/${encodeURIComponent(layer)}`;
@@ -47,6 +48,7 @@ export function page([environment, layer], redraw) {
           description && h('p', description),
           e && standing(e, active.value?.activations?.[0])),
         e && outageNotice(e, layer),
+        e && rowsNotice(e, layer),
       ];
       if (collection.error) return [top(layer), failed(collection.error)];
       if (!collection.value || !page.value && !page.error) return [h('div.heading', h('h1', layer)), h('p.soft', 'Reading …')];

@@ -36,26 +36,22 @@ type Options struct {
 	Columns []string
 }
 
-// Add writes a layer for each file or pattern, or else one for the table of Options.DataSource.
+// Add writes a layer for each file or pattern.
 func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Result, error) {
-	prepare := e.prepareFile
-	if o.DataSource != "" {
-		prepare, arguments = e.prepareTable, []string{o.Table}
-	}
 	files := map[string][]byte{}
 	var results []Result
 	for _, argument := range arguments {
 		d := &draft{Options: o}
-		source, err := prepare(ctx, d, argument)
+		source, err := e.prepareFile(ctx, d, argument)
 		if err != nil {
 			return nil, about(argument, err)
 		}
-		name := "environments/" + cmp.Or(e.only, "common") + "/layers/" + d.ID + ".yaml"
+		name := e.layerFile(d.ID)
 		switch {
 		case files[name] != nil:
 			return nil, fmt.Errorf("%s: two layers would have the id %s; add this one alone, with --id", argument, d.ID)
 		case e.exists(name):
-			return nil, fmt.Errorf("%s exists already; choose another --id, or run `honua layer add --update %s`", name, d.ID)
+			return nil, existsAlready(name, d.ID)
 		}
 		found, err := e.complete(ctx, d, source)
 		if err != nil {
@@ -65,14 +61,28 @@ func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Resu
 		if ignored := e.firstIgnored(ctx, source.Files); ignored != "" {
 			result.Warnings = append(result.Warnings, "Git ignores "+ignored+", and a cluster gets only what is committed; change .gitignore, or use `git add --force`")
 		}
-		files[name], results = d.yaml(), append(results, result)
+		files[name] = d.yaml()
+		results = append(results, result)
 	}
+	return results, e.writeLayers(ctx, files, results)
+}
+
+func (e *Editor) layerFile(id string) string {
+	return "environments/" + cmp.Or(e.only, "common") + "/layers/" + id + ".yaml"
+}
+
+func existsAlready(file, id string) error {
+	return fmt.Errorf("%s exists already; choose another --id, or run `honua layer add --update %s`", file, id)
+}
+
+// writeLayers writes the files of new layers, and makes the environments include them.
+func (e *Editor) writeLayers(ctx context.Context, files map[string][]byte, results []Result) error {
 	for _, environment := range e.environments {
 		if err := e.edit(files, e.metadataFile(environment), func(d document) ([]byte, error) { return d.include(includePattern) }); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return results, e.apply(ctx, files, results, nil)
+	return e.apply(ctx, files, results, nil)
 }
 
 // about puts a name before an error that does not name a file already.
@@ -129,20 +139,6 @@ func parseSource(environment string, d *draft, files []catalog.DataFile) (source
 	return source, nil
 }
 
-// prepareTable names the layer, and returns the database as the first environment has it.
-func (e *Editor) prepareTable(_ context.Context, d *draft, table string) (catalog.DataSource, error) {
-	source, _ := e.models[e.environments[0]].DataSource(d.DataSource)
-	having := e.environmentsWith(d.DataSource)
-	switch {
-	case len(having) == 0:
-		return source, fmt.Errorf("there is no data source %q; add it to %s first", d.DataSource, catalog.DataSourcesPath(e.environments[0]))
-	case len(having) < len(e.environments):
-		return source, fmt.Errorf("the data source %q is only in %s; add it to the other environments, or name one with -e", d.DataSource, strings.Join(having, ", "))
-	}
-	d.DataSource = source.ID
-	return source, e.name(d, catalog.TableNames(table)[0].Table)
-}
-
 func (e *Editor) environmentsWith(source string) []string {
 	return slices.DeleteFunc(slices.Clone(e.environments), func(environment string) bool {
 		_, found := e.models[environment].DataSource(source)
@@ -167,6 +163,7 @@ func (e *Editor) complete(ctx context.Context, d *draft, source catalog.DataSour
 		return found, err
 	}
 	layer := &found.Layer
+	layer.Private = d.Private
 	if len(d.Columns) == 0 {
 		layer.Properties = found.listable()
 	}

@@ -28,6 +28,7 @@ type Editor struct {
 	models       map[string]*catalog.Model // before any change
 	scratch      string
 	indexes      *dataset.Cache
+	databases    databases
 }
 
 // Result describes a layer that was added or updated.
@@ -103,8 +104,9 @@ func configurationAbove(dir string) string {
 	return ""
 }
 
-// Close deletes the temporary files.
+// Close closes the connections, and deletes the temporary files.
 func (e *Editor) Close() {
+	e.databases.close()
 	e.indexes.Close()
 	_ = os.RemoveAll(e.scratch) // a folder for temporary files
 }

@@ -3,10 +3,7 @@ package layeredit
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"log/slog"
-	"os"
 	"slices"
 	"strings"
 
@@ -15,7 +12,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 )
 
 // inspection is what the data of a layer say.
@@ -33,7 +29,11 @@ type inspection struct {
 func (e *Editor) inspect(ctx context.Context, source catalog.DataSource, layer catalog.Layer) (inspection, error) {
 	switch {
 	case source.Type == catalog.TypePostgreSQL:
-		found, err := inspectTable(ctx, source, layer)
+		bound, err := e.bind(ctx, source, layer)
+		if err != nil {
+			return inspection{}, err
+		}
+		found, err := bound.Discover(ctx)
 		return inspection{Discovery: found}, err
 	case source.Data.Path == "":
 		return inspection{}, fmt.Errorf("the data source %q is a file on the nodes; only files of the repository and tables of PostgreSQL can be read from here", source.ID)
@@ -60,26 +60,6 @@ func (e *Editor) inspect(ctx context.Context, source catalog.DataSource, layer c
 		found.keys = findKeys(x, layer.ID, layer.Table, nameOf(source.Path))
 	}
 	return found, nil
-}
-
-// inspectTable asks a database through a registry, which fills in the secrets and keeps them out of errors.
-func inspectTable(ctx context.Context, source catalog.DataSource, layer catalog.Layer) (registry.Discovery, error) {
-	quiet := slog.New(slog.DiscardHandler)
-	driver, err := postgis.New(postgis.Config{Logger: quiet})
-	if err != nil {
-		return registry.Discovery{}, err
-	}
-	sources, err := registry.New(registry.Config{Drivers: map[string]registry.Driver{source.Type: driver}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet, QuoteFeatures: true})
-	if err != nil {
-		return registry.Discovery{}, err
-	}
-	model := &catalog.Model{DataSources: []catalog.DataSource{source}, Services: []catalog.Service{{Layers: []catalog.Layer{layer}}}}
-	built, problems := sources.Build(ctx, registry.BuildInput{Model: model})
-	if built == nil {
-		return registry.Discovery{}, errors.New(firstError(problems).Message)
-	}
-	defer built.Release()
-	return built.Layers()[0].Discover(ctx)
 }
 
 // refusal returns the first finding for which a node would refuse the layer, or nil.
@@ -153,15 +133,16 @@ func names(columns []catalog.Property) []string {
 
 func (i *inspection) result(file string) Result {
 	r := Result{
-		ID: i.Layer.ID, File: file, Features: i.Count, Estimated: i.Estimated, GeometryType: i.Layer.GeometryType, IDColumn: i.Layer.IDColumn,
-		Columns: names(i.Layer.Properties), Warnings: []string{},
+		ID: i.Layer.ID, File: file, Features: i.Count, Estimated: i.Estimated, GeometryType: i.Layer.GeometryType,
+		IDColumn: cmp.Or(i.Layer.IDColumn, i.Table.Key.Name),
+		Columns:  names(i.Layer.Properties), Warnings: []string{},
 	}
 	r.Unlisted = slices.DeleteFunc(names(i.Columns), func(name string) bool { return slices.Contains(r.Columns, name) })
 	r.Samples = i.samples
 	for _, name := range r.Unlisted {
 		if reason := whyUnlistable(name, r.Columns); reason != "" {
 			r.Warnings = append(r.Warnings, reason)
-		} else {
+		} else if name != r.IDColumn {
 			r.Listable = append(r.Listable, name)
 		}
 	}
@@ -174,7 +155,12 @@ func (i *inspection) result(file string) Result {
 	if len(r.Columns) == 0 {
 		r.Warnings = append(r.Warnings, "there is no column to list, so every column that is added later will be published")
 	}
-	if slices.Contains(r.Unlisted, r.IDColumn) {
+	if i.Table.Key.Name != "" {
+		for _, f := range i.Table.Warnings(&i.Layer) {
+			r.Warnings = append(r.Warnings, f.Message)
+		}
+	}
+	if slices.Contains(r.Unlisted, i.Layer.IDColumn) {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the values of %q are published as the ids", r.IDColumn))
 	}
 	return r

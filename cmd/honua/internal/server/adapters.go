@@ -26,6 +26,7 @@ func (t *leaderTask) Lead(ctx context.Context, term cluster.Term) error {
 	defer messages.Wait()
 	messages.Go(func() { t.server.notifier.Lead(ctx, term.Number) })
 	messages.Go(func() { t.server.keepSessionKey(ctx, term.Number) })
+	messages.Go(func() { t.server.rows.Lead(ctx, term.Number) })
 	return t.server.leader.Lead(ctx, term.Number)
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/cluster/backup"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/replica"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/rowwatch"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/server/listen"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
@@ -70,6 +71,7 @@ type Server struct {
 	indexes  *dataset.Cache
 	node     *node.Node
 	leader   *leader.Leader
+	rows     *rowwatch.Watcher
 	notifier *notify.Notifier
 	group    *group
 	metrics  *web.Metrics
@@ -115,7 +117,7 @@ type Server struct {
 
 func (srv *Server) open(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
-		srv.openRepository, srv.openTraces, srv.openListeners, srv.openRegistry, srv.openCluster, srv.openNode, srv.openBackups,
+		srv.openRepository, srv.openTraces, srv.openListeners, srv.openRegistry, srv.openCluster, srv.openRowWatcher, srv.openNode, srv.openBackups,
 		srv.openLeader, srv.openReplica, srv.openHealth, srv.openAdmin, srv.openWeb,
 	} {
 		if err := step(ctx); err != nil {
@@ -404,7 +406,7 @@ func (srv *Server) openNode(ctx context.Context) error {
 		ProbeInterval: srv.config.Registry.ProbeInterval, Now: clock.Now, Logger: srv.component("reconciler"),
 		Backup: srv.backupStatus, Warnings: srv.warnings, RemovedData: srv.cluster.RemovedData, FreeBytes: srv.freeBytes, Tracer: srv.traces.Tracer(),
 		Cluster: dataPeers{srv.cluster}, Room: srv.roomForData, Ephemeral: srv.config.Cluster.Ephemeral, Ready: srv.replicaReady,
-		ScrubIndexes: srv.indexes.Scrub,
+		ScrubIndexes: srv.indexes.Scrub, InspectRows: srv.rows.Inspect,
 	})
 	return err
 }
@@ -414,11 +416,12 @@ func (srv *Server) openLeader(context.Context) error {
 	var err error
 	srv.leader, err = leader.New(leader.Config{
 		NodeID: srv.config.Cluster.NodeID, Store: srv.cluster.Store(), Proposer: proposer{srv.cluster}, Group: srv.group, Data: srv.node.Data(), WithoutAuth: !srv.config.IdentifiesReaders(),
-		Nodes:    &nodes{cluster: srv.cluster, self: srv.config.Cluster.NodeID, local: srv.node},
-		Open:     (&repositories{server: srv}).open,
-		Comparer: &compare.Comparer{Executable: srv.process.Executable, Indexes: srv.indexes, Registry: srv.registry, Logger: srv.component("gitsync")},
-		Transfer: func(ctx context.Context, id string) error { return srv.cluster.Transfer(ctx, nil, id) },
-		Now:      clock.Now, SetTime: srv.cluster.SetTime, Random: rand.Float64, Logger: srv.component("gitsync"), Tracer: srv.traces.Tracer(),
+		Nodes:     &nodes{cluster: srv.cluster, self: srv.config.Cluster.NodeID, local: srv.node},
+		Open:      (&repositories{server: srv}).open,
+		Comparer:  &compare.Comparer{Executable: srv.process.Executable, Indexes: srv.indexes, Registry: srv.registry, Logger: srv.component("gitsync")},
+		CheckRows: srv.rows.BeforeActivation,
+		Transfer:  func(ctx context.Context, id string) error { return srv.cluster.Transfer(ctx, nil, id) },
+		Now:       clock.Now, SetTime: srv.cluster.SetTime, Random: rand.Float64, Logger: srv.component("gitsync"), Tracer: srv.traces.Tracer(),
 	})
 	if err != nil {
 		return err

@@ -180,6 +180,16 @@ spec:
       for: 5m
       labels:
         severity: warning
+    - alert: HonuaRowFindings
+      annotations:
+        description: A layer is empty, fails a check, or publishes a new column
+        remedy: honua environment drift {{ $labels.environment }} names the layer
+        summary: 'Database rows of {{ $labels.environment }} need attention: {{ $labels.code
+          }}'
+      expr: max by (job, environment, code) (honua_gitops_row_findings) > 0
+      for: 1m
+      labels:
+        severity: warning
     - alert: HonuaEnvironmentUnhealthy
       annotations:
         description: The active version failed its verification, and was not rolled

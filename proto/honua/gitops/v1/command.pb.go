@@ -474,6 +474,7 @@ type Payload struct {
 	//	*Payload_ObserveHead
 	//	*Payload_RecordPlanning
 	//	*Payload_ObserveOutages
+	//	*Payload_ObserveRows
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -975,6 +976,15 @@ func (x *Payload) GetObserveOutages() *ObserveOutages {
 	return nil
 }
 
+func (x *Payload) GetObserveRows() *ObserveRows {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_ObserveRows); ok {
+			return x.ObserveRows
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1183,6 +1193,10 @@ type Payload_ObserveOutages struct {
 	ObserveOutages *ObserveOutages `protobuf:"bytes,90,opt,name=observe_outages,json=observeOutages,proto3,oneof"`
 }
 
+type Payload_ObserveRows struct {
+	ObserveRows *ObserveRows `protobuf:"bytes,91,opt,name=observe_rows,json=observeRows,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1284,6 +1298,8 @@ func (*Payload_ObserveHead) isPayload_Command() {}
 func (*Payload_RecordPlanning) isPayload_Command() {}
 
 func (*Payload_ObserveOutages) isPayload_Command() {}
+
+func (*Payload_ObserveRows) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -3998,8 +4014,10 @@ type RecordStaging struct {
 	Operation        uint64                 `protobuf:"varint,3,opt,name=operation,proto3" json:"operation,omitempty"`
 	Answers          []*AnswerValue         `protobuf:"bytes,4,rep,name=answers,proto3" json:"answers,omitempty"`
 	// The deadline passed: a participant that is silent rejects.
-	Deadline      bool   `protobuf:"varint,5,opt,name=deadline,proto3" json:"deadline,omitempty"`
-	Services      uint32 `protobuf:"varint,6,opt,name=services,proto3" json:"services,omitempty"`
+	Deadline bool   `protobuf:"varint,5,opt,name=deadline,proto3" json:"deadline,omitempty"`
+	Services uint32 `protobuf:"varint,6,opt,name=services,proto3" json:"services,omitempty"`
+	// The checks of database layers that fail, and with them the deployment. From format 6 on.
+	FailedChecks  []string `protobuf:"bytes,7,rep,name=failed_checks,json=failedChecks,proto3" json:"failed_checks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4074,6 +4092,13 @@ func (x *RecordStaging) GetServices() uint32 {
 		return x.Services
 	}
 	return 0
+}
+
+func (x *RecordStaging) GetFailedChecks() []string {
+	if x != nil {
+		return x.FailedChecks
+	}
+	return nil
 }
 
 type Activate struct {
@@ -4500,8 +4525,10 @@ type ServedValue struct {
 	Digest          string                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
 	Healthy         bool                   `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	Message         string                 `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The causes behind the message. From format 6 on.
+	Faults        []*ServingFaultValue `protobuf:"bytes,7,rep,name=faults,proto3" json:"faults,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ServedValue) Reset() {
@@ -4574,6 +4601,13 @@ func (x *ServedValue) GetMessage() string {
 		return x.Message
 	}
 	return ""
+}
+
+func (x *ServedValue) GetFaults() []*ServingFaultValue {
+	if x != nil {
+		return x.Faults
+	}
+	return nil
 }
 
 // ObserveNode is what the leader knows of a node; proposed when it changes.
@@ -7136,6 +7170,285 @@ func (x *RecordProgress) GetTotal() int64 {
 	return 0
 }
 
+// ServingFaultValue is one cause for which a node does not serve an environment as it should.
+type ServingFaultValue struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// database, file, copy or node.
+	Kind          string   `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Source        string   `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
+	Layers        []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
+	Message       string   `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	Partial       bool     `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServingFaultValue) Reset() {
+	*x = ServingFaultValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServingFaultValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServingFaultValue) ProtoMessage() {}
+
+func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServingFaultValue.ProtoReflect.Descriptor instead.
+func (*ServingFaultValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
+}
+
+func (x *ServingFaultValue) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ServingFaultValue) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *ServingFaultValue) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *ServingFaultValue) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *ServingFaultValue) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+// ObserveRows replaces the baselines and findings of some database layers. From format 6 on.
+type ObserveRows struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The epoch of the baselines with which the rows were compared.
+	Epoch         uint64            `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Layers        []*LayerRowsValue `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObserveRows) Reset() {
+	*x = ObserveRows{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObserveRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObserveRows) ProtoMessage() {}
+
+func (x *ObserveRows) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObserveRows.ProtoReflect.Descriptor instead.
+func (*ObserveRows) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
+}
+
+func (x *ObserveRows) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *ObserveRows) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *ObserveRows) GetLayers() []*LayerRowsValue {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+// LayerRowsValue is the baseline of a layer, and its confirmed findings.
+type LayerRowsValue struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Layer string                 `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
+	// Empty if the layer is no longer watched.
+	Definition    string             `protobuf:"bytes,2,opt,name=definition,proto3" json:"definition,omitempty"`
+	HadFeatures   bool               `protobuf:"varint,3,opt,name=had_features,json=hadFeatures,proto3" json:"had_features,omitempty"`
+	Columns       []string           `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
+	Findings      []*RowFindingValue `protobuf:"bytes,5,rep,name=findings,proto3" json:"findings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerRowsValue) Reset() {
+	*x = LayerRowsValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerRowsValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerRowsValue) ProtoMessage() {}
+
+func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerRowsValue.ProtoReflect.Descriptor instead.
+func (*LayerRowsValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
+}
+
+func (x *LayerRowsValue) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *LayerRowsValue) GetDefinition() string {
+	if x != nil {
+		return x.Definition
+	}
+	return ""
+}
+
+func (x *LayerRowsValue) GetHadFeatures() bool {
+	if x != nil {
+		return x.HadFeatures
+	}
+	return false
+}
+
+func (x *LayerRowsValue) GetColumns() []string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *LayerRowsValue) GetFindings() []*RowFindingValue {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+// RowFindingValue is something that is wrong with the live rows of a layer.
+type RowFindingValue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Subject       string                 `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowFindingValue) Reset() {
+	*x = RowFindingValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowFindingValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowFindingValue) ProtoMessage() {}
+
+func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowFindingValue.ProtoReflect.Descriptor instead.
+func (*RowFindingValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
+}
+
+func (x *RowFindingValue) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *RowFindingValue) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *RowFindingValue) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 var File_honua_gitops_v1_command_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_command_proto_rawDesc = "" +
@@ -7161,7 +7474,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xda\x1b\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\x9d\x1c\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -7220,7 +7533,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\robserve_gates\x18I \x01(\v2\x1d.honua.gitops.v1.ObserveGatesH\x00R\fobserveGates\x12A\n" +
 	"\fobserve_head\x18J \x01(\v2\x1c.honua.gitops.v1.ObserveHeadH\x00R\vobserveHead\x12J\n" +
 	"\x0frecord_planning\x18K \x01(\v2\x1f.honua.gitops.v1.RecordPlanningH\x00R\x0erecordPlanning\x12J\n" +
-	"\x0fobserve_outages\x18Z \x01(\v2\x1f.honua.gitops.v1.ObserveOutagesH\x00R\x0eobserveOutagesB\t\n" +
+	"\x0fobserve_outages\x18Z \x01(\v2\x1f.honua.gitops.v1.ObserveOutagesH\x00R\x0eobserveOutages\x12A\n" +
+	"\fobserve_rows\x18[ \x01(\v2\x1c.honua.gitops.v1.ObserveRowsH\x00R\vobserveRowsB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -7470,14 +7784,15 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
 	"\baccepted\x18\x03 \x01(\bR\baccepted\x12\x1a\n" +
 	"\bproblems\x18\x04 \x03(\tR\bproblems\x12\x1c\n" +
-	"\tabstained\x18\x05 \x01(\bR\tabstained\"\xec\x01\n" +
+	"\tabstained\x18\x05 \x01(\bR\tabstained\"\x91\x02\n" +
 	"\rRecordStaging\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
 	"\toperation\x18\x03 \x01(\x04R\toperation\x126\n" +
 	"\aanswers\x18\x04 \x03(\v2\x1c.honua.gitops.v1.AnswerValueR\aanswers\x12\x1a\n" +
 	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x1a\n" +
-	"\bservices\x18\x06 \x01(\rR\bservices\"\xee\x02\n" +
+	"\bservices\x18\x06 \x01(\rR\bservices\x12#\n" +
+	"\rfailed_checks\x18\a \x03(\tR\ffailedChecks\"\xee\x02\n" +
 	"\bActivate\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -7509,14 +7824,15 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12#\n" +
 	"\rdeployment_id\x18\x03 \x01(\tR\fdeploymentId\"/\n" +
 	"\vExpirePause\x12 \n" +
-	"\venvironment\x18\x01 \x01(\tR\venvironment\"\xbc\x01\n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\"\xf8\x01\n" +
 	"\vServedValue\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12)\n" +
 	"\x10activation_index\x18\x03 \x01(\x04R\x0factivationIndex\x12\x16\n" +
 	"\x06digest\x18\x04 \x01(\tR\x06digest\x12\x18\n" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
-	"\amessage\x18\x06 \x01(\tR\amessage\"\x87\x03\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\x12:\n" +
+	"\x06faults\x18\a \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\x87\x03\n" +
 	"\vObserveNode\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1c\n" +
@@ -7709,7 +8025,29 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\toperation\x18\x04 \x01(\x04R\toperation\x12\x12\n" +
 	"\x04step\x18\x05 \x01(\tR\x04step\x12\x12\n" +
 	"\x04done\x18\x06 \x01(\x03R\x04done\x12\x14\n" +
-	"\x05total\x18\a \x01(\x03R\x05total*\x80\x01\n" +
+	"\x05total\x18\a \x01(\x03R\x05total\"\x8b\x01\n" +
+	"\x11ServingFaultValue\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
+	"\x06source\x18\x02 \x01(\tR\x06source\x12\x16\n" +
+	"\x06layers\x18\x03 \x03(\tR\x06layers\x12\x18\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\x12\x18\n" +
+	"\apartial\x18\x05 \x01(\bR\apartial\"~\n" +
+	"\vObserveRows\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x127\n" +
+	"\x06layers\x18\x03 \x03(\v2\x1f.honua.gitops.v1.LayerRowsValueR\x06layers\"\xc1\x01\n" +
+	"\x0eLayerRowsValue\x12\x14\n" +
+	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x1e\n" +
+	"\n" +
+	"definition\x18\x02 \x01(\tR\n" +
+	"definition\x12!\n" +
+	"\fhad_features\x18\x03 \x01(\bR\vhadFeatures\x12\x18\n" +
+	"\acolumns\x18\x04 \x03(\tR\acolumns\x12<\n" +
+	"\bfindings\x18\x05 \x03(\v2 .honua.gitops.v1.RowFindingValueR\bfindings\"Y\n" +
+	"\x0fRowFindingValue\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage*\x80\x01\n" +
 	"\tRiskValue\x12\x1a\n" +
 	"\x16RISK_VALUE_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eRISK_VALUE_LOW\x10\x01\x12\x15\n" +
@@ -7743,7 +8081,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),              // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),              // 1: honua.gitops.v1.RoleValue
@@ -7826,7 +8164,11 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*RecordData)(nil),          // 78: honua.gitops.v1.RecordData
 	(*DetachData)(nil),          // 79: honua.gitops.v1.DetachData
 	(*RecordProgress)(nil),      // 80: honua.gitops.v1.RecordProgress
-	nil,                         // 81: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	(*ServingFaultValue)(nil),   // 81: honua.gitops.v1.ServingFaultValue
+	(*ObserveRows)(nil),         // 82: honua.gitops.v1.ObserveRows
+	(*LayerRowsValue)(nil),      // 83: honua.gitops.v1.LayerRowsValue
+	(*RowFindingValue)(nil),     // 84: honua.gitops.v1.RowFindingValue
+	nil,                         // 85: honua.gitops.v1.SettingsValue.IdentitiesEntry
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,  // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -7881,45 +8223,49 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	31, // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
 	17, // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
 	71, // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
-	13, // 52: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,  // 53: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10, // 54: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,  // 55: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12, // 56: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11, // 57: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	81, // 58: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14, // 59: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13, // 60: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	19, // 61: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18, // 62: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	23, // 63: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,  // 64: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,  // 65: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	33, // 66: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	25, // 67: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	0,  // 68: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	27, // 69: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	25, // 70: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	23, // 71: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	29, // 72: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	34, // 73: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	36, // 74: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	40, // 75: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	39, // 76: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	36, // 77: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	44, // 78: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	58, // 79: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	61, // 80: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	63, // 81: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,  // 82: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	65, // 83: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,  // 84: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	77, // 85: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	86, // [86:86] is the sub-list for method output_type
-	86, // [86:86] is the sub-list for method input_type
-	86, // [86:86] is the sub-list for extension type_name
-	86, // [86:86] is the sub-list for extension extendee
-	0,  // [0:86] is the sub-list for field type_name
+	82, // 52: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
+	13, // 53: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,  // 54: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10, // 55: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,  // 56: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12, // 57: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11, // 58: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	85, // 59: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14, // 60: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13, // 61: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	19, // 62: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18, // 63: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	23, // 64: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,  // 65: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,  // 66: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	33, // 67: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	25, // 68: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	0,  // 69: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	27, // 70: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	25, // 71: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	23, // 72: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	29, // 73: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	34, // 74: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	36, // 75: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	40, // 76: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	39, // 77: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	36, // 78: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	81, // 79: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	44, // 80: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	58, // 81: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	61, // 82: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	63, // 83: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,  // 84: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	65, // 85: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,  // 86: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	77, // 87: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	83, // 88: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	84, // 89: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	90, // [90:90] is the sub-list for method output_type
+	90, // [90:90] is the sub-list for method input_type
+	90, // [90:90] is the sub-list for extension type_name
+	90, // [90:90] is the sub-list for extension extendee
+	0,  // [0:90] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -7979,6 +8325,7 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_ObserveHead)(nil),
 		(*Payload_RecordPlanning)(nil),
 		(*Payload_ObserveOutages)(nil),
+		(*Payload_ObserveRows)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -7986,7 +8333,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   79,
+			NumMessages:   83,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1593,7 +1593,9 @@ type ServedContent struct {
 	Healthy bool   `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	Message string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
 	// The layers that failed their last probe. Builds before format 5 leave it empty.
-	BrokenLayers  []string `protobuf:"bytes,7,rep,name=broken_layers,json=brokenLayers,proto3" json:"broken_layers,omitempty"`
+	BrokenLayers []string `protobuf:"bytes,7,rep,name=broken_layers,json=brokenLayers,proto3" json:"broken_layers,omitempty"`
+	// The causes behind the message. Builds before format 6 leave it empty.
+	Faults        []*ServingFaultValue `protobuf:"bytes,8,rep,name=faults,proto3" json:"faults,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1673,6 +1675,13 @@ func (x *ServedContent) GetMessage() string {
 func (x *ServedContent) GetBrokenLayers() []string {
 	if x != nil {
 		return x.BrokenLayers
+	}
+	return nil
+}
+
+func (x *ServedContent) GetFaults() []*ServingFaultValue {
+	if x != nil {
+		return x.Faults
 	}
 	return nil
 }
@@ -2083,7 +2092,9 @@ type InspectDriftResponse struct {
 	Digest   string          `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
 	Findings []*DriftFinding `protobuf:"bytes,4,rep,name=findings,proto3" json:"findings,omitempty"`
 	// The SHA-256 of each file in the data directory that layers read, by its path.
-	DataFiles     map[string]string `protobuf:"bytes,5,rep,name=data_files,json=dataFiles,proto3" json:"data_files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	DataFiles map[string]string `protobuf:"bytes,5,rep,name=data_files,json=dataFiles,proto3" json:"data_files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Only the leader sets it.
+	Rows          *RowReport `protobuf:"bytes,6,opt,name=rows,proto3" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2149,6 +2160,13 @@ func (x *InspectDriftResponse) GetFindings() []*DriftFinding {
 func (x *InspectDriftResponse) GetDataFiles() map[string]string {
 	if x != nil {
 		return x.DataFiles
+	}
+	return nil
+}
+
+func (x *InspectDriftResponse) GetRows() *RowReport {
+	if x != nil {
+		return x.Rows
 	}
 	return nil
 }
@@ -2405,7 +2423,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x14GetNodeStatusRequest\x12'\n" +
 	"\x0fsettings_digest\x18\x01 \x01(\tR\x0esettingsDigest\x12.\n" +
 	"\x13include_layer_files\x18\n" +
-	" \x01(\bR\x11includeLayerFiles\"\xe3\x01\n" +
+	" \x01(\bR\x11includeLayerFiles\"\x9f\x02\n" +
 	"\rServedContent\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12)\n" +
@@ -2413,7 +2431,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x06digest\x18\x04 \x01(\tR\x06digest\x12\x18\n" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
-	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\"\xc0\b\n" +
+	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\x12:\n" +
+	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xc0\b\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -2458,14 +2477,15 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\aprimary\x18\x01 \x01(\tR\aprimary\x12\"\n" +
 	"\ffingerprints\x18\x02 \x03(\tR\ffingerprints\"7\n" +
 	"\x13InspectDriftRequest\x12 \n" +
-	"\venvironment\x18\x01 \x01(\tR\venvironment\"\xc0\x02\n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\"\xf0\x02\n" +
 	"\x14InspectDriftResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12)\n" +
 	"\x10activation_index\x18\x02 \x01(\x04R\x0factivationIndex\x12\x16\n" +
 	"\x06digest\x18\x03 \x01(\tR\x06digest\x129\n" +
 	"\bfindings\x18\x04 \x03(\v2\x1d.honua.gitops.v1.DriftFindingR\bfindings\x12S\n" +
 	"\n" +
-	"data_files\x18\x05 \x03(\v24.honua.gitops.v1.InspectDriftResponse.DataFilesEntryR\tdataFiles\x1a<\n" +
+	"data_files\x18\x05 \x03(\v24.honua.gitops.v1.InspectDriftResponse.DataFilesEntryR\tdataFiles\x12.\n" +
+	"\x04rows\x18\x06 \x01(\v2\x1a.honua.gitops.v1.RowReportR\x04rows\x1a<\n" +
 	"\x0eDataFilesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9b\x01\n" +
@@ -2542,8 +2562,10 @@ var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	nil,                           // 31: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
 	nil,                           // 32: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
 	(*Caller)(nil),                // 33: honua.gitops.v1.Caller
-	(*BackupStatus)(nil),          // 34: honua.gitops.v1.BackupStatus
-	(*DriftFinding)(nil),          // 35: honua.gitops.v1.DriftFinding
+	(*ServingFaultValue)(nil),     // 34: honua.gitops.v1.ServingFaultValue
+	(*BackupStatus)(nil),          // 35: honua.gitops.v1.BackupStatus
+	(*DriftFinding)(nil),          // 36: honua.gitops.v1.DriftFinding
+	(*RowReport)(nil),             // 37: honua.gitops.v1.RowReport
 }
 var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	3,  // 0: honua.gitops.v1.GetPeerStateRequest.caller:type_name -> honua.gitops.v1.PeerIdentity
@@ -2555,43 +2577,45 @@ var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	33, // 6: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
 	33, // 7: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
 	33, // 8: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
-	22, // 9: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
-	34, // 10: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
-	30, // 11: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	31, // 12: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	35, // 13: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
-	32, // 14: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	0,  // 15: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
-	2,  // 16: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
-	9,  // 17: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
-	11, // 18: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
-	13, // 19: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
-	15, // 20: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
-	7,  // 21: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
-	24, // 22: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
-	28, // 23: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
-	17, // 24: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
-	19, // 25: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
-	21, // 26: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
-	26, // 27: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
-	1,  // 28: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
-	6,  // 29: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
-	10, // 30: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
-	12, // 31: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
-	14, // 32: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
-	16, // 33: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
-	8,  // 34: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
-	25, // 35: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
-	29, // 36: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
-	18, // 37: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
-	20, // 38: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
-	23, // 39: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
-	27, // 40: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
-	28, // [28:41] is the sub-list for method output_type
-	15, // [15:28] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	34, // 9: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	22, // 10: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
+	35, // 11: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
+	30, // 12: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	31, // 13: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	36, // 14: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
+	32, // 15: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	37, // 16: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	0,  // 17: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
+	2,  // 18: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
+	9,  // 19: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
+	11, // 20: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
+	13, // 21: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
+	15, // 22: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
+	7,  // 23: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
+	24, // 24: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
+	28, // 25: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
+	17, // 26: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
+	19, // 27: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
+	21, // 28: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
+	26, // 29: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
+	1,  // 30: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
+	6,  // 31: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
+	10, // 32: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
+	12, // 33: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
+	14, // 34: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
+	16, // 35: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
+	8,  // 36: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
+	25, // 37: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
+	29, // 38: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
+	18, // 39: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
+	20, // 40: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
+	23, // 41: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
+	27, // 42: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
+	30, // [30:43] is the sub-list for method output_type
+	17, // [17:30] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_node_service_proto_init() }

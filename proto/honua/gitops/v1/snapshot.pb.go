@@ -57,6 +57,7 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_RESTRICTIONS SnapshotKind = 25
 	SnapshotKind_SNAPSHOT_KIND_LAYER_TIMES  SnapshotKind = 26
 	SnapshotKind_SNAPSHOT_KIND_ROLLBACK     SnapshotKind = 27
+	SnapshotKind_SNAPSHOT_KIND_LAYER_ROWS   SnapshotKind = 28
 	SnapshotKind_SNAPSHOT_KIND_MANIFEST     SnapshotKind = 30
 	SnapshotKind_SNAPSHOT_KIND_TRIAL        SnapshotKind = 31
 	SnapshotKind_SNAPSHOT_KIND_RESERVATION  SnapshotKind = 40
@@ -89,6 +90,7 @@ var (
 		25:  "SNAPSHOT_KIND_RESTRICTIONS",
 		26:  "SNAPSHOT_KIND_LAYER_TIMES",
 		27:  "SNAPSHOT_KIND_ROLLBACK",
+		28:  "SNAPSHOT_KIND_LAYER_ROWS",
 		30:  "SNAPSHOT_KIND_MANIFEST",
 		31:  "SNAPSHOT_KIND_TRIAL",
 		40:  "SNAPSHOT_KIND_RESERVATION",
@@ -117,6 +119,7 @@ var (
 		"SNAPSHOT_KIND_RESTRICTIONS": 25,
 		"SNAPSHOT_KIND_LAYER_TIMES":  26,
 		"SNAPSHOT_KIND_ROLLBACK":     27,
+		"SNAPSHOT_KIND_LAYER_ROWS":   28,
 		"SNAPSHOT_KIND_MANIFEST":     30,
 		"SNAPSHOT_KIND_TRIAL":        31,
 		"SNAPSHOT_KIND_RESERVATION":  40,
@@ -512,6 +515,8 @@ const (
 	RecordedEvent_RECORDED_EVENT_NODE_BACK       RecordedEvent = 16
 	RecordedEvent_RECORDED_EVENT_GIT_UNREACHABLE RecordedEvent = 17
 	RecordedEvent_RECORDED_EVENT_GIT_BACK        RecordedEvent = 18
+	RecordedEvent_RECORDED_EVENT_DATA_ALERT      RecordedEvent = 19
+	RecordedEvent_RECORDED_EVENT_DATA_CLEARED    RecordedEvent = 20
 )
 
 // Enum value maps for RecordedEvent.
@@ -536,6 +541,8 @@ var (
 		16: "RECORDED_EVENT_NODE_BACK",
 		17: "RECORDED_EVENT_GIT_UNREACHABLE",
 		18: "RECORDED_EVENT_GIT_BACK",
+		19: "RECORDED_EVENT_DATA_ALERT",
+		20: "RECORDED_EVENT_DATA_CLEARED",
 	}
 	RecordedEvent_value = map[string]int32{
 		"RECORDED_EVENT_UNSPECIFIED":     0,
@@ -557,6 +564,8 @@ var (
 		"RECORDED_EVENT_NODE_BACK":       16,
 		"RECORDED_EVENT_GIT_UNREACHABLE": 17,
 		"RECORDED_EVENT_GIT_BACK":        18,
+		"RECORDED_EVENT_DATA_ALERT":      19,
+		"RECORDED_EVENT_DATA_CLEARED":    20,
 	}
 )
 
@@ -1654,6 +1663,8 @@ type EnvironmentRecord struct {
 	TrialIndex      uint64                 `protobuf:"varint,35,opt,name=trial_index,json=trialIndex,proto3" json:"trial_index,omitempty"`
 	Head            string                 `protobuf:"bytes,36,opt,name=head,proto3" json:"head,omitempty"`
 	Planning        *PlanningRecord        `protobuf:"bytes,37,opt,name=planning,proto3" json:"planning,omitempty"`
+	LayerOutages    []*LayerOutageRecord   `protobuf:"bytes,50,rep,name=layer_outages,json=layerOutages,proto3" json:"layer_outages,omitempty"`
+	AilingAnnounced bool                   `protobuf:"varint,51,opt,name=ailing_announced,json=ailingAnnounced,proto3" json:"ailing_announced,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1945,6 +1956,20 @@ func (x *EnvironmentRecord) GetPlanning() *PlanningRecord {
 		return x.Planning
 	}
 	return nil
+}
+
+func (x *EnvironmentRecord) GetLayerOutages() []*LayerOutageRecord {
+	if x != nil {
+		return x.LayerOutages
+	}
+	return nil
+}
+
+func (x *EnvironmentRecord) GetAilingAnnounced() bool {
+	if x != nil {
+		return x.AilingAnnounced
+	}
+	return false
 }
 
 type PlanningRecord struct {
@@ -3929,6 +3954,8 @@ type EvidenceRecord struct {
 	Untried       []string               `protobuf:"bytes,3,rep,name=untried,proto3" json:"untried,omitempty"`
 	Rejected      []string               `protobuf:"bytes,4,rep,name=rejected,proto3" json:"rejected,omitempty"`
 	Replaced      []*ReplacementRecord   `protobuf:"bytes,5,rep,name=replaced,proto3" json:"replaced,omitempty"`
+	FaultSince    int64                  `protobuf:"varint,6,opt,name=fault_since,json=faultSince,proto3" json:"fault_since,omitempty"`
+	FaultEnded    int64                  `protobuf:"varint,7,opt,name=fault_ended,json=faultEnded,proto3" json:"fault_ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3996,6 +4023,20 @@ func (x *EvidenceRecord) GetReplaced() []*ReplacementRecord {
 		return x.Replaced
 	}
 	return nil
+}
+
+func (x *EvidenceRecord) GetFaultSince() int64 {
+	if x != nil {
+		return x.FaultSince
+	}
+	return 0
+}
+
+func (x *EvidenceRecord) GetFaultEnded() int64 {
+	if x != nil {
+		return x.FaultEnded
+	}
+	return 0
 }
 
 type ReplacementRecord struct {
@@ -4936,6 +4977,7 @@ type NodeRecord struct {
 	GossipAddress  string                 `protobuf:"bytes,11,opt,name=gossip_address,json=gossipAddress,proto3" json:"gossip_address,omitempty"`
 	Since          int64                  `protobuf:"varint,12,opt,name=since,proto3" json:"since,omitempty"`
 	Serves         []*ServedRecord        `protobuf:"bytes,13,rep,name=serves,proto3" json:"serves,omitempty"`
+	Faults         []*ServingFaultRecord  `protobuf:"bytes,14,rep,name=faults,proto3" json:"faults,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -5057,6 +5099,13 @@ func (x *NodeRecord) GetSince() int64 {
 func (x *NodeRecord) GetServes() []*ServedRecord {
 	if x != nil {
 		return x.Serves
+	}
+	return nil
+}
+
+func (x *NodeRecord) GetFaults() []*ServingFaultRecord {
+	if x != nil {
+		return x.Faults
 	}
 	return nil
 }
@@ -5646,6 +5695,7 @@ type EventRecord struct {
 	AskedAgain     string                 `protobuf:"bytes,20,opt,name=asked_again,json=askedAgain,proto3" json:"asked_again,omitempty"`
 	NodeId         string                 `protobuf:"bytes,21,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	Reexposed      string                 `protobuf:"bytes,22,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
+	Layers         string                 `protobuf:"bytes,30,opt,name=layers,proto3" json:"layers,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -5830,6 +5880,13 @@ func (x *EventRecord) GetNodeId() string {
 func (x *EventRecord) GetReexposed() string {
 	if x != nil {
 		return x.Reexposed
+	}
+	return ""
+}
+
+func (x *EventRecord) GetLayers() string {
+	if x != nil {
+		return x.Layers
 	}
 	return ""
 }
@@ -6967,6 +7024,322 @@ func (x *BackupDataPart) GetData() []byte {
 	return nil
 }
 
+// ServingFaultRecord is one cause for which a node does not serve an environment as it should.
+type ServingFaultRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	Source        string                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	Layers        []string               `protobuf:"bytes,4,rep,name=layers,proto3" json:"layers,omitempty"`
+	Message       string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	Partial       bool                   `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServingFaultRecord) Reset() {
+	*x = ServingFaultRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServingFaultRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServingFaultRecord) ProtoMessage() {}
+
+func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServingFaultRecord.ProtoReflect.Descriptor instead.
+func (*ServingFaultRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *ServingFaultRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *ServingFaultRecord) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ServingFaultRecord) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *ServingFaultRecord) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *ServingFaultRecord) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *ServingFaultRecord) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+// LayerOutageRecord follows the faults of one layer.
+type LayerOutageRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Layer         string                 `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
+	Source        string                 `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
+	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	Ended         int64                  `protobuf:"varint,4,opt,name=ended,proto3" json:"ended,omitempty"`
+	Partial       bool                   `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
+	Announced     bool                   `protobuf:"varint,6,opt,name=announced,proto3" json:"announced,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerOutageRecord) Reset() {
+	*x = LayerOutageRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerOutageRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerOutageRecord) ProtoMessage() {}
+
+func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerOutageRecord.ProtoReflect.Descriptor instead.
+func (*LayerOutageRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *LayerOutageRecord) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *LayerOutageRecord) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *LayerOutageRecord) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *LayerOutageRecord) GetEnded() int64 {
+	if x != nil {
+		return x.Ended
+	}
+	return 0
+}
+
+func (x *LayerOutageRecord) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+func (x *LayerOutageRecord) GetAnnounced() bool {
+	if x != nil {
+		return x.Announced
+	}
+	return false
+}
+
+// LayerRowsRecord is the baseline of a database layer, and its confirmed findings.
+type LayerRowsRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Layer         string                 `protobuf:"bytes,2,opt,name=layer,proto3" json:"layer,omitempty"`
+	Definition    string                 `protobuf:"bytes,3,opt,name=definition,proto3" json:"definition,omitempty"`
+	HadFeatures   bool                   `protobuf:"varint,4,opt,name=had_features,json=hadFeatures,proto3" json:"had_features,omitempty"`
+	Columns       []string               `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
+	Findings      []*RowFindingRecord    `protobuf:"bytes,6,rep,name=findings,proto3" json:"findings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerRowsRecord) Reset() {
+	*x = LayerRowsRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerRowsRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerRowsRecord) ProtoMessage() {}
+
+func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerRowsRecord.ProtoReflect.Descriptor instead.
+func (*LayerRowsRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *LayerRowsRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *LayerRowsRecord) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *LayerRowsRecord) GetDefinition() string {
+	if x != nil {
+		return x.Definition
+	}
+	return ""
+}
+
+func (x *LayerRowsRecord) GetHadFeatures() bool {
+	if x != nil {
+		return x.HadFeatures
+	}
+	return false
+}
+
+func (x *LayerRowsRecord) GetColumns() []string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *LayerRowsRecord) GetFindings() []*RowFindingRecord {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+// RowFindingRecord is something that is wrong with the live rows of a layer.
+type RowFindingRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Subject       string                 `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowFindingRecord) Reset() {
+	*x = RowFindingRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowFindingRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowFindingRecord) ProtoMessage() {}
+
+func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowFindingRecord.ProtoReflect.Descriptor instead.
+func (*RowFindingRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
+}
+
+func (x *RowFindingRecord) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *RowFindingRecord) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *RowFindingRecord) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 var File_honua_gitops_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
@@ -7078,7 +7451,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vhealthy_for\x18\x02 \x01(\x03R\n" +
 	"healthyFor\x12\x14\n" +
-	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\x84\v\n" +
+	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\xf8\v\n" +
 	"\x11EnvironmentRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12\x1a\n" +
@@ -7121,7 +7494,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\vtrial_index\x18# \x01(\x04R\n" +
 	"trialIndex\x12\x12\n" +
 	"\x04head\x18$ \x01(\tR\x04head\x12;\n" +
-	"\bplanning\x18% \x01(\v2\x1f.honua.gitops.v1.PlanningRecordR\bplanning\"|\n" +
+	"\bplanning\x18% \x01(\v2\x1f.honua.gitops.v1.PlanningRecordR\bplanning\x12G\n" +
+	"\rlayer_outages\x182 \x03(\v2\".honua.gitops.v1.LayerOutageRecordR\flayerOutages\x12)\n" +
+	"\x10ailing_announced\x183 \x01(\bR\x0failingAnnounced\"|\n" +
 	"\x0ePlanningRecord\x12\x16\n" +
 	"\x06commit\x18\x01 \x01(\tR\x06commit\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12\x12\n" +
@@ -7323,13 +7698,17 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
 	"\ahealthy\x18\x05 \x01(\x03R\ahealthy\x12\x1f\n" +
 	"\vreplaced_by\x18\x06 \x01(\tR\n" +
-	"replacedBy\"\xb2\x01\n" +
+	"replacedBy\"\xf4\x01\n" +
 	"\x0eEvidenceRecord\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05tried\x18\x02 \x03(\tR\x05tried\x12\x18\n" +
 	"\auntried\x18\x03 \x03(\tR\auntried\x12\x1a\n" +
 	"\brejected\x18\x04 \x03(\tR\brejected\x12>\n" +
-	"\breplaced\x18\x05 \x03(\v2\".honua.gitops.v1.ReplacementRecordR\breplaced\"7\n" +
+	"\breplaced\x18\x05 \x03(\v2\".honua.gitops.v1.ReplacementRecordR\breplaced\x12\x1f\n" +
+	"\vfault_since\x18\x06 \x01(\x03R\n" +
+	"faultSince\x12\x1f\n" +
+	"\vfault_ended\x18\a \x01(\x03R\n" +
+	"faultEnded\"7\n" +
 	"\x11ReplacementRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\"i\n" +
@@ -7416,7 +7795,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x12\x19\n" +
 	"\braw_size\x18\x05 \x01(\x03R\arawSize\x12\x1f\n" +
 	"\vchunk_sizes\x18\x06 \x03(\x04R\n" +
-	"chunkSizes\"\xaa\x03\n" +
+	"chunkSizes\"\xe7\x03\n" +
 	"\n" +
 	"NodeRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -7432,7 +7811,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	" \x01(\tR\vhttpAddress\x12%\n" +
 	"\x0egossip_address\x18\v \x01(\tR\rgossipAddress\x12\x14\n" +
 	"\x05since\x18\f \x01(\x03R\x05since\x125\n" +
-	"\x06serves\x18\r \x03(\v2\x1d.honua.gitops.v1.ServedRecordR\x06serves\"\xa8\x01\n" +
+	"\x06serves\x18\r \x03(\v2\x1d.honua.gitops.v1.ServedRecordR\x06serves\x12;\n" +
+	"\x06faults\x18\x0e \x03(\v2#.honua.gitops.v1.ServingFaultRecordR\x06faults\"\xa8\x01\n" +
 	"\fServedRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x14\n" +
@@ -7484,7 +7864,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06detail\x18\v \x01(\tR\x06detail\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\f \x01(\tR\trequestId\x12\x12\n" +
-	"\x04hash\x18\r \x01(\fR\x04hash\"\x9b\x05\n" +
+	"\x04hash\x18\r \x01(\fR\x04hash\"\xb3\x05\n" +
 	"\vEventRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x122\n" +
@@ -7511,7 +7891,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\vasked_again\x18\x14 \x01(\tR\n" +
 	"askedAgain\x12\x17\n" +
 	"\anode_id\x18\x15 \x01(\tR\x06nodeId\x12\x1c\n" +
-	"\treexposed\x18\x16 \x01(\tR\treexposed\"n\n" +
+	"\treexposed\x18\x16 \x01(\tR\treexposed\x12\x16\n" +
+	"\x06layers\x18\x1e \x01(\tR\x06layers\"n\n" +
 	"\fOutageRecord\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\x12\n" +
 	"\x04down\x18\x02 \x01(\bR\x04down\x12\x14\n" +
@@ -7597,7 +7978,34 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eBackupDataPart\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x03R\x04size\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data*\xd9\x05\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\"\xae\x01\n" +
+	"\x12ServingFaultRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
+	"\x06source\x18\x03 \x01(\tR\x06source\x12\x16\n" +
+	"\x06layers\x18\x04 \x03(\tR\x06layers\x12\x18\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\x12\x18\n" +
+	"\apartial\x18\x06 \x01(\bR\apartial\"\xa5\x01\n" +
+	"\x11LayerOutageRecord\x12\x14\n" +
+	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x16\n" +
+	"\x06source\x18\x02 \x01(\tR\x06source\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
+	"\x05ended\x18\x04 \x01(\x03R\x05ended\x12\x18\n" +
+	"\apartial\x18\x05 \x01(\bR\apartial\x12\x1c\n" +
+	"\tannounced\x18\x06 \x01(\bR\tannounced\"\xe5\x01\n" +
+	"\x0fLayerRowsRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
+	"\x05layer\x18\x02 \x01(\tR\x05layer\x12\x1e\n" +
+	"\n" +
+	"definition\x18\x03 \x01(\tR\n" +
+	"definition\x12!\n" +
+	"\fhad_features\x18\x04 \x01(\bR\vhadFeatures\x12\x18\n" +
+	"\acolumns\x18\x05 \x03(\tR\acolumns\x12=\n" +
+	"\bfindings\x18\x06 \x03(\v2!.honua.gitops.v1.RowFindingRecordR\bfindings\"Z\n" +
+	"\x10RowFindingRecord\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage*\xf7\x05\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -7619,7 +8027,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x13SNAPSHOT_KIND_TOKEN\x10\x14\x12\x1e\n" +
 	"\x1aSNAPSHOT_KIND_RESTRICTIONS\x10\x19\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_LAYER_TIMES\x10\x1a\x12\x1a\n" +
-	"\x16SNAPSHOT_KIND_ROLLBACK\x10\x1b\x12\x1a\n" +
+	"\x16SNAPSHOT_KIND_ROLLBACK\x10\x1b\x12\x1c\n" +
+	"\x18SNAPSHOT_KIND_LAYER_ROWS\x10\x1c\x12\x1a\n" +
 	"\x16SNAPSHOT_KIND_MANIFEST\x10\x1e\x12\x17\n" +
 	"\x13SNAPSHOT_KIND_TRIAL\x10\x1f\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_RESERVATION\x10(\x12\x1b\n" +
@@ -7661,7 +8070,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eRecordedAnswer\x12\x1f\n" +
 	"\x1bRECORDED_ANSWER_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13RECORDED_ANSWER_YES\x10\x01\x12\x16\n" +
-	"\x12RECORDED_ANSWER_NO\x10\x02*\xc2\x04\n" +
+	"\x12RECORDED_ANSWER_NO\x10\x02*\x82\x05\n" +
 	"\rRecordedEvent\x12\x1e\n" +
 	"\x1aRECORDED_EVENT_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17RECORDED_EVENT_APPROVAL\x10\x01\x12\x1b\n" +
@@ -7682,7 +8091,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x18RECORDED_EVENT_NODE_LOST\x10\x0f\x12\x1c\n" +
 	"\x18RECORDED_EVENT_NODE_BACK\x10\x10\x12\"\n" +
 	"\x1eRECORDED_EVENT_GIT_UNREACHABLE\x10\x11\x12\x1b\n" +
-	"\x17RECORDED_EVENT_GIT_BACK\x10\x12*\x98\x01\n" +
+	"\x17RECORDED_EVENT_GIT_BACK\x10\x12\x12\x1d\n" +
+	"\x19RECORDED_EVENT_DATA_ALERT\x10\x13\x12\x1f\n" +
+	"\x1bRECORDED_EVENT_DATA_CLEARED\x10\x14*\x98\x01\n" +
 	"\fRecordedRole\x12\x1d\n" +
 	"\x19RECORDED_ROLE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14RECORDED_ROLE_VIEWER\x10\x01\x12\x1a\n" +
@@ -7703,7 +8114,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -7778,13 +8189,17 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*DataReferenceRecord)(nil),       // 70: honua.gitops.v1.DataReferenceRecord
 	(*ProgressRecord)(nil),            // 71: honua.gitops.v1.ProgressRecord
 	(*BackupDataPart)(nil),            // 72: honua.gitops.v1.BackupDataPart
-	nil,                               // 73: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	(*ServingFaultRecord)(nil),        // 73: honua.gitops.v1.ServingFaultRecord
+	(*LayerOutageRecord)(nil),         // 74: honua.gitops.v1.LayerOutageRecord
+	(*LayerRowsRecord)(nil),           // 75: honua.gitops.v1.LayerRowsRecord
+	(*RowFindingRecord)(nil),          // 76: honua.gitops.v1.RowFindingRecord
+	nil,                               // 77: honua.gitops.v1.SettingsRecord.IdentitiesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	12, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	25, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	14, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	73, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	77, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	13, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	16, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	15, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -7798,64 +8213,67 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	21, // 14: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
 	20, // 15: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
 	19, // 16: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
-	22, // 17: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
-	22, // 18: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
-	5,  // 19: honua.gitops.v1.ActiveRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	16, // 20: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	24, // 21: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
-	16, // 22: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	5,  // 23: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	2,  // 24: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	42, // 25: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	27, // 26: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	71, // 27: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	6,  // 28: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
-	6,  // 29: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
-	5,  // 30: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	28, // 31: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
-	40, // 32: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
-	4,  // 33: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	1,  // 34: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
-	2,  // 35: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	3,  // 36: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	41, // 37: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
-	16, // 38: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	16, // 39: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
-	42, // 40: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	31, // 41: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
-	27, // 42: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	32, // 43: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
-	33, // 44: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
-	38, // 45: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
-	4,  // 46: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
-	35, // 47: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
-	37, // 48: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
-	39, // 49: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
-	1,  // 50: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
-	1,  // 51: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
-	2,  // 52: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	5,  // 53: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	68, // 54: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
-	50, // 55: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	53, // 56: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	54, // 57: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
-	7,  // 58: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
-	4,  // 59: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	59, // 60: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	56, // 61: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	60, // 62: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	61, // 63: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	56, // 64: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	64, // 65: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	8,  // 66: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	67, // 67: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
-	70, // 68: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	71, // 69: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	70, // [70:70] is the sub-list for method output_type
-	70, // [70:70] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	74, // 17: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
+	22, // 18: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
+	22, // 19: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
+	5,  // 20: honua.gitops.v1.ActiveRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	16, // 21: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	24, // 22: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
+	16, // 23: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	5,  // 24: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	2,  // 25: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	42, // 26: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	27, // 27: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	71, // 28: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	6,  // 29: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
+	6,  // 30: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
+	5,  // 31: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	28, // 32: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	40, // 33: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	4,  // 34: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	1,  // 35: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
+	2,  // 36: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	3,  // 37: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
+	41, // 38: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
+	16, // 39: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	16, // 40: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
+	42, // 41: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	31, // 42: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
+	27, // 43: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	32, // 44: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
+	33, // 45: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
+	38, // 46: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
+	4,  // 47: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
+	35, // 48: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
+	37, // 49: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
+	39, // 50: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	1,  // 51: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
+	1,  // 52: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
+	2,  // 53: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	5,  // 54: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	68, // 55: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	50, // 56: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	73, // 57: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
+	53, // 58: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	54, // 59: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	7,  // 60: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
+	4,  // 61: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	59, // 62: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	56, // 63: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	60, // 64: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	61, // 65: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	56, // 66: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	64, // 67: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	8,  // 68: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	67, // 69: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
+	70, // 70: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	71, // 71: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	76, // 72: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
+	73, // [73:73] is the sub-list for method output_type
+	73, // [73:73] is the sub-list for method input_type
+	73, // [73:73] is the sub-list for extension type_name
+	73, // [73:73] is the sub-list for extension extendee
+	0,  // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -7869,7 +8287,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   65,
+			NumMessages:   69,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1640,7 +1640,11 @@ type Environment struct {
 	// The policy that decides about the next deployment. Nodes before 0.6.0 leave it out.
 	Policy *EffectivePolicy `protobuf:"bytes,41,opt,name=policy,proto3" json:"policy,omitempty"`
 	// The withdrawn rows and columns that an automatic rollback made visible again, in words. The next activation clears it.
-	Reexposed     string `protobuf:"bytes,42,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
+	Reexposed string `protobuf:"bytes,42,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
+	// What the available voters cannot serve of the active version, by cause.
+	Faults []*ServingFault `protobuf:"bytes,50,rep,name=faults,proto3" json:"faults,omitempty"`
+	// What two scheduled runs in a row found in the rows of database layers. It does not affect the health.
+	RowFindings   []*RowFinding `protobuf:"bytes,51,rep,name=row_findings,json=rowFindings,proto3" json:"row_findings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1904,6 +1908,20 @@ func (x *Environment) GetReexposed() string {
 		return x.Reexposed
 	}
 	return ""
+}
+
+func (x *Environment) GetFaults() []*ServingFault {
+	if x != nil {
+		return x.Faults
+	}
+	return nil
+}
+
+func (x *Environment) GetRowFindings() []*RowFinding {
+	if x != nil {
+		return x.RowFindings
+	}
+	return nil
 }
 
 // EffectivePolicy is the policy in effect for an environment, and where it comes from.
@@ -2809,8 +2827,14 @@ type DataChange struct {
 	StableIdColumn string        `protobuf:"bytes,26,opt,name=stable_id_column,json=stableIdColumn,proto3" json:"stable_id_column,omitempty"`
 	StableIdGaps   uint64        `protobuf:"varint,27,opt,name=stable_id_gaps,json=stableIdGaps,proto3" json:"stable_id_gaps,omitempty"`
 	Signs          []*ExportSign `protobuf:"bytes,28,rep,name=signs,proto3" json:"signs,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// When before and after were read from a database; absent for files.
+	ProfiledAt *timestamppb.Timestamp `protobuf:"bytes,29,opt,name=profiled_at,json=profiledAt,proto3" json:"profiled_at,omitempty"`
+	// They ignore the layer's filter.
+	WholeTable bool `protobuf:"varint,30,opt,name=whole_table,json=wholeTable,proto3" json:"whole_table,omitempty"`
+	// One of them is the database's estimate.
+	Estimated     bool `protobuf:"varint,31,opt,name=estimated,proto3" json:"estimated,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DataChange) Reset() {
@@ -3037,6 +3061,27 @@ func (x *DataChange) GetSigns() []*ExportSign {
 		return x.Signs
 	}
 	return nil
+}
+
+func (x *DataChange) GetProfiledAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ProfiledAt
+	}
+	return nil
+}
+
+func (x *DataChange) GetWholeTable() bool {
+	if x != nil {
+		return x.WholeTable
+	}
+	return false
+}
+
+func (x *DataChange) GetEstimated() bool {
+	if x != nil {
+		return x.Estimated
+	}
+	return false
 }
 
 // ExportSign is evidence that an export is broken.
@@ -3699,6 +3744,234 @@ func (x *DataTransfer) GetNodes() []*DataProgress {
 	return nil
 }
 
+// ServingFault is one cause for which nodes do not serve an environment as they should.
+type ServingFault struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `database` or `file` for layers, by their source; `copy` for a file that differs between nodes; otherwise `node`.
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The id of the layers' data source. Empty before format 6.
+	Source string `protobuf:"bytes,2,opt,name=source,proto3" json:"source,omitempty"`
+	// The affected layers, sorted.
+	Layers []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
+	// The cause, for display.
+	Message string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	// The layers answer, but with some damaged features.
+	Partial bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
+	// The nodes that report it.
+	Nodes []string `protobuf:"bytes,6,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// More layers may be affected than are listed.
+	Truncated     bool `protobuf:"varint,7,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServingFault) Reset() {
+	*x = ServingFault{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServingFault) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServingFault) ProtoMessage() {}
+
+func (x *ServingFault) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServingFault.ProtoReflect.Descriptor instead.
+func (*ServingFault) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *ServingFault) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ServingFault) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *ServingFault) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *ServingFault) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *ServingFault) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+func (x *ServingFault) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *ServingFault) GetTruncated() bool {
+	if x != nil {
+		return x.Truncated
+	}
+	return false
+}
+
+// RowFinding is something that is wrong with the live rows of a database layer.
+type RowFinding struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the layer.
+	Layer string `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
+	// `layer_empty`, `column_appeared` or `check_failed`.
+	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
+	// Has counts and column names, and never a value.
+	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowFinding) Reset() {
+	*x = RowFinding{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowFinding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowFinding) ProtoMessage() {}
+
+func (x *RowFinding) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowFinding.ProtoReflect.Descriptor instead.
+func (*RowFinding) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *RowFinding) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *RowFinding) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *RowFinding) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+// RowReport is the leader's latest look at the rows of an environment's database layers.
+type RowReport struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The time of the oldest result; absent if no layer has been read.
+	CheckedAt *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=checked_at,json=checkedAt,proto3" json:"checked_at,omitempty"`
+	// Includes those that no second run has confirmed yet.
+	Findings []*RowFinding `protobuf:"bytes,2,rep,name=findings,proto3" json:"findings,omitempty"`
+	// The layers that this leader has not read yet. Their findings are those on record.
+	Unread        []string `protobuf:"bytes,3,rep,name=unread,proto3" json:"unread,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowReport) Reset() {
+	*x = RowReport{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowReport) ProtoMessage() {}
+
+func (x *RowReport) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowReport.ProtoReflect.Descriptor instead.
+func (*RowReport) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *RowReport) GetCheckedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CheckedAt
+	}
+	return nil
+}
+
+func (x *RowReport) GetFindings() []*RowFinding {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+func (x *RowReport) GetUnread() []string {
+	if x != nil {
+		return x.Unread
+	}
+	return nil
+}
+
 // The same values under another name.
 type ColumnChanges_Renamed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3710,7 +3983,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3722,7 +3995,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3764,7 +4037,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3776,7 +4049,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3943,7 +4216,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xf0\v\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xe7\f\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -3980,7 +4253,9 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\rdata_warnings\x18\x1e \x03(\tR\fdataWarnings\x125\n" +
 	"\bplanning\x18( \x01(\v2\x19.honua.gitops.v1.PlanningR\bplanning\x128\n" +
 	"\x06policy\x18) \x01(\v2 .honua.gitops.v1.EffectivePolicyR\x06policy\x12\x1c\n" +
-	"\treexposed\x18* \x01(\tR\treexposed\"~\n" +
+	"\treexposed\x18* \x01(\tR\treexposed\x125\n" +
+	"\x06faults\x182 \x03(\v2\x1d.honua.gitops.v1.ServingFaultR\x06faults\x12>\n" +
+	"\frow_findings\x183 \x03(\v2\x1b.honua.gitops.v1.RowFindingR\vrowFindings\"~\n" +
 	"\x0fEffectivePolicy\x12\x1f\n" +
 	"\vpolicy_json\x18\x01 \x01(\tR\n" +
 	"policyJson\x12\x16\n" +
@@ -4067,7 +4342,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x1a:\n" +
 	"\fChangedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xa8\a\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xa4\b\n" +
 	"\n" +
 	"DataChange\x12\x14\n" +
 	"\x05added\x18\x01 \x01(\x04R\x05added\x12\x18\n" +
@@ -4104,7 +4379,12 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\brevealed\x18\x19 \x01(\x04R\brevealed\x12(\n" +
 	"\x10stable_id_column\x18\x1a \x01(\tR\x0estableIdColumn\x12$\n" +
 	"\x0estable_id_gaps\x18\x1b \x01(\x04R\fstableIdGaps\x121\n" +
-	"\x05signs\x18\x1c \x03(\v2\x1b.honua.gitops.v1.ExportSignR\x05signsB\t\n" +
+	"\x05signs\x18\x1c \x03(\v2\x1b.honua.gitops.v1.ExportSignR\x05signs\x12;\n" +
+	"\vprofiled_at\x18\x1d \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"profiledAt\x12\x1f\n" +
+	"\vwhole_table\x18\x1e \x01(\bR\n" +
+	"wholeTable\x12\x1c\n" +
+	"\testimated\x18\x1f \x01(\bR\testimatedB\t\n" +
 	"\a_beforeB\b\n" +
 	"\x06_after\"R\n" +
 	"\n" +
@@ -4172,7 +4452,25 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\fDataTransfer\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x123\n" +
-	"\x05nodes\x18\x03 \x03(\v2\x1d.honua.gitops.v1.DataProgressR\x05nodes*\x98\x02\n" +
+	"\x05nodes\x18\x03 \x03(\v2\x1d.honua.gitops.v1.DataProgressR\x05nodes\"\xba\x01\n" +
+	"\fServingFault\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x16\n" +
+	"\x06source\x18\x02 \x01(\tR\x06source\x12\x16\n" +
+	"\x06layers\x18\x03 \x03(\tR\x06layers\x12\x18\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\x12\x18\n" +
+	"\apartial\x18\x05 \x01(\bR\apartial\x12\x14\n" +
+	"\x05nodes\x18\x06 \x03(\tR\x05nodes\x12\x1c\n" +
+	"\ttruncated\x18\a \x01(\bR\ttruncated\"P\n" +
+	"\n" +
+	"RowFinding\x12\x14\n" +
+	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x12\n" +
+	"\x04code\x18\x02 \x01(\tR\x04code\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\x97\x01\n" +
+	"\tRowReport\x129\n" +
+	"\n" +
+	"checked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tcheckedAt\x127\n" +
+	"\bfindings\x18\x02 \x03(\v2\x1b.honua.gitops.v1.RowFindingR\bfindings\x12\x16\n" +
+	"\x06unread\x18\x03 \x03(\tR\x06unread*\x98\x02\n" +
 	"\x0fDeploymentState\x12 \n" +
 	"\x1cDEPLOYMENT_STATE_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18DEPLOYMENT_STATE_PENDING\x10\x01\x12&\n" +
@@ -4226,7 +4524,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -4262,42 +4560,45 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*BackupStatus)(nil),          // 31: honua.gitops.v1.BackupStatus
 	(*DataProgress)(nil),          // 32: honua.gitops.v1.DataProgress
 	(*DataTransfer)(nil),          // 33: honua.gitops.v1.DataTransfer
-	(*ColumnChanges_Renamed)(nil), // 34: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 35: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 36: honua.gitops.v1.ColumnChanges.ChangedEntry
-	(*timestamppb.Timestamp)(nil), // 37: google.protobuf.Timestamp
+	(*ServingFault)(nil),          // 34: honua.gitops.v1.ServingFault
+	(*RowFinding)(nil),            // 35: honua.gitops.v1.RowFinding
+	(*RowReport)(nil),             // 36: honua.gitops.v1.RowReport
+	(*ColumnChanges_Renamed)(nil), // 37: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 38: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 39: honua.gitops.v1.ColumnChanges.ChangedEntry
+	(*timestamppb.Timestamp)(nil), // 40: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	37, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	40, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	37, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	40, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
 	32, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	37, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	37, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	37, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	40, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	40, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	40, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	6,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	7,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	37, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	40, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	8,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	37, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	40, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
 	12, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	11, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	10, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	37, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	37, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	37, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	37, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	40, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	40, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	40, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	40, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
 	9,  // 26: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
 	2,  // 27: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
 	3,  // 28: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	37, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	40, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
 	15, // 30: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
 	14, // 31: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
 	21, // 32: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
@@ -4307,33 +4608,38 @@ var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	33, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
 	18, // 37: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
 	17, // 38: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
-	37, // 39: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
-	1,  // 40: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	7,  // 41: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	37, // 42: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	37, // 43: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	37, // 44: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	26, // 45: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	24, // 46: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	34, // 47: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	35, // 48: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	36, // 49: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 50: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	25, // 51: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	27, // 52: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	4,  // 53: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	23, // 54: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	23, // 55: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	23, // 56: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	29, // 57: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	4,  // 58: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	37, // 59: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	32, // 60: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	61, // [61:61] is the sub-list for method output_type
-	61, // [61:61] is the sub-list for method input_type
-	61, // [61:61] is the sub-list for extension type_name
-	61, // [61:61] is the sub-list for extension extendee
-	0,  // [0:61] is the sub-list for field type_name
+	34, // 39: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
+	35, // 40: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
+	40, // 41: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	1,  // 42: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	7,  // 43: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	40, // 44: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	40, // 45: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	40, // 46: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	26, // 47: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	24, // 48: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	37, // 49: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	38, // 50: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	39, // 51: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 52: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	25, // 53: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	27, // 54: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	40, // 55: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
+	4,  // 56: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	23, // 57: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	23, // 58: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	23, // 59: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	29, // 60: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	4,  // 61: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	40, // 62: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	32, // 63: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	40, // 64: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
+	35, // 65: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
+	66, // [66:66] is the sub-list for method output_type
+	66, // [66:66] is the sub-list for method input_type
+	66, // [66:66] is the sub-list for extension type_name
+	66, // [66:66] is the sub-list for extension extendee
+	0,  // [0:66] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -4348,7 +4654,7 @@ func file_honua_gitops_v1_types_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   31,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -18,7 +18,8 @@ import (
 
 // layersView is the answer of `layer add`.
 type layersView struct {
-	Layers []layeredit.Result `json:"layers"`
+	Layers  []layeredit.Result  `json:"layers"`
+	Skipped []layeredit.Skipped `json:"skipped,omitempty"`
 }
 
 // layerAddFlags are the flags of `layer add`.
@@ -26,6 +27,7 @@ type layerAddFlags struct {
 	layeredit.Options
 
 	dir, environment, update string
+	tables                   []string
 }
 
 // NewLayerCommand returns `honua layer`.
@@ -39,8 +41,11 @@ func newLayerAddCommand(s *cli.Session) *cobra.Command {
 		Use:   "add FILE|PATTERN...",
 		Short: "Write a layer for a file of the repository, or for a table",
 		Long: `Write environments/common/layers/ID.yaml for each GeoJSON, CSV, Shapefile (.shp or .zip) or GeoPackage
-file, or for a table of PostGIS. All files of a pattern in quotes are one layer. The files stay where
+file, or for tables of PostGIS. All files of a pattern in quotes are one layer. The files stay where
 they are, nothing is committed, and no cluster is needed. What no flag says is detected.
+
+With --datasource, --table can be repeated, and * in it matches any characters. Tables that have a layer
+are skipped, and so are matches that cannot be published, each with the reason.
 
 The layer lists its columns, so that a new one is not published automatically. When the data have changed,
 --update removes columns that are gone, corrects types, and adds those that you name with --column. It
@@ -48,20 +53,24 @@ detects the delimiter, coordinates, encoding and srid again if the old ones no l
 changes that setting, an empty value removes it, and a FILE replaces the layer's data.`,
 		Example: `  honua layer add data/stations.csv wards.zip 'trails/**/*.geojson'
   honua layer add --datasource gis --table public.roads
+  honua layer add --datasource gis --table 'public.*' --table 'water.pipes_*'
   honua layer add --update stations --column platforms`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(o.tables) > 0 {
+				o.Table = o.tables[0]
+			}
 			if err := o.check(args); err != nil {
 				return &cli.UsageError{Command: cmd, Err: err}
 			}
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			layers, err := editLayers(cmd.Context(), o, o.settings(cmd.Flags(), args), args)
+			answer, err := editLayers(cmd.Context(), o, o.settings(cmd.Flags(), args), args)
 			if err != nil {
 				return err
 			}
-			return s.Print(layersView{layers}, func(w io.Writer) error { return printLayers(w, layers, o.update != "") })
+			return s.Print(answer, func(w io.Writer) error { return printLayers(w, answer, o.update != "") })
 		},
 	}
 	flags := command.Flags()
@@ -76,7 +85,7 @@ changes that setting, an empty value removes it, and a FILE replaces the layer's
 	flags.StringVar(&o.License, "license", "", "an SPDX id, or the URL of a licence")
 	flags.StringVar(&o.Attribution, "attribution", "", "who has to be credited")
 	flags.StringVar(&o.DataSource, "datasource", "", "the id of the database that has --table")
-	flags.StringVar(&o.Table, "table", "", "the table of a database or GeoPackage, or the Shapefile in an archive")
+	flags.Var((*repeatedString)(&o.tables), "table", "a table or pattern of a database (can be repeated), the table of a GeoPackage, or the Shapefile in an archive")
 	flags.StringVar(&o.GeometryColumn, "geometry-column", "", "the column with the geometries, if a table has several")
 	flags.StringVar(&o.IDColumn, "id-column", "", "the column with the ids")
 	flags.IntVar(&o.SRID, "srid", 0, "the EPSG code of data that do not declare their CRS")
@@ -92,7 +101,12 @@ changes that setting, an empty value removes it, and a FILE replaces the layer's
 
 // check refuses flags that would have no effect.
 func (o layerAddFlags) check(args []string) error {
+	severalTables := len(o.tables) > 1 || (o.DataSource != "" && layeredit.IsTablePattern(o.Table))
 	switch {
+	case severalTables && (o.DataSource == "" || o.update != ""):
+		return errors.New("several tables need --datasource, and cannot be combined with --update")
+	case severalTables && (o.ID != "" || o.Title != ""):
+		return errors.New("--id and --title name one layer; add that table alone")
 	case len(args) > 0 && o.DataSource != "":
 		return errors.New("--datasource takes no files")
 	case o.update != "" && len(args) > 1:
@@ -112,7 +126,7 @@ func (o layerAddFlags) check(args []string) error {
 func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.Settings {
 	keys := map[string]string{
 		"id": "id", "title": "title", "service": "service", "license": "license", "attribution": "attribution", "datasource": "datasource",
-		"table": "table", "geometry-column": "geometryColumn", "id-column": "idColumn",
+		"geometry-column": "geometryColumn", "id-column": "idColumn",
 		"type": "type", "x": "x", "y": "y", "wkt": "wkt", "delimiter": "delimiter", "encoding": "encoding", "file-column": "fileColumn",
 	}
 	given := layeredit.Settings{}
@@ -120,6 +134,9 @@ func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.S
 		if flags.Changed(flag) {
 			given[key] = flags.Lookup(flag).Value.String()
 		}
+	}
+	if flags.Changed("table") {
+		given["table"] = o.Table
 	}
 	if flags.Changed("srid") {
 		given["srid"] = layeredit.SRIDSetting(o.SRID)
@@ -148,26 +165,29 @@ func withEditor(ctx context.Context, dir, environment string, use func(*layeredi
 	return use(editor)
 }
 
-func editLayers(ctx context.Context, o layerAddFlags, given layeredit.Settings, args []string) (layers []layeredit.Result, err error) {
+func editLayers(ctx context.Context, o layerAddFlags, given layeredit.Settings, args []string) (answer layersView, err error) {
 	err = withEditor(ctx, o.dir, o.environment, func(editor *layeredit.Editor) error {
-		if o.update != "" {
-			layers, err = editor.Update(ctx, o.update, given, o.Columns)
-		} else {
-			layers, err = editor.Add(ctx, args, o.Options)
+		switch {
+		case o.update != "":
+			answer.Layers, err = editor.Update(ctx, o.update, given, o.Columns)
+		case o.DataSource != "":
+			answer.Layers, answer.Skipped, err = editor.AddTables(ctx, o.tables, o.Options)
+		default:
+			answer.Layers, err = editor.Add(ctx, args, o.Options)
 		}
 		return err
 	})
-	return layers, err
+	return answer, err
 }
 
-func printLayers(w io.Writer, layers []layeredit.Result, updated bool) error {
+func printLayers(w io.Writer, answer layersView, updated bool) error {
 	var out strings.Builder
 	row := func(label string, values ...string) {
 		if text := strings.Join(values, ", "); text != "" {
 			fmt.Fprintf(&out, "  %-15s%s\n", label+":", terminal.Sanitize(text))
 		}
 	}
-	for i, layer := range layers {
+	for i, layer := range answer.Layers {
 		verb, features := "Added", cli.Count(layer.Features, "feature")
 		if updated && len(layer.Changes) > 0 {
 			verb = "Updated"
@@ -199,6 +219,12 @@ func printLayers(w io.Writer, layers []layeredit.Result, updated bool) error {
 		for _, warning := range layer.Warnings {
 			row("Warning", warning)
 		}
+	}
+	if len(answer.Layers) > 0 && len(answer.Skipped) > 0 {
+		out.WriteByte('\n')
+	}
+	for _, skipped := range answer.Skipped {
+		fmt.Fprintf(&out, "Skipped %s: %s\n", terminal.Sanitize(skipped.Table), terminal.Sanitize(skipped.Reason))
 	}
 	_, err := io.WriteString(w, out.String())
 	return err

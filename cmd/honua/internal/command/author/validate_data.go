@@ -56,6 +56,7 @@ func compareWithData(ctx context.Context, model *catalog.Model, folder, committe
 	}
 	built, found := sources.Build(ctx, registry.BuildInput{Environment: model.Environment, Model: model, Checks: registry.Strict})
 	if built != nil {
+		found = append(found, compare.ValidateTables(ctx, built)...)
 		built.Release()
 	}
 	failed := (&compare.Comparer{Indexes: indexes}).Check(ctx, model, func(sha256 string) io.WriterTo {

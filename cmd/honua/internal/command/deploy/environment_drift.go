@@ -26,6 +26,8 @@ type driftView struct {
 	// Corrected has the differences that nodes repaired during this check.
 	Corrected []string         `json:"corrected"`
 	Nodes     []view.NodeDrift `json:"nodes"`
+	// Rows does not count as drift.
+	Rows *view.RowReport `json:"rows,omitempty"`
 }
 
 func newEnvironmentDriftCommand(s *cli.Session) *cobra.Command {
@@ -35,7 +37,9 @@ func newEnvironmentDriftCommand(s *cli.Session) *cobra.Command {
 		Short: "Compare what each node serves with what was deployed, and with Git",
 		Long: `Detect drift. Each node compares what it serves, its files and its data sources with what was deployed, and the nodes'
 data files are compared with each other. The command reports differences such as an undeployed commit, a node that
-serves another version, or a layer whose table was dropped. Nodes repair their own files. Nothing is rolled back.`,
+serves another version, or a layer whose table was dropped. Nodes repair their own files. Nothing is rolled back.
+
+It also shows the latest findings about the rows of database layers, which do not affect the exit code.`,
 		Example: "  honua environment drift production\n  honua environment drift production --exit-code -o json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -50,7 +54,9 @@ serves another version, or a layer whose table was dropped. Nodes repair their o
 			if err != nil {
 				return err
 			}
-			return printDrift(s, newDrift(view.NewEnvironment(answer.GetEnvironment()), view.NewNodeDrifts(answer.GetNodes())), exitCode)
+			drift := newDrift(view.NewEnvironment(answer.GetEnvironment()), view.NewNodeDrifts(answer.GetNodes()))
+			drift.Rows = view.NewRowReport(answer.GetRows())
+			return printDrift(s, drift, exitCode)
 		},
 	}
 	command.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if there is drift")
@@ -141,10 +147,28 @@ func printDrift(s *cli.Session, d driftView, exitCode bool) error {
 		for _, corrected := range d.Corrected {
 			fmt.Fprintf(w, "  - put right: %s\n", terminal.Sanitize(corrected))
 		}
+		printRows(w, d.Rows)
 		return nil
 	})
 	if err == nil && exitCode && d.Drift {
 		return cli.ErrPending
 	}
 	return err
+}
+
+func printRows(w io.Writer, rows *view.RowReport) {
+	if rows == nil {
+		return
+	}
+	fmt.Fprintf(w, "Database rows: %s", cli.Count(len(rows.Findings), "finding"))
+	if rows.CheckedAt != nil {
+		fmt.Fprintf(w, " as of %s", rows.CheckedAt.UTC().Format("2006-01-02 15:04:05Z"))
+	}
+	if len(rows.Unread) > 0 {
+		fmt.Fprintf(w, "; %s not read yet", cli.Count(len(rows.Unread), "layer"))
+	}
+	fmt.Fprintln(w)
+	for _, finding := range rows.Findings {
+		fmt.Fprintf(w, "  - %s (%s)\n", terminal.Sanitize(finding.Message), terminal.Sanitize(finding.Code))
+	}
 }

@@ -149,6 +149,9 @@ func configurationTable(s *cli.Session, w io.Writer, c *view.Configuration) erro
 func environmentDetails(s *cli.Session, w io.Writer, e view.Environment) error {
 	fmt.Fprintf(w, "%s  %s  %s\n", e.Name, s.Paint(e.Health), s.Paint(e.SyncStatus))
 	cli.PrintField(w, "Health", e.HealthMessage)
+	for _, finding := range e.RowFindings {
+		cli.PrintField(w, "Rows", finding.Message)
+	}
 	cli.PrintField(w, "Branch", e.Branch)
 	cli.PrintField(w, "Deployed", view.Short(e.DeployedCommit))
 	cli.PrintField(w, "Latest", view.Short(e.LatestCommit))

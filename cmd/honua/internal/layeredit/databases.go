@@ -1,0 +1,51 @@
+package layeredit
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
+)
+
+// databases keeps connections open between tables. Its registry fills in the secrets, and keeps them out of errors.
+type databases struct {
+	registry *registry.Registry
+	held     []*registry.Catalog
+}
+
+func (d *databases) close() {
+	for _, c := range d.held {
+		c.Release()
+	}
+	d.held = nil
+}
+
+// bind connects a layer with its database. The result is valid until the editor is closed.
+func (e *Editor) bind(ctx context.Context, source catalog.DataSource, layer catalog.Layer) (*registry.Layer, error) {
+	d := &e.databases
+	if d.registry == nil {
+		quiet := slog.New(slog.DiscardHandler)
+		driver, err := postgis.New(postgis.Config{Logger: quiet})
+		if err != nil {
+			return nil, err
+		}
+		d.registry, err = registry.New(registry.Config{
+			Drivers:   map[string]registry.Driver{catalog.TypePostgreSQL: driver},
+			LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet, QuoteFeatures: true,
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	model := &catalog.Model{DataSources: []catalog.DataSource{source}, Services: []catalog.Service{{Layers: []catalog.Layer{layer}}}}
+	built, problems := d.registry.Build(ctx, registry.BuildInput{Model: model})
+	if built == nil {
+		return nil, errors.New(firstError(problems).Message)
+	}
+	d.held = append(d.held, built)
+	return built.Layers()[0], nil
+}

@@ -1,0 +1,183 @@
+package rowwatch
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// database has one table for each layer. They are equal, except for the time that a query takes.
+type database struct {
+	registry.Source
+	registry.Profiler
+
+	rows    int
+	columns string
+	err     error
+	cost    func(layer string) time.Duration
+	queries map[string]int
+	busy    time.Duration
+}
+
+func (d *database) Open(context.Context, registry.Spec) (registry.Source, error) { return d, nil }
+
+func (d *database) Close() error { return nil }
+
+func (d *database) Table(context.Context, *catalog.Layer) (table registry.Table, _ error) {
+	for name := range strings.FieldsSeq(d.columns) {
+		table.Columns = append(table.Columns, catalog.Property{Name: name, Type: "string"})
+	}
+	return table, nil
+}
+
+func (d *database) HasRows(_ context.Context, layer *catalog.Layer, _ *cql.Filter) (bool, error) {
+	if d.cost != nil {
+		d.queries[layer.ID]++
+		d.busy += d.cost(layer.ID)
+		time.Sleep(d.cost(layer.ID))
+	}
+	return d.rows > 0, nil
+}
+
+func (d *database) CountViolations(context.Context, *catalog.Layer, registry.RowRule) (registry.RowCounts, error) {
+	return registry.RowCounts{Rows: d.rows}, d.err
+}
+
+func modelOf(layers ...catalog.Layer) *catalog.Model {
+	for i := range layers {
+		layers[i].DataSource = "db"
+	}
+	return &catalog.Model{
+		Environment: "production", Services: []catalog.Service{{ID: "data", Layers: layers}},
+		DataSources: []catalog.DataSource{{ID: "db", Type: catalog.TypePostgreSQL, ConnectionString: "db"}},
+	}
+}
+
+// newLeader returns the watcher of a new leader, and the catalog that it serves.
+func newLeader(t *testing.T, d *database, layers ...catalog.Layer) (*Watcher, *registry.Catalog) {
+	quiet := slog.New(slog.DiscardHandler)
+	r, err := registry.New(registry.Config{
+		Drivers: map[string]registry.Driver{catalog.TypePostgreSQL: d}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile, Logger: quiet,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, _ := r.Build(t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: modelOf(layers...)})
+	t.Cleanup(c.Release)
+	w := &Watcher{config: Config{Registry: r, Interval: 5 * time.Minute, Logger: quiet}, early: map[string]map[string]*observation{}}
+	w.reset(map[string]*environment{})
+	return w, c
+}
+
+func TestFindingsNeedTwoScheduledRunsInARow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := &database{columns: "name"}
+		definition := catalog.Layer{ID: "wells", Checks: []catalog.Check{{Unique: []string{"name"}}}}
+		w, c := newLeader(t, d, definition)
+		record := fsm.LayerRows{Layer: "wells"}
+		baseline := func() { record = w.takeBaseline(t.Context(), c.Layers()[0], w.follow(c)["wells"], record) }
+		for _, step := range []struct {
+			name   string
+			change func()
+			want   string
+		}{
+			{"empty from the start", baseline, ""},
+			{"still empty", nil, ""},
+			{"loaded", func() { d.rows = 10 }, ""},
+			{"during a load", func() { d.rows = 0 }, ""},
+			{"locked", func() { d.err = registry.ErrLocked }, ""},
+			{"empty once, and on request", func() {
+				d.err = nil
+				w.observe(t.Context(), c.Layers()[0], w.follow(c)["wells"], onRequest)
+			}, ""},
+			{"empty twice", nil, "layer_empty"},
+			{"a new leader", func() { w, c = newLeader(t, d, definition) }, "layer_empty"},
+			{"unreachable", func() { d.err = registry.ErrUnreachable }, "layer_empty"},
+			{"loaded with another column", func() { *d = database{rows: 10, columns: "phone"} }, ""},
+			{"seen again", nil, "check_failed column_appeared"},
+			{"a new baseline", baseline, "check_failed"},
+		} {
+			if step.change != nil {
+				step.change()
+			}
+			record = w.run(t.Context(), c.Layers()[0], w.follow(c)["wells"], record)
+			var codes []string
+			for _, f := range record.Findings {
+				codes = append(codes, f.Code)
+			}
+			if got := strings.Join(codes, " "); got != step.want {
+				t.Fatalf("%s: found %q, want %q", step.name, got, step.want)
+			}
+		}
+	})
+}
+
+func TestExpensiveLayerAndRequestsStayWithinTheBudget(t *testing.T) {
+	const runs = 200
+	for _, count := range []int{60, 600} {
+		synctest.Test(t, func(t *testing.T) {
+			d := &database{queries: map[string]int{}, cost: func(layer string) time.Duration {
+				if layer == "t0" {
+					return 20 * time.Second
+				}
+				return 2 * time.Millisecond
+			}}
+			var layers []catalog.Layer
+			for i := range count {
+				layers = append(layers, catalog.Layer{ID: fmt.Sprint("t", i)})
+			}
+			w, c := newLeader(t, d, layers...)
+			for range runs {
+				for _, why := range []purpose{onRequest, onRequest, onSchedule} {
+					for _, layer := range c.Layers() {
+						w.observe(t.Context(), layer, w.follow(c)[layer.Definition().ID], why)
+					}
+				}
+				w.repay(5 * time.Minute)
+			}
+			const twoPercent, lastOverdraft = runs * 6 * time.Second, 40 * time.Second
+			if d.busy > twoPercent+lastOverdraft || d.queries["t1"] != 2*runs || d.queries["t0"] < runs/10 {
+				t.Errorf("%d layers: busy for %v, with %d cheap and %d expensive queries", count, d.busy, d.queries["t1"], d.queries["t0"])
+			}
+		})
+	}
+}
+
+func TestOnlyChangedLayersAreCheckedBeforeActivation(t *testing.T) {
+	active := catalog.Layer{ID: "wells", Table: "wells", Checks: []catalog.Check{{Count: &catalog.CountRange{Min: new(5)}}}}
+	swap := func(l *catalog.Layer) { l.Table = "wells_new" }
+	for name, test := range map[string]struct {
+		change   func(*catalog.Layer)
+		database database
+		want     string
+	}{
+		"a title":        {change: func(l *catalog.Layer) { l.Title = "Wells" }},
+		"only narrowing": {change: func(l *catalog.Layer) { l.Filter = "depth > 3" }},
+		"a good table":   {change: swap, database: database{rows: 5}},
+		"a short table":  {change: swap, database: database{rows: 4}, want: "fails with 4 rows"},
+		"a lasting lock": {change: swap, database: database{rows: 5, err: registry.ErrLocked}, want: "cannot be evaluated"},
+		"only a warning": {change: func(l *catalog.Layer) {
+			l.Checks = []catalog.Check{{Count: l.Checks[0].Count, Severity: catalog.Warning}}
+		}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, c := newLeader(t, &test.database, active)
+			next := active
+			test.change(&next)
+			got := strings.Join(w.checkChanges(t.Context(), c.Model(), modelOf(next), nil, time.Minute), "; ")
+			if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+				t.Errorf("%s: got %q, want %q", name, got, test.want)
+			}
+		})
+	}
+}

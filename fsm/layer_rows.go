@@ -1,0 +1,142 @@
+package fsm
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// The codes of a RowFinding.
+const (
+	// FindingLayerEmpty is a layer that had features and has none.
+	FindingLayerEmpty = "layer_empty"
+	// FindingColumnAppeared is a new column that is public, because its layer has no list of properties.
+	FindingColumnAppeared = "column_appeared"
+	// FindingCheckFailed is a check that fails or cannot be evaluated.
+	FindingCheckFailed = "check_failed"
+)
+
+// ReasonCheckFailed is the reason code of a deployment whose data fail a check.
+const ReasonCheckFailed = "check_failed"
+
+// LayerRows is what the leader has seen of the rows of a database layer. It is replicated, so that a new leader neither
+// repeats nor forgets a finding. It affects neither health nor gates. From format 6 on.
+type LayerRows struct {
+	Environment, Layer string
+	// Definition identifies the definition to which the baseline belongs. It is empty after a restore.
+	Definition string
+	// HadFeatures and Columns are the baseline. Columns is empty unless the layer shows all of them to the public.
+	HadFeatures bool
+	Columns     []string
+	Findings    []RowFinding
+}
+
+var layerRowsCodec = codec[LayerRows]{
+	textField(1, func(r *LayerRows) *string { return &r.Environment }),
+	textField(2, func(r *LayerRows) *string { return &r.Layer }),
+	textField(3, func(r *LayerRows) *string { return &r.Definition }),
+	flagField(4, func(r *LayerRows) *bool { return &r.HadFeatures }),
+	textsField(5, func(r *LayerRows) *[]string { return &r.Columns }),
+	listField(6, rowFindingCodec, func(r *LayerRows) *[]RowFinding { return &r.Findings }),
+}
+
+// RowFinding is something that is wrong with the live rows of a layer.
+type RowFinding struct {
+	Code string
+	// Subject tells findings with one code apart: it identifies the column or the check.
+	Subject string
+	// Message names the layer, and has counts but no values.
+	Message string
+}
+
+var rowFindingCodec = codec[RowFinding]{
+	textField(1, func(f *RowFinding) *string { return &f.Code }),
+	textField(2, func(f *RowFinding) *string { return &f.Subject }),
+	textField(3, func(f *RowFinding) *string { return &f.Message }),
+}
+
+// Same reports whether both are the same finding, perhaps with other counts.
+func (f RowFinding) Same(o RowFinding) bool { return f.Code == o.Code && f.Subject == o.Subject }
+
+// LayerRows returns the record of a layer, or nil.
+func (s *State) LayerRows(environment, layer string) *LayerRows {
+	return s.layerRows.get(join(environment, layer))
+}
+
+// WatchedLayers yields the records of an environment's database layers, sorted by layer.
+func (s *State) WatchedLayers(environment string) iter.Seq[*LayerRows] {
+	return s.layerRows.all(environment + "\x00")
+}
+
+// observeRows replaces the records of some layers. It emits one event for all new findings, and one for all that cleared.
+func (c *change) observeRows(command *pb.ObserveRows) (Result, error) {
+	env, err := c.environment(command.GetEnvironment())
+	if err != nil {
+		return Result{}, err
+	}
+	if command.GetEpoch() != c.meta.Epoch {
+		return Result{}, refuse(ClassAborted, "stale_epoch", "a backup was restored while the rows of environment %q were read", env.Name)
+	}
+	var raised, cleared findingList
+	for _, value := range command.GetLayers() {
+		next := &LayerRows{
+			Environment: env.Name, Layer: value.GetLayer(), Definition: value.GetDefinition(),
+			HadFeatures: value.GetHadFeatures(), Columns: value.GetColumns(),
+		}
+		for _, f := range value.GetFindings() {
+			next.Findings = append(next.Findings, RowFinding{Code: f.GetCode(), Subject: f.GetSubject(), Message: f.GetMessage()})
+		}
+		var before []RowFinding
+		key := join(env.Name, next.Layer)
+		if known := c.layerRows.get(key); known != nil {
+			before = known.Findings
+		}
+		raised.addMissing(next.Layer, next.Findings, before)
+		cleared.addMissing(next.Layer, before, next.Findings)
+		if next.Definition == "" {
+			c.layerRows.drop(key)
+		} else {
+			c.layerRows.put(next)
+		}
+	}
+	c.announceFindings(env, EventDataCleared, "environment.data_cleared", cleared)
+	c.announceFindings(env, EventDataAlert, "environment.data_alert", raised)
+	c.touch(env)
+	return result(env, ""), nil
+}
+
+// findingList is the content of one event.
+type findingList struct{ layers, messages []string }
+
+// addMissing adds those findings of a layer that another list lacks.
+func (l *findingList) addMissing(layer string, findings, other []RowFinding) {
+	for _, f := range findings {
+		if !slices.ContainsFunc(other, f.Same) {
+			l.layers = append(l.layers, layer)
+			l.messages = append(l.messages, f.Message)
+		}
+	}
+}
+
+func (c *change) announceFindings(env *Environment, kind EventKind, action string, list findingList) {
+	if len(list.layers) == 0 {
+		return
+	}
+	reason := strings.Join(list.messages, "; ")
+	c.audit(action, env.Name, env.Name, "", shorten(reason))
+	c.emit(Event{Kind: kind, Environment: env.Name, Reason: reason, Layers: eventLayers(slices.Compact(list.layers))})
+}
+
+// resetBaselines makes the leader take new baselines after a restore. The findings are those that people were told of.
+func (c *change) resetBaselines(before *State) {
+	for saved := range c.base.layerRows.all("") {
+		c.layerRows.drop(join(saved.Environment, saved.Layer))
+	}
+	for known := range before.layerRows.all("") {
+		if len(known.Findings) > 0 && c.environments.get(known.Environment) != nil {
+			c.layerRows.put(&LayerRows{Environment: known.Environment, Layer: known.Layer, Findings: known.Findings})
+		}
+	}
+}

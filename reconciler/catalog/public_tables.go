@@ -1,0 +1,106 @@
+package catalog
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/syntax/cqltext"
+)
+
+// PublicTables says which rows and columns of databases anybody can read. A filter or check that nobody has approved may
+// run only over these, because its counts would reveal hidden values one question at a time.
+//
+// It fails closed: one public layer must show everything, under the same spelling of connection and table.
+type PublicTables struct{ layers map[tableKey][]*Layer }
+
+// PublicTablesOf returns what is public in any of the models, which may be nil.
+func PublicTablesOf(models ...*Model) PublicTables {
+	public := PublicTables{layers: map[tableKey][]*Layer{}}
+	for _, m := range models {
+		sources := byID(orEmpty(m).DataSources, sourceID)
+		for layer := range orEmpty(m).layers() {
+			if source := sources[fold(layer.DataSource)]; source.IsDatabase() && !layer.Private {
+				key := tableKeyOf(source, layer)
+				public.layers[key] = append(public.layers[key], layer)
+			}
+		}
+	}
+	return public
+}
+
+// CoversLayer reports whether all that a layer shows, and all that its filter newly tests, is public.
+func (p PublicTables) CoversLayer(source *DataSource, layer *Layer) bool {
+	return slices.ContainsFunc(p.layers[tableKeyOf(source, layer)], func(public *Layer) bool {
+		showsUnlisted := len(layer.Properties) == 0 && len(public.Properties) > 0
+		return !showsUnlisted && public.GeometryColumn == layer.GeometryColumn &&
+			public.showsAll(propertyNames(layer.Properties)) && public.coversFilter(layer)
+	})
+}
+
+// coversFilter reports whether another layer keeps all terms of l's filter, and adds only tests of what l shows.
+func (l *Layer) coversFilter(other *Layer) bool {
+	if !exposure.ParseRows(other.Filter).Within(exposure.ParseRows(l.Filter)) {
+		return false
+	}
+	approved := cqltext.Terms(l.Filter)
+	retyped := func(column string) bool { return l.listedType(column) != other.listedType(column) }
+	for _, term := range cqltext.Terms(other.Filter) {
+		kept := slices.ContainsFunc(approved, func(t cqltext.Term) bool { return t.Key == term.Key })
+		if kept && slices.ContainsFunc(term.Properties, retyped) { // it may select other rows now
+			return false
+		}
+		if !kept && !l.showsAll(term.Properties) {
+			return false
+		}
+	}
+	return true
+}
+
+// CoversCheck reports whether all that a check of a layer reads is public. A check reads every row.
+func (p PublicTables) CoversCheck(source *DataSource, layer *Layer, check Check) bool {
+	columns := slices.Clone(check.Unique)
+	for _, term := range cqltext.Terms(check.Every) {
+		columns = append(columns, term.Properties...)
+	}
+	return slices.ContainsFunc(p.layers[tableKeyOf(source, layer)], func(public *Layer) bool {
+		return len(exposure.ParseRows(public.Filter)) == 0 && public.GeometryColumn == layer.GeometryColumn && public.showsAll(columns)
+	})
+}
+
+// hiddenChecks returns a change for each new or changed check of a database layer that reads something non-public.
+func (p PublicTables) hiddenChecks(pair DataPair) (changes []fieldChange) {
+	if !pair.NewSource.IsDatabase() {
+		return nil
+	}
+	for _, check := range pair.After.Checks {
+		approved := pair.SameGeometries() && pair.Before.HasCheck(check)
+		if !approved && !p.CoversCheck(pair.NewSource, pair.After, check) {
+			changes = append(changes, fieldChange{field: "checks", rule: changeCheckHidden, detail: fmt.Sprintf(
+				"the check %s reads rows or columns that are not public, and its results reveal something about them", check.Name())})
+		}
+	}
+	return changes
+}
+
+// HasCheck reports whether the layer has an equal check, at any position. l may be nil.
+func (l *Layer) HasCheck(check Check) bool {
+	return l != nil && len(missingChecks([]Check{check}, l.Checks)) == 0
+}
+
+func (l *Layer) showsAll(columns []string) bool {
+	hidden := func(column string) bool {
+		return column != l.IDColumn && column != l.GeometryColumn && l.listedType(column) == ""
+	}
+	return len(l.Properties) == 0 || !slices.ContainsFunc(columns, hidden)
+}
+
+// listedType returns the type of a column in the layer's properties, or "".
+func (l *Layer) listedType(column string) string {
+	for _, p := range l.Properties {
+		if p.Name == column {
+			return p.Type
+		}
+	}
+	return ""
+}

@@ -1,0 +1,70 @@
+package compare
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/checks"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// lockRetry is the pause before a locked table is read again.
+const lockRetry = 500 * time.Millisecond
+
+// CheckTable runs the checks of a database layer over all rows and columns, and returns their failures. Only an approved
+// layer, or one on the user's own connection, may be checked. It waits for a locked table until the context is done.
+func CheckTable(ctx context.Context, layer *registry.Layer) (problems []catalog.Problem) {
+	definition := layer.Definition()
+	for i, check := range definition.Checks {
+		counts, err := evaluate(ctx, layer, check)
+		for errors.Is(err, registry.ErrLocked) && clock.Sleep(ctx, lockRetry) {
+			counts, err = evaluate(ctx, layer, check)
+		}
+		if err != nil {
+			problems = append(problems, checks.NotEvaluated(definition, i, err).Problem)
+		} else if failure, failed := checks.JudgeTable(definition, i, counts.Rows, counts.Violations); failed {
+			problems = append(problems, failure.Problem)
+		}
+	}
+	return problems
+}
+
+func evaluate(ctx context.Context, layer *registry.Layer, check catalog.Check) (registry.RowCounts, error) {
+	rows, err := layer.Rows(ctx)
+	if err != nil {
+		return registry.RowCounts{}, err
+	}
+	return rows.Evaluate(ctx, check)
+}
+
+// ValidateTables returns what a plan would warn of in the database layers of a catalog, and the failures of their checks.
+// It runs every filter and check, so the catalog must use the caller's own connections.
+func ValidateTables(ctx context.Context, c *registry.Catalog) (problems []catalog.Problem) {
+	for _, layer := range c.Layers() {
+		if layer.InDatabase() {
+			problems = append(problems, validateTable(ctx, c.Model(), layer)...)
+		}
+	}
+	return problems
+}
+
+func validateTable(ctx context.Context, model *catalog.Model, layer *registry.Layer) []catalog.Problem {
+	ctx, cancel := context.WithTimeout(ctx, defaultTime)
+	defer cancel()
+	problems := CheckTable(ctx, layer)
+	rows, err := layer.Rows(ctx)
+	if err != nil {
+		return problems // the rest are only warnings
+	}
+	warnings := rows.Warnings(layer.Definition())
+	if found, err := rows.HasFeatures(ctx); err == nil && !found {
+		warnings = append(warnings, emptyLayer())
+	}
+	for _, warning := range warnings {
+		problems = append(problems, warning.Problem(model, layer.Definition()))
+	}
+	return problems
+}
