@@ -55,6 +55,7 @@ func measurements() []measurement {
 		{"crowd", "200 visitors, a quarter of them slow, on every public route of a leader with large geometries", 1, crowd},
 		{"postgis", "the same from a PostGIS on this machine; Debian packages needed", 5, postgis},
 		{"attributes", "filters, sorts and downloads of 1,000,000 rows in a file, beside an indexed PostGIS table, 0.4.0 and ogr2ogr; Debian packages needed", 3, attributes},
+		{"tables", "the plan for a table of 1,000,000 rows, small swaps beside ten times that, and watching 60 and 600 tables; Debian packages needed", 5, tables},
 		{"tiles", "the first tiles of a web map of 200,000 points, from that PostGIS and from a GeoJSON file; Debian packages needed", 5, tiles},
 	}
 }
@@ -119,7 +120,7 @@ func measure(ctx context.Context, args []string) error {
 	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10: the size of each file")
 	bulkMegabytes := flags.Int("isolation-mb", 400, "isolation: the size of the other environment's file")
 	versions := flags.Int("versions", 1000, "nightly: how many versions of the file")
-	rows := flags.Int("rows", 1_000_000, "attributes: how many rows; at least 20,000")
+	rows := flags.Int("rows", 1_000_000, "attributes, tables: how many rows; at least 20,000")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
 	if err := flags.Parse(args); err != nil {

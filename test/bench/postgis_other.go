@@ -18,3 +18,6 @@ func tiles(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
 // attributes fails for the same reason.
 func attributes(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// tables fails for the same reason.
+func tables(ctx context.Context, b *bench) error { return postgis(ctx, b) }
