@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -55,6 +56,7 @@ func tables(ctx context.Context, b *bench) (err error) {
 			return err
 		}
 	}
+	syscall.Sync() // or writing the new tables to disk would stall the nodes' logs later
 	r.layers = map[string][]string{bulkEnvironment: {tableLayer("big", "million0", "")}, urgentEnvironment: {tableLayer("small", "t0", "")}}
 	stop, err := r.start(ctx, "plans", nil)
 	if err != nil {
