@@ -31,6 +31,7 @@ func TestYearOnPostGIS(t *testing.T) {
 	m.sql("ALTER TABLE t10 ADD phone text") // its layer lists its columns
 	unlock := m.primary.Begin(t, "postgres", "LOCK t8")
 	m.swapTable()
+	m.killLeader() // a new leader has not spent its budget, which would take minutes to recover on a busy machine
 	m.awaitAnnounced("data-alert", "t3", "t4", "t5", "t6")
 	m.killLeader()
 	m.awaitAnnounced("degraded", "t7", "t8")
@@ -40,8 +41,8 @@ func TestYearOnPostGIS(t *testing.T) {
 	m.must(m.overwrite("t3", goodExport))
 	m.sql("INSERT INTO t4 TABLE t60; ALTER TABLE t5 DROP phone; UPDATE t6 SET name = 'x'; ALTER TABLE t7 ADD name text")
 	unlock()
-	m.killLeader()
 	m.promoteStandby()
+	m.killLeader()
 	m.deployUnrelated()
 	m.awaitAnnounced("data-cleared", "t3", "t4", "t5", "t6")
 	m.awaitAnnounced("recovered", "-")

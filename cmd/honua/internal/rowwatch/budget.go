@@ -15,6 +15,8 @@ type purpose int
 const (
 	onSchedule purpose = iota
 	onRequest
+	// toConfirm is a scheduled read after one that had a new finding.
+	toConfirm
 	// forBaseline runs no checks.
 	forBaseline
 )
@@ -31,8 +33,9 @@ type account struct {
 // admit reports whether the layer may be read now. If so, the caller must call charge afterwards.
 func (a *account) admit(why purpose) bool {
 	overdraws := why != onRequest && a.last == onRequest // else frequent requests would starve the schedule
+	confirms := why == toConfirm && a.last != toConfirm  // else an alert would wait for the budget twice
 	tooSlow := why == onRequest && a.cost > inspectTimeout
-	if a.running || tooSlow || (a.debt > 0 && !overdraws) {
+	if a.running || tooSlow || (a.debt > 0 && !overdraws && !confirms) {
 		return false
 	}
 	a.running = true

@@ -252,7 +252,7 @@ func (w *Watcher) takeBaseline(ctx context.Context, layer *registry.Layer, l *wa
 
 // run returns the record after a scheduled run.
 func (w *Watcher) run(ctx context.Context, layer *registry.Layer, l *watched, known fsm.LayerRows) fsm.LayerRows {
-	seen, admitted := w.observe(ctx, layer, l, onSchedule)
+	seen, admitted := w.observe(ctx, layer, l, w.purposeOfRun(l, known))
 	if !admitted {
 		return known
 	}
@@ -265,6 +265,17 @@ func (w *Watcher) run(ctx context.Context, layer *registry.Layer, l *watched, kn
 	}
 	l.previous = seen.findings(known)
 	return seen.confirm(known, previous)
+}
+
+func (w *Watcher) purposeOfRun(l *watched, known fsm.LayerRows) purpose {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, f := range l.previous {
+		if !slices.ContainsFunc(known.Findings, f.Same) {
+			return toConfirm
+		}
+	}
+	return onSchedule
 }
 
 // observe reads a layer if its budget allows that. The observation is nil if the table cannot be read now.

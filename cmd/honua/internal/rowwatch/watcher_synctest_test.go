@@ -122,6 +122,21 @@ func TestFindingsNeedTwoScheduledRunsInARow(t *testing.T) {
 	})
 }
 
+func TestConfirmationOverdrawsTheBudgetOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := &database{queries: map[string]int{}, cost: func(string) time.Duration { return time.Minute }}
+		w, c := newLeader(t, d, catalog.Layer{ID: "wells"})
+		wells := w.follow(c)["wells"]
+		record := fsm.LayerRows{Layer: "wells", Definition: wells.definition, HadFeatures: true}
+		for range 5 {
+			record = w.run(t.Context(), c.Layers()[0], wells, record)
+		}
+		if len(record.Findings) != 1 || d.queries["wells"] != 2 {
+			t.Errorf("%v after %d queries", record.Findings, d.queries["wells"])
+		}
+	})
+}
+
 func TestExpensiveLayerAndRequestsStayWithinTheBudget(t *testing.T) {
 	const runs = 200
 	for _, count := range []int{60, 600} {
