@@ -66,7 +66,7 @@ func ogcRoutes() map[string][]string {
 const (
 	readingMethods = `ListDeployments GetDeployment WatchDeployments PlanDeployment ListEnvironments GetEnvironment ListActivations CheckDrift
 		WatchEnvironments GetStatus ListMembers SaveSnapshot ListGossipKeys ListAuditRecords VerifyAuditChain ListDataFiles ListTokens GetSettings
-		CollectDebug ListNotifications GetLoginConfig GetIdentity`
+		CollectDebug ListNotifications GetLoginConfig GetIdentity GetRollback`
 	changingMethods = `CancelDeployment RetryDeployment ApproveDeployment RejectDeployment RollbackDeployment OpenDataSource SyncEnvironment
 		PauseEnvironment ResumeEnvironment ImportEnvironment AddServer RemoveServer RestoreSnapshot TransferLeadership FinishUpgrade ChangeGossipKey
 		RemoveDataFile CreateToken RevokeToken ApplySettings TestNotification RetryNotification SkipNotification RenewSession EndSession Join

@@ -59,6 +59,11 @@ func answers(t *testing.T, n *harness.Node, method protoreflect.MethodDescriptor
 			request.Set(field, protoreflect.ValueOfString(value))
 		}
 	}
+	expected := codes.FailedPrecondition
+	if field := fields.ByName("operation_id"); field != nil {
+		request.Set(field, protoreflect.ValueOfUint64(1))
+		expected = codes.NotFound // nothing was rolled back
+	}
 	full := "/" + string(method.Parent().FullName()) + "/" + string(method.Name())
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
@@ -82,7 +87,7 @@ func answers(t *testing.T, n *harness.Node, method protoreflect.MethodDescriptor
 		}
 		said = append(append(said, text...), binaryFields(answer)...)
 	}
-	if code := status.Code(err); !errors.Is(err, io.EOF) && code != codes.DeadlineExceeded && code != codes.FailedPrecondition {
+	if code := status.Code(err); !errors.Is(err, io.EOF) && code != codes.DeadlineExceeded && code != expected {
 		t.Errorf("%s at %s: %v", full, n.ID, err)
 	}
 	return append(said, err.Error()...)

@@ -20,7 +20,7 @@ import (
 // gateSchema has a view that can be read only while nobody holds the advisory lock 42: reading it waits for a share
 // of that lock. Looking the view up in the database's catalog does not wait.
 const gateSchema = citySchema + `
-CREATE FUNCTION public.gate() RETURNS boolean LANGUAGE plpgsql VOLATILE AS $$ BEGIN PERFORM pg_advisory_xact_lock_shared(42); RETURN true; END $$;
+CREATE FUNCTION public.gate() RETURNS boolean LANGUAGE plpgsql VOLATILE SET lock_timeout = 0 AS $$ BEGIN PERFORM pg_advisory_xact_lock_shared(42); RETURN true; END $$;
 CREATE VIEW public.gated AS SELECT * FROM public.cities WHERE public.gate(); GRANT SELECT ON public.gated TO honua;`
 
 // The view is one more layer beside the cities of the harness. Such a change needs no approval.
@@ -189,7 +189,12 @@ func TestDatabaseStopsDuringVerification(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newGate(t)
-			c := harness.Start(t, harness.Options{Policies: map[string]harness.Section{development: {"AutoRollback": test.rollback}}})
+			c := harness.Start(t, harness.Options{
+				Policies: map[string]harness.Section{development: {"AutoRollback": test.rollback}},
+				Adjust: func(_ *harness.Node, settings harness.Section) { // so that only probes wait at the gate
+					settings["Registry"].(harness.Section)["DataCheckInterval"] = "0"
+				},
+			})
 			before, err := c.Environment(development)
 			must(t, err)
 			holder := g.close()
