@@ -208,3 +208,9 @@ func hasCode(err error, codes ...string) bool {
 	}
 	return false
 }
+
+// isStalePlan reports whether a prepared statement no longer fits its table. Other errors have the same code.
+func isStalePlan(err error) bool {
+	var answer *pgconn.PgError
+	return errors.As(err, &answer) && answer.Code == codeStalePlan && answer.Routine == "RevalidateCachedQuery"
+}

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/postgres"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
@@ -42,4 +44,32 @@ func TestSilentFirstHostIsTriedOnce(t *testing.T) {
 	if got := attempts.Load(); got != 1 {
 		t.Errorf("the silent host got %d connections", got)
 	}
+}
+
+// A load that recreates a table can change the types of its columns, which each connection has prepared.
+func TestReloadedTableFailsNoRequest(t *testing.T) {
+	t.Parallel()
+	d := newDatabase(t, postgres.ForTest(t), "reload", homesSchema)
+	source := d.open()
+	layer := &catalog.Layer{ID: "homes", Table: "homes", GeometryColumn: "geom", GeometryType: "Point", SRID: 25832}
+	var query func(connections int) error
+	query = func(connections int) error {
+		if connections == 0 {
+			return nil
+		}
+		_, err := source.Query(t.Context(), layer, geo.Query{Limit: 1}, func([]byte) error { return query(connections - 1) })
+		return err
+	}
+	if err := query(4); err != nil {
+		t.Fatal(err)
+	}
+	d.run("ALTER TABLE homes ALTER name TYPE varchar; CREATE TABLE loaded AS SELECT now() AS at")
+	if err := query(1); err != nil {
+		t.Fatal(err)
+	}
+	harness.Eventually(t, harness.DeployWithin, func() error { // or a retry could meet a second outdated connection
+		const closed = `DO $$ BEGIN ASSERT NOT EXISTS (
+			SELECT FROM pg_stat_activity, loaded WHERE usename = '` + reader + `' AND backend_start < at); END $$`
+		return d.server.Run(t.Context(), d.name, closed)
+	})
 }
