@@ -8,13 +8,13 @@ import (
 )
 
 var (
-	// ErrBusy is the ErrUnavailable of a source that works, but had no free connection in time.
+	// ErrBusy means that a source works, but had no free connection in time.
 	ErrBusy = fmt.Errorf("%w", geo.ErrUnavailable)
-	// ErrLocked is the ErrUnavailable of a table that another session has locked.
+	// ErrLocked means that another session has locked a table.
 	ErrLocked = fmt.Errorf("%w", geo.ErrUnavailable)
-	// ErrTimeout is the ErrUnavailable of a source that did not answer in time.
+	// ErrTimeout means that a source did not answer in time.
 	ErrTimeout = fmt.Errorf("%w", geo.ErrUnavailable)
-	// ErrUnreachable is the ErrUnavailable of a server that accepts no connection. It affects all layers of the source.
+	// ErrUnreachable means that a server accepts no connection. It affects all layers of the source.
 	ErrUnreachable = fmt.Errorf("%w", geo.ErrUnavailable)
 	// ErrConnectionString says that a connection string cannot be understood or expanded on this node.
 	ErrConnectionString = errors.New("invalid connection string")
