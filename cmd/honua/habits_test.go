@@ -50,6 +50,7 @@ func TestEnvironmentIsOptionalOnlyForReading(t *testing.T) {
 	const choose = "choose an environment with -e: production, staging"
 	for _, test := range []struct{ address, line, problem string }{
 		{one, "environment show", ""},
+		{serveEnvironments(t), "environment show", "no environment that you can see"},
 		{two, "environment show -e staging", ""},
 		{two, "environment sync -e staging --async", ""},
 		{two, "environment show", choose},

@@ -214,6 +214,10 @@ func TestCountsLocksAndTimeoutsChangeNoRisk(t *testing.T) {
 	commit()
 	p.MaxScanTime = time.Nanosecond
 	replan("1,000 features before, 300 after; estimated")
+
+	d.run("CREATE VIEW report AS TABLE homes") // a view has no statistics
+	expectInPlan(t, p.plan(homesLayer("homes", "report", `"idColumn": "id"`)),
+		"not compared: the table is too slow to read")
 }
 
 // Two databases differ only in what the public cannot see, so no commit may get different plans from them.
