@@ -35,18 +35,23 @@ const (
 // ErrNoRoom says that an index fits neither on the disk nor into memory.
 var ErrNoRoom = errors.New("there is no room for the index")
 
-// load opens the index that is on disk, or builds it.
-func (c *Cache) load(ctx context.Context, key string, r request, slot *scheduler.Job) (*index.Index, error) {
-	name := r.spec.Files[0].Path
-	if c.config.Directory != "" {
-		x, err := index.Open(c.path(key))
-		if err == nil {
-			return x, nil
-		}
-		if !errors.Is(err, fs.ErrNotExist) {
-			c.config.Logger.WarnContext(ctx, "an index cannot be read, and is built again", "data_file", name, "error", err.Error())
-		}
+// openStored returns the index that is on disk, or nil.
+func (c *Cache) openStored(ctx context.Context, key string, spec Spec) *index.Index {
+	if c.config.Directory == "" {
+		return nil
 	}
+	x, err := index.Open(c.path(key))
+	if err == nil {
+		return x
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		c.config.Logger.WarnContext(ctx, "an index cannot be read, and is built again", "data_file", spec.Files[0].Path, "error", err.Error())
+	}
+	return nil
+}
+
+// newJob locates the files of a request.
+func (c *Cache) newJob(r request) (*job, error) {
 	j := &job{Spec: r.spec, Memory: c.config.MaxMemory}
 	if r.spec.Dialect < catalog.DialectV4 { // such files had no limit when they were deployed
 		j.Memory += 8 * r.spec.Size()
@@ -58,25 +63,26 @@ func (c *Cache) load(ctx context.Context, key string, r request, slot *scheduler
 		}
 		j.Paths = append(j.Paths, path)
 	}
-	if j.isInline() {
-		return c.runImport(ctx, key, j, r)
-	}
-	return c.schedule(ctx, key, j, r, slot)
+	return j, nil
 }
 
 // schedule imports when the scheduler admits it, and again if the child dies. That is usually the OOM killer's doing, so the
-// next attempts wait until the child's whole limit is free.
-func (c *Cache) schedule(ctx context.Context, key string, j *job, r request, slot *scheduler.Job) (x *index.Index, err error) {
+// next attempts wait until the child's whole limit is free. After a backoff there is only one attempt.
+func (c *Cache) schedule(ctx context.Context, key string, j *job, e *entry) (x *index.Index, err error) {
+	slot := &e.job
 	slot.Memory = min(j.Memory, childBytes+j.Spec.Size())
+	if e.shortages > 0 {
+		slot.Memory = j.Memory
+	}
 	if j.Spec.Size() <= smallBytes {
 		slot.Class = scheduler.Small
 	}
 	for attempt := 1; ; attempt++ {
 		err = c.config.Jobs.Run(ctx, slot, func(ctx context.Context) (err error) {
-			x, err = c.runImport(ctx, key, j, r)
+			x, err = c.runImport(ctx, key, j, e)
 			return err
 		})
-		if !errors.Is(err, ErrKilled) || attempt == maxAttempts {
+		if !errors.Is(err, ErrKilled) || attempt == maxAttempts || e.shortages > 0 {
 			return x, err
 		}
 		c.config.Logger.WarnContext(ctx, "an import was killed, and is retried", "data_file", j.Spec.Files[0].Path, "attempt", attempt, "error", err.Error())
@@ -84,11 +90,11 @@ func (c *Cache) schedule(ctx context.Context, key string, j *job, r request, slo
 	}
 }
 
-func (c *Cache) runImport(ctx context.Context, key string, j *job, r request) (*index.Index, error) {
+func (c *Cache) runImport(ctx context.Context, key string, j *job, e *entry) (*index.Index, error) {
 	name := j.Spec.Files[0].Path
 	ctx, cancel := context.WithTimeoutCause(ctx, c.config.MaxTime, &FileError{Path: name, Reason: fmt.Sprintf("its import took longer than %v", c.config.MaxTime)})
 	defer cancel()
-	m := &meter{job: j, size: j.Spec.Size(), progress: r.progress, requester: scheduler.RequesterOf(ctx), ended: func() error { return context.Cause(ctx) }}
+	m := &meter{job: j, size: j.Spec.Size(), progress: e.waiters.advance, requester: scheduler.RequesterOf(ctx), ended: func() error { return context.Cause(ctx) }}
 	m.report()
 	if c.config.Directory != "" {
 		x, err := c.buildOnDisk(ctx, key, m)

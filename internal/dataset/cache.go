@@ -10,7 +10,6 @@ import (
 	"runtime/debug"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
@@ -30,6 +29,8 @@ type Config struct {
 	Logger *slog.Logger
 	// Jobs admits imports. If it is nil, the cache has a scheduler of its own.
 	Jobs *scheduler.Scheduler
+	// Wanted reports whether an import goes on although no caller waits for it. If it is nil, none does.
+	Wanted func(Spec) bool
 	// ColumnScheduler runs the builds of column indexes, which it is given one at a time. If it is nil, queries always scan.
 	ColumnScheduler Scheduler
 
@@ -70,19 +71,22 @@ type Cache struct {
 	columns columnQueue
 }
 
-// entry is an index, the work on it, or the reason why its files are invalid.
+// entry is an index, the work on it, or the reason why that failed.
 type entry struct {
 	spec   Spec
 	cancel context.CancelCauseFunc
 	done   chan struct{}
-	// job is the import, and progress its newest report. Callers that wait for the entry share both.
-	job      scheduler.Job
-	progress atomic.Pointer[scheduler.Progress]
+	// job is the import, which all waiters share.
+	job     scheduler.Job
+	waiters waiters
+	// shortages counts the earlier imports of this key that lacked memory or disk space.
+	shortages int
 
 	// These are guarded by Cache.mu.
 	index   *index.Index
 	err     error
 	expires time.Time // the end of its grace
+	retryAt time.Time // after a shortage
 }
 
 func (e *entry) building() bool { return e.index == nil && e.err == nil }
@@ -92,6 +96,8 @@ type request struct {
 	spec     Spec
 	locate   func(catalog.DataFile) (string, error)
 	progress func(done int64)
+	// requester is that of the caller's context.
+	requester scheduler.Requester
 }
 
 // NewCache returns a cache. It does not touch the disk.
@@ -141,60 +147,31 @@ func (c *Cache) locate(file catalog.DataFile) (string, error) {
 
 func (c *Cache) path(key string) string { return filepath.Join(c.config.Directory, key+indexEnding) }
 
-// open builds in the goroutine of the first caller. If that one gives up, one of those that wait begins again.
+// open starts an import or joins one, and waits for it. If another caller's import fails, this caller tries its own files.
 func (c *Cache) open(ctx context.Context, r request) (*index.Index, error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	key, mine := r.spec.Key(), &entry{spec: r.spec, cancel: cancel, done: make(chan struct{})}
+	key := r.spec.Key()
+	r.requester = scheduler.RequesterOf(ctx)
 	for {
+		work, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+		mine := &entry{spec: r.spec, cancel: cancel, done: make(chan struct{})}
 		x, pending, err := c.claim(key, mine)
-		switch pending {
-		case nil:
+		if pending == nil {
 			return x, err
-		case mine:
-			x, err = c.load(mine.sharingProgress(ctx), key, r, &mine.job)
-			return c.publish(ctx, key, mine, x, err)
 		}
-		if err := c.await(ctx, pending); err != nil {
+		pending.waiters.add(&r)
+		if pending == mine {
+			c.start(work, key, mine, r)
+		}
+		if err := c.await(ctx, pending, &r); err != nil {
 			return nil, err
 		}
-	}
-}
-
-// sharingProgress returns a context whose progress reports also reach the callers that wait for the entry.
-func (e *entry) sharingProgress(ctx context.Context) context.Context {
-	owner := scheduler.RequesterOf(ctx)
-	shared := owner
-	shared.OnProgress = func(p scheduler.Progress) {
-		e.progress.Store(&p)
-		owner.Report(p)
-	}
-	return scheduler.WithRequester(ctx, shared)
-}
-
-// await waits for the import of another caller, which inherits this caller's priority.
-func (c *Cache) await(ctx context.Context, e *entry) error {
-	requester := scheduler.RequesterOf(ctx)
-	c.config.Jobs.Promote(&e.job, requester.Priority)
-	ticker := time.NewTicker(scheduler.ReportInterval)
-	defer ticker.Stop()
-	var reported *scheduler.Progress
-	for {
-		select {
-		case <-e.done:
-			return nil
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-ticker.C:
-		}
-		if latest := e.progress.Load(); latest != reported {
-			reported = latest
-			requester.Report(*latest)
+		if pending == mine && mine.err != nil {
+			return nil, mine.err
 		}
 	}
 }
 
-// claim returns the result for a key, or else the entry whose owner works on it, which may be mine.
+// claim returns the result for a key, or else the entry that is being built, which may be mine.
 func (c *Cache) claim(key string, mine *entry) (x *index.Index, pending *entry, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -207,6 +184,11 @@ func (c *Cache) claim(key string, mine *entry) (x *index.Index, pending *entry, 
 	case e == nil:
 	case e.building():
 		return nil, e, nil
+	case isShortage(e.err):
+		if time.Now().Before(e.retryAt) {
+			return nil, nil, e.err
+		}
+		mine.shortages = e.shortages + 1
 	case e.err != nil:
 		if slices.Equal(e.spec.Files, mine.spec.Files) { // else the error names another path
 			return nil, nil, e.err
@@ -220,24 +202,24 @@ func (c *Cache) claim(key string, mine *entry) (x *index.Index, pending *entry, 
 	return nil, mine, nil
 }
 
-// publish ends the work on an entry.
-func (c *Cache) publish(ctx context.Context, key string, e *entry, x *index.Index, err error) (*index.Index, error) {
+// publish ends the work on an entry, which owns the index from then on.
+func (c *Cache) publish(ctx context.Context, key string, e *entry, x *index.Index, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	defer close(e.done)
-	if cause := context.Cause(ctx); err == nil && (c.entries == nil || errors.Is(cause, errRemoved)) {
+	if cause := context.Cause(ctx); err == nil && (c.entries == nil || e.spec.has(c.removed)) {
 		x.Close()
-		x, err = nil, cause
+		x, err = nil, cmp.Or(cause, errRemoved)
 	}
 	e.index, e.err, e.expires = x, err, time.Now().Add(grace)
 	switch {
 	case err == nil:
-		x.Retain()
 		c.indexColumnsOnDemand(key, e.spec, x)
+	case isShortage(err):
+		e.retryAt = time.Now().Add(backoff(e.shortages))
 	case !errors.Is(err, ErrInvalid): // the next attempt may succeed
 		delete(c.entries, key)
 	}
-	return x, err
 }
 
 // heapBytes returns the size of the indexes that are in memory.

@@ -99,6 +99,9 @@ func (j *job) runChild(ctx context.Context, executable string, to destination, a
 	}
 	early := &FileError{Path: j.Spec.Files[0].Path, Reason: fmt.Sprintf("its import ended early (%v)", process.State())}
 	early.killed = !process.State().Exited()
+	if early.killed {
+		early.Reason += ", probably for lack of memory"
+	}
 	return early
 }
 

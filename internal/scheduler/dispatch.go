@@ -12,7 +12,20 @@ const agingStep = 30 * time.Second
 
 // dispatch starts the jobs that may start, and makes room for rollbacks. The caller holds the lock.
 func (s *Scheduler) dispatch() {
+	s.demoteOverdue()
 	for s.startNext() {
+	}
+}
+
+// demoteOverdue moves a small job that takes long to a free bulk slot, unless a rollback waits for that.
+func (s *Scheduler) demoteOverdue() {
+	if slices.ContainsFunc(s.waiting, func(job *Job) bool { return job.Class == Bulk && job.priority == Rollback }) {
+		return
+	}
+	for _, job := range s.running {
+		if job.Class == Small && job.overdue && s.countRunning(Bulk) < s.slots[Bulk] {
+			job.Class = Bulk
+		}
 	}
 }
 

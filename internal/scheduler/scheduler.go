@@ -57,6 +57,8 @@ type Job struct {
 	// cancel stops the current attempt, and preempted says that it was called.
 	cancel    context.CancelCauseFunc
 	preempted bool
+	// overdue means that it has run too long for the small slot.
+	overdue bool
 }
 
 // Scheduler runs jobs. Its methods may be called concurrently.
@@ -104,7 +106,7 @@ func (s *Scheduler) attempt(ctx context.Context, job *Job, work func(context.Con
 	defer s.remove(job)
 	err = s.await(ctx, admitted, requester)
 	if err == nil {
-		defer time.AfterFunc(smallTime, func() { s.demote(job) }).Stop()
+		defer time.AfterFunc(smallTime, func() { s.markOverdue(job) }).Stop()
 		err = work(ctx)
 	}
 	return errors.Is(context.Cause(ctx), errPreempted), err
@@ -146,14 +148,12 @@ func (s *Scheduler) remove(job *Job) {
 	s.dispatch()
 }
 
-// demote moves a small job that takes long to a bulk slot, if one is free.
-func (s *Scheduler) demote(job *Job) {
+// markOverdue notes that a job has run for smallTime.
+func (s *Scheduler) markOverdue(job *Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if job.Class == Small && s.countRunning(Bulk) < s.slots[Bulk] {
-		job.Class = Bulk
-		s.dispatch()
-	}
+	job.overdue = true
+	s.dispatch()
 }
 
 // Promote raises the priority of a job, because more urgent work waits for its result. It may be called before Run.

@@ -233,5 +233,9 @@ func TestSmallJobThatTakesLongFreesItsSlot(t *testing.T) {
 		l.expectRunning("archive")
 		time.Sleep(time.Minute)
 		l.expectRunning("archive", "second archive") // no bulk slot is left for the second
+		l.submit("rollback", Rollback, Bulk, 0)
+		l.expectRunning("rollback", "second archive")
+		l.finish("rollback")
+		l.expectRunning("prod", "second archive") // it takes the next free bulk slot
 	})
 }
