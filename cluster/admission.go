@@ -122,7 +122,7 @@ func (n *Node) returnsEmpty(r *pb.JoinRequest) bool {
 
 // register records the node, if its record differs.
 func (n *Node) register(ctx context.Context, term uint64, r *pb.JoinRequest) error {
-	if recorded(n.store.State().Node(r.GetNodeId()), r) {
+	if state := n.store.State(); recorded(state.Node(r.GetNodeId()), r) && !state.NodeRemoved(r.GetNodeId()) {
 		return nil
 	}
 	result, err := n.Propose(ctx, Command{Term: term, IssuedAt: clock.Now().UnixMilli(), Payload: &pb.Payload{

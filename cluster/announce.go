@@ -12,9 +12,6 @@ import (
 const (
 	joinTimeout   = 5 * time.Second
 	announcePause = 500 * time.Millisecond
-	lookInterval  = time.Second
-	// steadyLooks in a row make a contact.
-	steadyLooks = 3
 )
 
 // announce records the addresses and the version of this process, once after
@@ -72,57 +69,6 @@ func (n *Node) announceOnce(ctx context.Context) error {
 		}
 	}
 	return err
-}
-
-// watchRemoval finds out whether this node was removed from the configuration.
-// Nobody tells it, because the leader sends nothing to a removed node.
-func (n *Node) watchRemoval(ctx context.Context) error {
-	heard, inTouch := time.Now(), 0
-	for clock.Sleep(ctx, lookInterval) {
-		if n.Status().HasQuorum {
-			n.unreached.Store(0)
-			if !n.removed.Load() && !n.yielded.Load() {
-				n.waitsFor("")
-			}
-			// A late heartbeat from before the removal may come once.
-			inTouch++
-			if inTouch >= steadyLooks {
-				heard = time.Now()
-				if n.removed.Swap(false) {
-					n.log.Info("this node is in the cluster again")
-				}
-			}
-			continue
-		}
-		inTouch = 0
-		if n.removed.Load() {
-			continue
-		}
-		replies, err := n.lookAround(ctx)
-		if err != nil {
-			return err
-		}
-		leader := n.leaderAmong(replies)
-		if leader.GetKnowsCaller() {
-			n.unreached.Add(1)
-		} else {
-			n.unreached.Store(0)
-		}
-		if !dropped(leader) {
-			continue
-		}
-		if !n.cfg.Voter && time.Since(heard) >= n.cfg.NonvoterExpiry*9/10 {
-			// The node was removed because it was away, and not by an operator, so it asks for admission again.
-			if err := n.announceOnce(ctx); err != nil {
-				n.log.Warn("not readmitted yet", "error", err)
-			}
-			continue
-		}
-		n.removed.Store(true)
-		n.log.Error("this node was removed from the cluster; restart it to let it join again")
-		n.waitsFor("this node was removed from the cluster; restart it to let it join again")
-	}
-	return nil
 }
 
 // cutOff reports whether there is a leader that does not reach this node, as while the DNS has a pod's earlier address.

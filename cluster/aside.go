@@ -46,6 +46,7 @@ func openAside(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	n.fenced.Store(n.hasRemovalMarker())
 	n.obstacle.Store(&obstacle{reason: cfg.Aside, since: time.Now()})
 	n.peers = newPeers(&n.cfg, n)
 	n.failover = failover.New(cfg.NodeID, failoverGroup{n}, cfg.electionTimeout(), n.log)

@@ -106,6 +106,8 @@ type Config struct {
 	// EraseCopies deletes data files that were removed from the replicated state, wherever this process has them beside its
 	// log. It can be repeated. nil deletes nothing.
 	EraseCopies func(ctx context.Context) error
+	// Serves reports whether this process serves the active versions of a state, or later ones. nil means that it does.
+	Serves func(*fsm.State) bool
 
 	// SnapshotThreshold is how many entries make a snapshot worth while,
 	// TrailingLogs how many stay in the log behind it, SnapshotInterval how

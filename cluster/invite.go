@@ -31,7 +31,7 @@ func (n *Node) Invite(ctx context.Context, gossipAddress string) (nodeID string,
 	defer cancel()
 	state, err := n.store.Until(ctx, func(s *fsm.State) bool { return s.Node(nodeID) != nil })
 	if err != nil {
-		return "", 0, fmt.Errorf("%w: %s answers and does not ask to be admitted; if it was removed, stop it, empty its Cluster.DataDirectory and start it again", ErrUnreachable, nodeID)
+		return "", 0, fmt.Errorf("%w: %s answers and does not ask to be admitted; if it was removed, restart it", ErrUnreachable, nodeID)
 	}
 	return nodeID, state.Index(), nil
 }

@@ -72,7 +72,9 @@ type Node struct {
 	// erasing is the last attempt to take removed data files off this disk, or nil.
 	erasing  atomic.Pointer[erasing]
 	caughtUp atomic.Bool
+	// removed means that this process was removed. fenced outlasts it; see Fenced.
 	removed  atomic.Bool
+	fenced   atomic.Bool
 	stopping atomic.Bool
 	// unreached counts the looks in a row at which the others had a leader, and this node had none.
 	unreached atomic.Int64
@@ -139,6 +141,7 @@ func newNode(cfg Config, disk *storage.Disk) (*Node, error) {
 		identity: who, disk: disk, store: store, adapter: newAdapter(store),
 		contacts: newContacts(), proposals: newProposals(), membershipLock: make(chan struct{}, 1),
 	}
+	n.fenced.Store(n.hasRemovalMarker())
 	disk.Leads = func() bool {
 		r := n.raft.Load()
 		return r != nil && r.State() == raft.Leader

@@ -43,6 +43,7 @@ func recordKinds() []recordKind {
 		kindOf(tokenCodec, &pb.TokenRecord{}),
 		kindOf(restrictionsCodec, &pb.RestrictionsRecord{}),
 		kindOf(layerRowsCodec, &pb.LayerRowsRecord{}),
+		kindOf(removedNodeCodec, &pb.RemovedNodeRecord{}),
 		kindOf(layerTimesCodec, &pb.LayerTimesRecord{}),
 		kindOf(rollbackCodec, &pb.RollbackRecord{}),
 		kindOf(sessionCodec, &pb.SessionRecord{}),

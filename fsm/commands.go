@@ -107,6 +107,8 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.ObserveOutages, (*change).observeOutages).since(FourthFormat)
 	case *pb.Payload_ObserveRows:
 		return decided(m.ObserveRows, (*change).observeRows).since(SixthFormat)
+	case *pb.Payload_RecordRemoval:
+		return decided(m.RecordRemoval, (*change).recordRemoval).since(SixthFormat)
 	case *pb.Payload_RemindApproval:
 		return decided(m.RemindApproval, (*change).remindApproval).since(SecondFormat)
 	case *pb.Payload_ReplanDeployment:

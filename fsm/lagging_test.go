@@ -1,6 +1,7 @@
 package fsm_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -54,6 +55,46 @@ func TestLaggingNodeIsSkippedAtTheDeadline(t *testing.T) {
 				t.Errorf("the operation is %+v", op)
 			}
 			l.ok(l.activate("production"))
+		})
+	}
+}
+
+// I22: a voter that was skipped delays no further deployment, unless the majority needs it.
+func TestSkippedVoterIsSkippedAgain(t *testing.T) {
+	for name, test := range map[string]struct {
+		format          uint32
+		staged, lagging []string
+		skipped         bool
+	}{
+		"still lagging":         {fsm.SixthFormat, []string{"a", "b"}, []string{"c"}, true},
+		"caught up":             {fsm.SixthFormat, []string{"a", "b"}, nil, false},
+		"needed for a majority": {fsm.SixthFormat, []string{"a"}, []string{"c"}, false},
+		"never skipped":         {fsm.SixthFormat, []string{"a", "c"}, []string{"b"}, false},
+		"staged in time":        {fsm.SixthFormat, []string{"a", "b", "c"}, []string{"c"}, false},
+		"before format 6":       {fsm.FifthFormat, []string{"a", "b"}, []string{"c"}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := storeLab(t, 100)
+			l.raise(test.format)
+			l.ok(l.begin("production", l.commit("production", "c1")))
+			l.answerStaging(threeVoters(), "c")
+			l.ok(l.activate("production"))
+			l.ok(l.finish("production", "a", "b"))
+			l.ok(l.begin("production", l.commit("production", "c2")))
+			l.answerStaging(test.staged)
+			l.ok(l.lead(&pb.RecordStaging{
+				Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production"), Lagging: test.lagging,
+			}))
+			op := l.env("production").Operation
+			if slices.ContainsFunc(op.Participants, func(p fsm.Participant) bool { return p.Lagging }) != test.skipped {
+				t.Fatalf("the participants are %+v", op.Participants)
+			}
+			if test.skipped || len(test.staged) == 3 {
+				l.ok(l.activate("production"))
+				if got := l.env("production").Skipped; slices.Contains(got, "c") != test.skipped {
+					t.Errorf("left behind: %v", got)
+				}
+			}
 		})
 	}
 }

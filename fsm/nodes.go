@@ -21,6 +21,7 @@ func (c *change) registerNode(command *pb.RegisterNode) (Result, error) {
 	n.RaftAddress, n.GRPCAddress = command.GetRaftAddress(), command.GetGrpcAddress()
 	n.HTTPAddress, n.GossipAddress = command.GetHttpAddress(), command.GetGossipAddress()
 	c.nodes.put(n)
+	c.removedNodes.drop(n.ID)
 	c.assessAll(known, n)
 	role := "voter"
 	if !n.Voter {

@@ -87,6 +87,35 @@ func (c *change) skipLagging(env *Environment, op *Operation) bool {
 	return true
 }
 
+// skipAgain skips the voters that the last activation left behind and that still lag, as soon as a majority has staged.
+func (c *change) skipAgain(env *Environment, op *Operation, lagging []string) {
+	if 2*countStaged(op) <= c.voters() {
+		return
+	}
+	for i := range op.Participants {
+		p := &op.Participants[i]
+		if p.Staged == AnswerNone && slices.Contains(lagging, p.NodeID) && slices.Contains(env.Skipped, p.NodeID) {
+			p.Lagging = true
+		}
+	}
+}
+
+// skippedBy returns the voters that an operation leaves behind. One that took no part stays as it was.
+func skippedBy(op *Operation, env *Environment, voters []string) (skipped []string) {
+	for _, id := range voters {
+		behind := slices.Contains(env.Skipped, id)
+		for _, p := range op.Participants {
+			if p.NodeID == id {
+				behind = p.Staged != AnswerYes && (behind || p.Lagging || p.Abstained)
+			}
+		}
+		if behind {
+			skipped = append(skipped, id)
+		}
+	}
+	return skipped
+}
+
 // voters counts the nodes on record that vote, or are about to.
 func (c *change) voters() int {
 	voters := 0

@@ -71,6 +71,8 @@ type Environment struct {
 	// AilingAnnounced means that an event has told of the other trouble.
 	LayerOutages    []LayerOutage
 	AilingAnnounced bool
+	// Skipped are the voters that were left behind by the last activation. Formats before 6 have none.
+	Skipped []string
 }
 
 var environmentCodec = codec[Environment]{
@@ -113,6 +115,7 @@ var environmentCodec = codec[Environment]{
 	optionalField(37, planningCodec, func(e *Environment) **Planning { return &e.Planning }),
 	listField(50, layerOutageCodec, func(e *Environment) *[]LayerOutage { return &e.LayerOutages }),
 	flagField(51, func(e *Environment) *bool { return &e.AilingAnnounced }),
+	textsField(52, func(e *Environment) *[]string { return &e.Skipped }),
 }
 
 var faultCodec = codec[Fault]{

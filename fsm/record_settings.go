@@ -20,6 +20,8 @@ var metaCodec = codec[Meta]{
 	numberField(15, func(m *Meta) *uint64 { return &m.PollGeneration }),
 	numberField(16, func(m *Meta) *uint64 { return &m.Events }),
 	textField(17, func(m *Meta) *string { return &m.DefaultEnvironment }),
+	numberField(18, func(m *Meta) *int64 { return &m.TermBegan }),
+	numberField(19, func(m *Meta) *uint32 { return &m.ShortTerms }),
 }
 
 // Settings are the shared settings, which are the same on all nodes.

@@ -59,6 +59,7 @@ func populated(records int) *State {
 		c.layerRows.put(filled[LayerRows](from))
 		c.layerTimes.put(filled[layerTimes](from))
 		c.rollbacks.put(filled[rollbackRecord](from))
+		c.removedNodes.put(filled[removedNode](from))
 	}
 	return c.commit()
 }
@@ -192,7 +193,7 @@ var goldenHashes = map[string]string{
 	"v3.snap": "e08884230749ccb98731dd4a86d0b7ac3626ad736201c158ff3490469a5c6e2c",
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
 	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
-	"v6.snap": "9c6ff79eb2d32f45a9b7f208832769423caeb522af7eed9bebdc8ca2f6a766df",
+	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
 }
 
 func TestSnapshotInfo(t *testing.T) {
@@ -210,7 +211,7 @@ func TestSnapshotInfo(t *testing.T) {
 			"meta": 1, "environment": 2, "deployment": 2, "activation": 2, "bundle": 2,
 			"upload": 2, "node": 2, "hold": 2, "request": 2, "audit": 2, "token": 2, "session": 2,
 			"reservation": 2, "outage": 2, "event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
-			"layer_times": 2, "layer_rows": 2, "rollback": 2,
+			"layer_times": 2, "layer_rows": 2, "rollback": 2, "removed_node": 2,
 		},
 		StateHash: s.Hash(), Size: int64(len(data)),
 	}

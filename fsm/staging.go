@@ -135,6 +135,7 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 	if command.GetServices() > 0 {
 		op.Services = command.GetServices()
 	}
+	c.skipAgain(env, op, command.GetLagging())
 	late := command.GetDeadline() && c.now() >= op.Deadline
 	if late && c.skipLagging(env, op) {
 		late = false

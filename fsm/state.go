@@ -37,6 +37,9 @@ type Meta struct {
 	Events uint64
 	// DefaultEnvironment is empty while it is the first by name; see State.DefaultEnvironment.
 	DefaultEnvironment string
+	// TermBegan is the time of the first entry of Term. For ShortTerms, see State.ShortTerms. Both are 0 before format 6.
+	TermBegan  int64
+	ShortTerms uint32
 }
 
 // State is everything that the cluster has decided. It is immutable.

@@ -23,6 +23,7 @@ type tables struct {
 	layerTimes   table[layerTimes]
 	rollbacks    table[rollbackRecord]
 	layerRows    table[LayerRows]
+	removedNodes table[removedNode]
 	manifests    table[Manifest]
 	trials       table[Trial]
 	reservations table[Reservation]
@@ -111,6 +112,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[LayerRows] { return &t.layerRows }, schema[LayerRows]{
 		id: 28, kind: pb.SnapshotKind_SNAPSHOT_KIND_LAYER_ROWS, codec: layerRowsCodec,
 		key: func(r *LayerRows) string { return join(r.Environment, r.Layer) },
+	}),
+	declare(func(t *tables) *table[removedNode] { return &t.removedNodes }, schema[removedNode]{
+		id: 29, kind: pb.SnapshotKind_SNAPSHOT_KIND_REMOVED_NODE, codec: removedNodeCodec,
+		key: func(r *removedNode) string { return r.ID },
 	}),
 	declare(func(t *tables) *table[Manifest] { return &t.manifests }, schema[Manifest]{
 		id: 30, kind: pb.SnapshotKind_SNAPSHOT_KIND_MANIFEST, codec: manifestCodec,

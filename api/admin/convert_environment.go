@@ -24,6 +24,9 @@ func environmentMessage(state *fsm.State, e *fsm.Environment) *pb.Environment {
 	m.RowFindings = rowFindingMessages(state, e.Name)
 	if p := e.Planning; p != nil {
 		m.Planning = &pb.Planning{Commit: p.Commit, Step: p.Step, DoneBytes: p.Done, TotalBytes: p.Total, Since: timestamp(p.Since)}
+		if e.Head != p.Commit {
+			m.Planning.NewerHead = e.Head
+		}
 		m.Planning.Description = attention.DescribePlanning(m.GetPlanning())
 	}
 	if a := e.Active; a != nil {

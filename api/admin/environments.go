@@ -54,7 +54,7 @@ func (s *environments) GetEnvironment(ctx context.Context, r *pb.GetEnvironmentR
 		Environment: environmentStatus(state, e), AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze),
 	}
 	answer.BroughtBy = deploymentMessage(state, broughtBy(state, e, r.GetCommit()))
-	answer.ReplicasBehind = s.replicasBehind(ctx, state, e, r.GetReplicasBehindActivation())
+	answer.VotersBehind, answer.ReplicasBehind = s.nodesBehind(ctx, state, e, r.GetReplicasBehindActivation())
 	if r.GetIncludeConfiguration() {
 		answer.Configuration = s.configuration(state, e)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -137,7 +138,7 @@ func (v serverView) served() iter.Seq2[*fsm.Environment, fsm.Served] {
 
 // isActive reports whether a node serves the active version of an environment.
 func isActive(served fsm.Served, e *fsm.Environment) bool {
-	return served.Digest != "" && served.Epoch >= e.Active.Epoch && served.Index >= e.Active.Index
+	return served.Digest != "" && !nodecondition.Behind(served.Epoch, served.Index, e.Active)
 }
 
 // behind names the environments that the node should serve and does not.

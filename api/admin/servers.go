@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/nodecondition"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -126,5 +128,26 @@ func (v serverView) message() *pb.Server {
 	}
 	m.Notices, m.OverruledKeys = v.notices(), v.overruled()
 	m.Healthy = len(m.Notices) == 0
+	m.Condition = string(v.condition())
 	return m
+}
+
+// condition returns the member's condition over all environments.
+func (v serverView) condition() nodecondition.Condition {
+	_, absent := v.absence()
+	silent := v.asked && v.answer == nil
+	facts := nodecondition.Facts{
+		Removed: v.status.Removed && v.member.ID == v.status.NodeID,
+		CutOff:  absent || silent || !v.node.Available,
+	}
+	if facts.CutOff {
+		return facts.Condition()
+	}
+	for e, served := range v.served() {
+		if !isActive(served, e) {
+			facts.Behind = true
+			facts.Shortage = cmp.Or(facts.Shortage, nodecondition.Condition(v.answer.GetShortages()[e.Name]))
+		}
+	}
+	return facts.Condition()
 }

@@ -66,12 +66,12 @@ func TestWaitForReplicas(t *testing.T) {
 			}
 			return &pb.GetEnvironmentResponse{}, nil
 		})
-		err := c.waitForReplicas(withDeadline(t, time.Second), &pb.Environment{})
+		err := c.waitForNodes(withDeadline(t, time.Second), &pb.Environment{})
 		behind, ok := errors.AsType[*ReplicasBehindError](err)
 		if !ok || !slices.Equal(behind.Replicas, []string{"r1"}) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("after the timeout: %v", err)
 		}
-		if err := c.waitForReplicas(t.Context(), &pb.Environment{}); err != nil || time.Now().Before(caughtUp) {
+		if err := c.waitForNodes(t.Context(), &pb.Environment{}); err != nil || time.Now().Before(caughtUp) {
 			t.Errorf("returned %v, %s early", err, time.Until(caughtUp))
 		}
 	})

@@ -125,6 +125,10 @@ func (x *exchange) resolve(ctx context.Context, handle func(context.Context)) {
 	if why := x.h.config.Stale(at.environment); why != "" {
 		x.w.Header().Set("Honua-Stale", headerText(why))
 	}
+	if removed := x.h.config.Removed; removed != nil && removed() {
+		x.unavailable("This node was removed from its cluster.")
+		return
+	}
 	if !active {
 		x.unavailable("No configuration is active yet.")
 		return

@@ -54,6 +54,8 @@ type Contact struct {
 	WaitsFor string
 	// Replica is nil for a voter.
 	Replica *Replica
+	// Removed means that an operator removed the node, and that it has not rejoined and caught up since.
+	Removed bool
 }
 
 // Backups is the state of a node's scheduled backups. Counters begin with the

@@ -92,6 +92,9 @@ func readiness(v view, now time.Time) (document readyDocument, stale string) {
 
 // notReady lists the reasons why the node should get no requests.
 func (v view) notReady() []notice {
+	if !v.condition(environmentView{}).Ready(v.contact.Replica != nil) { // whatever it serves
+		return v.staleNode()
+	}
 	reasons := []notice{}
 	add := func(code, message, remedy string) { reasons = append(reasons, notice{code, message, remedy}) }
 	if v.contact.Halted != nil {

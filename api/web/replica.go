@@ -24,7 +24,7 @@ type Replica struct {
 // are none, because the voters may be no better off. The reasons name no layer, which may be private.
 func (v view) replicaNotReady(now time.Time) []notice {
 	replica := v.contact.Replica
-	if replica == nil || !v.connected() {
+	if replica == nil || !v.connected() || v.contact.Removed {
 		return nil
 	}
 	var reasons []notice
@@ -32,7 +32,7 @@ func (v view) replicaNotReady(now time.Time) []notice {
 		if e.name != replica.DefaultEnvironment || !e.serves() {
 			continue
 		}
-		if e.behind() && v.lag(e, now) >= maxReplicaLag {
+		if !v.condition(e).Ready(true) && v.lag(e, now) >= maxReplicaLag {
 			reasons = append(reasons, notice{
 				"replica-behind",
 				fmt.Sprintf("environment %s: this replica serves activation %d, and the newest is %d", e.name, e.served.Index, e.active.Index),

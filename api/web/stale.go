@@ -12,6 +12,7 @@ const StaleHeader = "Honua-Stale"
 
 // The codes of the reasons why the layers of a node may be out of date.
 const (
+	staleRemoved    = "removed"
 	staleHalted     = "halted"
 	staleDisk       = "disk-hangs"
 	staleUnwritable = "disk-not-writable"
@@ -53,6 +54,11 @@ func (v view) stale(e environmentView, now time.Time) []notice {
 // staleNode lists the reasons that concern all environments of the node.
 func (v view) staleNode() []notice {
 	switch {
+	case v.contact.Removed:
+		return []notice{{
+			staleRemoved, "this node was removed from the cluster, and serves no layers until it has rejoined and caught up",
+			"stop it and delete its data directory, or restart it to let it rejoin",
+		}}
 	case v.contact.Halted != nil:
 		return []notice{v.halted()}
 	case v.contact.Aside != nil:

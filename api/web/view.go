@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/nodecondition"
 )
 
 // view has everything that health needs to know of a node at one moment.
@@ -102,13 +103,12 @@ func (e environmentView) serves() bool { return e.served.Digest != "" }
 
 // behind reports whether the node serves an earlier activation than it should.
 func (e environmentView) behind() bool {
-	if e.active == nil {
-		return false
-	}
-	if e.served.Epoch != e.active.Epoch {
-		return e.served.Epoch < e.active.Epoch
-	}
-	return e.served.Index < e.active.Index
+	return nodecondition.Behind(e.served.Epoch, e.served.Index, e.active)
+}
+
+// condition returns the node's own view of its condition in an environment.
+func (v view) condition(e environmentView) nodecondition.Condition {
+	return nodecondition.Facts{Removed: v.contact.Removed, CutOff: !v.connected(), Behind: e.behind()}.Condition()
 }
 
 // moment converts Unix milliseconds; 0 is the zero time.

@@ -22,6 +22,8 @@ type Cluster struct {
 	Nodes         []Node
 	Environments  []Environment
 	Notifications []*pb.Notification
+	// ShortTerms is the number of leaders in a row that lasted less than five minutes.
+	ShortTerms int
 }
 
 // Finding is the result of a rule for one node or environment. Equal findings are merged into one entry.
@@ -56,12 +58,14 @@ func Entries(c Cluster) []*pb.AttentionEntry {
 	c.Nodes = slices.SortedFunc(slices.Values(c.Nodes), func(a, b Node) int { return strings.Compare(a.GetId(), b.GetId()) })
 	return slices.Concat(
 		leadership(c),
+		unstableLeadership(c),
 		nodeEntries(c),
 		faultEntries(c),
 		unfinishedUpgrade(c),
 		freeze(c),
 		environmentEntries(c),
 		notificationEntries(c),
+		twoVoters(c),
 	)
 }
 

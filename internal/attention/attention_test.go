@@ -199,3 +199,16 @@ func TestResponsesOfAnEarlierRelease(t *testing.T) {
 		`node_down|n3|is not healthy`, `node_problem|n2|did not answer`, `data_warning|a|a file is lost`,
 		`poll_failed|a|.*no answer`, `notification_failed|chat`)
 }
+
+func TestFragileClustersAreReported(t *testing.T) {
+	c := running()
+	c.Nodes = []Node{healthy("n1"), healthy("n2"), healthy("n3")}
+	c.Nodes[0].Voter = true
+	c.ShortTerms = 3
+	wantEntries(t, c)
+	c.Nodes[1].Voter = true
+	wantEntries(t, c, `two_voters|cluster|.*|add a third voter`)
+	c.Nodes[2].Voter = true
+	c.ShortTerms = 18
+	wantEntries(t, c, `leader_unstable|cluster|the last 18 leaders`)
+}

@@ -40,6 +40,36 @@ func leadership(c Cluster) []*pb.AttentionEntry {
 	return nil
 }
 
+// maxShortTerms is more than a few rolling restarts in a row cause.
+const maxShortTerms = 8
+
+func unstableLeadership(c Cluster) []*pb.AttentionEntry {
+	if c.ShortTerms <= maxShortTerms {
+		return nil
+	}
+	return clusterEntry(Finding{
+		Code: CodeLeaderUnstable, Message: fmt.Sprintf("the last %d leaders each lasted less than five minutes", c.ShortTerms),
+		Remedy: "check the nodes' logs for crashes; on slow machines or networks, raise Cluster.RaftMultiplier",
+	})
+}
+
+// twoVoters is informational, because every cluster that grows or replaces a machine has two voters for a while.
+func twoVoters(c Cluster) []*pb.AttentionEntry {
+	voters := 0
+	for _, n := range c.Nodes {
+		if n.GetVoter() {
+			voters++
+		}
+	}
+	if voters != 2 {
+		return nil
+	}
+	return clusterEntry(Finding{
+		Code: CodeTwoVoters, Message: "there are two voters, so nothing can be deployed if either fails",
+		Remedy: "add a third voter", Informational: true,
+	})
+}
+
 func (c Cluster) reportsDiskProblem(id string) bool {
 	return slices.ContainsFunc(c.Nodes, func(n Node) bool {
 		return n.GetId() == id && slices.ContainsFunc(n.Problems, func(f Finding) bool { return f.Code == CodeNodeDisk })

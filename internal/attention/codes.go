@@ -4,6 +4,8 @@ package attention
 const (
 	CodeNoCluster         = "no_cluster"
 	CodeNoLeader          = "no_leader"
+	CodeLeaderUnstable    = "leader_unstable"
+	CodeTwoVoters         = "two_voters"
 	CodeUpgradeUnfinished = "upgrade_unfinished"
 	CodeFrozen            = "frozen"
 	CodeNotification      = "notification_failed"
@@ -16,6 +18,7 @@ const (
 	CodeNodeDown          = "node_down"
 	CodeNodeHalted        = "node_halted"
 	CodeNodeDisk          = "node_disk"
+	CodeNodeMemory        = "node_memory"
 	CodeNodeBehind        = "node_behind"
 	CodeNodeProblem       = "node_problem"
 	CodeNodeWarning       = "node_warning"

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/nodecondition"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -72,11 +73,24 @@ func behind(_ Cluster, n Node) []Finding {
 	if len(n.Behind) == 0 {
 		return nil
 	}
-	return []Finding{{
-		Code:    CodeNodeBehind,
-		Message: "is catching up: it does not serve the active version of " + enumerate(n.Behind, "environments") + " yet",
-		Remedy:  "if that lasts: honua environment drift " + n.Behind[0],
-	}}
+	missing := "it does not serve the active version of " + enumerate(n.Behind, "environments") + " yet"
+	switch nodecondition.Condition(n.GetCondition()) {
+	case nodecondition.ShortOfMemory:
+		return []Finding{{
+			Code: CodeNodeMemory, Message: "its imports are killed, probably for lack of memory: " + missing,
+			Remedy: "give it more memory; it retries at least once a minute",
+		}}
+	case nodecondition.ShortOfDisk:
+		return []Finding{{
+			Code: CodeNodeDisk, Message: "is short of disk space: " + missing,
+			Remedy: "free or add disk space; it then catches up automatically",
+		}}
+	default:
+		return []Finding{{
+			Code: CodeNodeBehind, Message: "is catching up: " + missing,
+			Remedy: "if that lasts: honua environment drift " + n.Behind[0],
+		}}
+	}
 }
 
 func warnings(_ Cluster, n Node) []Finding { return FreeText(CodeNodeWarning, n.GetWarnings()) }

@@ -28,9 +28,12 @@ func DescribePlanning(p *pb.Planning) string {
 	done, total := p.GetDoneBytes(), p.GetTotalBytes()
 	switch {
 	case total > 0:
-		return fmt.Sprintf("%s: %s of %s", text, bytesize.Format(done), bytesize.Format(total))
+		text = fmt.Sprintf("%s: %s of %s", text, bytesize.Format(done), bytesize.Format(total))
 	case done > 0:
-		return fmt.Sprintf("%s: %s so far", text, bytesize.Format(done))
+		text = fmt.Sprintf("%s: %s so far", text, bytesize.Format(done))
+	}
+	if head := p.GetNewerHead(); head != "" {
+		text += "; the newer commit " + short(head) + " is next"
 	}
 	return text
 }

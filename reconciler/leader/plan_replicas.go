@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/nodecondition"
 )
 
 // replicaGraceMs is how long an activation waits for read replicas after the voters have staged.
@@ -23,7 +24,9 @@ func stageOnReplicas(in Inputs, env *fsm.Environment, op *fsm.Operation, d *Deci
 		q := Question{Environment: env.Name, Operation: op.ID, Node: id}
 		if a, ok := in.Answers[q]; !ok || a.Incarnation != n.Incarnation {
 			d.Questions = append(d.Questions, q)
-			outstanding = true
+			// A replica that lags and gets no requests need not switch with the others.
+			lags := nodecondition.Recorded(n, env.Name, env.Active).Condition().Lags()
+			outstanding = outstanding || !lags || !in.Peers[id].Status.GetNotReady()
 		}
 	}
 	return outstanding

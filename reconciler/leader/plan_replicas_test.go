@@ -78,3 +78,18 @@ func TestRollbackWaitsForNoReplica(t *testing.T) {
 	}
 	r.decides("propose env/prod activate", "wake 2000")
 }
+
+func TestActivationWaitsForALaggingReplicaOnlyWhileItIsReady(t *testing.T) {
+	r := stagedByVoters(t)
+	r.in.Now += 10_000
+	r.carryOut()
+	r.answer(true, true, "a", "b", "c")
+	r.carryOut()
+	r.create("c2", "two")
+	r.carryOut()
+	r.answer(false, true, "a", "b", "c")
+	r.carryOut()
+	r.decides("ask r to stage", "wake 2000")
+	r.in.Peers["r"] = Peer{Status: &pb.GetNodeStatusResponse{NotReady: true}}
+	r.decides("ask r to stage", "propose env/prod activate", "wake 2000")
+}

@@ -62,6 +62,8 @@ type Server struct {
 	OverruledKeys []string `json:"overruledKeys"`
 	// Warnings are problems that do not affect what the node serves.
 	Warnings []string `json:"warnings"`
+	// Condition is current, catching_up, short_of_disk, short_of_memory, cut_off or removed. Nodes before 0.6.0 report none.
+	Condition string `json:"condition,omitempty"`
 }
 
 // Backup is the state of a node's scheduled backups.
@@ -123,7 +125,7 @@ func newServer(s *pb.Server) Server {
 		AppliedIndex: s.GetAppliedIndex(), Version: s.GetVersion(), Format: s.GetFormat(), Incarnation: s.GetIncarnation(),
 		StateHash: s.GetStateHash(), Notices: texts(s.GetNotices()), Serves: each(s.GetServes(), newServed),
 		Backup: newBackup(s.GetBackup()), Started: millisecond(s.GetStartedMs()),
-		OverruledKeys: texts(s.GetOverruledKeys()), Warnings: texts(s.GetWarnings()),
+		OverruledKeys: texts(s.GetOverruledKeys()), Warnings: texts(s.GetWarnings()), Condition: s.GetCondition(),
 	}
 }
 

@@ -31,9 +31,6 @@ func (srv *Server) webReplica() *web.Replica {
 	return &web.Replica{DefaultEnvironment: srv.defaultEnvironment(), LayersChecked: checked, MissingLayers: len(missing)}
 }
 
-// replicaReady reports whether a read replica answers 200 on /health/ready. Nobody asks that about a voter.
-func (srv *Server) replicaReady() bool { return srv.replica == nil || srv.health.Ready() }
-
 // replicaNode gives the monitor access to this node and to the voters.
 type replicaNode struct{ server *Server }
 

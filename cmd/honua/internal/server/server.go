@@ -379,6 +379,7 @@ func (srv *Server) openCluster(context.Context) error {
 			settings := srv.settingsAt(state)
 			return settings.value, settings.digest
 		},
+		Serves:      func(state *fsm.State) bool { return srv.node.CaughtUpWith(state) },
 		DialOptions: srv.traceDials(),
 		Logger:      srv.logger, LeaderTask: &leaderTask{server: srv}, Exit: srv.process.Exit, EraseCopies: srv.eraseCopies,
 	})
@@ -405,7 +406,7 @@ func (srv *Server) openNode(ctx context.Context) error {
 		PeerFiles: (&peerFiles{server: srv}).get, OwnSettings: srv.ownSettings, Addresses: addresses,
 		ProbeInterval: srv.config.Registry.ProbeInterval, Now: clock.Now, Logger: srv.component("reconciler"),
 		Backup: srv.backupStatus, Warnings: srv.warnings, RemovedData: srv.cluster.RemovedData, FreeBytes: srv.freeBytes, Tracer: srv.traces.Tracer(),
-		Cluster: dataPeers{srv.cluster}, Room: srv.roomForData, Ephemeral: srv.config.Cluster.Ephemeral, Ready: srv.replicaReady,
+		Cluster: dataPeers{srv.cluster}, Room: srv.roomForData, Ephemeral: srv.config.Cluster.Ephemeral, Ready: srv.ready,
 		ScrubIndexes: srv.indexes.Scrub, InspectRows: srv.rows.Inspect,
 	})
 	return err
@@ -455,7 +456,7 @@ func (srv *Server) openWeb(context.Context) error {
 		Default: srv.defaultEnvironment, Identify: srv.identifyReader, Restrictions: srv.layerRestrictions(),
 		Registry: srv.registry, Environments: srv.environments(), Logger: srv.component("ogc"), Stale: srv.health.Stale,
 		Observe: srv.observeRequest, Instead: srv.renamed, Pages: srv.pages(), Scratch: filepath.Join(srv.config.Cluster.DataDirectory, "downloads"),
-		FreeBytes: srv.freeBytes, Upgrading: srv.upgrading,
+		FreeBytes: srv.freeBytes, Upgrading: srv.upgrading, Removed: srv.cluster.Fenced,
 	})
 	if err != nil {
 		return err

@@ -37,6 +37,7 @@ func (w *webNode) Contact() web.Contact {
 		CaughtUp: s.CaughtUp, Term: s.Term, AppliedIndex: s.AppliedIndex, CommitIndex: s.CommitIndex, Halted: s.Fatal, Writing: s.Writing,
 		Backups: w.server.webBackups(), Unwritten: w.server.node.Unwritten(), Certificates: w.server.certificateNotices(), Aside: w.server.aside,
 		Replica: w.server.webReplica(), UnusableCertificates: w.server.unusableCertificates(), WaitsFor: s.WaitsFor,
+		Removed: w.server.cluster.Fenced(),
 	}
 }
 
@@ -70,6 +71,9 @@ func (w *webNode) Drift() []web.Drift {
 	}
 	return drift
 }
+
+// ready reports whether this node answers 200 on /health/ready.
+func (srv *Server) ready() bool { return srv.health.Ready() }
 
 // observeRequest counts one request for features.
 func (srv *Server) observeRequest(o ogc.Observation) {

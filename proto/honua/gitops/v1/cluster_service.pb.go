@@ -371,7 +371,9 @@ type Server struct {
 	// worse for it; empty if it does not answer.
 	OverruledKeys []string `protobuf:"bytes,18,rep,name=overruled_keys,json=overruledKeys,proto3" json:"overruled_keys,omitempty"`
 	// What is wrong with it, and what to do, and takes nothing from what it serves.
-	Warnings      []string `protobuf:"bytes,19,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,19,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// current, catching_up, short_of_disk, short_of_memory, cut_off or removed. Nodes before 0.6.0 leave it empty.
+	Condition     string `protobuf:"bytes,20,opt,name=condition,proto3" json:"condition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -537,6 +539,13 @@ func (x *Server) GetWarnings() []string {
 		return x.Warnings
 	}
 	return nil
+}
+
+func (x *Server) GetCondition() string {
+	if x != nil {
+		return x.Condition
+	}
+	return ""
 }
 
 type GetStatusRequest struct {
@@ -1818,7 +1827,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\tR\x05error\"\x17\n" +
 	"\x15ListGossipKeysRequest\"O\n" +
 	"\x16ListGossipKeysResponse\x125\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x1f.honua.gitops.v1.NodeGossipKeysR\x05nodes\"\xee\x04\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x1f.honua.gitops.v1.NodeGossipKeysR\x05nodes\"\x8c\x05\n" +
 	"\x06Server\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fraft_address\x18\x02 \x01(\tR\vraftAddress\x12!\n" +
@@ -1841,7 +1850,8 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\n" +
 	"started_ms\x18\x11 \x01(\x03R\tstartedMs\x12%\n" +
 	"\x0eoverruled_keys\x18\x12 \x03(\tR\roverruledKeys\x12\x1a\n" +
-	"\bwarnings\x18\x13 \x03(\tR\bwarnings\"R\n" +
+	"\bwarnings\x18\x13 \x03(\tR\bwarnings\x12\x1c\n" +
+	"\tcondition\x18\x14 \x01(\tR\tcondition\"R\n" +
 	"\x10GetStatusRequest\x12>\n" +
 	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xda\x03\n" +
 	"\x11GetStatusResponse\x12\x1b\n" +

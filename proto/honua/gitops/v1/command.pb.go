@@ -475,6 +475,7 @@ type Payload struct {
 	//	*Payload_RecordPlanning
 	//	*Payload_ObserveOutages
 	//	*Payload_ObserveRows
+	//	*Payload_RecordRemoval
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -985,6 +986,15 @@ func (x *Payload) GetObserveRows() *ObserveRows {
 	return nil
 }
 
+func (x *Payload) GetRecordRemoval() *RecordRemoval {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RecordRemoval); ok {
+			return x.RecordRemoval
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1197,6 +1207,10 @@ type Payload_ObserveRows struct {
 	ObserveRows *ObserveRows `protobuf:"bytes,91,opt,name=observe_rows,json=observeRows,proto3,oneof"`
 }
 
+type Payload_RecordRemoval struct {
+	RecordRemoval *RecordRemoval `protobuf:"bytes,92,opt,name=record_removal,json=recordRemoval,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1300,6 +1314,8 @@ func (*Payload_RecordPlanning) isPayload_Command() {}
 func (*Payload_ObserveOutages) isPayload_Command() {}
 
 func (*Payload_ObserveRows) isPayload_Command() {}
+
+func (*Payload_RecordRemoval) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -4017,7 +4033,10 @@ type RecordStaging struct {
 	Deadline bool   `protobuf:"varint,5,opt,name=deadline,proto3" json:"deadline,omitempty"`
 	Services uint32 `protobuf:"varint,6,opt,name=services,proto3" json:"services,omitempty"`
 	// The checks of database layers that fail, and with them the deployment. From format 6 on.
-	FailedChecks  []string `protobuf:"bytes,7,rep,name=failed_checks,json=failedChecks,proto3" json:"failed_checks,omitempty"`
+	FailedChecks []string `protobuf:"bytes,7,rep,name=failed_checks,json=failedChecks,proto3" json:"failed_checks,omitempty"`
+	// Participants that the last activation skipped, and that have not caught up. They are skipped again once a majority
+	// has staged. From format 6 on.
+	Lagging       []string `protobuf:"bytes,8,rep,name=lagging,proto3" json:"lagging,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4097,6 +4116,13 @@ func (x *RecordStaging) GetServices() uint32 {
 func (x *RecordStaging) GetFailedChecks() []string {
 	if x != nil {
 		return x.FailedChecks
+	}
+	return nil
+}
+
+func (x *RecordStaging) GetLagging() []string {
+	if x != nil {
+		return x.Lagging
 	}
 	return nil
 }
@@ -7449,6 +7475,51 @@ func (x *RowFindingValue) GetMessage() string {
 	return ""
 }
 
+// RecordRemoval records that an operator removes a node, before it leaves the Raft configuration. From format 6 on.
+type RecordRemoval struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	NodeId        string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordRemoval) Reset() {
+	*x = RecordRemoval{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordRemoval) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordRemoval) ProtoMessage() {}
+
+func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordRemoval.ProtoReflect.Descriptor instead.
+func (*RecordRemoval) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
+}
+
+func (x *RecordRemoval) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
 var File_honua_gitops_v1_command_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_command_proto_rawDesc = "" +
@@ -7474,7 +7545,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\x9d\x1c\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xe6\x1c\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -7534,7 +7605,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\fobserve_head\x18J \x01(\v2\x1c.honua.gitops.v1.ObserveHeadH\x00R\vobserveHead\x12J\n" +
 	"\x0frecord_planning\x18K \x01(\v2\x1f.honua.gitops.v1.RecordPlanningH\x00R\x0erecordPlanning\x12J\n" +
 	"\x0fobserve_outages\x18Z \x01(\v2\x1f.honua.gitops.v1.ObserveOutagesH\x00R\x0eobserveOutages\x12A\n" +
-	"\fobserve_rows\x18[ \x01(\v2\x1c.honua.gitops.v1.ObserveRowsH\x00R\vobserveRowsB\t\n" +
+	"\fobserve_rows\x18[ \x01(\v2\x1c.honua.gitops.v1.ObserveRowsH\x00R\vobserveRows\x12G\n" +
+	"\x0erecord_removal\x18\\ \x01(\v2\x1e.honua.gitops.v1.RecordRemovalH\x00R\rrecordRemovalB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -7784,7 +7856,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
 	"\baccepted\x18\x03 \x01(\bR\baccepted\x12\x1a\n" +
 	"\bproblems\x18\x04 \x03(\tR\bproblems\x12\x1c\n" +
-	"\tabstained\x18\x05 \x01(\bR\tabstained\"\x91\x02\n" +
+	"\tabstained\x18\x05 \x01(\bR\tabstained\"\xab\x02\n" +
 	"\rRecordStaging\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -7792,7 +7864,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\aanswers\x18\x04 \x03(\v2\x1c.honua.gitops.v1.AnswerValueR\aanswers\x12\x1a\n" +
 	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x1a\n" +
 	"\bservices\x18\x06 \x01(\rR\bservices\x12#\n" +
-	"\rfailed_checks\x18\a \x03(\tR\ffailedChecks\"\xee\x02\n" +
+	"\rfailed_checks\x18\a \x03(\tR\ffailedChecks\x12\x18\n" +
+	"\alagging\x18\b \x03(\tR\alagging\"\xee\x02\n" +
 	"\bActivate\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -8047,7 +8120,9 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0fRowFindingValue\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage*\x80\x01\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"(\n" +
+	"\rRecordRemoval\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId*\x80\x01\n" +
 	"\tRiskValue\x12\x1a\n" +
 	"\x16RISK_VALUE_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eRISK_VALUE_LOW\x10\x01\x12\x15\n" +
@@ -8081,7 +8156,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),              // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),              // 1: honua.gitops.v1.RoleValue
@@ -8168,7 +8243,8 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*ObserveRows)(nil),         // 82: honua.gitops.v1.ObserveRows
 	(*LayerRowsValue)(nil),      // 83: honua.gitops.v1.LayerRowsValue
 	(*RowFindingValue)(nil),     // 84: honua.gitops.v1.RowFindingValue
-	nil,                         // 85: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	(*RecordRemoval)(nil),       // 85: honua.gitops.v1.RecordRemoval
+	nil,                         // 86: honua.gitops.v1.SettingsValue.IdentitiesEntry
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,  // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -8224,48 +8300,49 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	17, // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
 	71, // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
 	82, // 52: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
-	13, // 53: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,  // 54: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10, // 55: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,  // 56: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12, // 57: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11, // 58: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	85, // 59: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14, // 60: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13, // 61: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	19, // 62: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18, // 63: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	23, // 64: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,  // 65: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,  // 66: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	33, // 67: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	25, // 68: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	0,  // 69: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	27, // 70: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	25, // 71: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	23, // 72: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	29, // 73: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	34, // 74: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	36, // 75: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	40, // 76: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	39, // 77: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	36, // 78: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	81, // 79: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	44, // 80: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	58, // 81: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	61, // 82: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	63, // 83: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,  // 84: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	65, // 85: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,  // 86: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	77, // 87: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	83, // 88: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
-	84, // 89: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
-	90, // [90:90] is the sub-list for method output_type
-	90, // [90:90] is the sub-list for method input_type
-	90, // [90:90] is the sub-list for extension type_name
-	90, // [90:90] is the sub-list for extension extendee
-	0,  // [0:90] is the sub-list for field type_name
+	85, // 53: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
+	13, // 54: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,  // 55: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10, // 56: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,  // 57: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12, // 58: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11, // 59: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	86, // 60: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14, // 61: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13, // 62: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	19, // 63: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18, // 64: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	23, // 65: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,  // 66: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,  // 67: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	33, // 68: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	25, // 69: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	0,  // 70: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	27, // 71: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	25, // 72: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	23, // 73: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	29, // 74: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	34, // 75: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	36, // 76: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	40, // 77: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	39, // 78: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	36, // 79: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	81, // 80: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	44, // 81: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	58, // 82: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	61, // 83: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	63, // 84: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,  // 85: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	65, // 86: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,  // 87: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	77, // 88: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	83, // 89: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	84, // 90: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	91, // [91:91] is the sub-list for method output_type
+	91, // [91:91] is the sub-list for method input_type
+	91, // [91:91] is the sub-list for extension type_name
+	91, // [91:91] is the sub-list for extension extendee
+	0,  // [0:91] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -8326,6 +8403,7 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_RecordPlanning)(nil),
 		(*Payload_ObserveOutages)(nil),
 		(*Payload_ObserveRows)(nil),
+		(*Payload_RecordRemoval)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -8333,7 +8411,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   83,
+			NumMessages:   84,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -134,7 +134,7 @@ type GetEnvironmentRequest struct {
 	IncludeConfiguration bool `protobuf:"varint,3,opt,name=include_configuration,json=includeConfiguration,proto3" json:"include_configuration,omitempty"`
 	// Say also which deployment brought this commit. The beginning of its name is enough.
 	Commit string `protobuf:"bytes,4,opt,name=commit,proto3" json:"commit,omitempty"`
-	// Also list the read replicas that are ready and serve an earlier activation than this one.
+	// Also list the nodes that are ready and serve an earlier activation than this one.
 	ReplicasBehindActivation uint64 `protobuf:"varint,5,opt,name=replicas_behind_activation,json=replicasBehindActivation,proto3" json:"replicas_behind_activation,omitempty"`
 	unknownFields            protoimpl.UnknownFields
 	sizeCache                protoimpl.SizeCache
@@ -216,8 +216,10 @@ type GetEnvironmentResponse struct {
 	BroughtBy *Deployment `protobuf:"bytes,5,opt,name=brought_by,json=broughtBy,proto3" json:"brought_by,omitempty"`
 	// Node ids, sorted. Empty unless replicas_behind_activation is set.
 	ReplicasBehind []string `protobuf:"bytes,6,rep,name=replicas_behind,json=replicasBehind,proto3" json:"replicas_behind,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The same for voters. Nodes before 0.6.0 leave it empty.
+	VotersBehind  []string `protobuf:"bytes,7,rep,name=voters_behind,json=votersBehind,proto3" json:"voters_behind,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetEnvironmentResponse) Reset() {
@@ -288,6 +290,13 @@ func (x *GetEnvironmentResponse) GetBroughtBy() *Deployment {
 func (x *GetEnvironmentResponse) GetReplicasBehind() []string {
 	if x != nil {
 		return x.ReplicasBehind
+	}
+	return nil
+}
+
+func (x *GetEnvironmentResponse) GetVotersBehind() []string {
+	if x != nil {
+		return x.VotersBehind
 	}
 	return nil
 }
@@ -1529,7 +1538,7 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x123\n" +
 	"\x15include_configuration\x18\x03 \x01(\bR\x14includeConfiguration\x12\x16\n" +
 	"\x06commit\x18\x04 \x01(\tR\x06commit\x12<\n" +
-	"\x1areplicas_behind_activation\x18\x05 \x01(\x04R\x18replicasBehindActivation\"\xd8\x02\n" +
+	"\x1areplicas_behind_activation\x18\x05 \x01(\x04R\x18replicasBehindActivation\"\xfd\x02\n" +
 	"\x16GetEnvironmentResponse\x12>\n" +
 	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12.\n" +
@@ -1537,7 +1546,8 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\rconfiguration\x18\x04 \x01(\v2\x1e.honua.gitops.v1.ConfigurationR\rconfiguration\x12:\n" +
 	"\n" +
 	"brought_by\x18\x05 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\tbroughtBy\x12'\n" +
-	"\x0freplicas_behind\x18\x06 \x03(\tR\x0ereplicasBehind\"\xb7\x01\n" +
+	"\x0freplicas_behind\x18\x06 \x03(\tR\x0ereplicasBehind\x12#\n" +
+	"\rvoters_behind\x18\a \x03(\tR\fvotersBehind\"\xb7\x01\n" +
 	"\rConfiguration\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12A\n" +
 	"\bsettings\x18\x02 \x03(\v2%.honua.gitops.v1.ConfigurationSettingR\bsettings\x12K\n" +

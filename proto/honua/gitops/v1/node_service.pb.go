@@ -544,8 +544,11 @@ type GetPeerStateResponse struct {
 	// The peer leads, and the caller is in its configuration without a vote.
 	CallerLearns bool `protobuf:"varint,22,opt,name=caller_learns,json=callerLearns,proto3" json:"caller_learns,omitempty"`
 	// The last entry of the peer's own log.
-	LastLogTerm   uint64 `protobuf:"varint,30,opt,name=last_log_term,json=lastLogTerm,proto3" json:"last_log_term,omitempty"`
-	LastLogIndex  uint64 `protobuf:"varint,31,opt,name=last_log_index,json=lastLogIndex,proto3" json:"last_log_index,omitempty"`
+	LastLogTerm  uint64 `protobuf:"varint,30,opt,name=last_log_term,json=lastLogTerm,proto3" json:"last_log_term,omitempty"`
+	LastLogIndex uint64 `protobuf:"varint,31,opt,name=last_log_index,json=lastLogIndex,proto3" json:"last_log_index,omitempty"`
+	// The peer leads, and the caller is no member: an operator removed it, or it expired. Neither is set before format 6.
+	CallerRemoved bool `protobuf:"varint,32,opt,name=caller_removed,json=callerRemoved,proto3" json:"caller_removed,omitempty"`
+	CallerExpired bool `protobuf:"varint,33,opt,name=caller_expired,json=callerExpired,proto3" json:"caller_expired,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -746,6 +749,20 @@ func (x *GetPeerStateResponse) GetLastLogIndex() uint64 {
 		return x.LastLogIndex
 	}
 	return 0
+}
+
+func (x *GetPeerStateResponse) GetCallerRemoved() bool {
+	if x != nil {
+		return x.CallerRemoved
+	}
+	return false
+}
+
+func (x *GetPeerStateResponse) GetCallerExpired() bool {
+	if x != nil {
+		return x.CallerExpired
+	}
+	return false
 }
 
 type RaiseFormatRequest struct {
@@ -1722,8 +1739,10 @@ type GetNodeStatusResponse struct {
 	FreeBytes int64 `protobuf:"varint,22,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
 	// On request: the SHA-256 of the files in the data directory that layers read, by path, as last computed.
 	LayerFiles map[string]string `protobuf:"bytes,40,rep,name=layer_files,json=layerFiles,proto3" json:"layer_files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The node is a read replica that answers 503 on /health/ready.
-	NotReady      bool `protobuf:"varint,41,opt,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
+	// The node answers 503 on /health/ready. Before 0.6.0, only read replicas set it.
+	NotReady bool `protobuf:"varint,41,opt,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
+	// By environment, why the node cannot load the active version: short_of_disk or short_of_memory.
+	Shortages     map[string]string `protobuf:"bytes,42,rep,name=shortages,proto3" json:"shortages,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1924,6 +1943,13 @@ func (x *GetNodeStatusResponse) GetNotReady() bool {
 		return x.NotReady
 	}
 	return false
+}
+
+func (x *GetNodeStatusResponse) GetShortages() map[string]string {
+	if x != nil {
+		return x.Shortages
+	}
+	return nil
 }
 
 // ChangeKeyringRequest asks for one step; none only lists.
@@ -2342,7 +2368,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x04from\x18\x02 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\"Z\n" +
 	"\vRaftWelcome\x121\n" +
 	"\x04from\x18\x01 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\x12\x18\n" +
-	"\arefusal\x18\x02 \x01(\tR\arefusal\"\x85\a\n" +
+	"\arefusal\x18\x02 \x01(\tR\arefusal\"\xd3\a\n" +
 	"\x14GetPeerStateResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1b\n" +
@@ -2371,7 +2397,9 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\tunsettled\x18\x15 \x01(\bR\tunsettled\x12#\n" +
 	"\rcaller_learns\x18\x16 \x01(\bR\fcallerLearns\x12\"\n" +
 	"\rlast_log_term\x18\x1e \x01(\x04R\vlastLogTerm\x12$\n" +
-	"\x0elast_log_index\x18\x1f \x01(\x04R\flastLogIndex\"E\n" +
+	"\x0elast_log_index\x18\x1f \x01(\x04R\flastLogIndex\x12%\n" +
+	"\x0ecaller_removed\x18  \x01(\bR\rcallerRemoved\x12%\n" +
+	"\x0ecaller_expired\x18! \x01(\bR\rcallerExpired\"E\n" +
 	"\x12RaiseFormatRequest\x12/\n" +
 	"\x06caller\x18\x01 \x01(\v2\x17.honua.gitops.v1.CallerR\x06caller\"-\n" +
 	"\x13RaiseFormatResponse\x12\x16\n" +
@@ -2432,7 +2460,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
 	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\x12:\n" +
-	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xc0\b\n" +
+	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xd3\t\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -2462,11 +2490,15 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"free_bytes\x18\x16 \x01(\x03R\tfreeBytes\x12W\n" +
 	"\vlayer_files\x18( \x03(\v26.honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntryR\n" +
 	"layerFiles\x12\x1b\n" +
-	"\tnot_ready\x18) \x01(\bR\bnotReady\x1a>\n" +
+	"\tnot_ready\x18) \x01(\bR\bnotReady\x12S\n" +
+	"\tshortages\x18* \x03(\v25.honua.gitops.v1.GetNodeStatusResponse.ShortagesEntryR\tshortages\x1a>\n" +
 	"\x10OwnSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
 	"\x0fLayerFilesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
+	"\x0eShortagesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
 	"\x14ChangeKeyringRequest\x12\x1c\n" +
@@ -2526,7 +2558,7 @@ func file_honua_gitops_v1_node_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_node_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*JoinRequest)(nil),           // 0: honua.gitops.v1.JoinRequest
 	(*JoinResponse)(nil),          // 1: honua.gitops.v1.JoinResponse
@@ -2560,12 +2592,13 @@ var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*GetStateHashResponse)(nil),  // 29: honua.gitops.v1.GetStateHashResponse
 	nil,                           // 30: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
 	nil,                           // 31: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	nil,                           // 32: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	(*Caller)(nil),                // 33: honua.gitops.v1.Caller
-	(*ServingFaultValue)(nil),     // 34: honua.gitops.v1.ServingFaultValue
-	(*BackupStatus)(nil),          // 35: honua.gitops.v1.BackupStatus
-	(*DriftFinding)(nil),          // 36: honua.gitops.v1.DriftFinding
-	(*RowReport)(nil),             // 37: honua.gitops.v1.RowReport
+	nil,                           // 32: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	nil,                           // 33: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	(*Caller)(nil),                // 34: honua.gitops.v1.Caller
+	(*ServingFaultValue)(nil),     // 35: honua.gitops.v1.ServingFaultValue
+	(*BackupStatus)(nil),          // 36: honua.gitops.v1.BackupStatus
+	(*DriftFinding)(nil),          // 37: honua.gitops.v1.DriftFinding
+	(*RowReport)(nil),             // 38: honua.gitops.v1.RowReport
 }
 var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	3,  // 0: honua.gitops.v1.GetPeerStateRequest.caller:type_name -> honua.gitops.v1.PeerIdentity
@@ -2574,48 +2607,49 @@ var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	3,  // 3: honua.gitops.v1.RaftWelcome.from:type_name -> honua.gitops.v1.PeerIdentity
 	3,  // 4: honua.gitops.v1.GetPeerStateResponse.identity:type_name -> honua.gitops.v1.PeerIdentity
 	3,  // 5: honua.gitops.v1.GetPeerStateResponse.rival:type_name -> honua.gitops.v1.PeerIdentity
-	33, // 6: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
-	33, // 7: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
-	33, // 8: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
-	34, // 9: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	34, // 6: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
+	34, // 7: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
+	34, // 8: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
+	35, // 9: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
 	22, // 10: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
-	35, // 11: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
+	36, // 11: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
 	30, // 12: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
 	31, // 13: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	36, // 14: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
-	32, // 15: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	37, // 16: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	0,  // 17: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
-	2,  // 18: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
-	9,  // 19: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
-	11, // 20: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
-	13, // 21: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
-	15, // 22: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
-	7,  // 23: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
-	24, // 24: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
-	28, // 25: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
-	17, // 26: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
-	19, // 27: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
-	21, // 28: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
-	26, // 29: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
-	1,  // 30: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
-	6,  // 31: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
-	10, // 32: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
-	12, // 33: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
-	14, // 34: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
-	16, // 35: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
-	8,  // 36: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
-	25, // 37: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
-	29, // 38: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
-	18, // 39: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
-	20, // 40: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
-	23, // 41: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
-	27, // 42: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
-	30, // [30:43] is the sub-list for method output_type
-	17, // [17:30] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	32, // 14: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	37, // 15: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
+	33, // 16: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	38, // 17: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	0,  // 18: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
+	2,  // 19: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
+	9,  // 20: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
+	11, // 21: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
+	13, // 22: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
+	15, // 23: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
+	7,  // 24: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
+	24, // 25: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
+	28, // 26: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
+	17, // 27: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
+	19, // 28: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
+	21, // 29: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
+	26, // 30: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
+	1,  // 31: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
+	6,  // 32: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
+	10, // 33: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
+	12, // 34: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
+	14, // 35: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
+	16, // 36: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
+	8,  // 37: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
+	25, // 38: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
+	29, // 39: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
+	18, // 40: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
+	20, // 41: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
+	23, // 42: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
+	27, // 43: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
+	31, // [31:44] is the sub-list for method output_type
+	18, // [18:31] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_node_service_proto_init() }
@@ -2631,7 +2665,7 @@ func file_honua_gitops_v1_node_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_node_service_proto_rawDesc), len(file_honua_gitops_v1_node_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -58,6 +58,7 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_LAYER_TIMES  SnapshotKind = 26
 	SnapshotKind_SNAPSHOT_KIND_ROLLBACK     SnapshotKind = 27
 	SnapshotKind_SNAPSHOT_KIND_LAYER_ROWS   SnapshotKind = 28
+	SnapshotKind_SNAPSHOT_KIND_REMOVED_NODE SnapshotKind = 29
 	SnapshotKind_SNAPSHOT_KIND_MANIFEST     SnapshotKind = 30
 	SnapshotKind_SNAPSHOT_KIND_TRIAL        SnapshotKind = 31
 	SnapshotKind_SNAPSHOT_KIND_RESERVATION  SnapshotKind = 40
@@ -91,6 +92,7 @@ var (
 		26:  "SNAPSHOT_KIND_LAYER_TIMES",
 		27:  "SNAPSHOT_KIND_ROLLBACK",
 		28:  "SNAPSHOT_KIND_LAYER_ROWS",
+		29:  "SNAPSHOT_KIND_REMOVED_NODE",
 		30:  "SNAPSHOT_KIND_MANIFEST",
 		31:  "SNAPSHOT_KIND_TRIAL",
 		40:  "SNAPSHOT_KIND_RESERVATION",
@@ -120,6 +122,7 @@ var (
 		"SNAPSHOT_KIND_LAYER_TIMES":  26,
 		"SNAPSHOT_KIND_ROLLBACK":     27,
 		"SNAPSHOT_KIND_LAYER_ROWS":   28,
+		"SNAPSHOT_KIND_REMOVED_NODE": 29,
 		"SNAPSHOT_KIND_MANIFEST":     30,
 		"SNAPSHOT_KIND_TRIAL":        31,
 		"SNAPSHOT_KIND_RESERVATION":  40,
@@ -822,6 +825,8 @@ type MetaRecord struct {
 	Events         uint64                 `protobuf:"varint,16,opt,name=events,proto3" json:"events,omitempty"`
 	// Empty: the first by name.
 	DefaultEnvironment string `protobuf:"bytes,17,opt,name=default_environment,json=defaultEnvironment,proto3" json:"default_environment,omitempty"`
+	TermBegan          int64  `protobuf:"varint,18,opt,name=term_began,json=termBegan,proto3" json:"term_began,omitempty"`
+	ShortTerms         uint32 `protobuf:"varint,19,opt,name=short_terms,json=shortTerms,proto3" json:"short_terms,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -973,6 +978,20 @@ func (x *MetaRecord) GetDefaultEnvironment() string {
 		return x.DefaultEnvironment
 	}
 	return ""
+}
+
+func (x *MetaRecord) GetTermBegan() int64 {
+	if x != nil {
+		return x.TermBegan
+	}
+	return 0
+}
+
+func (x *MetaRecord) GetShortTerms() uint32 {
+	if x != nil {
+		return x.ShortTerms
+	}
+	return 0
 }
 
 type SettingsRecord struct {
@@ -1665,6 +1684,7 @@ type EnvironmentRecord struct {
 	Planning        *PlanningRecord        `protobuf:"bytes,37,opt,name=planning,proto3" json:"planning,omitempty"`
 	LayerOutages    []*LayerOutageRecord   `protobuf:"bytes,50,rep,name=layer_outages,json=layerOutages,proto3" json:"layer_outages,omitempty"`
 	AilingAnnounced bool                   `protobuf:"varint,51,opt,name=ailing_announced,json=ailingAnnounced,proto3" json:"ailing_announced,omitempty"`
+	Skipped         []string               `protobuf:"bytes,52,rep,name=skipped,proto3" json:"skipped,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1970,6 +1990,13 @@ func (x *EnvironmentRecord) GetAilingAnnounced() bool {
 		return x.AilingAnnounced
 	}
 	return false
+}
+
+func (x *EnvironmentRecord) GetSkipped() []string {
+	if x != nil {
+		return x.Skipped
+	}
+	return nil
 }
 
 type PlanningRecord struct {
@@ -7340,6 +7367,59 @@ func (x *RowFindingRecord) GetMessage() string {
 	return ""
 }
 
+// RemovedNodeRecord is a node that an operator removed.
+type RemovedNodeRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Index         uint64                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemovedNodeRecord) Reset() {
+	*x = RemovedNodeRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovedNodeRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovedNodeRecord) ProtoMessage() {}
+
+func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovedNodeRecord.ProtoReflect.Descriptor instead.
+func (*RemovedNodeRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
+}
+
+func (x *RemovedNodeRecord) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RemovedNodeRecord) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
 var File_honua_gitops_v1_snapshot_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
@@ -7357,7 +7437,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0fSnapshotTrailer\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x1d\n" +
 	"\n" +
-	"state_hash\x18\x02 \x01(\fR\tstateHash\"\xc9\x04\n" +
+	"state_hash\x18\x02 \x01(\fR\tstateHash\"\x89\x05\n" +
 	"\n" +
 	"MetaRecord\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x1d\n" +
@@ -7379,7 +7459,11 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\faudit_anchor\x18\x0e \x01(\fR\vauditAnchor\x12'\n" +
 	"\x0fpoll_generation\x18\x0f \x01(\x04R\x0epollGeneration\x12\x16\n" +
 	"\x06events\x18\x10 \x01(\x04R\x06events\x12/\n" +
-	"\x13default_environment\x18\x11 \x01(\tR\x12defaultEnvironment\"\xef\x06\n" +
+	"\x13default_environment\x18\x11 \x01(\tR\x12defaultEnvironment\x12\x1d\n" +
+	"\n" +
+	"term_began\x18\x12 \x01(\x03R\ttermBegan\x12\x1f\n" +
+	"\vshort_terms\x18\x13 \x01(\rR\n" +
+	"shortTerms\"\xef\x06\n" +
 	"\x0eSettingsRecord\x12%\n" +
 	"\x0erepository_url\x18\x01 \x01(\tR\rrepositoryUrl\x12N\n" +
 	"\fenvironments\x18\x02 \x03(\v2*.honua.gitops.v1.EnvironmentSettingsRecordR\fenvironments\x12#\n" +
@@ -7451,7 +7535,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vhealthy_for\x18\x02 \x01(\x03R\n" +
 	"healthyFor\x12\x14\n" +
-	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\xf8\v\n" +
+	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\x92\f\n" +
 	"\x11EnvironmentRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12\x1a\n" +
@@ -7496,7 +7580,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x04head\x18$ \x01(\tR\x04head\x12;\n" +
 	"\bplanning\x18% \x01(\v2\x1f.honua.gitops.v1.PlanningRecordR\bplanning\x12G\n" +
 	"\rlayer_outages\x182 \x03(\v2\".honua.gitops.v1.LayerOutageRecordR\flayerOutages\x12)\n" +
-	"\x10ailing_announced\x183 \x01(\bR\x0failingAnnounced\"|\n" +
+	"\x10ailing_announced\x183 \x01(\bR\x0failingAnnounced\x12\x18\n" +
+	"\askipped\x184 \x03(\tR\askipped\"|\n" +
 	"\x0ePlanningRecord\x12\x16\n" +
 	"\x06commit\x18\x01 \x01(\tR\x06commit\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12\x12\n" +
@@ -8005,7 +8090,10 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x10RowFindingRecord\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage*\xf7\x05\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"9\n" +
+	"\x11RemovedNodeRecord\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index*\x97\x06\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -8028,7 +8116,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x1aSNAPSHOT_KIND_RESTRICTIONS\x10\x19\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_LAYER_TIMES\x10\x1a\x12\x1a\n" +
 	"\x16SNAPSHOT_KIND_ROLLBACK\x10\x1b\x12\x1c\n" +
-	"\x18SNAPSHOT_KIND_LAYER_ROWS\x10\x1c\x12\x1a\n" +
+	"\x18SNAPSHOT_KIND_LAYER_ROWS\x10\x1c\x12\x1e\n" +
+	"\x1aSNAPSHOT_KIND_REMOVED_NODE\x10\x1d\x12\x1a\n" +
 	"\x16SNAPSHOT_KIND_MANIFEST\x10\x1e\x12\x17\n" +
 	"\x13SNAPSHOT_KIND_TRIAL\x10\x1f\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_RESERVATION\x10(\x12\x1b\n" +
@@ -8114,7 +8203,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -8193,13 +8282,14 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*LayerOutageRecord)(nil),         // 74: honua.gitops.v1.LayerOutageRecord
 	(*LayerRowsRecord)(nil),           // 75: honua.gitops.v1.LayerRowsRecord
 	(*RowFindingRecord)(nil),          // 76: honua.gitops.v1.RowFindingRecord
-	nil,                               // 77: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	(*RemovedNodeRecord)(nil),         // 77: honua.gitops.v1.RemovedNodeRecord
+	nil,                               // 78: honua.gitops.v1.SettingsRecord.IdentitiesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	12, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	25, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	14, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	77, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	78, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	13, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	16, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	15, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -8287,7 +8377,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   69,
+			NumMessages:   70,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2009,7 +2009,9 @@ type Planning struct {
 	// When the work on this commit was first reported.
 	Since *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=since,proto3" json:"since,omitempty"`
 	// The same in words, such as "commit 1a2b3c4 is being imported: 12.0 of 400.0 MB".
-	Description   string `protobuf:"bytes,6,opt,name=description,proto3" json:"description,omitempty"`
+	Description string `protobuf:"bytes,6,opt,name=description,proto3" json:"description,omitempty"`
+	// The head of the branch, if that is a newer commit. It is planned next.
+	NewerHead     string `protobuf:"bytes,7,opt,name=newer_head,json=newerHead,proto3" json:"newer_head,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2082,6 +2084,13 @@ func (x *Planning) GetSince() *timestamppb.Timestamp {
 func (x *Planning) GetDescription() string {
 	if x != nil {
 		return x.Description
+	}
+	return ""
+}
+
+func (x *Planning) GetNewerHead() string {
+	if x != nil {
+		return x.NewerHead
 	}
 	return ""
 }
@@ -4261,7 +4270,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"policyJson\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\tR\x06source\x12\x16\n" +
 	"\x06commit\x18\x03 \x01(\tR\x06commit\x12\x1a\n" +
-	"\bretained\x18\x04 \x01(\bR\bretained\"\xca\x01\n" +
+	"\bretained\x18\x04 \x01(\bR\bretained\"\xe9\x01\n" +
 	"\bPlanning\x12\x16\n" +
 	"\x06commit\x18\x01 \x01(\tR\x06commit\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12\x1d\n" +
@@ -4270,7 +4279,9 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\vtotal_bytes\x18\x04 \x01(\x03R\n" +
 	"totalBytes\x120\n" +
 	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12 \n" +
-	"\vdescription\x18\x06 \x01(\tR\vdescription\"\xca\x03\n" +
+	"\vdescription\x18\x06 \x01(\tR\vdescription\x12\x1d\n" +
+	"\n" +
+	"newer_head\x18\a \x01(\tR\tnewerHead\"\xca\x03\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12#\n" +

@@ -47,8 +47,10 @@ func newClusterRemoveCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "remove NODE",
 		Short: "Remove a node from the cluster",
-		Long: `Remove a node from the cluster permanently. It can rejoin only with an empty data directory. Removing a voter changes
-how many failures the cluster tolerates, so the command asks for confirmation.`,
+		Long: `Remove a node from the cluster. Once the node hears of it, it is not ready and serves no layers. If it is restarted, it
+rejoins, and a voter gets its vote back. To retire a machine, also disable its service and delete its data directory.
+
+Removing a voter changes how many failures the cluster tolerates, so the command asks for confirmation.`,
 		Example: "  honua cluster remove node3\n  honua cluster remove node3 --yes",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
@@ -29,7 +30,8 @@ All nodes must be healthy before each restart. Afterwards, within the time of --
 new process, be healthy and have caught up, and the cluster must have a quorum. Otherwise the command stops, and
 reports the node, the reason and the remaining steps.
 
-An unresponsive read replica blocks nothing, and is restarted only if you name it.`
+An unresponsive read replica blocks nothing, and is restarted only if you name it. A node that lags, for example for
+lack of memory, is restarted first, although it is not healthy.`
 
 // rolling is one rolling restart.
 type rolling struct {
@@ -68,12 +70,9 @@ func (r *rolling) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	order, err := restartOrder(status, r.nodes)
+	order, err := planRestart(status, r.nodes)
 	if err != nil {
 		return err
-	}
-	if problem := unwell(status); problem != "" {
-		return fmt.Errorf("%w: nothing was restarted: %s", errRolling, problem)
 	}
 	fmt.Fprintf(r.session.Out, "Restarting %s, one after another\n", strings.Join(order, ", "))
 	for i, node := range order {
@@ -92,11 +91,24 @@ func (r *rolling) run(ctx context.Context) error {
 	return nil
 }
 
+// planRestart returns the order of the restarts, or why the first one may not begin.
+func planRestart(status view.ClusterStatus, wanted []string) ([]string, error) {
+	order, err := restartOrder(status, wanted)
+	if err != nil {
+		return nil, err
+	}
+	repairs := len(order) > 0 && lags(serverOf(status, order[0]))
+	if problem := unwell(status, repairs); problem != "" {
+		return nil, fmt.Errorf("%w: nothing was restarted: %s", errRolling, problem)
+	}
+	return order, nil
+}
+
 // restart restarts one node of a healthy cluster, and waits until the cluster is healthy again.
 func (r *rolling) restart(ctx context.Context, node string, voter bool) error {
 	ctx, cancel := context.WithTimeout(ctx, r.within)
 	defer cancel()
-	before, err := r.until(ctx, unwell)
+	before, err := r.until(ctx, func(now view.ClusterStatus) string { return unwell(now, lags(serverOf(now, node))) })
 	if err != nil {
 		return err
 	}
@@ -131,7 +143,7 @@ func (r *rolling) restart(ctx context.Context, node string, voter bool) error {
 		case after.AppliedIndex < mark:
 			return fmt.Sprintf("it is behind: it has applied %d of %d", after.AppliedIndex, mark)
 		}
-		return unwell(now)
+		return unwell(now, lags(server) && !lags(after))
 	})
 	return err
 }
@@ -164,8 +176,9 @@ func (r *rolling) status(ctx context.Context) (view.ClusterStatus, error) {
 	return clusterStatus(ctx, r.session, cli.ReadFlags{Stale: true})
 }
 
-// unwell returns the reason why no node may be restarted now, or "".
-func unwell(status view.ClusterStatus) string {
+// unwell returns the reason why no node may be restarted now, or "". With repairs, the node to restart lags itself, so
+// lagging nodes are no reason: they count for the quorum, and no node that is current is stopped.
+func unwell(status view.ClusterStatus, repairs bool) string {
 	switch {
 	case !status.Founded():
 		return fmt.Sprintf("there is no cluster yet: %s belongs to none", status.NodeID)
@@ -173,7 +186,7 @@ func unwell(status view.ClusterStatus) string {
 		return fmt.Sprintf("there is no leader: %d voters have to reach each other", status.Quorum)
 	}
 	for _, server := range status.Servers {
-		if silentReplica(server) {
+		if silentReplica(server) || (repairs && lags(&server)) {
 			continue
 		}
 		// People restart nodes to put new settings in force. On the way there, the files differ.
@@ -183,6 +196,10 @@ func unwell(status view.ClusterStatus) string {
 		}
 	}
 	return ""
+}
+
+func lags(server *view.Server) bool {
+	return server != nil && nodecondition.Condition(server.Condition).Lags()
 }
 
 // silentReplica reports whether a node has no vote and does not respond. The quorum does not depend on it.
@@ -197,8 +214,8 @@ func serverOf(status view.ClusterStatus, id string) *view.Server {
 	return nil
 }
 
-// restartOrder returns the nodes in the order in which they are restarted: first those without a vote, then the
-// followers, and last the leader.
+// restartOrder returns the nodes in the order in which they are restarted: first those that lag, then those without a
+// vote, then the followers, and last the leader.
 func restartOrder(status view.ClusterStatus, wanted []string) ([]string, error) {
 	for _, id := range wanted {
 		if serverOf(status, id) == nil {
@@ -207,6 +224,8 @@ func restartOrder(status view.ClusterStatus, wanted []string) ([]string, error) 
 	}
 	weight := func(s view.Server) int {
 		switch {
+		case lags(&s):
+			return -1
 		case s.Leader:
 			return 2
 		case s.Voter:

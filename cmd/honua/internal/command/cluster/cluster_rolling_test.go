@@ -26,7 +26,7 @@ func TestWhatStopsARollingRestart(t *testing.T) {
 	} {
 		tt.server.ID = "node1"
 		status := view.ClusterStatus{ClusterID: "c", NodeID: "node1", LeaderID: "node1", HasQuorum: true, Quorum: 1, Servers: []view.Server{tt.server}}
-		if reason := unwell(status); reason != tt.reason || strings.Contains(reason, "settings") {
+		if reason := unwell(status, false); reason != tt.reason || strings.Contains(reason, "settings") {
 			t.Errorf("%s: %q", tt.name, reason)
 		}
 	}

@@ -27,6 +27,7 @@ type removedDataView struct {
 // notErased is what the command says of the copies that it cannot reach.
 const notErased = `This command does not reach:
   the Git repository: rewrite its history, then run this command again, because nodes clone what is there
+  nodes that were removed or have expired: delete their data directories
   backups, and what they bring back when they are restored into another cluster
   copies in browsers, proxies and API clients
   blocks of the disks that the file system has not used again yet
@@ -36,7 +37,7 @@ func newDataRemoveCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
 	command := &cobra.Command{
 		Use: "remove SHA256 --reason REASON", Short: "Take a data file out of the cluster, and refuse it from then on", Args: cobra.ExactArgs(1),
-		Long: `Delete a data file that was committed by mistake from every node: from the state, the Raft log, the
+		Long: `Delete a data file that was committed by mistake from every member: from the state, the Raft log, the
 snapshots, the folders and the clones, with all old copies. A node that is offline deletes it when it
 restarts. The command waits until every node is done, and says where the file still is.
 
@@ -72,7 +73,7 @@ replaced first. Deployments that had the file cannot be rolled back to any more.
 // erasePoll is the pause between two questions to the nodes.
 const erasePoll = 500 * time.Millisecond
 
-// removedData waits until no node has the file any more, and says what the command cannot reach.
+// removedData waits until no member has the file any more, and says what the command cannot reach.
 func removedData(ctx context.Context, s *cli.Session, hash string, async, unknown bool) error {
 	var remains []dataRemainsView
 	if !async {
@@ -86,7 +87,7 @@ func removedData(ctx context.Context, s *cli.Session, hash string, async, unknow
 		if unknown {
 			return printUnknownData(ctx, s, w, hash)
 		}
-		done := "no node has it any more"
+		done := "no member of the cluster has it any more"
 		if async {
 			done = "the nodes take it off their disks (honua data list)"
 		}

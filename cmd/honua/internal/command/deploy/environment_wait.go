@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -25,8 +26,8 @@ func newEnvironmentWaitCommand(s *cli.Session) *cobra.Command {
 		Use:   "wait ENVIRONMENT --commit SHA",
 		Short: "Wait until an environment serves the files of a commit",
 		Long: `Block until a commit is live, for example in a CI job. The command exits with 0 once the environment serves that
-commit, a commit with the same files, or a later one that contains its change. It also waits for every ready read
-replica. It exits with 1 if the deployment fails or is rolled back, and with 3 after --timeout.`,
+commit, a commit with the same files, or a later one that contains its change. It also waits for every node that
+is ready. It exits with 1 if the deployment fails or is rolled back, and with 3 after --timeout.`,
 		Example: "  honua environment wait production --commit $(git rev-parse HEAD) --timeout 2m",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -60,7 +61,7 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 	})
 	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))
 	if behind, ok := errors.AsType[*client.ReplicasBehindError](err); ok {
-		state += ", but these read replicas are behind: " + strings.Join(behind.Replicas, ", ")
+		state += ", but these nodes are behind: " + strings.Join(slices.Concat(behind.Voters, behind.Replicas), ", ")
 	}
 	if err := cli.WatchError(ctx, s, err, state+waitingFor(last)); err != nil {
 		return err

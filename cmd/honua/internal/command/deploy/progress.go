@@ -59,6 +59,8 @@ func nodeStep(n view.Progress, activation uint64) string {
 		return "abstains: " + cli.Clip(strings.Join(n.Problems, "; "), 100)
 	case n.Data != nil:
 		return n.Data.String()
+	case activation > 0: // a read replica reports its activation a moment later
+		return "activating"
 	}
 	return "staging"
 }

@@ -1,0 +1,49 @@
+package node
+
+import (
+	"errors"
+	"maps"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/nodecondition"
+)
+
+// shortageOf returns the shortage for which data could not be loaded, or "".
+func shortageOf(err error) nodecondition.Condition {
+	switch {
+	case errors.Is(err, blobstore.ErrNoRoom), errors.Is(err, dataset.ErrNoRoom):
+		return nodecondition.ShortOfDisk
+	case errors.Is(err, dataset.ErrKilled):
+		return nodecondition.ShortOfMemory
+	}
+	return ""
+}
+
+// noteShortage records the result of loading the data of an environment.
+func (n *Node) noteShortage(environment string, err error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if shortage := shortageOf(err); shortage != "" {
+		n.shortages[environment] = string(shortage)
+	} else {
+		delete(n.shortages, environment)
+	}
+}
+
+func (n *Node) currentShortages() map[string]string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return maps.Clone(n.shortages)
+}
+
+// CaughtUpWith reports whether this node serves the active versions of a state, or later ones.
+func (n *Node) CaughtUpWith(state *fsm.State) bool {
+	for env := range state.Environments() {
+		if s, _, _ := n.served(env.Name); nodecondition.Behind(s.Epoch, s.ActivationIndex, env.Active) {
+			return false
+		}
+	}
+	return true
+}
