@@ -59,6 +59,7 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	options := compare.Options{Box: box, Limit: compare.InIndex, Edited: r.URL.Query().Get("edited") == "true", Column: r.URL.Query().Get("column")}
+	options.Sign = r.URL.Query().Get("sign")
 	if needed := readingOf(before, after); needed != nil {
 		options.Limit = needed.Most
 	}
@@ -177,7 +178,8 @@ func collectionOf(differences compare.Differences) collection {
 			Before   json.RawMessage   `json:"before,omitempty"`
 			Columns  []string          `json:"columns,omitempty"`
 			Movement *compare.Movement `json:"movement,omitempty"`
-		}{d.Change, d.Before, d.Columns, d.Movement})
+			Row      string            `json:"row,omitempty"`
+		}{d.Change, d.Before, d.Columns, d.Movement, d.Row})
 		if err != nil { // coordinates that are too large to measure
 			members = []byte(`{"change":"` + d.Change + `"}`)
 		}

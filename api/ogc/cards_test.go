@@ -79,3 +79,10 @@ func TestPageOfALayer(t *testing.T) {
 		t.Errorf("a layer whose file is missing: %s\n%s", broken.Status, broken.body)
 	}
 }
+
+func TestCardNamesTheGeometryOfAnUntypedFile(t *testing.T) {
+	b, model := pageBench(t), townModel()
+	model.Services[0].Layers = []catalog.Layer{{ID: "towns", DataSource: "towns", Service: "gis-service", GeometryType: "Geometry"}}
+	b.activate("digest-2", model)
+	b.get("/ogc/collections?f=html").shows(t, "Points")
+}

@@ -95,6 +95,7 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	to = &lockedDestination{to: to}
 	w := index.NewWriter(to, index.Options{
 		Dialect: j.Spec.Dialect, SRID: j.Spec.SRID, IDColumn: j.Spec.IDColumn, FileColumn: j.Spec.FileColumn, Several: len(groups) > 1,
+		Schemaless: j.Spec.Type == fileformat.GeoJSON,
 	})
 	for _, group := range groups {
 		if err := j.readGroup(ctx, read, group, w, to); err != nil {

@@ -43,7 +43,8 @@ func (p *pipeline) Add(f *reader.Feature) error {
 	}
 	b := &p.filling
 	b.features = append(b.features, reader.Feature{
-		ID: b.copy(f.ID), Properties: b.copy(f.Properties), WKB: b.copy(f.WKB), GeoJSON: b.copy(f.GeoJSON), Line: f.Line, Flaws: slices.Clone(f.Flaws),
+		ID: b.copy(f.ID), Properties: b.copy(f.Properties), WKB: b.copy(f.WKB), GeoJSON: b.copy(f.GeoJSON),
+		Line: f.Line, Flaws: slices.Clone(f.Flaws), Defects: f.Defects,
 	})
 	if len(b.memory) < batchBytes && len(b.features) < batchFeatures {
 		return nil
@@ -87,6 +88,12 @@ func (p *pipeline) Warn(message string) {
 func (p *pipeline) Incomplete() {
 	if p.flush() == nil {
 		p.sink.Incomplete()
+	}
+}
+
+func (p *pipeline) Skip(line int) {
+	if p.flush() == nil {
+		p.sink.Skip(line)
 	}
 }
 

@@ -2,6 +2,7 @@ package geo
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -32,6 +33,9 @@ const (
 	CodeOrder             = "source_order"       // pages cannot continue from a feature, because the layer has no unique key
 	CodeFilter            = "source_filter"      // the layer's own filter does not fit its properties
 )
+
+// UpdateCommand is advice in a message that several layers share. ProblemAt fills in the id of the layer.
+const UpdateCommand = "`honua layer add --update LAYER`"
 
 // Redact returns the finding without the values, ids and positions of features that it quotes. Everything that a cluster
 // stores or sends goes through it; only local commands, whose user can read the data, show them.
@@ -64,6 +68,7 @@ func ProblemAt(f Finding, definition *catalog.Layer, service, layer int) catalog
 	if f.Field != "" {
 		field += "." + f.Field
 	}
+	f.Message = strings.ReplaceAll(f.Message, UpdateCommand, strings.Replace(UpdateCommand, "LAYER", definition.ID, 1))
 	severity := catalog.Error
 	if f.Warning {
 		severity = catalog.Warning

@@ -4,6 +4,7 @@ package planning
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
@@ -109,13 +110,18 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 	plan.Warnings = append(plan.Warnings, r.After.Warnings...)
 	plan.Migrations = catalog.MigrationsWithData(r.Before.Model, r.After.Model, cql.PropertyNames, changes)
 	if r.Compare == nil {
+		separateWarnings(&plan, r.Before.Warnings)
 		return plan, nil
 	}
 	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes) // a commit cannot relax the policy for itself
 	r.applySignRules(changes)
 	plan.AddData(changes)
 	var errs []catalog.Problem
+	earlier := slices.Clone(r.Before.Warnings)
 	for _, change := range changes {
+		for _, problem := range change.EarlierProblems {
+			earlier = append(earlier, problem.Error())
+		}
 		for _, problem := range change.Problems {
 			if problem.Severity == catalog.Error {
 				errs = append(errs, problem)
@@ -124,6 +130,7 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 			}
 		}
 	}
+	separateWarnings(&plan, earlier)
 	return plan, errs
 }
 

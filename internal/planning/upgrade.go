@@ -122,6 +122,6 @@ func SignsNotice(layers []SignedLayer) string {
 	for i, layer := range layers {
 		names[i] = fmt.Sprintf("%s (%s)", layer.ID, strings.Join(layer.Codes, ", "))
 	}
-	return "recent changes of " + ListNames(names) + " look like broken exports, which have the risk High with format 5; " +
+	return "recent changes of " + ListNames(names) + " look like broken exports, which have the risk High once the upgrade is finished; " +
 		"where that is normal, list the codes in the layer's expectedChanges"
 }

@@ -19,7 +19,8 @@ const (
 	// DialectV5 also reads checks, restricts rows and columns as well as layers, and imports data files by stricter
 	// rules. Nodes know it from format 5 of the log on.
 	DialectV5 Dialect = 5
-	// DialectV6 also reads the checks of database layers. Nodes know it from format 6 of the log on.
+	// DialectV6 also reads the checks of database layers, counts the defects of data files, and accepts absent properties
+	// and integers such as 10.0 in GeoJSON. Nodes know it from format 6 of the log on.
 	DialectV6 Dialect = 6
 	// NewestDialect is the latest that this build reads.
 	NewestDialect = DialectV6

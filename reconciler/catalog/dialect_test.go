@@ -244,3 +244,15 @@ func TestDataFileInTheRepository(t *testing.T) {
 		}
 	}
 }
+
+// Nodes of 0.5 refuse the codes that they do not know.
+func TestNewSignCodesNeedDialect6(t *testing.T) {
+	for code, isNew := range map[string]bool{"outliers": false, "new-defects": true, "columns-shifted": true} {
+		files := layerFile(`, "expectedChanges": ["` + code + `"]`)
+		needed := ParseIn(DialectV6, "production", files).Dialect
+		refused := ParseIn(DialectV5, "production", files).Model == nil
+		if (needed == DialectV6) != isNew || refused != isNew {
+			t.Errorf("%s needs dialect %d; refused in dialect 5: %t", code, needed, refused)
+		}
+	}
+}

@@ -59,10 +59,10 @@ func (m *Model) Exposures(others ...*Model) []Problem {
 	return slices.Compact(found.list)
 }
 
-// isPreview reports whether an environment other than production is private as a whole. That hides the environment, and
+// isPreview reports whether a known preview environment is private as a whole. That hides the environment, and
 // says nothing about its data.
 func (m *Model) isPreview() bool {
-	return m.Settings.Ogc.Private && !envname.IsProduction(m.Environment)
+	return m.Settings.Ogc.Private && envname.IsPreview(m.Environment)
 }
 
 func (l *Layer) hidesIDColumnInVain() bool {

@@ -29,7 +29,35 @@ func (m *Model) layers() iter.Seq[*Layer] {
 }
 
 // grants returns the exposure of the model: one grant for each layer, in their order. The model may be nil.
-func (m *Model) grants() []exposure.Grant {
+func (m *Model) grants() []exposure.Grant { return m.grantsOver((*DataSource).withoutAuxiliaryFiles) }
+
+// storedGrants is grants with each auxiliary file as a source of its own, because stored restrictions and digests list it
+// so. It serves to maintain those entries, and never to decide who sees what.
+func (m *Model) storedGrants() []exposure.Grant {
+	return m.grantsOver(func(s *DataSource) []DataFile { return s.Files })
+}
+
+// withoutAuxiliaryFiles leaves out sidecars such as .csvt, which are often equal for unrelated data.
+func (s *DataSource) withoutAuxiliaryFiles() (files []DataFile) {
+	if len(s.Files) <= 1 {
+		return s.Files
+	}
+	format, _ := fileformat.ByName(s.Type)
+	paths := make([]string, len(s.Files))
+	for i, file := range s.Files {
+		paths[i] = file.Path
+	}
+	for _, group := range format.Group(int(s.Dialect), paths) {
+		for _, i := range group {
+			if i == group[0] || format.Sidecar(paths[i]).Role != fileformat.Auxiliary {
+				files = append(files, s.Files[i])
+			}
+		}
+	}
+	return files
+}
+
+func (m *Model) grantsOver(files func(*DataSource) []DataFile) []exposure.Grant {
 	m = orEmpty(m)
 	type table struct{ source, name string }
 	sources, resolved := byID(m.DataSources, sourceID), map[table][]exposure.Source{}
@@ -42,7 +70,7 @@ func (m *Model) grants() []exposure.Grant {
 		if source := sources[fold(layer.DataSource)]; source != nil {
 			key := table{source.ID, layer.Table}
 			if resolved[key] == nil {
-				resolved[key] = source.resolve(layer.Table)
+				resolved[key] = source.resolve(layer.Table, files(source))
 			}
 			g.Sources, g.Columns = resolved[key], layer.publishedColumns(source)
 		}
@@ -77,7 +105,7 @@ func (l *Layer) publishedColumns(source *DataSource) exposure.Columns {
 }
 
 // resolve returns what a layer with the given table reads from the data source: a table, or each of its files.
-func (s *DataSource) resolve(table string) (sources []exposure.Source) {
+func (s *DataSource) resolve(table string, files []DataFile) (sources []exposure.Source) {
 	var common exposure.Source
 	format, _ := fileformat.ByName(s.Type)
 	switch {
@@ -102,8 +130,7 @@ func (s *DataSource) resolve(table string) (sources []exposure.Source) {
 	if name := path.Clean(s.Path); glob.IsPattern(name) {
 		common.Pattern = name
 	}
-	for _, file := range s.Files {
-		// An auxiliary file is a source of its own, because stored restrictions and digests list it so.
+	for _, file := range files {
 		sidecar := format.Sidecar(file.Path)
 		isPart := sidecar.Role == fileformat.Part && len(sources) > 0
 		switch {

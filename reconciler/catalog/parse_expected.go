@@ -40,13 +40,19 @@ func (l *Layer) unknown() map[string]json.RawMessage {
 	return extra
 }
 
-// expectedChanges validates the list of codes. It needs no dialect, because ignoring it only makes plans more cautious.
+// expectedChanges validates the list of codes. The key needs no dialect, because ignoring it only makes plans more cautious.
 func (p *parser) expectedChanges(v value, l *Layer) {
 	l.Extra = v.store(l.Extra)
 	if p.problems.dialect < DialectV5 || v.kind() == kindNull {
 		return
 	}
-	for code := range v.elements() {
-		p.word(code, "sign", SignCodes())
+	known := SignCodes()
+	if p.problems.dialect < DialectV6 {
+		known = signCodesV5()
+	}
+	for element := range v.elements() {
+		if code := p.word(element, "sign", known); code != "" && !slices.Contains(signCodesV5(), code) {
+			element.needDialect(DialectV6, "the sign "+code)
+		}
 	}
 }

@@ -105,7 +105,7 @@ func (p *parser) checkEmptyList(layer *Layer, v value) {
 		return
 	}
 	for name, member := range v.members() {
-		if strings.EqualFold(string(name), "properties") {
+		if spelled(string(name), []string{"properties", "fields"}) != "" {
 			p.ineffective(member, "an empty list publishes every column of layer %s; list at least one column, or remove the key to publish all", layer.ID)
 		}
 	}

@@ -45,6 +45,8 @@ func TestIneffectiveKeys(t *testing.T) {
 		{common: filter}:           "repeat the filter",
 		{common: `"query":{"autoFilter":{"cql":"a = 1"}}`}:              "repeat the filter",
 		{own: `"properties":[]`}:                                        "publishes every column",
+		{own: `"fields":[]`}:                                            "publishes every column",
+		{own: `"Fields":null`}:                                          "publishes every column",
 		{own: `"Properties":null`}:                                      "publishes every column",
 		{own: "-", common: `"properties":[]`}:                           "publishes every column",
 		{top: `"catalog":{"access":"private"}`}:                         "catalog.access hides nothing",

@@ -13,7 +13,7 @@ import (
 // Each list ends after so many lines or bytes, because comments on pull requests are limited to 64 KB.
 const (
 	maxMarkdownItems = 100
-	maxMarkdownBytes = 8 << 10
+	maxMarkdownBytes = 7 << 10
 )
 
 // WriteMarkdown prints a plan as a comment for a pull request.
@@ -43,7 +43,8 @@ func WriteMarkdown(w io.Writer, p Plan) error {
 	})
 	markdownList(out, "Removed", p.Removed, markdownItem)
 	markdownList(out, "Migrations", p.Migrations, code)
-	markdownList(out, "Warnings", p.Warnings, code)
+	markdownList(out, "Warnings", p.NewWarnings(), code)
+	markdownList(out, "Existing Warnings", p.ExistingWarnings, code)
 	fmt.Fprintf(out, "\n**Estimated Duration:** %s\n", durationText(p.EstimatedDurationSeconds))
 	_, err := w.Write(out.Bytes())
 	return err
@@ -61,6 +62,9 @@ func markdownVerdict(w *bytes.Buffer, p Plan) {
 			continue
 		}
 		fmt.Fprintf(w, "- %s%s\n", code(r.String()), p.reasonNote(r))
+		if r.Rows != "" {
+			fmt.Fprintf(w, "  - %s\n", code(r.Rows))
+		}
 	}
 	if omitted > 0 {
 		fmt.Fprintf(w, "- … and %s more\n", quantity.Number(omitted))

@@ -51,9 +51,8 @@ func writeText(w io.Writer, p Plan, item func(Item) string, change func(Change) 
 		section(out, "Breaking", len(p.Breaking), func(i int) string { return breakingText(p.Breaking[i]) })
 	}
 	section(out, "Migrations", len(p.Migrations), func(i int) string { return printable(p.Migrations[i]) })
-	if len(p.Warnings) > 0 {
-		section(out, "Warnings", len(p.Warnings), func(i int) string { return printable(p.Warnings[i]) })
-	}
+	warningSection(out, "Warnings", p.NewWarnings())
+	warningSection(out, "Existing Warnings", p.ExistingWarnings)
 	fmt.Fprintf(out, "\nEstimated Duration: %s\n", durationText(p.EstimatedDurationSeconds))
 	_, err := w.Write(out.Bytes())
 	return err
@@ -63,12 +62,21 @@ func writeVerdict(w *bytes.Buffer, p Plan) {
 	fmt.Fprintf(w, "Risk Level: %s\n", p.Risk)
 	for _, r := range p.Reasons {
 		fmt.Fprintf(w, "  - %s%s\n", printable(r.String()), p.reasonNote(r))
+		if r.Rows != "" {
+			fmt.Fprintf(w, "    %s\n", printable(r.Rows))
+		}
 	}
 	if p.OmittedReasons > 0 {
 		fmt.Fprintf(w, "  - and %s more\n", quantity.Number(p.OmittedReasons))
 	}
 	if slices.ContainsFunc(p.Reasons, isSign) {
 		fmt.Fprintf(w, "  %s\n", expectedChangesHint)
+	}
+}
+
+func warningSection(w *bytes.Buffer, title string, warnings []string) {
+	if len(warnings) > 0 {
+		section(w, title, len(warnings), func(i int) string { return printable(warnings[i]) })
 	}
 }
 

@@ -17,6 +17,9 @@ type Reason struct {
 	// Subject is the id of the layer, service, data source or setting. It is empty for the whole environment.
 	Subject string `json:"subject"`
 	Message string `json:"message"`
+	// Rows names the first affected rows of the new file, such as "lines 12, 17 of stops.csv". It is no part of Key, so
+	// lines that move reset no approval.
+	Rows string `json:"rows,omitempty"`
 	// Kind is that of the subject. It is not stored.
 	Kind Kind `json:"-"`
 	// Key is the reason's entry in Plan.Risks. It is not stored.

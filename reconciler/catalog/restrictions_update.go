@@ -31,7 +31,7 @@ func (m *Model) unstoredRestrictions(stored []string) []exposure.Restriction {
 	if m == nil || m.FirstPrivateLayer() == nil {
 		return nil
 	}
-	return slices.DeleteFunc(exposure.Restrict(m.grants()), func(r exposure.Restriction) bool {
+	return slices.DeleteFunc(exposure.Restrict(m.storedGrants()), func(r exposure.Restriction) bool {
 		_, isStored := slices.BinarySearch(stored, grantEntry(&r))
 		return isStored || len(r.Public) == 0
 	})
@@ -41,7 +41,7 @@ func (m *Model) unstoredRestrictions(stored []string) []exposure.Restriction {
 // private layer showed stays restricted after the layer is gone, apart from exactly what next publishes.
 func DeploymentRestrictions(stored []string, active, next *Model) (lifts func(restriction string) bool, added []string) {
 	var changed additions
-	version, outdated := exposure.NewVersion(next.grants()), map[string]bool{}
+	version, outdated := exposure.NewVersion(next.storedGrants()), map[string]bool{}
 	for _, r := range grantRestrictions(stored) {
 		entry := grantEntry(&r)
 		carried, needed := version.Carry(r)

@@ -15,15 +15,20 @@ const (
 	SignMostMoved        = "most-moved"         // most features move, or values are shuffled against geometries
 	SignGarbledText      = "garbled-text"       // text is encoded twice, or loses letters
 	SignColumnUniform    = "column-uniform"     // a column of mostly distinct values collapses to a few
-	SignColumnEmptied    = "column-emptied"     // a column loses most of its values
+	SignColumnEmptied    = "column-emptied"     // a column loses many of its values
 	SignMostReplaced     = "most-replaced"      // most features are replaced by others
 	SignIncomplete       = "incomplete"         // the file says that it lacks features
 	SignHiddenRowsAppear = "hidden-rows-appear" // the layer's filter may have stopped matching
 	SignNotCompared      = "not-compared"       // the layer exceeds the size limits of the comparison
+	SignNewDefects       = "new-defects"        // there are more unreadable positions, short or long rows, or repeated ids
+	SignColumnsShifted   = "columns-shifted"    // a column gets the values of another
 )
 
 // SignCodes returns the codes of all signs of a broken export.
-func SignCodes() []string {
+func SignCodes() []string { return append(signCodesV5(), SignNewDefects, SignColumnsShifted) }
+
+// signCodesV5 returns the codes that DialectV5 knows.
+func signCodesV5() []string {
 	return []string{
 		SignOutliers, SignCountDropped, SignDuplicates, SignMostMoved, SignGarbledText, SignColumnUniform, SignColumnEmptied,
 		SignMostReplaced, SignIncomplete, SignHiddenRowsAppear, SignNotCompared,
@@ -38,15 +43,17 @@ type Sign struct {
 	Code string `json:"code"`
 	// Message has counts, distances and column names, and never a feature's values, id or position.
 	Message string `json:"message"`
-	// Status is SignRaised, SignExpected or SignWarning. Plan.AddData sets it.
+	// Status is SignRaised, SignExpected or SignWarning. Plan.AddData sets it, and does not raise a file's SignWarning.
 	Status string `json:"status,omitempty"`
+	// Rows names the first affected rows, as in Reason.
+	Rows string `json:"rows,omitempty"`
 }
 
 // The values of Sign.Status.
 const (
 	SignRaised   = "raised"   // it makes the risk High
 	SignExpected = "expected" // the layer expects it
-	SignWarning  = "warning"  // it will make the risk High once format 5 is enabled
+	SignWarning  = "warning"  // it will make the risk High once the upgrade is finished
 )
 
 // expectedChangesHint follows the reasons of a plan if one of them is a sign.
@@ -67,7 +74,7 @@ func (c DataChange) establishedSigns() (signs []Sign) {
 		add(SignMostReplaced, "%s of %s features are replaced by others", quantity.Number(c.Replaced), quantity.Number(c.kept()))
 	}
 	if c.Columns != nil && len(c.Columns.Emptied) > 0 {
-		add(SignColumnEmptied, "more than half of the values are lost in %s", theColumns(c.Columns.Emptied))
+		signs = append(signs, ColumnsEmptied(c.Columns.Emptied))
 	}
 	if c.leavesExtent() {
 		add(SignOutliers, "no feature is left in the earlier extent")
@@ -97,7 +104,7 @@ func (l *LayerData) judgedSigns() []Sign {
 		}
 	}
 	for i, sign := range signs {
-		signs[i].Status = l.signStatus(sign.Code, hasSign(established, sign.Code))
+		signs[i].Status = l.signStatus(sign, hasSign(established, sign.Code))
 	}
 	return signs
 }
@@ -106,15 +113,15 @@ func hasSign(signs []Sign, code string) bool {
 	return slices.ContainsFunc(signs, func(s Sign) bool { return s.Code == code })
 }
 
-func (l *LayerData) signStatus(code string, established bool) string {
+func (l *LayerData) signStatus(sign Sign, established bool) string {
 	switch {
-	case slices.Contains(l.Expected, code):
+	case slices.Contains(l.Expected, sign.Code):
 		return SignExpected
 	case l.WarnOnly && established: // also for a feed, whose swapped axes no other sign would stop yet
 		return SignRaised
-	case l.Feed && slices.Contains(FeedSigns(), code):
+	case l.Feed && slices.Contains(FeedSigns(), sign.Code):
 		return SignExpected
-	case l.WarnOnly:
+	case l.WarnOnly, sign.Status == SignWarning && l.Table == nil: // a table's sign may be copied from an earlier plan
 		return SignWarning
 	}
 	return SignRaised
@@ -126,12 +133,18 @@ func (d *differ) signs(s subject, signs []Sign) {
 		switch sign.Status {
 		case SignRaised:
 			d.raise(s, sign.Code, d.rules[ruleKey{KindLayer, changeBrokenExport}].Risk, sign.Message)
+			d.plan.Reasons[len(d.plan.Reasons)-1].Rows = sign.Rows
 		case SignWarning:
 			d.plan.Warnings = append(d.plan.Warnings, fmt.Sprintf(
 				"%s: %s (%s); once the upgrade is finished this makes the risk High, unless the layer lists %[3]s in expectedChanges",
 				s.id, sign.Message, sign.Code))
 		}
 	}
+}
+
+// ColumnsEmptied returns the sign column-emptied for ColumnChanges.Emptied.
+func ColumnsEmptied(names []string) Sign {
+	return Sign{Code: SignColumnEmptied, Message: "more than half of the values are lost in " + theColumns(names)}
 }
 
 // CountDropped returns the sign count-dropped if a layer shrinks by a fifth, and by five or more features. Otherwise it

@@ -97,6 +97,7 @@ func shortened(plan catalog.Plan, keep int) catalog.Plan {
 		plan.Breaking = append(plan.Breaking[:keep:keep], catalog.Breaking{Kind: catalog.KindLayer, ID: rest(n).ID})
 	}
 	plan.Migrations, plan.Warnings = firstOf(plan.Migrations, keep), firstOf(plan.Warnings, keep)
+	plan.ExistingWarnings = firstOf(plan.ExistingWarnings, keep)
 	plan.Modified = slices.Clone(plan.Modified)
 	for i := range plan.Modified {
 		line := &plan.Modified[i]

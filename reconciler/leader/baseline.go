@@ -72,6 +72,9 @@ func readActive(state *fsm.State, env *fsm.Environment) (*baseline, error) {
 		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, parsed.Problems[0])
 	}
 	b.model = parsed.Model
+	for _, problem := range parsed.Problems {
+		b.warnings = append(b.warnings, problem.Error())
+	}
 	if len(active.Data) > 0 {
 		_, patterns := catalog.NamedFiles(env.Name, active.Files)
 		b.patterns = strings.Join(patterns, "\n")

@@ -28,7 +28,11 @@ func (l *Layer) Summarize(ctx context.Context) (Summary, error) {
 	if err != nil {
 		return Summary{}, err
 	}
-	if typer, ok := source.(geometryTyper); ok && summary.GeometryType == "" && l.definition.Filter == "" {
+	typer, isFile := source.(geometryTyper)
+	if isFile && summary.GeometryType == "Geometry" { // the parser's default for files
+		summary.GeometryType = ""
+	}
+	if isFile && summary.GeometryType == "" && l.definition.Filter == "" {
 		summary.GeometryType, _ = typer.GeometryType(ctx) // the query fails for the same reason
 	}
 	page, err := l.Query(ctx, geo.Query{Limit: 1}, func(feature []byte) error {

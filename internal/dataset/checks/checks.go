@@ -4,12 +4,9 @@
 package checks
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
@@ -17,12 +14,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-const (
-	// maxListed is how many failing rows a failure names.
-	maxListed = 5
-	// cancelInterval is the number of rows after which a scan looks at its context.
-	cancelInterval = 4096
-)
+// cancelInterval is the number of rows after which a scan looks at its context.
+const cancelInterval = 4096
 
 // Failure is a check that does not hold, or that cannot be evaluated.
 type Failure struct {
@@ -50,7 +43,7 @@ func Run(ctx context.Context, x *index.Index, layer *catalog.Layer, path string)
 		case err != nil:
 			failures = append(failures, NotEvaluated(layer, i, err))
 		case failed.count > 0:
-			failures = append(failures, rowFailure(layer, i, x.Len(), failed.count, ": "+failed.describe(x, path)))
+			failures = append(failures, rowFailure(layer, i, x.Len(), failed.count, ": "+failed.describe(path)))
 		}
 	}
 	return failures
@@ -126,7 +119,7 @@ func every(ctx context.Context, x *index.Index, layer *catalog.Layer, condition 
 // failedRows counts the rows that fail a check, and has the first few.
 type failedRows struct {
 	count int
-	first []int
+	first []index.Origin
 }
 
 func scan(ctx context.Context, x *index.Index, fails func(row int) bool) (failed failedRows, err error) {
@@ -138,33 +131,16 @@ func scan(ctx context.Context, x *index.Index, fails func(row int) bool) (failed
 			continue
 		}
 		failed.count++
-		if len(failed.first) < maxListed {
-			failed.first = append(failed.first, row)
+		if len(failed.first) < index.MaxNamedRows {
+			failed.first = append(failed.first, x.Origin(row))
 		}
 	}
 	return failed, context.Cause(ctx)
 }
 
 // describe returns a text such as "lines 12, 17, 40 of data/stops.csv".
-func (f failedRows) describe(x *index.Index, path string) string {
-	var parts, numbers []string
-	for n, row := range f.first {
-		origin := x.Origin(row)
-		numbers = append(numbers, strconv.Itoa(cmp.Or(origin.Line, origin.Record)))
-		if n+1 < len(f.first) && x.Origin(f.first[n+1]).File == origin.File {
-			continue
-		}
-		unit := "record"
-		if origin.Line > 0 {
-			unit = "line"
-		}
-		if len(numbers) > 1 {
-			unit += "s"
-		}
-		parts = append(parts, fmt.Sprintf("%s %s of %s", unit, strings.Join(numbers, ", "), cmp.Or(origin.File, path)))
-		numbers = nil
-	}
-	text := strings.Join(parts, "; ")
+func (f failedRows) describe(path string) string {
+	text := index.DescribeOrigins(f.first, path)
 	if more := f.count - len(f.first); more > 0 {
 		text += ", and " + quantity.Number(more) + " more"
 	}

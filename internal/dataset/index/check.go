@@ -5,6 +5,9 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -122,12 +125,37 @@ func (x *Index) checkProperty(layer *catalog.Layer, index int) []geo.Finding {
 	case x.Len() == 0:
 		return nil
 	case found == nil:
-		return finding("name", fmt.Sprintf("no feature has a property %q", p.Name))
+		findings := finding("name", fmt.Sprintf("no feature has a property %q%s", p.Name, x.caseHint(p.Name)))
+		findings[0].Warning = x.meta.Schemaless && !dependsOn(layer, p.Name)
+		return findings
 	}
-	if k := found.misfit(p.Type); k != kindNull {
-		return finding("type", fmt.Sprintf("property %q: found %s in %s; expected %s", p.Name, k, x.describeFeature(found.Seen[k]-1), p.Type))
+	values := *found
+	if p.Type == "integer" && x.meta.Summary.FindsFractions {
+		values.Seen[kindNumber] = values.Fraction
+	}
+	if k := values.misfit(p.Type); k != kindNull {
+		return finding("type", fmt.Sprintf("property %q: found %s in %s; expected %s", p.Name, k, x.describeFeature(values.Seen[k]-1), p.Type))
 	}
 	return nil
+}
+
+// caseHint names a column that differs from a missing one only in case, or returns "".
+func (x *Index) caseHint(missing string) string {
+	for _, column := range x.columns {
+		if strings.EqualFold(column.Name, missing) {
+			return fmt.Sprintf(" (names are case-sensitive, and the file has %q)", column.Name)
+		}
+	}
+	return ""
+}
+
+// dependsOn reports whether the ids, the filter or a check of a layer read a property.
+func dependsOn(layer *catalog.Layer, property string) bool {
+	names := append(cql.PropertyNames(layer.Filter), layer.IDColumn)
+	for _, check := range layer.Checks {
+		names = slices.Concat(names, check.Unique, cql.PropertyNames(check.Every))
+	}
+	return slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, property) })
 }
 
 // holds reports whether a property of the declared type can have a value of the kind. Null is allowed for

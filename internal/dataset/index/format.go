@@ -65,6 +65,10 @@ type metadata struct {
 	Positions               []geo.Finding // findings about coordinates that do not fit the CRS
 	Flaws, Repairs, Remarks notes
 
+	// These are set from catalog.DialectV6 on.
+	Defects    *defectTable `json:",omitempty"`
+	Schemaless bool         `json:",omitempty"`
+
 	Blocks, Levels        []span
 	IDs, Placeless, Items span
 }

@@ -2,6 +2,7 @@ package index
 
 import (
 	"bytes"
+	"iter"
 	"math"
 	"slices"
 	"strconv"
@@ -132,6 +133,24 @@ func (ids *IDs) Given() bool { return ids.given }
 
 // Unique reports whether the file gives every feature an id of its own.
 func (ids *IDs) Unique() bool { return ids.given && ids.made == 0 }
+
+// Repeated yields each feature that has the id of an earlier one, in ascending order, with the feature that keeps the id.
+// An empty string counts as a missing id.
+func (ids *IDs) Repeated() iter.Seq2[int, int] {
+	return func(yield func(feature, owner int) bool) {
+		if ids.duplicate == 0 {
+			return
+		}
+		for feature := ids.duplicate - 1; feature < ids.data.Len(); feature++ {
+			if ids.keeps(feature) {
+				continue
+			}
+			if id := ids.text(uint64(feature)); len(id) > 0 && !yield(feature, ids.lookup(id)) {
+				return
+			}
+		}
+	}
+}
 
 // key returns the name of the ids from which pages continue. It is empty if ids depend on the order of the file.
 func (ids *IDs) key() string {

@@ -18,6 +18,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -36,6 +38,7 @@ type Index struct {
 	blocks          [][]entry
 	idKeys          []uint64
 	withoutGeometry []uint32 // the features without a geometry
+	defective       map[reader.Defect][]uint32
 	tree            tree
 	beyond          bool // there are longitudes beyond the antimeridian
 	wraps           int  // how many world widths they can be away
@@ -89,6 +92,12 @@ func assemble(m *mapping, meta *metadata) (*Index, error) {
 	x.tree.exact = func(item uint32) box { return x.entry(int(item)).box }
 	x.idKeys = arrayAt[uint64](content, meta.IDs, &damaged)
 	x.withoutGeometry = arrayAt[uint32](content, meta.Placeless, &damaged)
+	if meta.Defects != nil {
+		x.defective = map[reader.Defect][]uint32{}
+		for kind, features := range meta.Defects.Features {
+			x.defective[kind] = arrayAt[uint32](content, features, &damaged)
+		}
+	}
 	if damaged {
 		return nil, ErrDamaged
 	}
@@ -126,6 +135,9 @@ func (x *Index) Guard(read func() error) (err error) {
 	}()
 	return read()
 }
+
+// Dialect returns the dialect in which the files were read.
+func (x *Index) Dialect() catalog.Dialect { return x.meta.Dialect }
 
 // Len returns the number of features.
 func (x *Index) Len() int { return x.meta.Count }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
@@ -16,6 +17,8 @@ type summary struct {
 	Columns []*column // in the order in which they first appear
 	// Irregular says that some feature does not have exactly these properties in this order.
 	Irregular bool
+	// FindsFractions means that the columns have Fraction, so that 10.0 can pass as an integer.
+	FindsFractions bool `json:",omitempty"`
 
 	byName  map[string]*column
 	present []*column // those of the feature that is being added
@@ -30,6 +33,8 @@ type column struct {
 	Seen     seen
 	Bits     int  // that its whole numbers need, if more than 32
 	Mixed    bool // it has objects, or lists that do not consist of texts
+	// Fraction is the first feature, counted from 1, with a value of kindNumber that equals no 64-bit integer.
+	Fraction int `json:",omitempty"`
 
 	round int // the last call of add that met it
 }
@@ -86,7 +91,7 @@ func (s *summary) add(feature int, object []byte) bool {
 	}
 	s.Irregular = s.Irregular || !slices.Equal(s.present, s.Columns)
 	for i, c := range s.present {
-		c.add(feature, s.values[i])
+		c.add(feature, s.values[i], s.FindsFractions)
 	}
 	return true
 }
@@ -113,7 +118,7 @@ func (c *column) propertyType() string {
 	return c.Declared
 }
 
-func (c *column) add(feature int, value []byte) {
+func (c *column) add(feature int, value []byte, findFractions bool) {
 	k := kindOf(value)
 	if c.Seen[k] == 0 {
 		c.Seen[k] = feature + 1
@@ -121,9 +126,33 @@ func (c *column) add(feature int, value []byte) {
 	switch {
 	case k == kindInteger && len(value) >= len("2147483648"):
 		c.Bits = max(c.Bits, bitsOf(value))
+	case k == kindNumber && findFractions && c.Fraction == 0:
+		if digits, ok := integerDigits(value); ok {
+			c.Bits = max(c.Bits, bitsOf(digits))
+		} else {
+			c.Fraction = feature + 1
+		}
 	case k == kindCompound:
 		c.Mixed = c.Mixed || !isTextList(value)
 	}
+}
+
+// integerDigits returns a JSON number such as 10.0 or 1.5e3 as a 64-bit integer, if it is exactly one.
+func integerDigits(number []byte) ([]byte, bool) {
+	const maxDigits = 19
+	mantissa, exponent, scaled := strings.Cut(strings.ToLower(string(number)), "e")
+	whole, fraction, _ := strings.Cut(mantissa, ".")
+	fraction = strings.TrimRight(fraction, "0")
+	shift := 0
+	if scaled {
+		shift, _ = strconv.Atoi(exponent) // it saturates
+	}
+	if shift < len(fraction) || shift > maxDigits {
+		return nil, false
+	}
+	digits := whole + fraction + strings.Repeat("0", shift-len(fraction))
+	_, err := strconv.ParseInt(digits, 10, 64)
+	return []byte(digits), err == nil
 }
 
 // bitsOf returns how many bits a whole number needs: 32, 53 or 64.

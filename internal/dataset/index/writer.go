@@ -27,6 +27,8 @@ type Options struct {
 	FileColumn string
 	// Several makes messages name the file.
 	Several bool
+	// Schemaless means that the format declares no columns, so that one disappears with its last value.
+	Schemaless bool
 }
 
 // maxColumns limits what a node has to keep in memory about an index.
@@ -48,6 +50,7 @@ type Writer struct {
 	boxes           [][]box32 // by block
 	ids             idTable
 	withoutGeometry []uint32
+	defective       map[reader.Defect][]uint32
 	extent          box
 	usable          int // features without a fault
 
@@ -64,10 +67,17 @@ type Writer struct {
 
 // NewWriter begins an index.
 func NewWriter(to io.Writer, options Options) *Writer {
-	return &Writer{
+	w := &Writer{
 		options: options, repairs: options.Dialect >= catalog.DialectV4, out: output{to: to}, extent: nowhere(), systems: map[reader.System]*system{},
 		meta: metadata{Dialect: options.Dialect, IDColumn: options.IDColumn, Types: map[string]int{}},
 	}
+	if options.Dialect >= catalog.DialectV6 {
+		w.defective = map[reader.Defect][]uint32{}
+		w.meta.Defects = &defectTable{Features: map[reader.Defect]span{}}
+		w.meta.Schemaless = options.Schemaless
+		w.meta.Summary.FindsFractions = true
+	}
+	return w
 }
 
 // File announces the file whose reader is called next.
@@ -147,6 +157,11 @@ func (w *Writer) Add(f *reader.Feature) error {
 	if err != nil {
 		w.note(&w.meta.Flaws, "geometry: "+err.Error())
 	}
+	defects := f.Defects
+	if err != nil && !errors.Is(err, geojson.ErrEmpty) {
+		defects |= reader.UnreadablePosition
+	}
+	w.noteDefects(defects)
 	// The checks of a layer have a better message for misplaced features than Close has.
 	wellFormed := err == nil || errors.Is(err, geojson.ErrEmpty) || errors.Is(err, errMisplaced)
 	repaired := w.repairs && len(f.WKB)+len(f.GeoJSON) > 0
@@ -254,6 +269,7 @@ func (w *Writer) Close() error {
 	slices.Sort(w.ids.keys)
 	m.IDs, m.TextIDs = writeArray(&w.out, w.ids.keys), w.ids.texts
 	m.Placeless = writeArray(&w.out, w.withoutGeometry)
+	w.writeDefects()
 	w.writeTree(w.ids.keys[:0])
 	return w.out.finish(m)
 }

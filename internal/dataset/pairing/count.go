@@ -10,10 +10,14 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// columnCount says in how many pairs a column had a value, gets another one, loses it, gains one, and gets a garbled one.
-type columnCount struct{ had, changed, lost, gained, garbled int }
-
-func (c columnCount) emptied() bool { return 2*c.lost > c.had }
+// columnCount counts the pairs by what happens to their value in one column.
+type columnCount struct {
+	changed, garbled int
+	// filled follows the values that are not blank, and known those that are no marker such as NA either.
+	filled, known turnover
+	// sample has some of the old features whose value is replaced by a known one.
+	sample evenSample
+}
 
 // tally is what the pass over all pairs collects besides the numbers of the change.
 type tally struct {
@@ -99,21 +103,24 @@ func (m *matcher) countValues(i, j int32, counts []columnCount) []int {
 	differing := m.diffValues(i, j)
 	a, b := m.old.values(i), m.next.values(j)
 	for _, column := range differing {
-		counts[column].changed++
-		if blank(a.values[column]) && !blank(b.values[column]) {
-			counts[column].gained++
+		count := &counts[column]
+		was, is := a.values[column], b.values[column]
+		count.changed++
+		count.filled.change(blank(was), blank(is))
+		count.known.change(missing(was), missing(is))
+		if !missing(is) {
+			count.sample.add(i)
 		}
-		if garbles(a.values[column], b.values[column]) {
-			counts[column].garbled++
+		if garbles(was, is) {
+			count.garbled++
 		}
 	}
 	for _, column := range a.filled {
-		if blank(a.values[column]) {
-			continue
+		if !blank(a.values[column]) {
+			counts[column].filled.had++
 		}
-		counts[column].had++
-		if blank(b.values[column]) {
-			counts[column].lost++
+		if !missing(a.values[column]) {
+			counts[column].known.had++
 		}
 	}
 	return differing
@@ -142,7 +149,7 @@ func (r *Result) countColumns(counts []columnCount) {
 		if count.changed > 0 {
 			columns.Changed[name] = count.changed
 		}
-		if count.emptied() {
+		if count.filled.losesMost(r.kept()) {
 			columns.Emptied = append(columns.Emptied, name)
 		}
 		r.rewritten[column] = catalog.Rewritten(count.changed, r.kept())
@@ -170,15 +177,10 @@ func (r *Result) countDisplaced(ways []float32) {
 
 // Extent returns the box around the features of a side. ok is false if none has a geometry.
 func Extent(s Side) (extent orb.Bound, ok bool) {
-	return extentOf(s, func(*shape) bool { return false })
-}
-
-// extentOf is Extent without some geometries.
-func extentOf(s Side, skip func(*shape) bool) (extent orb.Bound, ok bool) {
 	var g shape
 	for _, row := range s.Rows {
 		g.read(s.Table.Geometry(int(row)))
-		if g.empty() || skip(&g) {
+		if g.empty() {
 			continue
 		}
 		if b := g.bound(); ok {

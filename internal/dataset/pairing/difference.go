@@ -38,6 +38,16 @@ func (r *Result) Differences() iter.Seq[Difference] {
 	}
 }
 
+// DifferenceAt returns how a row of the new table differs, which may be not at all. ok is false if the layer hides the row.
+func (r *Result) DifferenceAt(row int) (d Difference, ok bool) {
+	next := r.matcher.next
+	j, ok := slices.BinarySearch(next.Rows, int32(row))
+	if !ok || next.partner[j] == none {
+		return Difference{Before: none, After: row, Edited: true}, ok
+	}
+	return r.difference(next.partner[j], int32(j)), true
+}
+
 func (r *Result) difference(i, j int32) Difference {
 	m := r.matcher
 	if j == none {

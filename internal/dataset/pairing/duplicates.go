@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
@@ -15,11 +17,11 @@ const minDuplicates = 5
 
 // duplicates finds features that repeat the geometry and the values of another one. Ids, row numbers and rewritten columns
 // are ignored, because an export that appends a file twice generates them anew.
-func (r *Result) duplicates() string {
+func (r *Result) duplicates() Evidence {
 	m, c := r.matcher, r.Change
 	enough := func(count int) bool { return count >= minDuplicates && 10*count >= *c.Before }
 	if !enough(c.Edited - c.Removed) {
-		return ""
+		return Evidence{}
 	}
 	var ignored []int
 	for column := range m.columns {
@@ -27,30 +29,46 @@ func (r *Result) duplicates() string {
 			ignored = append(ignored, column)
 		}
 	}
-	copies := m.copies(m.next, ignored)
+	repeated := m.copies(m.next, ignored)
+	copies := len(repeated)
 	if !enough(copies) {
-		return ""
+		return Evidence{}
 	}
 	// A layer that has always had copies gets more of them as it grows.
-	before := m.copies(m.old, ignored)
+	before := len(m.copies(m.old, ignored))
 	usual := before * max(*c.After, *c.Before) / *c.Before
 	if !enough(copies - usual) {
-		return ""
+		return Evidence{}
 	}
 	text := outOf(copies, *c.After) + " are exact copies of others"
 	if before > 0 {
 		text += fmt.Sprintf(", up from %s", quantity.Number(before))
 	}
-	return text
+	rows := m.rowsWhere(func(i, j int32) bool {
+		_, found := slices.BinarySearch(repeated, m.hashFeature(m.next, j, ignored))
+		return found && (i == none || r.difference(i, j).Edited)
+	})
+	return Evidence{Code: catalog.SignDuplicates, Message: text, Rows: rows}
 }
 
-// copies counts the features that equal an earlier one, except in the ignored columns, which are sorted.
-func (m *matcher) copies(s *side, ignored []int) int {
+// copies returns the sorted hashes of the features that equal an earlier one, except in the ignored columns.
+func (m *matcher) copies(s *side, ignored []int) (repeated []uint64) {
 	hashes := make([]uint64, len(s.Rows))
 	for i := range int32(len(s.Rows)) {
-		hashes[i] = rawjson.MixHashes(m.hashValues(s, i, ignored), maphash.Bytes(m.seed, s.geometryText(i)))
+		hashes[i] = m.hashFeature(s, i, ignored)
 	}
-	return len(s.Rows) - countDistinct(hashes)
+	slices.Sort(hashes)
+	for i := 1; i < len(hashes); i++ {
+		if hashes[i] == hashes[i-1] {
+			repeated = append(repeated, hashes[i])
+		}
+	}
+	return repeated
+}
+
+// hashFeature hashes the geometry and the values, except in the ignored columns, which are sorted.
+func (m *matcher) hashFeature(s *side, i int32, ignored []int) uint64 {
+	return rawjson.MixHashes(m.hashValues(s, i, ignored), maphash.Bytes(m.seed, s.geometryText(i)))
 }
 
 // countDistinct overwrites its argument.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+
 	"golang.org/x/text/encoding/charmap"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
@@ -13,7 +15,7 @@ import (
 )
 
 // garbledText finds values that are newly encoded twice, or that have lost letters. The tally has those of the pairs.
-func (r *Result) garbledText(t *tally) string {
+func (r *Result) garbledText(t *tally) Evidence {
 	m := r.matcher
 	unpaired := make([]int, len(m.columns)) // in added features, beyond those in removed ones
 	count := func(s *side, step int) {
@@ -37,9 +39,22 @@ func (r *Result) garbledText(t *tally) string {
 		}
 	}
 	if total == 0 {
-		return ""
+		return Evidence{}
 	}
-	return fmt.Sprintf("%s garbled by a wrong encoding, in %s", quantity.Count(total, "value is", "values are"), listColumns(names))
+	message := fmt.Sprintf("%s garbled by a wrong encoding, in %s", quantity.Count(total, "value is", "values are"), listColumns(names))
+	return Evidence{Code: catalog.SignGarbledText, Message: message, Rows: m.rowsWhere(m.isGarbled)}
+}
+
+// isGarbled reports whether a new feature has a newly garbled value. i may be none.
+func (m *matcher) isGarbled(i, j int32) bool {
+	is := m.next.values(j)
+	return slices.ContainsFunc(is.filled, func(column int) bool {
+		var was []byte
+		if i != none {
+			was = m.old.values(i).values[column]
+		}
+		return garbles(was, is.values[column])
+	})
 }
 
 // garbles reports whether a change of a JSON value damages its text. The old value may be nil.

@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// Reveal follows the rows that a layer's filter hid before the change. It returns how many of them are among the added
+// Reveal follows the rows that a layer's filter hid before the change. It returns the new rows of those among the added
 // features, and how many are still hidden; the rest were deleted. The sides have the hidden rows of the two tables that were
 // compared, and may have more columns than the layer publishes. It fails only if the context ends.
-func (r *Result) Reveal(ctx context.Context, hiddenBefore, hiddenAfter Side) (revealed, stillHidden int, err error) {
+func (r *Result) Reveal(ctx context.Context, hiddenBefore, hiddenAfter Side) (revealed []int, stillHidden int, err error) {
 	// The rows that are still hidden compete for partners, or an added feature could pass for a hidden one at the same place.
 	candidates := hiddenAfter
 	candidates.Rows = slices.Grow(slices.Clip(hiddenAfter.Rows), r.Change.Added)
@@ -22,7 +22,7 @@ func (r *Result) Reveal(ctx context.Context, hiddenBefore, hiddenAfter Side) (re
 		case int(j) < len(hiddenAfter.Rows):
 			stillHidden++
 		case m.sameGeometry(i, j) || !m.unrelated(i, m.diffValues(i, j)): // else a new feature has taken a row number
-			revealed++
+			revealed = append(revealed, int(candidates.Rows[j]))
 		}
 	}
 	return revealed, stillHidden, ctx.Err()

@@ -48,11 +48,14 @@ func (s *side) reset() {
 
 func (s *side) values(i int32) *record {
 	if s.recordOf != i {
-		s.record.read(s.Table.Properties(int(s.Rows[i])))
+		s.record.read(s.properties(i))
 		s.recordOf = i
 	}
 	return s.record
 }
+
+// properties returns all properties of a feature, hidden ones included.
+func (s *side) properties(i int32) []byte { return s.Table.Properties(int(s.Rows[i])) }
 
 func (s *side) geometryText(i int32) []byte { return s.Table.Geometry(int(s.Rows[i])) }
 

@@ -126,7 +126,8 @@ func (h *history) summarize() {
 	c := &h.want
 	c.Before, c.After, c.Compared, c.Edited, c.Moved = new(len(h.old)), new(len(h.next)), true, len(h.edited), len(h.moves)
 	for _, column := range sparseColumns() {
-		if kept := h.had[column] - h.lost[column]; h.lost[column] > kept {
+		notable := h.lost[column] > 9 || float64(h.lost[column]) >= float64(len(h.old)-c.Removed)/5
+		if kept := h.had[column] - h.lost[column]; h.lost[column] > kept && notable {
 			c.Columns.Emptied = append(c.Columns.Emptied, column)
 		}
 	}
@@ -256,13 +257,12 @@ func TestSignsAtTheirThresholds(t *testing.T) {
 		for n, want := range map[int][]string{test.below: nil, test.at: {test.code}} {
 			old := wells(test.size)
 			result := mustCompare(t, export{}.side(old), export{}.side(test.damage(cloneAll(old), n)))
-			result.Assess()
 			var got []string
-			for _, sign := range result.Change.Signs {
+			for _, sign := range result.Assess() {
 				got = append(got, sign.Code)
 			}
 			if !slices.Equal(got, want) {
-				t.Errorf("%s, with %d: signs %v, want %v", name, n, result.Change.Signs, want)
+				t.Errorf("%s, with %d: signs %v, want %v", name, n, got, want)
 			}
 		}
 	}
@@ -313,8 +313,8 @@ func TestRevealAgainstModel(t *testing.T) {
 		unchanged := slices.Clone(shared)
 		result := mustCompare(t, side(before["shown"]), side(after["shown"]))
 		revealed, hidden, err := result.Reveal(t.Context(), side(before["hidden"]), side(shared[:len(after["hidden"])]))
-		if err != nil || revealed != counts[[2]string{"hidden", "shown"}] || hidden != counts[[2]string{"hidden", "hidden"}] {
-			t.Errorf("%d rows are revealed and %d still hidden, of %v: %v", revealed, hidden, counts, err)
+		if err != nil || len(revealed) != counts[[2]string{"hidden", "shown"}] || hidden != counts[[2]string{"hidden", "hidden"}] {
+			t.Errorf("%d rows are revealed and %d still hidden, of %v: %v", len(revealed), hidden, counts, err)
 		}
 		if !slices.Equal(shared, unchanged) {
 			t.Error("Reveal appends to the rows of its caller")

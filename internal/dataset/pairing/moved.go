@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
@@ -25,20 +27,21 @@ const (
 )
 
 // mostMoved finds a layer that is shifted or rounded as a whole, or whose values were sorted apart from their geometries.
-func (r *Result) mostMoved(t *tally) string {
+func (r *Result) mostMoved(t *tally) Evidence {
 	if t.located < minMovers {
-		return ""
+		return Evidence{}
 	}
 	unmoved := t.located - len(t.moves)
 	if middle := (t.located-1)/2 - unmoved; middle >= 0 && t.moves[middle] > minMedianMove {
-		return fmt.Sprintf("%s move, by a median of %s", outOf(len(t.moves), t.located), quantity.Distance(float64(t.moves[middle])))
+		message := fmt.Sprintf("%s move, by a median of %s", outOf(len(t.moves), t.located), quantity.Distance(float64(t.moves[middle])))
+		return Evidence{Code: catalog.SignMostMoved, Message: message, Rows: r.matcher.rowsAmong(t.moved)}
 	}
 	return r.shuffled(t)
 }
 
 // shuffled follows the keys that most pairs disagree on. Pairing by geometry takes a shuffled file for one in which every
 // feature has stayed in place and got new values.
-func (r *Result) shuffled(t *tally) string {
+func (r *Result) shuffled(t *tally) Evidence {
 	m := r.matcher
 	keys := m.followKeys(r.disputedKeys(t))
 	counters := map[int]bool{} // they agree with each other whatever happened to the file
@@ -55,22 +58,14 @@ func (r *Result) shuffled(t *tally) string {
 		if key.column != idColumn {
 			name = m.columns[key.column].Name
 		}
-		return fmt.Sprintf("values seem shuffled against geometries: matched by %s, the %s features move by a median of %s",
+		message := fmt.Sprintf("values seem shuffled against geometries: matched by %s, the %s features move by a median of %s",
 			name, quantity.Number(t.located), quantity.Distance(median))
+		rows := m.rowsWhere(func(i, j int32) bool {
+			return i != none && !bytes.Equal(m.old.keyText(i, key.column), m.next.keyText(j, key.column))
+		})
+		return Evidence{Code: catalog.SignMostMoved, Message: message, Rows: rows}
 	}
-	return ""
-}
-
-// excuseMovedValues no longer calls a column emptied whose values have only gone to other features.
-func (r *Result) excuseMovedValues(t *tally) {
-	columns := r.Change.Columns
-	columns.Emptied = nil
-	for column, count := range t.columns {
-		count.lost -= count.gained
-		if count.emptied() {
-			columns.Emptied = append(columns.Emptied, r.matcher.columns[column].Name)
-		}
-	}
+	return Evidence{}
 }
 
 // disputedKeys returns the columns with unique values that change in most pairs.
@@ -160,7 +155,7 @@ func (m *matcher) keyHash(s *side, i int32, column int) (uint64, bool) {
 	return m.hashCell(column, value), true
 }
 
-// keyText returns a value that is not blank, without quotes.
+// keyText returns a value without quotes.
 func (s *side) keyText(i int32, column int) []byte {
 	if column == idColumn {
 		return s.id(i)

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -16,18 +18,20 @@ const (
 	oneDegree        = math.Pi / 180 * orb.EarthRadius
 )
 
-// outliers finds the added and moved features that newly lie at 0,0 or far outside the old extent.
-func (r *Result) outliers(t *tally) string {
+// outliers finds the added and moved features that newly lie at 0,0, far outside the old extent, or at a mirror image
+// of the layer.
+func (r *Result) outliers(t *tally) Evidence {
 	m := r.matcher
 	if len(t.moved)+len(m.next.unpaired) == 0 {
-		return ""
+		return Evidence{}
 	}
-	// Features that were at 0,0 before would stretch the extent so far that nothing is outside.
-	extent, known := extentOf(m.old.Side, (*shape).atOrigin)
+	old := footprintOf(m.old)
+	extent, known := old.extent()
 	limit := max(outlierDiagonals*diagonal(extent), oneDegree)
 	atOrigin, outside, farthest := 0, 0, 0.0
 	features := slices.Concat(t.moved, m.next.unpaired)
 	slices.Sort(features) // they are read much faster in file order
+	var affected []int32
 	for _, j := range features {
 		g := m.next.geometry(j)
 		if g.empty() {
@@ -45,12 +49,26 @@ func (r *Result) outliers(t *tally) string {
 			atOrigin++
 		case away > limit:
 			outside++
+		case old.isMirrored(g.positions[0].point()):
+			affected = append(affected, j)
+			continue
 		default:
 			continue
 		}
+		affected = append(affected, j)
 		farthest = max(farthest, away)
 	}
-	return outliersMessage(atOrigin, outside, *r.Change.After, farthest)
+	if len(affected) == 0 {
+		return Evidence{}
+	}
+	found := Evidence{Code: catalog.SignOutliers, Rows: m.rowsAmong(affected)}
+	if atOrigin+outside > 0 {
+		found.Message = outliersMessage(atOrigin, outside, *r.Change.After, farthest)
+		return found
+	}
+	found.Since = catalog.DialectV6
+	found.Message = outOf(len(affected), *r.Change.After) + " would be near the others only with swapped axes or a flipped sign"
+	return found
 }
 
 func outliersMessage(atOrigin, outside, total int, farthest float64) string {
@@ -59,8 +77,6 @@ func outliersMessage(atOrigin, outside, total int, farthest float64) string {
 		verb = "is"
 	}
 	switch {
-	case atOrigin+outside == 0:
-		return ""
 	case outside == 0 && farthest < oneDegree:
 		return fmt.Sprintf("%s %s at 0,0", outOf(atOrigin, total), verb)
 	case outside == 0:
@@ -75,16 +91,20 @@ func (s *shape) atOrigin() bool {
 	return !s.empty() && (slices.ContainsFunc(s.positions, isOrigin) || within(s.bound().Center(), orb.Point{}, tolerance))
 }
 
-// distanceBeyond returns how far a box reaches beyond an extent, in metres. The way may lead across the antimeridian.
+// distanceBeyond returns how far a box reaches beyond an extent, in metres.
 func distanceBeyond(extent, b orb.Bound) (farthest float64) {
 	if extent.Contains(b.Min) && extent.Contains(b.Max) {
 		return 0
 	}
-	middle := extent.Center()[0]
 	for _, corner := range [...]orb.Point{b.Min, b.Max, b.LeftTop(), b.RightBottom()} {
-		corner[0] = middle + math.Remainder(corner[0]-middle, 360)
-		nearest := orb.Point{min(max(corner[0], extent.Min[0]), extent.Max[0]), min(max(corner[1], extent.Min[1]), extent.Max[1])}
-		farthest = max(farthest, distance(corner, nearest))
+		farthest = max(farthest, distanceTo(extent, corner))
 	}
 	return farthest
+}
+
+// distanceTo returns how far a position is from a box, in metres. The way may lead across the antimeridian.
+func distanceTo(box orb.Bound, p orb.Point) float64 {
+	middle := box.Center()[0]
+	p[0] = middle + math.Remainder(p[0]-middle, 360)
+	return distance(p, orb.Point{min(max(p[0], box.Min[0]), box.Max[0]), min(max(p[1], box.Min[1]), box.Max[1])})
 }

@@ -25,7 +25,7 @@ type Table interface {
 	Properties(row int) []byte
 }
 
-// Side is what a layer publishes of a table. Other rows and columns take no part. The zero value has no features.
+// Side is what a layer publishes of a table. Other rows and columns take no part in pairing. The zero value is empty.
 type Side struct {
 	Table   Table
 	Rows    []int32
@@ -65,11 +65,11 @@ func Compare(ctx context.Context, before, after Side) (*Result, error) {
 	return r, nil
 }
 
-// Assess adds what only a plan needs to the change: the signs of a broken export, and a stable id column if most ids change.
-func (r *Result) Assess() {
-	r.findSigns(r.tally)
+// Assess returns the signs of a broken export, and adds a stable id column to the change if most ids change.
+func (r *Result) Assess() []Evidence {
 	m := r.matcher
 	if 2*r.Change.Renumbered > r.kept() && m.old.IDColumn == m.next.IDColumn {
 		r.Change.StableIDColumn, r.Change.StableIDGaps = r.stableIDColumn(r.tally)
 	}
+	return r.findSigns(r.tally)
 }

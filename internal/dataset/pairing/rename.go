@@ -59,7 +59,6 @@ func (r renames) fromPairs(m *matcher) bool {
 	if !r.possible() {
 		return false
 	}
-	const maxHolders = 16 // a value that more columns of a feature have says nothing
 	removed, added := newRecord(r.changes.Removed), newRecord(r.changes.Added)
 	had, has := make([]int, len(r.changes.Removed)), make([]int, len(r.changes.Added))
 	agreeing, holders := map[[2]int]int{}, map[uint64][]int{}

@@ -2,6 +2,8 @@ package pairing
 
 import (
 	"fmt"
+	"iter"
+	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -11,23 +13,55 @@ import (
 // maxNamedColumns limits the columns that the message of a sign names.
 const maxNamedColumns = 3
 
-// findSigns looks for the signs of a broken export that need pairs. Each detector returns its message, or "". Most of them
-// decide from the tally that they need not read the features again.
-func (r *Result) findSigns(t *tally) {
+// Evidence is a sign of a broken export, with the rows that show it. The zero value is no sign.
+type Evidence struct {
+	Code, Message string
+	// Since is the first dialect in which the rule raises the risk, or 0. For files in earlier ones it only warns.
+	Since catalog.Dialect
+	// Rows yields the affected rows of the new table in ascending order. It may read both tables.
+	Rows iter.Seq[int]
+}
+
+// findSigns looks for the signs of a broken export that need pairs. Most detectors decide from the tally that they need
+// not read the features again.
+func (r *Result) findSigns(t *tally) []Evidence {
 	if *r.Change.Before == 0 { // there is nothing to compare with
-		return
+		return nil
 	}
-	for _, sign := range []catalog.Sign{
-		{Code: catalog.SignOutliers, Message: r.outliers(t)},
-		{Code: catalog.SignDuplicates, Message: r.duplicates()},
-		{Code: catalog.SignMostMoved, Message: r.mostMoved(t)},
-		{Code: catalog.SignGarbledText, Message: r.garbledText(t)},
-		{Code: catalog.SignColumnUniform, Message: r.uniformColumn(t)},
-	} {
-		if sign.Message != "" {
-			r.Change.Signs = append(r.Change.Signs, sign)
+	found := []Evidence{
+		r.outliers(t), r.duplicates(), r.mostMoved(t), r.garbledText(t), r.uniformColumn(t), r.shiftedColumns(t),
+		r.emptiedColumns(t), // after mostMoved, which may excuse the loss
+	}
+	return slices.DeleteFunc(found, func(e Evidence) bool { return e.Code == "" })
+}
+
+// rowsWhere yields the rows of the new features that satisfy a condition. i is none for an added feature.
+func (m *matcher) rowsWhere(affected func(i, j int32) bool) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for j, i := range m.next.partner {
+			if affected(i, int32(j)) && !yield(int(m.next.Rows[j])) {
+				return
+			}
 		}
 	}
+}
+
+// rowsAmong yields the rows of some new features, which may be in any order.
+func (m *matcher) rowsAmong(features []int32) iter.Seq[int] {
+	listed := make([]bool, len(m.next.Rows))
+	for _, j := range features {
+		listed[j] = true
+	}
+	return m.rowsWhere(func(_, j int32) bool { return listed[j] })
+}
+
+// changedRows yields the new rows of the pairs in which a changed value satisfies a condition.
+func (m *matcher) changedRows(affected func(i int32, column int, is []byte) bool) iter.Seq[int] {
+	return m.rowsWhere(func(i, j int32) bool {
+		return i != none && slices.ContainsFunc(m.diffValues(i, j), func(column int) bool {
+			return affected(i, column, m.next.values(j).values[column])
+		})
+	})
 }
 
 func listColumns(names []string) string {

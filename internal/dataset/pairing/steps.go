@@ -6,7 +6,6 @@ import (
 	"hash/maphash"
 	"math"
 
-	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -37,7 +36,7 @@ func match(ctx context.Context, before, after Side, renamed []catalog.RenamedCol
 // pairByContent goes from the strongest evidence to the weakest.
 func (m *matcher) pairByContent(ctx context.Context) {
 	m.pairBy(ctx, rule{key: func(s *side, i int32) (uint64, bool) { // most features end here, and their geometries are never parsed
-		return rawjson.MixHashes(m.hashValues(s, i, nil), maphash.Bytes(m.seed, s.geometryText(i))), true
+		return m.hashFeature(s, i, nil), true
 	}})
 	if m.done() {
 		return

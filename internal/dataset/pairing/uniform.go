@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -22,11 +24,11 @@ func (v variety) mostlyDistinct() bool { return 2*v.before > v.filled }
 
 // uniformColumn finds a column of mostly distinct values that collapses to a tenth of them, as after a fill-down or a lost
 // number format. It looks at pairs only, so that removed features make no difference.
-func (r *Result) uniformColumn(t *tally) string {
+func (r *Result) uniformColumn(t *tally) Evidence {
 	m := r.matcher
 	var columns []int
 	for column, count := range t.columns {
-		if 3*count.changed > count.had && !count.emptied() {
+		if 3*count.changed > count.filled.had && 2*count.filled.lost <= count.filled.had {
 			columns = append(columns, column)
 		}
 	}
@@ -37,10 +39,13 @@ func (r *Result) uniformColumn(t *tally) string {
 	for _, suspect := range suspects[:min(len(suspects), maxRecounts)] {
 		v := m.varieties([]int{suspect.column}, math.MaxInt)[0]
 		if v.mostlyDistinct() && 10*v.after <= v.before {
-			return fmt.Sprintf("the column %s goes from %s distinct values to %s", m.columns[v.column].Name, quantity.Number(v.before), quantity.Number(v.after))
+			message := fmt.Sprintf("the column %s goes from %s distinct values to %s",
+				m.columns[v.column].Name, quantity.Number(v.before), quantity.Number(v.after))
+			rows := m.changedRows(func(_ int32, column int, _ []byte) bool { return column == v.column })
+			return Evidence{Code: catalog.SignColumnUniform, Message: message, Rows: rows}
 		}
 	}
-	return ""
+	return Evidence{}
 }
 
 // varieties counts the values of some columns, which are sorted, in about limit pairs.

@@ -5,12 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
+
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
 // UpdateCommand is how messages name the command that makes a layer fit its data again. Layers share imports, so a reader
 // does not know the layer's id.
-const UpdateCommand = "`honua layer add --update LAYER`"
+const UpdateCommand = geo.UpdateCommand
 
 // Source says how GDAL opens a file, for the commands that messages suggest.
 type Source struct {

@@ -69,6 +69,8 @@ type Sink interface {
 	Warn(message string)
 	// Incomplete reports that the file says that it lacks features.
 	Incomplete()
+	// Skip reports a line that is left out, although it may be a damaged row.
+	Skip(line int)
 }
 
 // Schema describes the features of a file.
@@ -104,4 +106,16 @@ type Feature struct {
 	Line int
 	// Flaws say which parts the reader left out, and why. They hold no value of the feature.
 	Flaws []string
+	// Defects are those that the reader found.
+	Defects Defect
 }
+
+// Defect is a kind of damage that does not keep a feature from being served, or a set of them. Indexes store the values.
+type Defect uint8
+
+// The kinds of Defect.
+const (
+	UnreadablePosition Defect = 1 << iota // an empty position is no defect
+	ShortRow                              // fewer cells than the header
+	LongRow                               // more cells than the header
+)

@@ -19,3 +19,9 @@ func Canonical(environment string) string {
 
 // IsProduction reports whether an environment is production by its name.
 func IsProduction(environment string) bool { return Canonical(environment) == "production" }
+
+// IsPreview reports whether an environment is development or staging by its name. Any other may be production.
+func IsPreview(environment string) bool {
+	name := Canonical(environment)
+	return name == "development" || name == "staging"
+}

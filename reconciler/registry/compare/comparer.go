@@ -123,6 +123,11 @@ func (c *Comparer) layer(ctx context.Context, from *files, p catalog.DataPair, m
 	}
 	old, err := from.view(ctx, p.OldSource, p.Before)
 	defer old.close()
+	if len(data.Problems) > 0 {
+		for _, finding := range findings(old, nil) {
+			data.EarlierProblems = append(data.EarlierProblems, finding.Problem(model, p.After))
+		}
+	}
 	switch {
 	case err != nil:
 		data.Change = catalog.DataChange{After: new(next.count()), Reason: "the earlier data cannot be read: " + firstLine(err.Error())}

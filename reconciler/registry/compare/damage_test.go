@@ -161,6 +161,9 @@ func checkDamage(t *testing.T, e exporter, r *rand.Rand) {
 		want := changes[name].sign
 		plan, problems := planOf(t, c, files, between(before, e.model(t, files, changes[name].apply(r, v.clone(), e.geometryType))))
 		codes := codesOf(plan)
+		if want == "duplicates" && e.withIDs {
+			want = "new-defects duplicates"
+		}
 		if want == "outliers" { // features that move so far may move in their majority too
 			codes = slices.DeleteFunc(codes, func(code string) bool { return code == "most-moved" })
 		}

@@ -67,7 +67,7 @@ func TestPlansOfExports(t *testing.T) {
 		"a key with a gap": {before: edit(many, `"zip":"\d+","depth":\d+`, `"zip":"a"`, "W20", "W19"), after: edit(wells(1, 20, 101), `"zip":"\d+","depth":\d+`, `"zip":"a"`, "W20", "W19"),
 			risk: low, want: "20" + newIDs + " (ref is stable: fix its 1 missing or repeated value, and set idColumn: ref)"},
 		"no ids":            {before: noIDs, after: edit(noIDs, `:13`, ":99"), risk: low, want: "1 changed, of 6; changes in depth"},
-		"one id twice":      {before: six, after: edit(wells(1, 7, 1), `"id":7`, `"id":6`), risk: low, want: "1 added, of 6", warning: "the same id"},
+		"one id twice":      {before: six, after: edit(wells(1, 7, 1), `"id":7`, `"id":6`), risk: high, want: "1 added, of 6", warning: "the same id"},
 		"only the id stays": {before: six, after: edit(six, "W3", "X", "01063", "0", ":13", ":1", `11\.53`, "11.535"), risk: low, want: "1 moved (370 m), of 6; changes in depth, ref, zip"},
 		"no geometries": {before: six, after: edit(six, `\{"type":"Point[^}]*\}`, "null"), risk: high,
 			want: "6 lose their geometry, of 6", reason: "6 of 6 features are removed or lose their geometry", warning: "no feature has a geometry"},
@@ -101,11 +101,12 @@ func TestPlansOfExports(t *testing.T) {
 		"a deleted list":   {before: phones, after: phones, old: listing("ref", "zip"), risk: high, want: "publishes every column of the file; publishes the columns owner_phone, depth"},
 		"a new list":       {before: six, after: six, next: listing("ref", "zip"), risk: high, want: "publishes only the columns ref, zip; removes the column depth", breaking: true},
 
-		"cut off":                 {before: six, after: six[:500], problem: "data/trees.geojson"},
-		"metres":                  {before: six, after: edit(six, `11\.`, "1281281."), problem: "expected longitude and latitude"},
-		"a listed column is gone": {before: phones, after: six, old: listing("owner_phone"), next: listing("owner_phone"), problem: "honua layer add --update"},
-		"another geometry type":   {before: six, after: six, next: catalog.Layer{GeometryType: "Polygon"}, problem: "expected Polygon"},
-		"a wrong filter":          {before: six, after: six, next: catalog.Layer{Filter: "height > 3"}, problem: "the filter cannot be read"},
+		"cut off": {before: six, after: six[:500], problem: "data/trees.geojson"},
+		"metres":  {before: six, after: edit(six, `11\.`, "1281281."), problem: "expected longitude and latitude"},
+		"a listed column is gone": {before: phones, after: six, old: listing("owner_phone"), next: listing("owner_phone"),
+			risk: high, want: "6 changed, of 6; changes in owner_phone", reason: "values are lost", warning: "honua layer add --update"},
+		"another geometry type": {before: six, after: six, next: catalog.Layer{GeometryType: "Polygon"}, problem: "expected Polygon"},
+		"a wrong filter":        {before: six, after: six, next: catalog.Layer{Filter: "height > 3"}, problem: "the filter cannot be read"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			files := store{}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -60,6 +61,7 @@ func (f *files) view(ctx context.Context, source *catalog.DataSource, layer *cat
 		return nil, err
 	}
 	v.indexKey = spec.Key()
+	v.fileName = path.Base(spec.Files[0].Path)
 	return v, nil
 }
 
@@ -85,7 +87,7 @@ func (f *files) close() {
 	if f.ownIndexes {
 		f.indexes.Close()
 	}
-	for _, path := range f.temporary {
-		_ = os.Remove(path) // what is left there is the system's to clean
+	for _, name := range f.temporary {
+		_ = os.Remove(name) // what is left there is the system's to clean
 	}
 }

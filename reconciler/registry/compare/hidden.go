@@ -36,42 +36,58 @@ func (v *view) hidden() pairing.Side {
 	return side
 }
 
-// addHiddenRows adds to a comparison how many hidden rows become visible, and the sign hidden-rows-appear.
-func addHiddenRows(ctx context.Context, result *pairing.Result, old, next *view) error {
-	change, allAppear := &result.Change, false
-	if old.hiddenCount() > 0 && change.Added > 0 {
-		revealed, stillHidden, err := result.Reveal(ctx, old.hidden(), next.hidden())
-		if err != nil {
-			return err
-		}
-		change.Revealed = revealed
-		allAppear = stillHidden == 0 && revealed >= min(minHiddenRows, old.hiddenCount())
-	}
-	change.Signs = append(hiddenRowsSign(ctx, old, next, allAppear), change.Signs...)
-	return nil
+// revelation says what becomes of the hidden rows that are still in the file.
+type revelation struct {
+	revealed, stillHidden int
+	rows                  []int // the revealed ones, if they are known
 }
 
-// hiddenRowsSign returns the sign hidden-rows-appear, or nothing. allAppear means that every hidden row that is still in the
-// file becomes visible.
-func hiddenRowsSign(ctx context.Context, old, next *view, allAppear bool) []catalog.Sign {
+// followHiddenRows pairs the rows that were hidden.
+func followHiddenRows(ctx context.Context, result *pairing.Result, old, next *view) (revelation, error) {
+	if old.hiddenCount() == 0 || result.Change.Added == 0 {
+		return revelation{}, nil
+	}
+	rows, stillHidden, err := result.Reveal(ctx, old.hidden(), next.hidden())
+	return revelation{revealed: len(rows), stillHidden: stillHidden, rows: rows}, err
+}
+
+// estimateHiddenRows is followHiddenRows without pairs. If the layer grows, it assumes that no hidden row was deleted.
+func estimateHiddenRows(old, next *view) revelation {
+	if next.count() <= old.count() {
+		return revelation{}
+	}
+	return revelation{revealed: old.hiddenCount() - next.hiddenCount(), stillHidden: next.hiddenCount()}
+}
+
+// hiddenRowsSign returns the sign hidden-rows-appear, or nothing.
+func hiddenRowsSign(ctx context.Context, old, next *view, r revelation) []pairing.Evidence {
 	if next.layer.Filter == "" { // removing a filter is a change of the configuration, with a risk of its own
 		return nil
 	}
 	var found []string
-	if allAppear && old.hiddenCount() >= minHiddenRows {
+	mostAppear := r.revealed >= minHiddenRows && r.revealed > r.stillHidden
+	if mostAppear && r.stillHidden == 0 {
 		found = append(found, fmt.Sprintf("the filter hid %s rows, and now hides none of them", quantity.Number(old.hiddenCount())))
 	}
 	for _, column := range next.excludingColumns(ctx) {
-		if rows := unseenValues(old, next, column); rows > 0 {
+		if rows := unseenValues(old, next, column); len(rows) > 0 {
 			found = append(found, fmt.Sprintf("%s a new value in %s, which the filter does not exclude",
-				quantity.Count(rows, "visible row has", "visible rows have"), column))
+				quantity.Count(len(rows), "visible row has", "visible rows have"), column))
+			r.rows = append(r.rows, rows...)
 			break
 		}
 	}
-	if len(found) == 0 {
+	sign := pairing.Evidence{Code: catalog.SignHiddenRowsAppear, Rows: ascending(r.rows)}
+	switch {
+	case len(found) > 0:
+		sign.Message = strings.Join(found, "; ")
+	case mostAppear:
+		sign.Since = catalog.DialectV6
+		sign.Message = fmt.Sprintf("%s of %s hidden rows become visible", quantity.Number(r.revealed), quantity.Number(r.revealed+r.stillHidden))
+	default:
 		return nil
 	}
-	return []catalog.Sign{{Code: catalog.SignHiddenRowsAppear, Message: strings.Join(found, "; ")}}
+	return []pairing.Evidence{sign}
 }
 
 // excludingColumns returns the text columns that the layer's filter tests with <>, NOT IN or NOT LIKE. Such a test lets every
@@ -94,6 +110,8 @@ func (v *view) excludingColumns(ctx context.Context) (columns []string) {
 			pending = append(pending, node...)
 		case *cql.Comparison:
 			add(node.Operator == cql.NotEqual, node.Property, node.Type)
+		case *cql.FoldedComparison:
+			add(node.Operator == cql.NotEqual, node.Property, node.Type)
 		case *cql.Among:
 			add(node.Not, node.Property, node.Type)
 		case *cql.Match:
@@ -103,8 +121,8 @@ func (v *view) excludingColumns(ctx context.Context) (columns []string) {
 	return columns
 }
 
-// unseenValues counts the visible rows whose value in a column no visible row had before.
-func unseenValues(old, next *view, column string) (rows int) {
+// unseenValues returns the visible rows whose value in a column no visible row had before.
+func unseenValues(old, next *view, column string) (rows []int) {
 	seed := maphash.MakeSeed()
 	hash := func(v *view, row int32) (uint64, bool) {
 		value := rawjson.Member(v.index.Properties(int(row)), column)
@@ -124,7 +142,7 @@ func unseenValues(old, next *view, column string) (rows int) {
 	for _, row := range next.side.Rows {
 		value, ok := hash(next, row)
 		if _, found := slices.BinarySearch(seen, value); ok && !found {
-			rows++
+			rows = append(rows, int(row))
 		}
 	}
 	return rows

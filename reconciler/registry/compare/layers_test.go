@@ -189,3 +189,18 @@ func TestManyDifferencesWithoutPlaces(t *testing.T) {
 		t.Errorf("%d of %v, %v", len(found.Features), found.Numbers, err)
 	}
 }
+
+func TestFindSelectsTheRowsOfASign(t *testing.T) {
+	old := served(t, catalog.Layer{}, homes(20, nil))
+	next := served(t, catalog.Layer{}, edit(homes(21, first(1, toOrigin)), `home 5"`, `CafÃ©"`))
+	for code, want := range map[string]string{"outliers": "moved record 1", "garbled-text": "changed record 6", "duplicates": ""} {
+		found, err := Find(t.Context(), old, next, Options{Limit: InFile, Sign: code})
+		var got []string
+		for _, d := range found.Features {
+			got = append(got, d.Change+" "+d.Row)
+		}
+		if err != nil || strings.Join(got, ", ") != want {
+			t.Errorf("%s: got %q, want %q: %v", code, got, want, err)
+		}
+	}
+}

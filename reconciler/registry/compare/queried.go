@@ -103,5 +103,9 @@ func findQueried(ctx context.Context, before, after *registry.Layer, o Options) 
 			return Differences{}, err
 		}
 	}
-	return find(ctx, old.side, next.side, o, func(pairing.Difference) bool { return true })
+	result, err := pairing.Compare(ctx, old.side, next.side)
+	if err != nil {
+		return Differences{}, err
+	}
+	return selection{candidates: result.Differences(), accepts: o.selects}.collect(result, old.side, next.side), nil
 }

@@ -3,11 +3,62 @@ package compare
 import (
 	"context"
 	"fmt"
+	"iter"
 	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
+
+// assess completes a comparison, and returns the signs of a broken export.
+func assess(ctx context.Context, result *pairing.Result, old, next *view) ([]pairing.Evidence, error) {
+	hidden, err := followHiddenRows(ctx, result, old, next)
+	if err != nil {
+		return nil, err
+	}
+	result.Change.Revealed = hidden.revealed
+	return slices.Concat(hiddenRowsSign(ctx, old, next, hidden), newDefects(old, next, result), result.Assess()), nil
+}
+
+// signsOf returns the signs as a plan stores them.
+func signsOf(found []pairing.Evidence, old, next *view) (signs []catalog.Sign) {
+	for _, e := range found {
+		sign := catalog.Sign{Code: e.Code, Message: e.Message, Rows: firstRows(e, old, next)}
+		if next.index.Dialect() < e.Since {
+			sign.Status = catalog.SignWarning
+		}
+		signs = append(signs, sign)
+	}
+	return signs
+}
+
+// firstRows returns a text such as "lines 12, 17 of stops.csv".
+func firstRows(e pairing.Evidence, old, next *view) string {
+	var origins []index.Origin
+	for row := range e.Rows {
+		origins = append(origins, next.index.Origin(row))
+		if len(origins) > index.MaxNamedRows {
+			break
+		}
+	}
+	skippedBefore, _ := old.index.Skipped()
+	if skipped, lines := next.index.Skipped(); e.Code == catalog.SignNewDefects && skipped > skippedBefore {
+		origins = append(origins, lines...)
+	}
+	if len(origins) > index.MaxNamedRows {
+		return index.DescribeOrigins(origins[:index.MaxNamedRows], next.fileName) + ", and more"
+	}
+	return index.DescribeOrigins(origins, next.fileName)
+}
+
+// ascending yields each of the rows once. It overwrites its argument.
+func ascending(rows []int) iter.Seq[int] {
+	slices.Sort(rows)
+	return slices.Values(slices.Compact(rows))
+}
 
 // addSigns adds the signs that need no pairs. err says why the features were not paired, or is nil.
 func addSigns(ctx context.Context, data *catalog.LayerData, p catalog.DataPair, old, next *view, err error) {
@@ -26,9 +77,9 @@ func addSigns(ctx context.Context, data *catalog.LayerData, p catalog.DataPair, 
 		return
 	}
 	// A layer may expect that it is not compared. That must not switch off the guard of its filter.
-	allAppear := next.hiddenCount() == 0 && next.count() > old.count()
 	readErr := guardBoth(old, next, func() error {
-		change.Signs = append(change.Signs, hiddenRowsSign(ctx, old, next, allAppear)...)
+		found := slices.Concat(hiddenRowsSign(ctx, old, next, estimateHiddenRows(old, next)), newDefects(old, next, nil))
+		change.Signs = append(change.Signs, signsOf(found, old, next)...)
 		return nil
 	})
 	if readErr != nil {

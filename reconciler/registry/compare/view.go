@@ -15,6 +15,8 @@ import (
 type view struct {
 	index    *index.Index
 	indexKey string
+	// fileName has no folder, because copies of a file share their comparison.
+	fileName string
 	layer    *catalog.Layer
 	side     pairing.Side
 }
@@ -67,6 +69,11 @@ func (v *view) shown() pairing.Side {
 
 func (v *view) count() int { return len(v.shown().Rows) }
 
+func (v *view) shows(row int) bool {
+	_, found := slices.BinarySearch(v.side.Rows, int32(row))
+	return found
+}
+
 // touches reports whether the box of a row meets another box. A feature without a place is in every box, as in queries, and a
 // negative row in none.
 func (v *view) touches(row int, box geo.BBox) bool {
@@ -114,9 +121,9 @@ func compareViews(ctx context.Context, old, next *view) (change catalog.DataChan
 		if err != nil {
 			return err
 		}
-		result.Assess()
-		err = addHiddenRows(ctx, result, old, next)
+		found, err := assess(ctx, result, old, next)
 		change = result.Change
+		change.Signs = signsOf(found, old, next)
 		return err
 	})
 	return change, err

@@ -26,12 +26,15 @@ type job struct {
 
 // jobSide is the path of an index, and what a layer shows of it.
 type jobSide struct {
-	Index, IDColumn, Filter string
-	Properties              []catalog.Property
+	Index, FileName, IDColumn, Filter string
+	Properties                        []catalog.Property
 }
 
 func (v *view) jobSide() jobSide {
-	return jobSide{Index: v.index.Path(), IDColumn: v.layer.IDColumn, Filter: v.layer.Filter, Properties: v.layer.Properties}
+	return jobSide{
+		Index: v.index.Path(), FileName: v.fileName,
+		IDColumn: v.layer.IDColumn, Filter: v.layer.Filter, Properties: v.layer.Properties,
+	}
 }
 
 func (s jobSide) open(ctx context.Context) (*view, error) {
@@ -39,7 +42,12 @@ func (s jobSide) open(ctx context.Context) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newView(ctx, x, &catalog.Layer{IDColumn: s.IDColumn, Filter: s.Filter, Properties: s.Properties})
+	v, err := newView(ctx, x, &catalog.Layer{IDColumn: s.IDColumn, Filter: s.Filter, Properties: s.Properties})
+	if err != nil {
+		return nil, err
+	}
+	v.fileName = s.FileName
+	return v, nil
 }
 
 // Exit codes of a worker, besides that for its memory.

@@ -136,7 +136,8 @@ func (t *table) findCollisions(ctx context.Context, numeric []*column) (map[*col
 	}
 	decimals, collisions := map[value]int{}, map[*column]int{}
 	var scratch []byte
-	_, err := t.eachRow(ctx, func(cells [][]byte, line int) error {
+	_, err := t.eachRow(ctx, nil, func(r row) error {
+		cells, line := r.cells, r.line
 		for _, c := range suspects {
 			text := bytes.TrimSpace(cells[c.index])
 			length := len(fractionOf(text))

@@ -142,12 +142,20 @@ func (t *table) begin(ctx context.Context) ([]*column, error) {
 }
 
 // oddRows are the rows that do not have the form of the header.
-type oddRows struct{ notes, short tally }
+type oddRows struct{ notes, short, long tally }
 
-// eachRow calls visit for each row of data, with a cell for each column.
-func (t *table) eachRow(ctx context.Context, visit func(cells [][]byte, line int) error) (odd oddRows, err error) {
+// row is a row of data.
+type row struct {
+	cells   [][]byte // at least one for each column
+	line    int
+	defects reader.Defect
+}
+
+// eachRow calls visit for each row of data, and skip, which may be nil, for each line of one cell that is no comment.
+func (t *table) eachRow(ctx context.Context, skip func(line int), visit func(row) error) (odd oddRows, err error) {
 	s := t.scanner(t.delimiter)
 	for err == nil && s.scan() {
+		var defects reader.Defect
 		switch {
 		case bytes.HasPrefix(s.cells[0], []byte("<<<<<<< ")):
 			return odd, fmt.Errorf("line %d has a mark of an unfinished merge; finish it, and commit the file again", s.line)
@@ -158,16 +166,23 @@ func (t *table) eachRow(ctx context.Context, visit func(cells [][]byte, line int
 				s.line, width(s.cells), t.line, len(t.names), string(t.delimiter))
 		case len(s.cells) == 1 && len(t.names) > 1 && !isGeometry(s.cells[0]):
 			odd.notes.add(s.line)
+			if skip != nil && !bytes.HasPrefix(s.cells[0], []byte("#")) {
+				skip(s.line)
+			}
 			continue
 		case len(s.cells) < len(t.names):
 			odd.short.add(s.line)
 			s.cells = append(s.cells, make([][]byte, len(t.names)-len(s.cells))...)
+			defects = reader.ShortRow
+		case len(s.cells) > t.cellCount:
+			odd.long.add(s.line)
+			defects = reader.LongRow
 		}
 		for i := 0; t.padded && i < len(s.cells); i++ {
 			s.cells[i] = bytes.TrimSpace(s.cells[i])
 		}
 		if err = ctx.Err(); err == nil {
-			err = visit(s.cells, s.line)
+			err = visit(row{s.cells, s.line, defects})
 		}
 	}
 	return odd, cmp.Or(err, s.err)
@@ -177,8 +192,9 @@ func (t *table) eachRow(ctx context.Context, visit func(cells [][]byte, line int
 func (t *table) emit(ctx context.Context, properties []*column) error {
 	var f reader.Feature
 	var x, y coordinate
-	_, err := t.eachRow(ctx, func(cells [][]byte, line int) error {
-		f = reader.Feature{Line: line, WKB: f.WKB[:0], Properties: append(f.Properties[:0], '{')}
+	_, err := t.eachRow(ctx, t.out.Skip, func(r row) error {
+		cells := r.cells
+		f = reader.Feature{Line: r.line, Defects: r.defects, WKB: f.WKB[:0], Properties: append(f.Properties[:0], '{')}
 		if t.at.wkt >= 0 && !t.isPair(cells) {
 			if geometry, err := stored.GeometryIn(cmp.Or(t.srid, t.in.SRID, geo.WGS84), string(cells[t.at.wkt])); err == nil {
 				f.WKB = geometry.WKB
@@ -189,6 +205,7 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 		}
 		if len(f.WKB) == 0 && !t.lacksPosition(cells) {
 			f.Flaws = []string{"its geometry in " + t.at.describe(t.names) + " cannot be read"}
+			f.Defects |= reader.UnreadablePosition
 		}
 		for _, c := range properties {
 			text, mark := cells[c.index], c.mark
@@ -201,7 +218,7 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 			var fits bool
 			f.Properties, fits = cell.Append(append(f.Properties, c.key...), c.kind, text, mark)
 			if !fits {
-				return c.misfit(line)
+				return c.misfit(r.line)
 			}
 		}
 		f.Properties = append(f.Properties, '}')

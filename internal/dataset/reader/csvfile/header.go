@@ -22,6 +22,7 @@ type header struct {
 	line      int
 	above     int // the number of rows before it
 	names     []string
+	cellCount int  // with the blank cells after the names
 	padded    bool // blanks follow the delimiters, and are no part of the values
 	locates   bool // it names columns with coordinates or geometries
 	hasValues bool // it has numbers or geometries, so it may be no header at all
@@ -66,7 +67,7 @@ func (t *table) headerWith(delimiter byte) (best header, err error) {
 	s := t.scanner(delimiter)
 	for above := 0; above < sampleRows && s.scan(); above++ {
 		cells := s.cells[:width(s.cells)]
-		h := header{delimiter: delimiter, line: s.line, above: above, padded: len(cells) > 1}
+		h := header{delimiter: delimiter, line: s.line, above: above, cellCount: len(s.cells), padded: len(cells) > 1}
 		for i, text := range cells {
 			text = text[:min(len(text), 1024)] // too long for a name anyway
 			h.hasValues = h.hasValues || isNumber(text) || isGeometry(text)

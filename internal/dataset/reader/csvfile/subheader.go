@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 )
 
@@ -39,6 +41,9 @@ func (t *table) skipSubheaders() {
 
 // isSubheader tells a row that describes the columns from a feature without a position.
 func (t *table) isSubheader(row [][]byte, below [][][]byte) bool {
+	if t.in.Dialect >= catalog.DialectV6 && len(bytes.Trim(bytes.Join(row, nil), "-–—=")) == 0 { // a rule, or no units
+		return true
+	}
 	positions := []int{t.at.x, t.at.y}
 	if t.at.wkt >= 0 {
 		positions = []int{t.at.wkt}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
@@ -37,7 +39,8 @@ func (t *table) survey(ctx context.Context) error {
 	var s survey
 	var total tally
 	decoded := t.charset.Name != charset.UTF8
-	odd, err := t.eachRow(ctx, func(cells [][]byte, line int) error {
+	odd, err := t.eachRow(ctx, nil, func(r row) error {
+		cells, line := r.cells, r.line
 		for i := range t.columns {
 			if decoded && bytes.Contains(cells[i], []byte("\ufffd")) {
 				return fmt.Errorf("line %d is not %s; %s", line, t.charset.Name, charset.Hint)
@@ -70,6 +73,9 @@ func (t *table) survey(ctx context.Context) error {
 	t.warn(odd.notes, "left out, because there is only one cell, as in a note")
 	t.warn(total, "the last row looks like a sum, and is served as a feature; delete it if it is none")
 	t.warn(odd.short, "fewer cells than columns; the last columns have no value")
+	if t.in.Dialect >= catalog.DialectV6 {
+		t.warn(odd.long, "more cells than columns; the values may be in the wrong columns")
+	}
 	t.warn(s.missing, "no position; served without a geometry")
 	return t.findMark(s.commas)
 }

@@ -104,6 +104,7 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 	if row[0].any != nil {
 		if geometry, err := stored.ParseGeometry(row[0].any); err != nil {
 			f.Flaws = append(f.Flaws, "its geometry is damaged")
+			f.Defects = reader.UnreadablePosition
 		} else if !geometry.Empty {
 			f.WKB = geometry.WKB
 		}

@@ -62,7 +62,7 @@ func featureOf(element []byte, dialect catalog.Dialect) reader.Feature {
 	if err != nil {
 		// People who edit by hand forget the type. What has a geometry is a feature all the same.
 		if f.GeoJSON == nil || dialect < catalog.DialectV4 {
-			f = reader.Feature{}
+			f = reader.Feature{Defects: reader.UnreadablePosition}
 		}
 		f.Flaws = append(f.Flaws, err.Error())
 	}

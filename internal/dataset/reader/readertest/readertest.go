@@ -107,3 +107,6 @@ func (r *Result) Warn(message string) {
 
 // Incomplete implements reader.Sink.
 func (r *Result) Incomplete() { r.Warn("incomplete") }
+
+// Skip implements reader.Sink. Readers also warn of such lines.
+func (*Result) Skip(int) {}

@@ -73,6 +73,7 @@ func emit(ctx context.Context, shapes *shapes, rows *table, out reader.Sink) err
 		f.WKB, err = geometry.appendWKB(f.WKB, shape)
 		if err != nil {
 			f.Flaws = append(f.Flaws, err.Error())
+			f.Defects = reader.UnreadablePosition
 		}
 		if err := out.Add(&f); err != nil {
 			return err

@@ -1,0 +1,78 @@
+package pairing
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+const (
+	// minLost is the least number of lost values that is a sign, unless they are those of a fifth of the features.
+	minLost = 10
+	// minLostThird is the number of lost values from which a third of a column suffices.
+	minLostThird = 20
+)
+
+// turnover counts the pairs that had a value in a column, lose it, and gain one.
+type turnover struct{ had, lost, gained int }
+
+func (t *turnover) change(wasAbsent, isAbsent bool) {
+	switch {
+	case isAbsent && !wasAbsent:
+		t.lost++
+	case wasAbsent && !isAbsent:
+		t.gained++
+	}
+}
+
+func (t *turnover) losesMost(pairs int) bool {
+	return 2*t.lost > t.had && (t.lost >= minLost || 5*t.lost >= pairs)
+}
+
+func (t *turnover) losesThird() bool { return 3*t.lost >= t.had && t.lost >= minLostThird }
+
+// missing reports whether a value is blank, or a marker that programs write for no value, such as "#N/A".
+func missing(value []byte) bool {
+	return value == nil || (rawjson.IsString(value) && cell.IsMissing(value[1:len(value)-1])) || string(value) == `"\\N"`
+}
+
+// emptiedColumns finds the columns that lose many of their values.
+func (r *Result) emptiedColumns(t *tally) Evidence {
+	m := r.matcher
+	var columns []int
+	var names []string
+	for column, count := range t.columns {
+		if count.filled.losesMost(r.kept()) || count.known.losesMost(r.kept()) || count.known.losesThird() {
+			columns = append(columns, column)
+			names = append(names, m.columns[column].Name)
+		}
+	}
+	if len(columns) == 0 {
+		return Evidence{}
+	}
+	rows := m.changedRows(func(_ int32, column int, is []byte) bool { return missing(is) && slices.Contains(columns, column) })
+	if emptied := r.Change.Columns.Emptied; len(emptied) > 0 {
+		sign := catalog.ColumnsEmptied(emptied)
+		return Evidence{Code: sign.Code, Message: sign.Message, Rows: rows}
+	}
+	return Evidence{
+		Code: catalog.SignColumnEmptied, Since: catalog.DialectV6, Rows: rows,
+		Message: "a third or more of the values become empty or a marker such as NA, in " + listColumns(names),
+	}
+}
+
+// excuseMovedValues no longer calls a column emptied whose values have only gone to other features.
+func (r *Result) excuseMovedValues(t *tally) {
+	columns := r.Change.Columns
+	columns.Emptied = nil
+	for column := range t.columns {
+		count := &t.columns[column]
+		count.filled.lost -= count.filled.gained
+		count.known.lost -= count.known.gained
+		if count.filled.losesMost(r.kept()) {
+			columns.Emptied = append(columns.Emptied, r.matcher.columns[column].Name)
+		}
+	}
+}

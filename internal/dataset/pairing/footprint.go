@@ -1,0 +1,115 @@
+package pairing
+
+import (
+	"math"
+
+	"github.com/paulmach/orb"
+)
+
+// A position is mirrored if it is more than minMirrorDistance metres from a footprint, and mirrorFactor times nearer with
+// its axes swapped or a sign flipped.
+const (
+	minMirrorDistance = 500_000
+	mirrorFactor      = 10
+)
+
+// gridCell is a square of one degree.
+type gridCell struct{ x, y int16 }
+
+func gridCellOf(p orb.Point) gridCell {
+	return gridCell{int16(math.Floor(p[0])), int16(math.Floor(p[1]))}
+}
+
+// footprint approximates where a layer has features, by the box around their vertices in each grid cell. Unlike an extent,
+// it stays tight if a few features are far from the others.
+type footprint struct {
+	boxes []orb.Bound
+	// occupied has the index of each cell's box. nearest caches that of the box which is closest to a cell.
+	occupied, nearest map[gridCell]int
+}
+
+// footprintOf leaves out the features at 0,0, which have no real position.
+func footprintOf(s *side) *footprint {
+	f := &footprint{occupied: map[gridCell]int{}, nearest: map[gridCell]int{}}
+	last := none
+	for i := range int32(len(s.Rows)) {
+		g := s.geometry(i)
+		if g.empty() || g.atOrigin() {
+			continue
+		}
+		for _, p := range g.positions {
+			if last == none || !f.boxes[last].Contains(p.point()) {
+				last = f.add(p.point())
+			}
+		}
+	}
+	return f
+}
+
+// add returns the index of the box that has the position.
+func (f *footprint) add(p orb.Point) int {
+	at, found := f.occupied[gridCellOf(p)]
+	if !found {
+		at = len(f.boxes)
+		f.occupied[gridCellOf(p)] = at
+		f.boxes = append(f.boxes, p.Bound())
+	}
+	f.boxes[at] = f.boxes[at].Extend(p)
+	return at
+}
+
+func (f *footprint) extent() (extent orb.Bound, ok bool) {
+	if len(f.boxes) == 0 {
+		return extent, false
+	}
+	extent = f.boxes[0]
+	for _, box := range f.boxes {
+		extent = extent.Union(box)
+	}
+	return extent, true
+}
+
+func (f *footprint) isMirrored(p orb.Point) bool {
+	if _, near := f.occupied[gridCellOf(p)]; near || len(f.boxes) == 0 {
+		return false
+	}
+	away := f.distance(p)
+	if away <= minMirrorDistance {
+		return false
+	}
+	for _, image := range [...]orb.Point{{p[1], p[0]}, {-p[0], p[1]}, {p[0], -p[1]}} {
+		if math.Abs(image[1]) <= 90 && mirrorFactor*f.distance(image) <= away {
+			return true
+		}
+	}
+	return false
+}
+
+// distance returns about how far a position is from the nearest box, in metres. It searches all boxes once per cell.
+func (f *footprint) distance(p orb.Point) float64 {
+	home := gridCellOf(p)
+	if _, known := f.nearest[home]; !known {
+		f.nearest[home] = f.search(p)
+	}
+	least := distanceTo(f.boxes[f.nearest[home]], p)
+	for n := range int16(9) {
+		if at, found := f.occupied[gridCell{home.x + n%3 - 1, home.y + n/3 - 1}]; found {
+			least = min(least, distanceTo(f.boxes[at], p))
+		}
+	}
+	return least
+}
+
+func (f *footprint) search(p orb.Point) (nearest int) {
+	least := math.Inf(1)
+	for at, box := range f.boxes {
+		if oneDegree*max(box.Min[1]-p[1], p[1]-box.Max[1]) >= least {
+			continue
+		}
+		if away := distanceTo(box, p); away < least {
+			nearest = at
+			least = away
+		}
+	}
+	return nearest
+}
