@@ -66,11 +66,12 @@ func catalogMessage(plan catalog.Plan) *pb.Plan {
 	m := &pb.Plan{
 		Warnings: plan.Warnings, Environment: plan.Environment, FromCommit: plan.FromCommit, ToCommit: plan.ToCommit,
 		Risk: pb.RiskLevel(plan.Risk), Migrations: plan.Migrations, RiskReasons: plan.RiskReasons,
+		ExistingWarnings: plan.ExistingWarnings,
 	}
 	plan = plan.LimitReasons(content.MaxReasons)
 	m.OmittedReasons = uint64(plan.OmittedReasons)
 	for _, r := range plan.Reasons {
-		m.Reasons = append(m.Reasons, &pb.PlanReason{Code: r.Code, Risk: pb.RiskLevel(r.Risk), Subject: r.Subject, Message: r.Message})
+		m.Reasons = append(m.Reasons, &pb.PlanReason{Code: r.Code, Risk: pb.RiskLevel(r.Risk), Subject: r.Subject, Message: r.Message, Rows: r.Rows})
 	}
 	reasons := map[string][]string{}
 	for _, b := range plan.Breaking {
@@ -130,7 +131,7 @@ func dataMessage(c *catalog.DataChange) *pb.DataChange {
 
 func signMessages(signs []catalog.Sign) (list []*pb.ExportSign) {
 	for _, s := range signs {
-		list = append(list, &pb.ExportSign{Code: s.Code, Message: s.Message, Status: s.Status})
+		list = append(list, &pb.ExportSign{Code: s.Code, Message: s.Message, Status: s.Status, Rows: s.Rows})
 	}
 	return list
 }

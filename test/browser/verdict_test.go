@@ -72,3 +72,27 @@ func TestVerdictComesFirst(t *testing.T) {
 	p.open(address(c.Nodes[0]) + "/ui/deployments/" + id)
 	p.shows("fails in 1 of 150 rows: line 2 of environments/production/hydrants.csv")
 }
+
+func TestReasonLeadsToItsRows(t *testing.T) {
+	const unlocated = "g-150,Unlocated,500,,\n"
+	c := startApproved(t, 1)
+	first := commitHydrants(c, hydrants(0, "500")+unlocated)
+	c.CLI("deployment", "approve", waiting(t, c)).Expect(t, 0)
+	c.AwaitServed("production", first)
+	commitHydrants(c, hydrants(0, "750")+"g-151,Short,500,47.05\ng-152,Swapped,500,7.05,47.05\n"+unlocated)
+
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
+	p.shows("2 warnings")
+	p.shows("1 existing warning")
+	for line, name := range map[int]string{152: "Short", 153: "Swapped"} {
+		p.press(fmt.Sprintf("line %d of hydrants.csv", line))
+		p.await("only the row "+name+", on the screen", fmt.Sprintf(`(() => {
+			const rows = document.querySelectorAll('table.changed tbody tr');
+			return rows.length === 1 && rows[0].innerText.includes(%q) && rows[0].innerText.includes('line %d')
+				&& rows[0].getBoundingClientRect().top < innerHeight;
+		})()`, name, line))
+	}
+	p.press("Show all changes")
+	p.shows("500 → 750")
+}

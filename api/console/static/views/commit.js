@@ -47,6 +47,10 @@ export function page([id], redraw) {
           answer && maps.draw(live.deployments.get(mapped) || answer.deployment, answer),
           others.length > 0 && h('div.buttons', others.map(({ deployment: d }) => h('button', { type: 'button', onclick: () => { mapped = d.id; redraw(); } }, `Map of ${d.environment}`))));
       };
+      const showRows = (answer) => (layer, sign) => {
+        mapped = answer.deployment.id;
+        maps.showRows(layer, sign);
+      };
       return [
         h('div.top', { 'data-key': 'top' }, h('div.heading', h('h1', title(planned[0] || all[0]))), h('p.soft', commit(id), all[0].author && ` by ${all[0].author}`, `, in ${count(all.length, 'environment')}.`)),
         h('section.gates', { 'data-key': 'gates', class: waiting.length ? 'tone-wait' : 'tone-good', 'aria-label': 'Progress' },
@@ -60,7 +64,7 @@ export function page([id], redraw) {
         !plans.value && !plans.error && h('p.soft', 'Reading the plans …'),
         groups.map(({ answers }) => section(answers.map((a) => a.deployment.environment).join(', '),
           answers.length > 1 && h('p.soft', `The same changes in ${count(answers.length, 'environment')}${summary(answers[0], 1) ? '' : ': none'}.`),
-          riskReasons(answers[0].plan), whatChanges(answers[0], { map: mapOf(answers) }))),
+          riskReasons(answers[0].plan, live.session?.preview && showRows(answers[0])), whatChanges(answers[0], { map: mapOf(answers) }))),
       ];
     },
   };

@@ -9,7 +9,7 @@ import { told } from './audit.js';
 import { beforeApproval, planKey } from './gate.js';
 import { Maps } from './maps.js';
 import { nextDecision } from './overview.js';
-import { whatChanges } from './plan.js';
+import { warningsOf, whatChanges } from './plan.js';
 import { verdict } from './verdict.js';
 import { by, duration, phaseOf, riskOf, short, stateOf } from '../text.js';
 
@@ -51,11 +51,12 @@ export function page([id], redraw) {
       const records = (audit.value?.records || []).filter((r) => r.object === id);
       const active = live.environments.get(now.environment);
       const before = earlier(now);
+      const map = maps.draw(now, first.value);
       return [
         head(now, first.value),
-        progress({ ...now, planId: first.value?.deployment?.planId, warnings: first.value?.plan?.warnings }, first.value), // an approval names the plan that is shown
+        progress({ ...now, planId: first.value?.deployment?.planId }, first.value, maps), // an approval names the plan that is shown
         before.length > 0 && section(before.some(stopped) ? 'Pending before this one' : 'Starts automatically before this one', before.map(entry)),
-        first.value?.plan && now.risk ? whatChanges(first.value, { active: active && first.value.replaces?.digest === active.activeDigest, map: maps.draw(now, first.value), others: promotions(now) }) : maps.draw(now, first.value),
+        first.value?.plan && now.risk ? whatChanges(first.value, { active: active && first.value.replaces?.digest === active.activeDigest, map, others: promotions(now) }) : map,
         details(now),
         section('Audit', table(['Time', 'Who', 'What', 'Reason'], records.map((r) => [stamp(r.at), by(r.actor), h('code', r.action), told(r)]),
           audit.value ? 'The audit records of this period are no longer retained.' : 'Reading …', { kind: 'log' })),
@@ -103,12 +104,12 @@ function sentence(d) {
 }
 
 // progress is the same box in all states, so that buttons do not move while somebody wants to press them.
-function progress(d, answer) {
+function progress(d, answer, maps) {
   const approvals = d.approvals || [];
   const asked = stateOf(d) === 'AwaitingApproval' || gated(d);
   const why = asked ? d.approvalReasons || [] : [];
   return h('section.gates', { 'data-key': 'progress', class: `tone-${tones[stateOf(d)] || 'none'}`, 'aria-label': 'Progress', tabindex: '-1' },
-    answer?.plan && d.risk && verdict(answer),
+    answer?.plan && d.risk && verdict(answer, maps.shown && !maps.held ? maps.showRows.bind(maps) : undefined),
     h('p.gate-title', { role: 'status' }, sentence(d)),
     why.length > 0 && h('p.soft', { 'data-key': 'reasons' }, why.filter((reason) => reason !== 'risk' || !why.includes('requires_approval')).map((reason) => reasons[reason] || reason).join(' '),
       stateOf(d) === 'AwaitingApproval' && d.approvalExpiresAt && [' Without it, the deployment fails ', when(d.approvalExpiresAt), '.']),
@@ -119,6 +120,7 @@ function progress(d, answer) {
     beforeApproval(d),
     buttons(d, asked),
     problems(d),
+    warningsOf([answer]),
     nodes(d));
 }
 
@@ -197,12 +199,10 @@ function buttons(d, asked) {
 function problems(d) {
   const list = perNode(d.problems || []);
   const covered = (d.problems || []).includes(d.errorMessage);
-  const warnings = d.warnings || [];
   if (stateOf(d) === 'RolledBack' && d.errorMessage && !list.length) return h('p', { 'data-key': 'problems' }, `Reason: ${d.errorMessage}`);
   return [
     (d.errorMessage || list.length > 0) && h('div.notice.tone-bad', { 'data-key': 'problems' }, !covered && h('p', cause(d.errorMessage)), list.length === 1 ? h('p', cause(list[0])) : list.length > 0 && h('ul', list.map((p) => h('li', cause(p)))),
       needsCommit(d) && h('p', 'A new commit has to correct it.')),
-    warnings.length > 0 && h('div.notice.tone-wait', { 'data-key': 'warnings' }, h('p', 'Warnings'), h('ul', warnings.map((p) => h('li', p)))),
   ];
 }
 

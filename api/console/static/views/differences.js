@@ -44,6 +44,7 @@ export class Differences {
     /** @type {Set<Kind>} */
     this.hidden = new Set();
     this.column = '';
+    this.code = '';
     this.rows = innerWidth > 640 ? 100 : 10; // on a telephone, they are on the way to the files
     this.listening = new AbortController();
     addEventListener('keydown', (event) => this.pressed(event), { signal: this.listening.signal });
@@ -55,7 +56,7 @@ export class Differences {
     if (!root || this.map?.root === root) return;
     this.map?.destroy();
     const { layer, others, changes, baseMap } = this.options;
-    const selection = new URLSearchParams({ edited: 'true', column: this.column });
+    const selection = new URLSearchParams({ edited: 'true', column: this.column, sign: this.code });
     const own = { ...layer, changes: `${changes}&${selection}`, heard: this.heard.bind(this), failed: this.failed.bind(this), caption: this.caption.bind(this) };
     const settings = { layers: [own], context: [...others, layer], baseMap, filter: '', label: 'What changes in this layer' };
     this.map = Object.assign(new ChangeMap(root, settings), { hidden: this.hidden });
@@ -125,25 +126,38 @@ export class Differences {
 
   /** @param {string} column whose changes to show; '' for all edits */
   narrow(column) {
+    this.select(column, '');
+    this.options.redraw();
+  }
+
+  /**
+   * @param {string} column
+   * @param {string} code of the sign whose rows to show, or ''
+   */
+  select(column, code) {
+    if (column === this.column && code === this.code) return;
     this.map?.destroy();
     this.column = column;
+    this.code = code;
     this.current = null;
+    this.hidden.clear();
     this.page = { ...this.page, features: [], note: 'Comparing the features …' };
-    this.options.redraw();
   }
 
   draw() {
     const { page, options } = this;
     const shown = this.shown();
     const nothing = page && !page.features.length && !page.note && !Object.values(page.all || {}).some(Boolean);
+    const complete = shown.length > 0 && shown.length === Object.values(page?.all || {}).reduce((a, b) => a + b, 0);
+    const unlocated = this.code && complete && shown.every((f) => !f.geometry && !f.before?.geometry);
     const more = () => {
       this.rows += 100;
       options.redraw();
     };
-    return h('div.differences', { 'data-key': `differences ${options.changes}` },
+    return h('div.differences', { 'data-key': `differences ${options.changes}`, tabindex: '-1' },
       h('div.legend', { role: 'group', 'aria-label': 'What the map shows' }, page ? this.legend(page) : h('span.soft', 'Comparing the features …')),
-      h('div', { hidden: Boolean(nothing) }, h('div.map.large', { id: 'map-changes', 'data-own': '', 'data-key': `map ${this.column}` })),
-      h('div.steps', this.steps(shown), this.columns()),
+      h('div', { hidden: Boolean(nothing || unlocated) }, h('div.map.large', { id: 'map-changes', 'data-own': '', 'data-key': `map ${this.column} ${this.code}` })),
+      h('div.steps', this.steps(shown), !this.code && this.columns()),
       shown.length > 0 && h('div.scroll.tall', h('table.changed',
         h('thead', h('tr', ['Change', page?.nameColumn || 'Feature', 'Before and after'].map((name) => h('th', { scope: 'col' }, name)))),
         h('tbody', shown.slice(0, this.rows).map((f) => this.row(f))))),
@@ -155,6 +169,13 @@ export class Differences {
     /** @param {Kind} kind */
     const total = (kind) => page.all?.[kind] ?? page.features.filter((f) => f.change === kind).length;
     const present = kinds.filter((kind) => total(kind) > 0);
+    if (this.code) {
+      const absent = !present.length && 'They cannot be shown here: see the file.';
+      return [
+        h('span', 'The rows that raise ', h('code', this.code), '. ', page.note || absent),
+        h('button', { type: 'button', onclick: () => this.narrow('') }, 'Show all changes'),
+      ];
+    }
     const rewritten = !this.column && page.rewritten?.length ? `Left out, because nearly all values change: ${page.rewritten.join(', ')}.` : '';
     if (page.note || !present.length) return h('span.soft', page.note || rewritten || 'No feature of this layer changes.');
     return [
@@ -188,17 +209,19 @@ export class Differences {
     return {
       name: written(f.properties?.[this.page?.nameColumn || ''] || (f.id ?? 'without an id')),
       movement: f.change === 'moved' ? movement(f) : '',
-      columns: (f.columns || []).filter((name) => (this.column ? name === this.column : !this.page?.rewritten?.includes(name))),
+      columns: (f.columns || []).filter((name) => (this.column ? name === this.column : this.code || !this.page?.rewritten?.includes(name))),
     };
   }
 
   /** @param {Difference} f */
   row(f) {
     const { name, columns: names } = this.caption(f);
+    const unchanged = f.change === 'changed' && !f.columns?.length;
     return h('tr', { 'aria-current': f === this.current && 'true', onclick: () => this.go(f) },
-      h('td', sign(f.change, f.change)),
-      h('td', h('button.quiet', { type: 'button', title: 'Show it on the map' }, name)),
+      h('td', unchanged ? h('span.soft', 'same values') : sign(f.change, f.change)),
+      h('td', h('button.quiet', { type: 'button', title: 'Show it on the map' }, name), f.row && h('small.soft', ` ${f.row}`)),
       h('td', f.change === 'moved' && h('span', movement(f), names.length > 0 && '; '),
+        f.row && !names.length && f.change !== 'moved' && values(f),
         names.slice(0, VALUES).map((column, i) => [
           i ? '; ' : '', h('span.soft', column), ' ', h('del', written(f.before?.properties?.[column])), ' → ', h('ins', written(f.properties?.[column])),
         ]),
@@ -212,6 +235,12 @@ export class Differences {
  * @param {string} text
  */
 function sign(kind, text) { return h('span.badge.sign', { class: `tone-${tones[kind]}` }, text); }
+
+/** @param {Difference} f */
+function values({ properties, geometry }) {
+  const all = Object.entries(properties ?? {}).map(([column, value], i) => [i ? '; ' : '', h('span.soft', column), ' ', written(value)]);
+  return [!geometry && 'no geometry; ', all];
+}
 
 /** @param {Difference} f */
 function movement({ movement: m, geometry }) {

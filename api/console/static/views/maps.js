@@ -69,6 +69,14 @@ export class Maps {
       (withheld || []).map((w) => this.closed(d, w, waiting)));
   }
 
+  // showRows narrows the differences to the rows of a layer that raise a sign, and scrolls to them.
+  showRows(layer, sign) {
+    this.chosen = layer;
+    this.wantedSign = sign;
+    this.filter.set('layer', layer);
+    this.redraw();
+  }
+
   // compared reports whether a layer can have differences: it is served now, and goes on being served. Tables are read only if
   // somebody asks for it.
   compared(chosen) { return chosen.now && !chosen.gone && !this.incomparable.has(chosen.id) && (!chosen.onRequest || this.asked.has(chosen.id)); }
@@ -149,6 +157,15 @@ export class Maps {
         baseMap: live.session.baseMap, redraw: this.redraw, incomparable: (reason) => this.incomparable.set(chosen.id, reason),
       });
     }
+    if (this.wantedSign && chosen.id === this.chosen) {
+      this.changes?.select('', this.wantedSign);
+      requestAnimationFrame(() => {
+        const differences = document.querySelector('.differences');
+        differences?.focus({ preventScroll: true });
+        differences?.scrollIntoView();
+      });
+    }
+    this.wantedSign = '';
     requestAnimationFrame(() => this.shown === key && !this.held && this.show(d, chosen));
   }
 

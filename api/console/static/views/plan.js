@@ -83,12 +83,17 @@ export function whatChanges(answer, { heading = 'Plan', active, map, others } = 
     files.length > 0 ? section('Files', filesOf(files)) : map || noFiles && section('Files', noFiles));
 }
 
-// warningsOf shows the warnings of plans, each once.
+// warningsOf shows the warnings of plans, each once. Those that the earlier versions have too are folded.
 export function warningsOf(answers) {
-  const all = [...new Set(answers.flatMap((a) => a?.plan?.warnings || []))];
-  const list = (texts) => h('ul', texts.map((text) => h('li', cause(text))));
-  return all.length > 0 && h('div.notice.tone-wait', { 'data-key': 'plan warnings' }, h('p', count(all.length, 'warning')), list(all.slice(0, 3)),
-    all.length > 3 && h('details', h('summary', 'and more'), list(all.slice(3, most))));
+  const plans = answers.map((a) => a?.plan || {});
+  const added = [...new Set(plans.flatMap((p) => (p.warnings || []).filter((text) => !p.existingWarnings?.includes(text))))];
+  const existing = [...new Set(plans.flatMap((p) => p.existingWarnings || []))].filter((text) => !added.includes(text));
+  const list = (texts) => h('ul', texts.slice(0, most).map((text) => h('li', cause(text))));
+  return [
+    added.length > 0 && h('div.notice.tone-wait', { 'data-key': 'warnings' }, h('p', count(added.length, 'warning')), list(added.slice(0, few)),
+      added.length > few && h('details', h('summary', 'and more'), list(added.slice(few)))),
+    existing.length > 0 && h('details.reasons', { 'data-key': 'existing warnings' }, h('summary', count(existing.length, 'existing warning')), list(existing)),
+  ];
 }
 
 // filesOf shows the files. The first ones are open, as long as they have few lines.

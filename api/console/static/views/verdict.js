@@ -8,7 +8,8 @@ import { headline } from './features.js';
 import { changesOf } from './plan.js';
 
 /**
- * @typedef {{code: string, risk: string, subject?: string, message: string}} Reason
+ * @typedef {{code: string, risk: string, subject?: string, message: string, rows?: string}} Reason
+ * @typedef {(layer: string, sign: string) => void} ShowRows shows the rows that raise a sign
  * @typedef {{risk?: string, reasons?: Reason[], omittedReasons?: string, added?: Change[], modified?: Change[]}} Plan
  * @typedef {{field: string, before?: string, after?: string}} Value
  * @typedef {{what: 'Added' | 'Modified' | 'Removed', kind: string, id: string, detail?: string, fields?: string[], values: Value[],
@@ -23,16 +24,18 @@ const verbs = { Added: 'Adds', Modified: 'Changes', Removed: 'Removes' };
 /**
  * Shows what a plan changes, and the reasons for its risk.
  * @param {{plan: Plan}} answer of PlanDeployment
+ * @param {ShowRows} [showRows]
  */
-export function verdict(answer) {
-  return h('div.verdict', { 'data-key': 'verdict' }, mainChanges(changesOf(answer)), riskReasons(answer.plan));
+export function verdict(answer, showRows) {
+  return h('div.verdict', { 'data-key': 'verdict' }, mainChanges(changesOf(answer)), riskReasons(answer.plan, showRows));
 }
 
 /**
  * Shows the reasons for the risk of a plan, or nothing if the risk is Low.
  * @param {Plan | undefined} plan
+ * @param {ShowRows} [showRows]
  */
-export function riskReasons(plan) {
+export function riskReasons(plan, showRows) {
   if (!plan?.reasons?.length) return null;
   const signs = raisedSigns(plan);
   const deciding = plan.reasons.filter((reason) => reason.risk === plan.reasons?.[0].risk); // lower risks are folded
@@ -43,10 +46,12 @@ export function riskReasons(plan) {
   const more = rest.length + omitted;
   return h('div.reasons', { 'data-key': 'risk reasons' },
     h('p', riskBadge(riskOf(plan.risk)), ' because'),
-    h('ul', byCode.map(([first, ...similar]) => h('li', reasonText(first, plan, signs), similar.length > 0 && h('span.soft', `, and ${number(similar.length)} similar`)))),
+    h('ul', byCode.map(([first, ...similar]) => h('li', reasonText(first, plan, signs), rowsLink(first, showRows),
+      similar.length > 0 && h('span.soft', `, and ${number(similar.length)} similar`)))),
     signs.size > 0 && h('small', 'If a layer does this on purpose, list the code in its ', h('code', 'expectedChanges'), '.'),
     more > 0 && h('details', h('summary', count(more, 'more reason')),
-      h('ul', rest.map((reason) => h('li', reasonText(reason, plan, signs))), omitted > 0 && h('li.soft', `and ${count(omitted, 'more reason')}`))));
+      h('ul', rest.map((reason) => h('li', reasonText(reason, plan, signs), rowsLink(reason, showRows))),
+        omitted > 0 && h('li.soft', `and ${count(omitted, 'more reason')}`))));
 }
 
 /**
@@ -81,6 +86,16 @@ function raisedSigns(plan) {
 function reasonText({ code, risk, subject, message }, plan, signs) {
   const notes = [signs.has(code) && code, risk !== plan.risk && riskOf(risk)].filter(Boolean);
   return [subject && [h('strong', subject), ': '], message, notes.length > 0 && h('span.soft', ` (${notes.join(', ')})`)];
+}
+
+/**
+ * @param {Reason} reason
+ * @param {ShowRows} [showRows]
+ */
+function rowsLink({ code, subject = '', rows }, showRows) {
+  if (!rows) return null;
+  if (!showRows) return `: ${rows}`;
+  return [': ', h('button.rows', { type: 'button', title: 'Show these rows', onclick: () => showRows(subject, code) }, rows)];
 }
 
 /** @param {Change[]} changes the riskiest first */

@@ -3099,8 +3099,10 @@ type ExportSign struct {
 	// One of the codes that a layer can list in expectedChanges, such as outliers.
 	Code    string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	// raised if it makes the risk High, expected if the layer expects it, or warning until format 5 is enabled.
-	Status        string `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
+	// raised if it makes the risk High, expected if the layer expects it, or warning until the upgrade is finished.
+	Status string `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
+	// The first affected rows, as in PlanReason.
+	Rows          string `protobuf:"bytes,4,opt,name=rows,proto3" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3156,6 +3158,13 @@ func (x *ExportSign) GetStatus() string {
 	return ""
 }
 
+func (x *ExportSign) GetRows() string {
+	if x != nil {
+		return x.Rows
+	}
+	return ""
+}
+
 // Plan is the difference between what is deployed and what is asked for.
 type Plan struct {
 	state                    protoimpl.MessageState `protogen:"open.v1"`
@@ -3177,8 +3186,10 @@ type Plan struct {
 	Reasons []*PlanReason `protobuf:"bytes,13,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	// How many more reasons the plan has than are listed.
 	OmittedReasons uint64 `protobuf:"varint,14,opt,name=omitted_reasons,json=omittedReasons,proto3" json:"omitted_reasons,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Those of the warnings that the earlier version has too.
+	ExistingWarnings []string `protobuf:"bytes,15,rep,name=existing_warnings,json=existingWarnings,proto3" json:"existing_warnings,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Plan) Reset() {
@@ -3309,6 +3320,13 @@ func (x *Plan) GetOmittedReasons() uint64 {
 	return 0
 }
 
+func (x *Plan) GetExistingWarnings() []string {
+	if x != nil {
+		return x.ExistingWarnings
+	}
+	return nil
+}
+
 // PlanReason explains one change whose risk is Medium or more.
 type PlanReason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3316,8 +3334,10 @@ type PlanReason struct {
 	Code string    `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	Risk RiskLevel `protobuf:"varint,2,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
 	// The id of the layer, service, data source or setting; empty for the whole environment.
-	Subject       string `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"`
-	Message       string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	Subject string `protobuf:"bytes,3,opt,name=subject,proto3" json:"subject,omitempty"`
+	Message string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	// The first affected rows of the new file, such as "lines 12, 17 of stops.csv".
+	Rows          string `protobuf:"bytes,5,opt,name=rows,proto3" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3376,6 +3396,13 @@ func (x *PlanReason) GetSubject() string {
 func (x *PlanReason) GetMessage() string {
 	if x != nil {
 		return x.Message
+	}
+	return ""
+}
+
+func (x *PlanReason) GetRows() string {
+	if x != nil {
+		return x.Rows
 	}
 	return ""
 }
@@ -4397,12 +4424,13 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"wholeTable\x12\x1c\n" +
 	"\testimated\x18\x1f \x01(\bR\testimatedB\t\n" +
 	"\a_beforeB\b\n" +
-	"\x06_after\"R\n" +
+	"\x06_after\"f\n" +
 	"\n" +
 	"ExportSign\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
-	"\x06status\x18\x03 \x01(\tR\x06status\"\xd2\x04\n" +
+	"\x06status\x18\x03 \x01(\tR\x06status\x12\x12\n" +
+	"\x04rows\x18\x04 \x01(\tR\x04rows\"\xff\x04\n" +
 	"\x04Plan\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vfrom_commit\x18\x02 \x01(\tR\n" +
@@ -4421,13 +4449,15 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\bwarnings\x18\v \x03(\tR\bwarnings\x12!\n" +
 	"\frisk_reasons\x18\f \x03(\tR\vriskReasons\x125\n" +
 	"\areasons\x18\r \x03(\v2\x1b.honua.gitops.v1.PlanReasonR\areasons\x12'\n" +
-	"\x0fomitted_reasons\x18\x0e \x01(\x04R\x0eomittedReasons\"\x84\x01\n" +
+	"\x0fomitted_reasons\x18\x0e \x01(\x04R\x0eomittedReasons\x12+\n" +
+	"\x11existing_warnings\x18\x0f \x03(\tR\x10existingWarnings\"\x98\x01\n" +
 	"\n" +
 	"PlanReason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12.\n" +
 	"\x04risk\x18\x02 \x01(\x0e2\x1a.honua.gitops.v1.RiskLevelR\x04risk\x12\x18\n" +
 	"\asubject\x18\x03 \x01(\tR\asubject\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage\"\xf6\x02\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\x12\x12\n" +
+	"\x04rows\x18\x05 \x01(\tR\x04rows\"\xf6\x02\n" +
 	"\vAuditRecord\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12*\n" +
