@@ -63,7 +63,7 @@ func convertsToLF(columns []string, autocrlf bool) bool {
 
 // countCRLF returns the number of CRLF line endings in a file, or 0 if it cannot be read.
 func (w *workTree) countCRLF(name string) int64 {
-	content, size, err := w.disk.open(entry{path: name}, w.maxBytes)
+	content, size, err := w.disk.open(w.onDisk(entry{path: name}), w.maxBytes)
 	if err != nil {
 		return 0 // reading it reports the error
 	}

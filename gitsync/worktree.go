@@ -1,12 +1,16 @@
 package gitsync
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+
+	"golang.org/x/text/unicode/norm"
 
 	"github.com/go-git/go-git/v5/plumbing"
 	"github.com/go-git/go-git/v5/plumbing/filemode"
@@ -30,8 +34,12 @@ type workTree struct {
 	store   *objects
 	// converted has the number of CRLF line endings in each file that git stores with LF.
 	converted map[string]int64
+	// decomposed has the path on disk of each entry that git commits under its composed name.
+	decomposed map[string]string
 	// autocrlf is nil until git has been asked.
 	autocrlf *bool
+	// precomposes reports whether core.precomposeUnicode is set. It is nil outside a repository.
+	precomposes func() bool
 }
 
 // openWorkTree opens the configuration in dir. The caller closes it.
@@ -42,6 +50,11 @@ func openWorkTree(ctx context.Context, dir string, limits Limits) (*workTree, er
 		return w, nil //nolint:nilerr // plain folders are read too
 	}
 	w.git = localGit(dir)
+	w.decomposed = map[string]string{}
+	w.precomposes = sync.OnceValue(func() bool {
+		setting, _ := w.git.run(ctx, "", "config", "--type=bool", "core.precomposeUnicode") // it fails if that is not set
+		return strings.TrimSpace(setting) == "true"
+	})
 	layout, err := repository.FindObjects(root)
 	if err != nil || !exists(filepath.Join(layout.Own, "info", "sparse-checkout")) {
 		return w, nil //nolint:nilerr // only a sparse checkout needs the objects
@@ -85,13 +98,33 @@ func skippedEntries(index string) map[string][]object.TreeEntry {
 }
 
 func (w *workTree) list(folder entry) ([]object.TreeEntry, error) {
-	entries, err := w.disk.list(folder)
+	entries, err := w.disk.list(w.onDisk(folder))
+	w.compose(folder, entries)
 	if err != nil || len(w.skipped[folder.path]) == 0 {
 		return entries, err
 	}
 	entries = append(entries, w.skipped[folder.path]...)
 	slices.SortStableFunc(entries, func(a, b object.TreeEntry) int { return strings.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(entries, func(a, b object.TreeEntry) bool { return a.Name == b.Name }), nil // the disk wins
+}
+
+// compose gives entries the names under which Git for macOS commits them. The Finder stores accents decomposed.
+func (w *workTree) compose(folder entry, entries []object.TreeEntry) {
+	if w.precomposes == nil {
+		return
+	}
+	parent, renamed := w.decomposed[folder.path]
+	for i, e := range entries {
+		if renamed || (!norm.NFC.IsNormalString(e.Name) && w.precomposes()) {
+			entries[i].Name = norm.NFC.String(e.Name)
+			w.decomposed[path.Join(folder.path, entries[i].Name)] = path.Join(cmp.Or(parent, folder.path), e.Name)
+		}
+	}
+}
+
+func (w *workTree) onDisk(e entry) entry {
+	e.path = cmp.Or(w.decomposed[e.path], e.path)
+	return e
 }
 
 func (w *workTree) fetch(ctx context.Context, files []entry) error {
@@ -118,7 +151,7 @@ func (w *workTree) open(file entry, limit int64) (io.ReadCloser, int64, error) {
 		return w.store.open(file, limit)
 	}
 	removed := w.converted[file.path]
-	content, size, err := w.disk.open(file, limit+removed)
+	content, size, err := w.disk.open(w.onDisk(file), limit+removed)
 	if err != nil || removed == 0 {
 		return content, size, err
 	}

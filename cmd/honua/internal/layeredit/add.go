@@ -46,12 +46,12 @@ func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Resu
 		if err != nil {
 			return nil, about(argument, err)
 		}
-		name := e.layerFile(d.ID)
-		switch {
-		case files[name] != nil:
+		name, err := e.newLayerFile(d.ID)
+		if err != nil {
+			return nil, err
+		}
+		if files[name] != nil {
 			return nil, fmt.Errorf("%s: two layers would have the id %s; add this one alone, with --id", argument, d.ID)
-		case e.exists(name):
-			return nil, existsAlready(name, d.ID)
 		}
 		found, err := e.complete(ctx, d, source)
 		if err != nil {
@@ -67,12 +67,25 @@ func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Resu
 	return results, e.writeLayers(ctx, files, results)
 }
 
-func (e *Editor) layerFile(id string) string {
-	return "environments/" + cmp.Or(e.only, "common") + "/layers/" + id + ".yaml"
-}
-
-func existsAlready(file, id string) error {
-	return fmt.Errorf("%s exists already; choose another --id, or run `honua layer add --update %s`", file, id)
+// newLayerFile returns a free path for a new layer. The usual one may belong to a layer that was renamed.
+func (e *Editor) newLayerFile(id string) (string, error) {
+	stem := "environments/" + cmp.Or(e.only, "common") + "/layers/" + id
+	name := stem + ".yaml"
+	if !e.exists(name) {
+		return name, nil
+	}
+	if e.hasLayer(id) {
+		return "", fmt.Errorf("%s exists already; choose another --id, or run `honua layer add --update %s`", name, id)
+	}
+	for _, environment := range e.environments {
+		if layer, found := e.definition(environment, id); found {
+			return "", fmt.Errorf("%s has a disabled layer %s; enable it there, or choose another --id", layer.Pos.File, id)
+		}
+	}
+	for n := 2; e.exists(name); n++ {
+		name = stem + "." + strconv.Itoa(n) + ".yaml"
+	}
+	return name, nil
 }
 
 // writeLayers writes the files of new layers, and makes the environments include them.
@@ -82,7 +95,7 @@ func (e *Editor) writeLayers(ctx context.Context, files map[string][]byte, resul
 			return err
 		}
 	}
-	return e.apply(ctx, files, results, nil)
+	return e.apply(ctx, files, results, "", nil)
 }
 
 // about puts a name before an error that does not name a file already.
@@ -173,6 +186,9 @@ func (e *Editor) complete(ctx context.Context, d *draft, source catalog.DataSour
 			return found, err
 		}
 		layer.Properties = append(layer.Properties, column)
+	}
+	for i, column := range layer.Properties {
+		layer.Properties[i] = found.forListing(column)
 	}
 	found.chooseID()
 	d.Table, d.GeometryColumn, d.IDColumn, d.SRID = layer.Table, layer.GeometryColumn, layer.IDColumn, layer.SRID

@@ -86,30 +86,22 @@ func (e *Editor) newTableBatch(ctx context.Context, o Options) (*tableBatch, err
 	if err != nil {
 		return nil, err
 	}
-	return b, b.findLayers(ctx)
+	b.findLayers()
+	return b, nil
 }
 
 // findLayers finds the tables that have a layer. A pattern must not publish what another layer filters, keeps private or
 // has disabled, and any connection may lead to this database.
-func (b *tableBatch) findLayers(ctx context.Context) error {
+func (b *tableBatch) findLayers() {
 	for _, environment := range b.editor.environments {
-		version, err := b.editor.tree.Read(ctx, "", environment)
-		if err != nil {
-			return err
-		}
 		model := b.editor.models[environment]
-		layers := version.Parse().Disabled
-		for _, service := range model.Services {
-			layers = append(layers, service.Layers...)
-		}
-		for _, layer := range layers {
+		for _, layer := range b.editor.defined[environment] {
 			source, _ := model.DataSource(layer.DataSource)
 			if table, found := b.resolve(layer.Table); found && source.Type == b.source.Type {
 				b.layers[table] = layer.ID
 			}
 		}
 	}
-	return nil
 }
 
 // resolve finds the table that a layer would read under a name.
@@ -210,10 +202,10 @@ func (b *tableBatch) add(ctx context.Context, table string) error {
 	if err := e.name(d, catalog.TableNames(table)[0].Table); err != nil {
 		return err
 	}
-	file := e.layerFile(d.ID)
+	file, err := e.newLayerFile(d.ID)
 	switch {
-	case e.exists(file):
-		return existsAlready(file, d.ID)
+	case err != nil:
+		return err
 	case b.files[file] != nil || (b.options.ID == "" && e.hasLayer(d.ID)):
 		return fmt.Errorf("another layer has the id %s; add this table alone, with --id", d.ID)
 	}

@@ -18,6 +18,7 @@ type document interface {
 	// set gives a key of the entry with an id in a list a value of Settings.
 	set(list, id, key, value string) ([]byte, error)
 	move(layer, service string) ([]byte, error)
+	remove(list, id string) ([]byte, error)
 }
 
 // The lists whose entries a document can change.

@@ -83,3 +83,12 @@ func (d *jsonDocument) move(id, to string) ([]byte, error) {
 	appendElement(target, text)
 	return d.root.Pack(), nil
 }
+
+func (d *jsonDocument) remove(list, id string) ([]byte, error) {
+	elements, at, err := d.find(list, id)
+	if err != nil {
+		return nil, err
+	}
+	removeElement(elements, at)
+	return d.root.Pack(), nil
+}

@@ -2,6 +2,7 @@ package layeredit
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -103,3 +104,24 @@ func (d *yamlDocument) move(id, to string) ([]byte, error) {
 	target.Content, target.Style = append(target.Content, layer), 0
 	return d.text()
 }
+
+func (d *yamlDocument) remove(list, id string) ([]byte, error) {
+	entry, service, err := d.find(list, id)
+	if err != nil || hasAnchor(entry) {
+		return nil, errNotEditable
+	}
+	owner := cmp.Or(service, d.tree.Content[0])
+	entries := yamlMember(owner, list)
+	entries.Content = slices.DeleteFunc(entries.Content, func(n *yaml.Node) bool { return n == entry })
+	for number := entry.Line; number <= lastLine(entry); number++ {
+		d.change(number, func(string) string { return "" })
+	}
+	if len(entries.Content) == 0 {
+		key := owner.Content[slices.Index(owner.Content, entries)-1]
+		d.change(key.Line, func(line string) string { return strings.Replace(line, ":", ": []", 1) })
+	}
+	return d.text()
+}
+
+// hasAnchor reports whether other entries may refer to a part of a node.
+func hasAnchor(n *yaml.Node) bool { return n.Anchor != "" || slices.ContainsFunc(n.Content, hasAnchor) }

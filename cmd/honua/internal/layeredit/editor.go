@@ -4,9 +4,7 @@ package layeredit
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -21,14 +19,14 @@ import (
 
 // Editor changes one configuration. Each method writes all of its changes or none.
 type Editor struct {
-	dir          string // absolute, without links
-	tree         *checkout.Checkout
-	only         string // the environment that was asked for, or ""
-	environments []string
-	models       map[string]*catalog.Model // before any change
-	scratch      string
-	indexes      *dataset.Cache
-	databases    databases
+	dir           string // absolute, without links
+	tree          *checkout.Checkout
+	only          string // the environment that was asked for, or ""
+	environments  []string
+	configuration // before any change, also of the environments that were not asked for
+	scratch       string
+	indexes       *dataset.Cache
+	databases     databases
 }
 
 // Result describes a layer that was added or updated.
@@ -55,6 +53,8 @@ type Result struct {
 	// Environments will serve the layer, those in Private only to readers who sign in.
 	Environments []string `json:"environments"`
 	Private      []string `json:"private,omitempty"`
+	// SideEffects are those of the whole command. Only its first result has them.
+	SideEffects []SideEffect `json:"sideEffects,omitempty"`
 }
 
 // Open reads the configuration in dir, which tree has opened: one environment, or with "" all. The caller calls Close.
@@ -80,8 +80,8 @@ func Open(ctx context.Context, tree *checkout.Checkout, dir, environment string)
 	if err != nil {
 		return nil, err
 	}
-	e.models, err = e.readModels(ctx)
-	if err != nil {
+	e.configuration = e.read(ctx, all)
+	if err := e.firstFailure(e.environments); err != nil {
 		return nil, fmt.Errorf("correct the configuration first: %w", err)
 	}
 	e.scratch, err = os.MkdirTemp("", "honua-index-")
@@ -134,86 +134,43 @@ func (e *Editor) exists(name string) bool {
 	return err == nil
 }
 
-func (e *Editor) readModels(ctx context.Context) (map[string]*catalog.Model, error) {
-	models := map[string]*catalog.Model{}
-	for _, environment := range e.environments {
-		version, err := e.tree.Read(ctx, "", environment)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", environment, err)
-		}
-		parsed := version.Parse()
-		if parsed.Model == nil {
-			return nil, fmt.Errorf("%s: %w", environment, firstError(parsed.Problems))
-		}
-		models[environment] = parsed.Model
-	}
-	return models, nil
-}
-
 func firstError(problems []catalog.Problem) catalog.Problem {
 	return problems[slices.IndexFunc(problems, func(p catalog.Problem) bool { return p.Severity == catalog.Error })]
 }
 
-// apply writes files, and reads the configuration again to say where the layers are served. If that fails, it restores them.
-// verify may refuse the new configuration; it may be nil.
-func (e *Editor) apply(ctx context.Context, files map[string][]byte, results []Result, verify func(map[string]*catalog.Model) error) (err error) {
-	root, err := os.OpenRoot(e.dir)
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	var undo []func() error
-	defer func() {
-		for i := 0; err != nil && i < len(undo); i++ {
-			err = errors.Join(err, undo[i]())
-		}
-	}()
-	for name, content := range files {
-		old, err := root.ReadFile(name)
-		switch {
-		case err == nil:
-			undo = append(undo, func() error { return replaceFile(root, name, old) })
-		case errors.Is(err, fs.ErrNotExist):
-			undo = append(undo, func() error { return root.Remove(name) })
-		default:
+// apply writes files, and completes the results from the new configuration. verify may refuse that, and may be nil.
+// formerID is the id that an updated layer had, or "".
+func (e *Editor) apply(ctx context.Context, files map[string][]byte, results []Result, formerID string, verify func(configuration) error) error {
+	return e.transact(func(tx *transaction) error {
+		after, err := tx.write(ctx, files)
+		if err != nil {
 			return err
 		}
-		if err := replaceFile(root, name, content); err != nil {
+		if verify != nil {
+			if err := verify(after); err != nil {
+				return err
+			}
+		}
+		if err := e.findServed(after, results); err != nil {
 			return err
 		}
-	}
-	after, err := e.readModels(ctx)
-	if err != nil {
-		return fmt.Errorf("nothing is changed, because the configuration would be wrong in %w", err)
-	}
-	if verify != nil {
-		if err := verify(after); err != nil {
-			return err
-		}
-	}
-	return e.findServed(after, results)
-}
-
-// replaceFile writes a file in one step, so that a full disk costs nobody's uncommitted work.
-func replaceFile(root *os.Root, name string, content []byte) error {
-	if err := root.MkdirAll(path.Dir(name), 0o755); err != nil {
-		return err
-	}
-	mode, temporary := fs.FileMode(0o644), name+".honua-new"
-	if info, err := root.Stat(name); err == nil {
-		mode = info.Mode().Perm()
-	}
-	defer func() { _ = root.Remove(temporary) }() // it is gone if all went well
-	if err := root.WriteFile(temporary, content, mode); err != nil {
-		return err
-	}
-	return root.Rename(temporary, name)
+		first := &results[0]
+		first.Warnings = append(first.Warnings, tx.unverified()...)
+		first.SideEffects = e.sideEffects(after, func(c layerChange) bool {
+			if !slices.Contains(e.environments, c.environment) {
+				return false
+			}
+			isResult := slices.ContainsFunc(results, func(r Result) bool { return r.ID == c.id })
+			return strings.EqualFold(c.id, formerID) || (isResult && c.before == nil)
+		})
+		return nil
+	})
 }
 
 // findServed fills in the environments of the results, and warns of other layers that a new include brings along.
-func (e *Editor) findServed(after map[string]*catalog.Model, results []Result) error {
+func (e *Editor) findServed(after configuration, results []Result) error {
 	for _, environment := range e.environments {
-		for _, service := range after[environment].Services {
+		for _, service := range after.models[environment].Services {
 			for _, layer := range service.Layers {
 				if i := slices.IndexFunc(results, func(r Result) bool { return r.File == layer.Pos.File && r.ID == layer.ID }); i >= 0 {
 					results[i].Environments = append(results[i].Environments, environment)

@@ -23,6 +23,8 @@ type inspection struct {
 	samples []string          // words as they will be served, if the encoding is in doubt
 	// geometryType is the one that fits the data, whatever the layer says.
 	geometryType string
+	// doubtfulDates are the columns that look like dates on too little evidence.
+	doubtfulDates []string
 }
 
 // inspect reads the data of a layer, and completes its definition.
@@ -55,6 +57,9 @@ func (e *Editor) inspect(ctx context.Context, source catalog.DataSource, layer c
 		if column.Type == "json" && !format.HasJSONValues { // the files of a pattern differ
 			found.Columns[i].Type = "string"
 		}
+	}
+	if len(layer.Properties) == 0 && guessesTypes(source) {
+		found.doubtfulDates = doubtfulDates(x)
 	}
 	if layer.IDColumn == "" && len(layer.Properties) == 0 {
 		found.keys = findKeys(x, layer.ID, layer.Table, nameOf(source.Path))

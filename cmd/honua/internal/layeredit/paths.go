@@ -43,6 +43,9 @@ func (e *Editor) match(ctx context.Context, argument string) (string, []catalog.
 	case err == nil && info.IsDir():
 		return "", nil, fmt.Errorf("it is a folder; name its files, or make one layer of them with a pattern in quotes, like '%s'", path.Join(argument, "**/*.geojson"))
 	}
+	for _, candidate := range candidates { // Git for macOS commits the composed form of a name
+		candidates = append(candidates, norm.NFC.String(candidate))
+	}
 	var failure error
 	for _, candidate := range slices.Compact(candidates) {
 		written := path.Join("/", filepath.ToSlash(candidate))

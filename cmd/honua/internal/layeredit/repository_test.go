@@ -21,7 +21,6 @@ type repository struct {
 func newRepository(t *testing.T) *repository {
 	t.Helper()
 	r := &repository{T: t, dir: t.TempDir()}
-	r.must(os.MkdirAll(filepath.Join(r.dir, "environments/production"), 0o700))
 	r.write("environments/production/metadata.json", `{"services": []}`)
 	return r
 }
@@ -35,16 +34,19 @@ func (r *repository) must(err error) {
 
 func (r *repository) write(name, content string) {
 	r.Helper()
+	r.must(os.MkdirAll(filepath.Dir(filepath.Join(r.dir, name)), 0o700))
 	r.must(os.WriteFile(filepath.Join(r.dir, name), []byte(content), 0o600))
 }
 
 // open reads the files as they are now.
-func (r *repository) open() *Editor {
+func (r *repository) open() *Editor { return r.openOnly("") }
+
+func (r *repository) openOnly(environment string) *Editor {
 	r.Helper()
 	tree, err := checkout.Open(r.dir, gitsync.Limits{})
 	r.must(err)
 	r.Cleanup(tree.Close)
-	e, err := Open(r.Context(), tree, r.dir, "")
+	e, err := Open(r.Context(), tree, r.dir, environment)
 	r.must(err)
 	r.Cleanup(e.Close)
 	return e

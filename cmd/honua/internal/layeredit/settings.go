@@ -179,7 +179,8 @@ func (e *Editor) settle(ctx context.Context, s *subject, wanted Settings) (catal
 		settings[key] = read[key]
 	}
 	// What the layer left to detection stays so, and what it stated is stated again.
-	if wanted["srid"] == "" && !s.given.has("path") {
+	restated := s.given.has("path") && s.before["srid"] != ""
+	if wanted["srid"] == "" && !restated {
 		settings["srid"] = ""
 	}
 	if wanted["table"] == "" {

@@ -27,6 +27,7 @@ type columnEdit struct {
 func (e *Editor) Update(ctx context.Context, id string, given Settings, columns []string) ([]Result, error) {
 	files := map[string][]byte{}
 	var results []Result
+	var updates []*update
 	for _, environment := range e.environments {
 		layer, served := e.models[environment].Layer(id)
 		if !served {
@@ -36,6 +37,7 @@ func (e *Editor) Update(ctx context.Context, id string, given Settings, columns 
 		if err != nil {
 			return nil, fmt.Errorf("%s, in %s: %w", layer.Pos, environment, err)
 		}
+		updates = append(updates, u)
 		if err := e.writeSource(files, u); err != nil {
 			return nil, err
 		}
@@ -48,32 +50,21 @@ func (e *Editor) Update(ctx context.Context, id string, given Settings, columns 
 		if err := e.writeLayer(files, u); err != nil {
 			return nil, err
 		}
-		if len(u.result.Changes) > 0 && e.only != "" && strings.HasPrefix(u.result.File, "environments/common/") {
-			u.result.Warnings = append(u.result.Warnings, "the other environments that include this file get the same changes")
-		}
 		results = append(results, u.result)
 	}
 	if len(results) == 0 {
-		return nil, fmt.Errorf("there is no layer %q in %s; `honua layer list` shows the layers", id, strings.Join(e.environments, ", "))
+		return nil, e.noSuchLayer(id)
 	}
-	return results, e.apply(ctx, files, results, func(after map[string]*catalog.Model) error { return e.verifyAccess(after, id, given) })
+	return results, e.apply(ctx, files, results, id, func(after configuration) error {
+		if err := e.verifyUpdates(after, updates); err != nil {
+			return fmt.Errorf("nothing is changed, because %w", err)
+		}
+		return nil
+	})
 }
 
-// verifyAccess refuses an update that makes a layer public unasked, or fails to although it was asked. A service or an
-// environment can make it private too.
-func (e *Editor) verifyAccess(after map[string]*catalog.Model, id string, given Settings) error {
-	for _, environment := range e.environments {
-		old, _ := e.models[environment].Layer(id)
-		layer, served := after[environment].Layer(cmp.Or(given["id"], id))
-		switch {
-		case !served:
-		case old.Private && !layer.Private && given["access"] != Access(false):
-			return fmt.Errorf("nothing is changed, because %s would become public in %s; add --private, or --private=false", layer.ID, environment)
-		case layer.Private && given["access"] == Access(false):
-			return fmt.Errorf("nothing is changed, because the service or the environment keeps %s private in %s", layer.ID, environment)
-		}
-	}
-	return nil
+func (e *Editor) noSuchLayer(id string) error {
+	return fmt.Errorf("there is no layer %q in %s; `honua layer list` shows the layers", id, strings.Join(e.environments, ", "))
 }
 
 // update is what has to be written for a layer in one environment.
@@ -186,6 +177,9 @@ func (e *Editor) compare(ctx context.Context, source catalog.DataSource, found i
 		if reason := whyUnlistable(name, names(layer.Properties)); reason != "" {
 			return found, edit, errors.New(reason)
 		}
+		if len(listed) > 0 { // else it is published already, with the detected type
+			column = found.forListing(column)
+		}
 		layer.Properties, edit.added, edit.sentences = append(layer.Properties, column), append(edit.added, column), append(edit.sentences, name+" is added")
 	}
 	if len(listed) > 0 && len(layer.Properties) == 0 {
@@ -205,7 +199,7 @@ func (e *Editor) typeNow(ctx context.Context, source catalog.DataSource, layer c
 	layer.Properties = []catalog.Property{listed}
 	tried, err := e.inspect(ctx, source, layer)
 	if errors.Is(err, dataset.ErrInvalid) || slices.ContainsFunc(tried.Findings, func(f geo.Finding) bool { return !f.Warning }) {
-		return detected.Type, nil
+		return found.forListing(detected).Type, nil
 	}
 	return listed.Type, err
 }

@@ -32,7 +32,7 @@ type layerAddFlags struct {
 
 // NewLayerCommand returns `honua layer`.
 func NewLayerCommand(s *cli.Session) *cobra.Command {
-	return cli.NewGroup("layer", "Publish files and tables", newLayerAddCommand(s), newLayerListCommand(s))
+	return cli.NewGroup("layer", "Publish files and tables", newLayerAddCommand(s), newLayerListCommand(s), newLayerRemoveCommand(s))
 }
 
 func newLayerAddCommand(s *cli.Session) *cobra.Command {
@@ -50,7 +50,8 @@ are skipped, and so are matches that cannot be published, each with the reason.
 The layer lists its columns, so that a new one is not published automatically. When the data have changed,
 --update removes columns that are gone, corrects types, and adds those that you name with --column. It
 detects the delimiter, coordinates, encoding and srid again if the old ones no longer work. Any other flag
-changes that setting, an empty value removes it, and a FILE replaces the layer's data.`,
+changes that setting, an empty value removes it, and a FILE replaces the layer's data. If other layers or
+environments would change too, the command names them or refuses.`,
 		Example: `  honua layer add data/stations.csv wards.zip 'trails/**/*.geojson'
   honua layer add --datasource gis --table public.roads
   honua layer add --datasource gis --table 'public.*' --table 'water.pipes_*'
@@ -182,11 +183,7 @@ func editLayers(ctx context.Context, o layerAddFlags, given layeredit.Settings, 
 
 func printLayers(w io.Writer, answer layersView, updated bool) error {
 	var out strings.Builder
-	row := func(label string, values ...string) {
-		if text := strings.Join(values, ", "); text != "" {
-			fmt.Fprintf(&out, "  %-15s%s\n", label+":", terminal.Sanitize(text))
-		}
-	}
+	row := func(label string, values ...string) { printRow(&out, label, values...) }
 	for i, layer := range answer.Layers {
 		verb, features := "Added", cli.Count(layer.Features, "feature")
 		if updated && len(layer.Changes) > 0 {
@@ -216,9 +213,7 @@ func printLayers(w io.Writer, answer layersView, updated bool) error {
 		}
 		row("Environments", layer.Environments...)
 		row("Private in", layer.Private...)
-		for _, warning := range layer.Warnings {
-			row("Warning", warning)
-		}
+		printCaveats(&out, layer.SideEffects, layer.Warnings)
 	}
 	if len(answer.Layers) > 0 && len(answer.Skipped) > 0 {
 		out.WriteByte('\n')
@@ -228,4 +223,20 @@ func printLayers(w io.Writer, answer layersView, updated bool) error {
 	}
 	_, err := io.WriteString(w, out.String())
 	return err
+}
+
+// printRow prints nothing if there are no values.
+func printRow(out *strings.Builder, label string, values ...string) {
+	if text := strings.Join(values, ", "); text != "" {
+		fmt.Fprintf(out, "  %-15s%s\n", label+":", terminal.Sanitize(text))
+	}
+}
+
+func printCaveats(out *strings.Builder, effects []layeredit.SideEffect, warnings []string) {
+	for _, effect := range effects {
+		printRow(out, "Also changes", effect.String())
+	}
+	for _, warning := range warnings {
+		printRow(out, "Warning", warning)
+	}
 }

@@ -1,0 +1,47 @@
+package layeredit
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// minDates is how many values prove that a column has dates, if most features have no value in it.
+const minDates = 50
+
+// guessesTypes reports whether the types of a source are inferred from its values.
+func guessesTypes(source catalog.DataSource) bool {
+	declared := slices.ContainsFunc(source.Files, func(f catalog.DataFile) bool { return fileformat.Extension(f.Path) == ".csvt" })
+	return source.Type == catalog.TypeGeoJSON || (source.Type == catalog.TypeCSV && !declared)
+}
+
+// doubtfulDates returns the sparse columns whose few values are all dates. The next one may be "1998" or "spring".
+func doubtfulDates(x *index.Index) (names []string) {
+	needed := min(minDates, x.Len()/2+1)
+	for _, column := range x.Columns() {
+		if column.Type != "date" && column.Type != "datetime" {
+			continue
+		}
+		count := 0
+		for i := 0; i < x.Len() && count < needed; i++ {
+			if !rawjson.IsNull(rawjson.Member(x.Properties(i), column.Name)) {
+				count++
+			}
+		}
+		if count < needed {
+			names = append(names, column.Name)
+		}
+	}
+	return names
+}
+
+// forListing returns a column with the type to list, which every later export has to fit.
+func (i *inspection) forListing(column catalog.Property) catalog.Property {
+	if slices.Contains(i.doubtfulDates, column.Name) {
+		column.Type = "string"
+	}
+	return column
+}
