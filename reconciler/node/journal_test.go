@@ -251,3 +251,27 @@ func TestOrderOfActivationsAcrossEpochs(t *testing.T) {
 		}
 	}
 }
+
+// I2: however long a node runs, its journal is bounded, and has the last activation of a quiet environment.
+func TestJournalIsCompacted(t *testing.T) {
+	files, path := durable.Files{FS: durable.Disk{}}, filepath.Join(t.TempDir(), "journal.jsonl")
+	journal, _, err := OpenJournal(files, path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = journal.Close() }()
+	journal.limit = 4000
+	if err := journal.Append(entry("quiet", 7, Intent)); err != nil {
+		t.Fatal(err)
+	}
+	for index := uint64(1); index <= 40; index++ {
+		if err := journal.Append(entry("busy", index, Intent), entry("busy", index, Active)); err != nil {
+			t.Fatal(err)
+		}
+		content, _ := os.ReadFile(path) // a missing file has no entries
+		last, _, err := readJournal(bytes.NewReader(content))
+		if err != nil || len(content) > 4000 || last["quiet"] != entry("quiet", 7, Intent) || last["busy"] != entry("busy", index, Active) {
+			t.Fatalf("after activation %d: %d bytes, %+v, %v", index, len(content), last, err)
+		}
+	}
+}

@@ -99,3 +99,21 @@ func TestFilesOfThisCluster(t *testing.T) {
 		t.Error("an environment without deployments is about to change")
 	}
 }
+
+func TestApprovalFileIsForgottenWithItsDeployment(t *testing.T) {
+	l := newDataLab(t)
+	n := l.open()
+	defer n.Close()
+	l.beginWithFile("roads")
+	for id, watched := range map[string]bool{l.environment().CurrentID: true, l.focus + "-20200101-000000": false} {
+		path := filepath.Join(n.config.ApprovalDirectory, id+".json")
+		if err := n.views.put(t.Context(), l.focus, path, []byte("{}")); err != nil {
+			t.Fatal(err)
+		}
+		n.views.inspect(t.Context(), "")
+		_, err := n.files.ReadFile(path)
+		if _, ok := n.views.written[path]; ok != watched || err != nil {
+			t.Errorf("%s is watched: %t; %v", id, ok, err)
+		}
+	}
+}

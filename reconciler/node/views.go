@@ -219,6 +219,11 @@ func (v *views) inspect(ctx context.Context, environment string) []Drift {
 		if environment != "" && file.environment != environment {
 			continue
 		}
+		if v.outlivedDeployment(path, file) {
+			delete(v.written, path)
+			v.note(path, nil)
+			continue
+		}
 		if !v.edited(path) {
 			v.note(path, nil)
 			continue
@@ -235,6 +240,13 @@ func (v *views) inspect(ctx context.Context, environment string) []Drift {
 		found = append(found, drift)
 	}
 	return found
+}
+
+// outlivedDeployment reports whether a file is the approval file of a deployment that has left the history. It stays on
+// disk, but is no longer watched, so that an operator can delete it.
+func (v *views) outlivedDeployment(path string, file viewFile) bool {
+	name := strings.TrimSuffix(filepath.Base(path), ".json")
+	return name != file.environment && v.node.config.Store.State().Deployment(name) == nil
 }
 
 // note records whether a write failed, so that the node can report it. Failed
