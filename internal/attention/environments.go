@@ -132,6 +132,9 @@ func pollError(e Environment) []Finding {
 	case "mirror_storage":
 		f.Message = "the leader cannot store the commit: " + cause
 		f.Remedy = "free space on its disk, or run honua cluster transfer-leader"
+	case "import_failed":
+		f.Message = "the leader cannot import the commit, and keeps trying: " + cause
+		f.Remedy = "check its memory and disk space"
 	case "fetch_timeout", "fetch_memory", "transfer_too_large":
 		f.Remedy = "if the Git server is healthy, raise the limit in GitOps.Limits"
 	case "invalid_config", "tag_not_found":

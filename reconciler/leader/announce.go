@@ -89,6 +89,9 @@ func (p *poller) announceFinding(ctx context.Context, found Finding) {
 
 // announcePlan logs the problems that a comparison has found.
 func (p *poller) announcePlan(ctx context.Context, c *Candidate) {
+	if c.Code == codeImportFailed {
+		p.Logger.WarnContext(ctx, "the commit cannot be imported, and is retried", "environment", c.Environment, "commit", c.Commit, "error", c.Err)
+	}
 	for _, problem := range c.Problems {
 		p.Logger.ErrorContext(ctx, msgChecksFailed, "environment", c.Environment, "commit", c.Commit, "problem", problem)
 	}

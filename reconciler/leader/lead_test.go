@@ -44,6 +44,8 @@ type fakes struct {
 	prepared int
 	// upload is how long it takes to store a bundle.
 	upload time.Duration
+	// repository replaces the fakes as the repository, unless it is nil.
+	repository Repository
 }
 
 // timesRead is how often a commit was read.
@@ -161,6 +163,9 @@ func (f *fakes) lead(t *testing.T, term uint64, during func()) {
 		f.opens++
 		if f.opens == 1 && errors.Is(f.err, errDisk) {
 			return nil, errDisk
+		}
+		if f.repository != nil {
+			return f.repository, nil
 		}
 		return f, nil
 	}

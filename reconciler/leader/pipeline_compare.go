@@ -49,9 +49,15 @@ func (p *Pipelines) startComparison(ctx context.Context, line *pipeline) {
 	planned.comparison, planned.meters = nil, nil
 	p.executor.Go(func() func() {
 		defer cancel()
+		var failure error
 		job.plan(&planned, func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
-			return p.compare(work, before, after, open, job.opening)
+			layers := p.compare(work, before, after, open, job.opening)
+			failure = importError(layers)
+			return layers
 		})
+		if failure != nil {
+			planned = planned.notImported(failure)
+		}
 		return func() { p.finishComparison(ctx, line, &planned) }
 	})
 }

@@ -52,6 +52,8 @@ type pipeline struct {
 	poll Poll
 	// cancellations counts how often work was discarded since a commit was last recorded.
 	cancellations int
+	// overtakenAt is when a new head last found it with small work unfinished.
+	overtakenAt time.Time
 	// failures counts the reads of the commit that failed in a row, and skip the polls until the next attempt.
 	failures, skip int
 
@@ -89,6 +91,9 @@ func (p *Pipelines) Advance(ctx context.Context, poll *Poll) []*Candidate {
 	var resting []*Candidate
 	for _, env := range p.watcher.Watched(state) {
 		line := p.pipeline(env.Name)
+		if c := p.watcher.known[env.Name]; c != nil && poll.Generation != line.poll.Generation && c.holdLifted(state, env) {
+			delete(p.watcher.known, env.Name)
+		}
 		if _, stays := pinned[env.Name]; !stays {
 			p.moveTo(line, *poll)
 		}

@@ -34,6 +34,8 @@ type pipelineRig struct {
 	// forgets are files that the store does not keep. failure is the result of downloads, and readFailure that of other reads.
 	forgets              map[string]bool
 	failure, readFailure error
+	// alter changes the result of each layer's comparison. It may be nil.
+	alter func(*catalog.LayerData)
 
 	jobs []func() func()
 	// log has what the jobs did.
@@ -105,7 +107,13 @@ func (r *pipelineRig) compare(ctx context.Context, before, after *catalog.Model,
 		}
 		r.log = append(r.log, "import "+name)
 	}
-	return new(compare.Comparer).Models(ctx, before, after, open)
+	layers := new(compare.Comparer).Models(ctx, before, after, open)
+	for i := range layers {
+		if r.alter != nil {
+			r.alter(&layers[i])
+		}
+	}
+	return layers
 }
 
 func (r *pipelineRig) read(request gitsync.Request) *gitsync.Reading {

@@ -186,11 +186,13 @@ func (p *poller) poll(ctx context.Context, poll *Poll, expected bool) ([]*Candid
 		return nil, err
 	}
 	p.watcher.tag = tag
+	busy := p.pipelines.overtakenBy(head, p.Now())
 	if err := p.sight(ctx, head); err != nil {
 		return nil, err
 	}
 	poll.Head, poll.Tag = head, tag
 	p.announceHead(ctx, head)
+	p.finishSmallWork(ctx, *poll, busy)
 	p.early = &handover{poller: p}
 	defer p.endHandover()
 	return p.pipelines.Advance(ctx, poll), nil

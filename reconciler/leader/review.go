@@ -90,8 +90,15 @@ func (w *BranchWatcher) onBranch(state *fsm.State, env *fsm.Environment, d *fsm.
 	return w.descends(state, env.Name, env.KnownHead(), d.Commit, read)
 }
 
+// ancestry says that a head descends from a commit.
+type ancestry struct{ head, commit string }
+
 // descends reports whether a head descends from a commit. It downloads no data files.
 func (w *BranchWatcher) descends(state *fsm.State, environment, head, commit string, read readFunc) (bool, error) {
+	question := ancestry{head: head, commit: commit}
+	if proven := w.proven.Load(); proven != nil && *proven == question {
+		return true, nil
+	}
 	history := func(commit, deployed string) (*gitsync.Reading, error) {
 		request := w.request(state, environment, commit, deployed)
 		request.Defer = true
@@ -99,7 +106,11 @@ func (w *BranchWatcher) descends(state *fsm.State, environment, head, commit str
 	}
 	reading, err := history(head, commit)
 	if err == nil {
-		return reading.Relation != gitsync.Rewritten, nil
+		if reading.Relation == gitsync.Rewritten {
+			return false, nil
+		}
+		w.proven.Store(&question)
+		return true, nil
 	}
 	if gitsync.KindOf(err) != gitsync.Content {
 		return false, err
@@ -150,11 +161,17 @@ func (r *reviewer) read(request gitsync.Request) (reading *gitsync.Reading, err 
 // review answers a review, and proposes the answer.
 func (t *tenure) review(ctx context.Context, by *reviewer, r Review) func() {
 	watcher := by.template.fork()
+	var failure error
 	watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 		ctx := scheduler.WithRequester(ctx, scheduler.Requester{Environment: r.environment, Priority: scheduler.Plan})
-		return t.compare(ctx, before, after, open, func(string) {})
+		layers := t.compare(ctx, before, after, open, func(string) {})
+		failure = importError(layers)
+		return layers
 	}
 	commands, err := watcher.Review(t.Store.State(), r, by.read)
+	if err == nil && isShortage(failure) { // such a plan would reset the approvals
+		err = failure
+	}
 	select {
 	case <-by.stopped: // a read or a comparison may have been cut short
 		return nil

@@ -15,12 +15,13 @@ const (
 	transferPause = 5 * time.Second
 )
 
-// transferIfUnable gives up the leadership if this node cannot store a commit. It does so once for each commit, so that
-// elections end if no node can.
+// transferIfUnable gives up the leadership if this node cannot store or import a commit. It does so once for each commit,
+// so that elections end if no node can.
 func (t *tenure) transferIfUnable(ctx context.Context) {
 	code := gitsync.Code(gitsync.ErrStorage)
 	for _, c := range t.planner.candidates {
-		if c.Code != code || t.Transfer == nil {
+		unable := c.Code == code || c.Code == codeImportFailed
+		if !unable || t.Transfer == nil {
 			continue
 		}
 		to := successor(t.NodeID, t.Group.Voters(), t.planner.peers)

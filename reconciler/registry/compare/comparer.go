@@ -110,6 +110,9 @@ func (c *Comparer) layer(ctx context.Context, from *files, p catalog.DataPair, m
 		addFailures(&data, runChecks(ctx, p, next, err))
 	}
 	if err != nil {
+		if len(findings(nil, err)) == 0 {
+			data.ImportError = err
+		}
 		data.Change.Reason = "the new data cannot be read: " + firstLine(err.Error())
 		if data.Replaced {
 			data.Failure = data.Change.Reason
