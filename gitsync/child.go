@@ -160,6 +160,8 @@ func (w *worker) reply(question frameHeader, out io.Reader) (r reply, err error)
 		if err == nil {
 			r.Selection, err = w.to.choose(files)
 		}
+	case question.Kind == frameCache:
+		r.Cached, err = w.to.cached(question.Query)
 	case question.Kind == frameStored && request.Store != nil:
 		r.Stored, err = w.to.stored(question.IDs)
 	case question.Kind != framePut || request.Store == nil || !untrusted.IsObjectName(question.ID):

@@ -36,6 +36,8 @@ const (
 	frameChunk
 	// frameEvent has an Event for the log.
 	frameEvent
+	// frameCache has a Query.
+	frameCache
 )
 
 type frameHeader struct {
@@ -49,6 +51,7 @@ type frameHeader struct {
 	ID     string   `json:",omitempty"`
 	Size   int64    `json:",omitempty"`
 
+	Query cacheQuery  `json:",omitzero"`
 	Event mirrorEvent `json:",omitzero"`
 }
 
@@ -66,6 +69,7 @@ type reply struct {
 	Selection Selection
 	Stored    map[string]storedBlob `json:",omitempty"`
 	SHA256    string
+	Cached    cacheAnswer `json:",omitzero"`
 }
 
 // wireError is an error of this package in a form that survives the pipe.
@@ -93,7 +97,7 @@ func writeAnswer(to io.Writer, reading *Reading, failed error) error {
 func packFiles(files []File) (packed []wireFile, contents [][]byte) {
 	for _, file := range files {
 		packed = append(packed, wireFile{
-			Path: file.Path, SHA256: file.SHA256, Size: max(file.Size, int64(len(file.Content))), Stored: file.Content == nil && file.SHA256 != "",
+			Path: file.Path, SHA256: file.SHA256, Size: max(file.Size, int64(len(file.Content))), Stored: file.Content == nil,
 		})
 		contents = append(contents, file.Content)
 	}

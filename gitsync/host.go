@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"time"
 )
@@ -15,6 +16,8 @@ type host interface {
 	choose(files []File) (Selection, error)
 	// stored returns those of the contents with these Git ids that the request's DataStore has. It is never nil.
 	stored(ids []string) (map[string]storedBlob, error)
+	// cached asks the request's ReadCache.
+	cached(query cacheQuery) (cacheAnswer, error)
 	// put gives a content to the DataStore, and returns its SHA-256.
 	put(id string, size int64, content io.Reader) (string, error)
 	// progress says that the job advances, and how many more bytes it has unpacked.
@@ -64,11 +67,32 @@ type caller struct {
 	requests []Request
 	answers  func(i int, reading *Reading, err error)
 	known    *knownBlobs
+	// caches has the requests with a cache, by their positions.
+	caches map[int]*cachedRead
 	// watchdog is nil if the job has no limit of time.
 	watchdog *watchdog
 	next     int
 	// unpacked counts the bytes of the present download or file. storing is the size of that file, or 0.
 	unpacked, storing int64
+}
+
+// useCaches tells the tasks of a job what the caches of their requests have.
+func (c *caller) useCaches(j job) {
+	c.caches = map[int]*cachedRead{}
+	for i, request := range c.requests {
+		if cache := newCachedRead(request, j.Limits); cache != nil {
+			cache.describe(&j.Requests[i])
+			c.caches[i] = cache
+		}
+	}
+}
+
+func (c *caller) cached(query cacheQuery) (cacheAnswer, error) {
+	cache := c.caches[c.next]
+	if cache == nil {
+		return cacheAnswer{}, errUntimely
+	}
+	return cache.answer(query)
 }
 
 func (c *caller) ready() error {
@@ -78,6 +102,9 @@ func (c *caller) ready() error {
 
 func (c *caller) answer(reading *Reading, err error) error {
 	c.watchdog.pause() // the caller's time does not count
+	if err == nil {
+		err = c.caches[c.next].complete(reading)
+	}
 	c.answers(c.next, reading, err)
 	c.next++
 	c.watchdog.restart()
@@ -104,7 +131,15 @@ func (c *caller) progress(bytes int64) {
 
 func (c *caller) choose(files []File) (Selection, error) {
 	request := c.requests[c.next]
-	return request.Selector.Select(request.Environment, files), nil
+	cache := c.caches[c.next]
+	if err := cache.fill(files); err != nil {
+		return Selection{}, err
+	}
+	selected := request.Selector.Select(request.Environment, files)
+	if cache != nil {
+		cache.next.patterns = strings.Join(selected.Data, "\n")
+	}
+	return selected, nil
 }
 
 func (c *caller) stored(ids []string) (map[string]storedBlob, error) {

@@ -37,7 +37,8 @@ type job struct {
 // task is a Request as it travels to the child. Its Selector and its Store stay with the host.
 type task struct {
 	Request
-	Selects, Streams bool
+	Selects, Streams, Caches bool
+	Previous                 previousRead `json:",omitzero"`
 }
 
 func tasks(requests ...Request) []task {
@@ -150,8 +151,10 @@ func (j job) configuration(ctx context.Context, store *objects) []entry {
 		if err != nil {
 			continue
 		}
-		if _, err := l.environment(ctx, parts, request.Environment); err != nil {
-			continue
+		if parts.folders() != request.Previous.Inputs.Folders {
+			if _, err := l.environment(ctx, parts, request.Environment); err != nil {
+				continue
+			}
 		}
 		for _, file := range append(l.files, entry{hash: parts.policy}) {
 			if !inDataFolder(file.path) && !file.hash.IsZero() {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/go-git/go-git/v5/plumbing/filemode"
@@ -146,10 +145,12 @@ func enters(wanted *glob.Set, folder string) bool {
 }
 
 // outside returns the patterns that can match files outside the folders of environments.
-func outside(patterns []string) []string {
-	return slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
-		parts := strings.SplitN(pattern, "/", 3)
-		inEnvironment := len(parts) == 3 && parts[0] == environmentsFolder && parts[1] != "**"
-		return pattern == "" || inEnvironment
-	})
+func outside(patterns []string) (found []string) {
+	for _, pattern := range patterns {
+		inEnvironment := inEnvironments(pattern) && !strings.HasPrefix(pattern, environmentsFolder+"/**/")
+		if pattern != "" && !inEnvironment {
+			found = append(found, pattern)
+		}
+	}
+	return found
 }

@@ -16,15 +16,23 @@ import (
 const maxUploaderSteps = 20_000_000
 
 // newlyNamed returns the paths of the data files that the deployed commit did not name, sorted.
-func (r *Reading) newlyNamed(deployed []string) (paths []string) {
+func newlyNamed(files []File, deployed []string) (paths []string) {
 	named := glob.NewSet(slices.DeleteFunc(deployed, func(pattern string) bool { return pattern == "" })...)
-	for _, file := range r.Files {
+	for _, file := range files {
 		if file.SHA256 != "" && !named.Match(file.Path) {
 			paths = append(paths, file.Path)
 		}
 	}
 	slices.Sort(paths)
 	return paths
+}
+
+// newlyNamed is the function of that name for the files that were collected.
+func (c *collector) newlyNamed() []string {
+	if c.reused {
+		return c.task.Previous.NewlyNamed
+	}
+	return newlyNamed(c.read, c.task.deployedPatterns())
 }
 
 // addUploaders adds whoever last changed some files, however long before the deployed commit that was. Otherwise it would

@@ -152,8 +152,9 @@ const dataFolder = "data"
 
 // inDataFolder reports whether a file of an environment is in a folder for data.
 func inDataFolder(path string) bool {
-	parts := strings.SplitN(path, "/", 4)
-	return len(parts) == 4 && parts[0] == environmentsFolder && parts[2] == dataFolder
+	rest, inside := strings.CutPrefix(path, environmentsFolder+"/")
+	_, rest, _ = strings.Cut(rest, "/")
+	return inside && strings.HasPrefix(rest, dataFolder+"/")
 }
 
 // leaveOut drops the contents of the files that the caller has.

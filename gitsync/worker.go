@@ -96,6 +96,11 @@ func (p *parent) stored(ids []string) (map[string]storedBlob, error) {
 	return r.Stored, err
 }
 
+func (p *parent) cached(query cacheQuery) (cacheAnswer, error) {
+	r, err := p.ask(frameHeader{Kind: frameCache, Query: query})
+	return r.Cached, err
+}
+
 func (p *parent) put(id string, size int64, content io.Reader) (string, error) {
 	p.send(frameHeader{Kind: framePut, ID: id, Size: size})
 	var err error

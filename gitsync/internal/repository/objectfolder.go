@@ -22,6 +22,7 @@ type objectFolder struct {
 	looked  bool
 	scratch *scratch
 	buffer  []byte
+	bases   baseCache
 }
 
 // storedPack is a pack with its index; the pack is opened when something of it is read.

@@ -28,14 +28,31 @@ func (s *objectFolder) openPacked(p *storedPack, offset, limit int64) (stream, e
 		whole, err := p.scanner.ReadObject()
 		return stream{Reader: whole, kind: root.Type, size: size, close: func() { whole.Close() }}, err
 	}
-	content, err := s.unpackAt(p, root)
-	for i := len(chain) - 1; i >= 0 && err == nil; i-- {
-		content, err = s.applied(p, chain[i], content)
-	}
+	content, err := s.resolve(p, chain, root)
 	if err != nil {
 		return stream{}, err
 	}
 	return stream{Reader: io.NewSectionReader(content.at, 0, size), kind: root.Type, size: size, close: content.release}, nil
+}
+
+// resolve applies a chain of deltas, from the last result on that is cached.
+func (s *objectFolder) resolve(p *storedPack, chain []int64, root *packfile.ObjectHeader) (content *scratchFile, err error) {
+	for i, offset := range append(chain, root.Offset) {
+		content = s.bases.get(p, offset)
+		if content != nil {
+			chain = chain[:i]
+			break
+		}
+	}
+	if content == nil {
+		content, err = s.unpackAt(p, root)
+		s.bases.add(p, root.Offset, content)
+	}
+	for i := len(chain) - 1; i >= 0 && err == nil; i-- {
+		content, err = s.applied(p, chain[i], content)
+		s.bases.add(p, chain[i], content)
+	}
+	return content, err
 }
 
 // describe is chain with the size of the object. If that is no delta, the scanner stands at its content afterwards.

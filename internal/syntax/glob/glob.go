@@ -4,7 +4,6 @@
 package glob
 
 import (
-	"path"
 	"slices"
 	"strings"
 )
@@ -95,10 +94,10 @@ type Set struct {
 
 // NewSet prepares clean, relative patterns.
 func NewSet(patterns ...string) *Set {
-	s := &Set{files: map[string]bool{}, folders: map[string]bool{}, patterns: map[string]Pattern{}}
+	s := &Set{files: make(map[string]bool, len(patterns)), folders: map[string]bool{}, patterns: map[string]Pattern{}}
 	for _, text := range patterns {
 		s.files[text] = true
-		for folder := path.Dir(text); folder != "." && !s.folders[folder]; folder = path.Dir(folder) {
+		for folder := parent(text); folder != "" && !s.folders[folder]; folder = parent(folder) {
 			s.folders[folder] = true
 		}
 		if IsPattern(text) {
@@ -107,6 +106,9 @@ func NewSet(patterns ...string) *Set {
 	}
 	return s
 }
+
+// parent returns the folder of a clean, relative path, or "".
+func parent(name string) string { return name[:max(0, strings.LastIndexByte(name, '/'))] }
 
 // Literal says that a file with this name exists. If the name is one of the patterns, it then means that file alone.
 func (s *Set) Literal(file string) { delete(s.patterns, file) }
