@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"encoding/json"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/tailscale/hujson"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 )
 
@@ -23,13 +23,13 @@ const secretWords = `pass[ _-]?word|passwd|pwd|psw|secret|token|api[_-]?key|acce
 
 var (
 	// secretName is the name of a value that is a secret as a whole.
-	secretName = regexp.MustCompile(`(?i)` + secretWords)
+	secretName = lazyregexp.New(`(?i)` + secretWords)
 	// connectionWithSecret is a value that may be a connection string or a URL with a secret in it.
-	connectionWithSecret = regexp.MustCompile(`(?is)(?:` + secretWords + `)\s*=|://[^/]*:.*@|^\s*postgres(?:ql)?://`)
+	connectionWithSecret = lazyregexp.New(`(?is)(?:` + secretWords + `)\s*=|://[^/]*:.*@|^\s*postgres(?:ql)?://`)
 	// secretInLine is what precedes a secret in text without a known syntax, and the rest of the line.
-	secretInLine = regexp.MustCompile(`(?i)((?:` + secretWords + `)[\w-]*["']?[ \t]*[:=]\s*).+|(://[^\s/:]*:).*@.*`)
+	secretInLine = lazyregexp.New(`(?i)((?:` + secretWords + `)[\w-]*["']?[ \t]*[:=]\s*).+|(://[^\s/:]*:).*@.*`)
 	// placeholder is a value that only says where the secret is.
-	placeholder = regexp.MustCompile(`^\$\{(\w+|file:[^}]+)\}$`)
+	placeholder = lazyregexp.New(`^\$\{(\w+|file:[^}]+)\}$`)
 )
 
 // maxValue limits a value that is shown, in runes.
@@ -40,7 +40,7 @@ func publicValue(name, value string) string {
 	if json.Valid([]byte(value)) {
 		value = string(redactJSON(name, []byte(value)))
 	} else {
-		value = redactValue(secretName.MatchString(name), value)
+		value = redactValue(secretName().MatchString(name), value)
 	}
 	if shown := []rune(value); len(shown) > maxValue {
 		return string(shown[:maxValue]) + "…"
@@ -51,11 +51,11 @@ func publicValue(name, value string) string {
 // redactValue redacts a decoded value. secret means that its name calls it one.
 func redactValue(secret bool, value string) string {
 	switch {
-	case value == "" || placeholder.MatchString(value):
+	case value == "" || placeholder().MatchString(value):
 		return value
 	case secret:
 		return redacted
-	case connectionWithSecret.MatchString(value):
+	case connectionWithSecret().MatchString(value):
 		return postgis.Redact(value)
 	}
 	return value
@@ -74,7 +74,7 @@ func redactFile(name string, text []byte) []byte {
 }
 
 func redactLines(text []byte) []byte {
-	return secretInLine.ReplaceAll(text, []byte("${1}${2}"+redacted))
+	return secretInLine().ReplaceAll(text, []byte("${1}${2}"+redacted))
 }
 
 // maxJSONContainers bounds the recursion of the parser, which has no limit of its own.
@@ -89,7 +89,7 @@ func redactJSON(name string, text []byte) []byte {
 	if err != nil {
 		return redactLines(text)
 	}
-	redactJSONValue(&root, secretName.MatchString(name))
+	redactJSONValue(&root, secretName().MatchString(name))
 	return bytes.TrimSuffix(root.Pack(), []byte("\n"))
 }
 
@@ -100,7 +100,7 @@ func redactJSONValue(v *hujson.Value, secret bool) {
 		value.AfterExtra = redactLines(value.AfterExtra)
 		for i := range value.Members {
 			member := &value.Members[i]
-			redactJSONValue(&member.Value, secret || secretName.MatchString(member.Name.Value.(hujson.Literal).String()))
+			redactJSONValue(&member.Value, secret || secretName().MatchString(member.Name.Value.(hujson.Literal).String()))
 			redactJSONValue(&member.Name, false)
 		}
 	case *hujson.Array:
@@ -149,7 +149,7 @@ func redactYAMLNode(n *yaml.Node, secret bool) (changed bool) {
 	for i, child := range n.Content {
 		inner := secret
 		if n.Kind == yaml.MappingNode {
-			inner = i%2 == 1 && (secret || secretName.MatchString(n.Content[i-1].Value))
+			inner = i%2 == 1 && (secret || secretName().MatchString(n.Content[i-1].Value))
 		}
 		changed = redactYAMLNode(child, inner) || changed
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/command/node"
 )
 
 func main() {
@@ -21,6 +22,9 @@ func main() {
 // mainWithSignals runs one command line. The first SIGINT or SIGTERM asks it to stop, and the second one kills the
 // process.
 func mainWithSignals() int {
+	if worker := node.Worker(os.Args[1:]); worker != nil {
+		return worker(context.Background(), os.Stdin, os.Stdout)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)

@@ -3,10 +3,11 @@ package config
 import (
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // Auth says who may call the admin API. Each node has its own settings, which should be the same everywhere.
@@ -105,17 +106,17 @@ func (o *OIDC) describe(t *table) {
 	each(t, "Groups", "<group>", &o.Groups, (*Access).ofGroup)
 }
 
-var serviceID = regexp.MustCompile(`^\w[\w.-]*$`)
+var serviceID = lazyregexp.New(`^\w[\w.-]*$`)
 
 // grant is a role, either for all environments or for one.
 func grant() kind[string] {
 	const roles = "reader, viewer, deployer, approver, admin"
 	return kind[string]{name: "role", example: `"approver@production" or "viewer"`, parse: func(s string) (string, error) {
 		role, environment, scoped := strings.Cut(s, "@")
-		if name, service, _ := strings.Cut(environment, "/"); role == "reader" && name != "*" && serviceID.MatchString(service) {
+		if name, service, _ := strings.Cut(environment, "/"); role == "reader" && name != "*" && serviceID().MatchString(service) {
 			environment = name
 		}
-		invalidScope := scoped && !environmentName.MatchString(environment) && environment != "*"
+		invalidScope := scoped && !environmentName().MatchString(environment) && environment != "*"
 		if !slices.Contains(strings.Split(roles, ", "), role) || invalidScope {
 			return "", parseError("is none of " + roles + ", alone or with @ and an environment")
 		}

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"net"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 )
 
@@ -46,7 +46,7 @@ func (c *Config) checkRepository() (problems Problems) {
 	return problems
 }
 
-var environmentName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+var environmentName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
 func (c *Config) checkEnvironments() (problems Problems) {
 	environments := c.GitOps.EnvironmentList()
@@ -61,7 +61,7 @@ func (c *Config) checkEnvironments() (problems Problems) {
 		if e.Name == c.GitOps.Watcher.Environment {
 			key = "GitOps.Watcher.Environment"
 		}
-		if !environmentName.MatchString(e.Name) || strings.EqualFold(e.Name, "common") {
+		if !environmentName().MatchString(e.Name) || strings.EqualFold(e.Name, "common") {
 			problems = append(problems, c.problem(key,
 				`%q cannot be an environment; use letters, digits, ".", "_" and "-", at most 63, and not "common"`, e.Name))
 		}
@@ -103,14 +103,14 @@ func (c *Config) checkPolicies() (problems Problems) {
 	return problems
 }
 
-var nodeName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+var nodeName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
 func (c *Config) checkCluster() (problems Problems) {
-	if !nodeName.MatchString(c.Cluster.NodeID) {
+	if !nodeName().MatchString(c.Cluster.NodeID) {
 		problems = append(problems, c.problem("Cluster.NodeId",
 			`%q cannot be a node's name; use letters, digits, ".", "_" and "-", at most 63`, c.Cluster.NodeID))
 	}
-	if !clusterName.MatchString(c.Cluster.Name) {
+	if !clusterName().MatchString(c.Cluster.Name) {
 		problems = append(problems, c.problem("Cluster.Name",
 			`%q cannot be a cluster's name; use lower-case letters, digits and "-", at most 63`, c.Cluster.Name))
 	}
@@ -134,7 +134,7 @@ func (c *Config) checkCluster() (problems Problems) {
 
 // clusterName matches DNS labels, because the name becomes a part of the names
 // in certificates.
-var clusterName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
+var clusterName = lazyregexp.New(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
 func (c *Config) checkTLS() (problems Problems) {
 	require := func(section, key, value string) {

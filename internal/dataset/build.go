@@ -74,12 +74,16 @@ func (c *Cache) schedule(ctx context.Context, key string, j *job, e *entry) (x *
 	if e.shortages > 0 {
 		slot.Memory = j.Memory
 	}
-	if j.Spec.Size() <= smallBytes {
+	if j.isSmall() {
 		slot.Class = scheduler.Small
 	}
 	for attempt := 1; ; attempt++ {
 		err = c.config.Jobs.Run(ctx, slot, func(ctx context.Context) (err error) {
 			x, err = c.runImport(ctx, key, j, e)
+			if errors.Is(err, errSharedChild) {
+				j.alone = true
+				x, err = c.runImport(ctx, key, j, e)
+			}
 			return err
 		})
 		if !errors.Is(err, ErrKilled) || attempt == maxAttempts || e.shortages > 0 {
@@ -87,6 +91,7 @@ func (c *Cache) schedule(ctx context.Context, key string, j *job, e *entry) (x *
 		}
 		c.config.Logger.WarnContext(ctx, "an import was killed, and is retried", "data_file", j.Spec.Files[0].Path, "attempt", attempt, "error", err.Error())
 		slot.Memory = j.Memory
+		j.alone = true
 	}
 }
 
@@ -105,6 +110,8 @@ func (c *Cache) runImport(ctx context.Context, key string, j *job, e *entry) (*i
 	}
 	return c.buildInMemory(ctx, m)
 }
+
+func (j *job) isSmall() bool { return j.Spec.Size() <= smallBytes }
 
 func (j *job) isInline() bool {
 	return j.Spec.Type == catalog.TypeGeoJSON && j.Spec.Size() <= inlineBytes
@@ -177,7 +184,7 @@ func (c *Cache) build(ctx context.Context, m *meter, write func([]byte) error) (
 	if c.config.Executable == "" || m.job.isInline() {
 		err = m.job.run(ctx, m)
 	} else {
-		err = m.job.runChild(ctx, c.config.Executable, m, m.report)
+		err = c.runChild(ctx, m.job, m, m.report)
 	}
 	return cmp.Or(m.err, context.Cause(ctx), err)
 }

@@ -62,6 +62,8 @@ type Cache struct {
 	config Config
 	statfs func(directory string) (diskspace.Space, error)
 
+	idle idleChild
+
 	mu      sync.Mutex
 	entries map[string]*entry // by key; nil when the cache is closed
 	// retired have lost their files, but may still be served. A removal has to reach them.
@@ -111,6 +113,7 @@ func NewCache(config Config) *Cache {
 	}
 	return &Cache{
 		config: config, statfs: diskspace.Of, entries: map[string]*entry{},
+		idle:    idleChild{timeout: idleTimeout},
 		columns: columnQueue{blocked: map[columnID]time.Time{}},
 	}
 }
@@ -236,6 +239,7 @@ func (c *Cache) heapBytes() (size int64) {
 
 // Close ends the imports and builds, and waits for them. The files stay, and open indexes can be used until they are closed.
 func (c *Cache) Close() {
+	defer c.idle.close()
 	c.mu.Lock()
 	entries := c.entries
 	for _, e := range slices.AppendSeq(c.retired, maps.Values(entries)) {

@@ -66,6 +66,8 @@ type job struct {
 	Paths []string
 	// Memory limits a child process, in bytes.
 	Memory int64
+	// alone gives it a child of its own.
+	alone bool
 }
 
 // invalid returns an error about the files as a whole.

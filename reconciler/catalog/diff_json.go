@@ -3,8 +3,9 @@ package catalog
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // FieldChange is a field with its two values. A value is empty if the field is not there. It never has a secret.
@@ -67,7 +68,7 @@ func flatten(into map[string]json.RawMessage, path string, value []byte) {
 	}
 }
 
-var secretName = regexp.MustCompile(`(?i)pass|pwd|secret|token|key|credential|pin\b`)
+var secretName = lazyregexp.New(`(?i)pass|pwd|secret|token|key|credential|pin\b`)
 
 // settingValues compares two values of a setting. Plans reach chats and pull requests, and any text in a setting that this
 // program does not know may be a secret: of those, only numbers and switches are shown.
@@ -75,7 +76,7 @@ func settingValues(name string, before, after any) []FieldChange {
 	_, wasUnknown := before.(json.RawMessage)
 	_, isUnknown := after.(json.RawMessage)
 	return diffJSON([]byte(valueText(before)), []byte(valueText(after)), func(field string, value []byte) bool {
-		return (wasUnknown || isUnknown) && (strings.Contains(string(value), `"`) || secretName.MatchString(name+"."+field))
+		return (wasUnknown || isUnknown) && (strings.Contains(string(value), `"`) || secretName().MatchString(name+"."+field))
 	})
 }
 

@@ -1,11 +1,11 @@
 package catalog
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // rehosted are the public layers of a rollback's target that are public now, and differ only in their database hosts.
@@ -75,22 +75,22 @@ func (h rehosted) exempt(r exposure.Restriction) exposure.Restriction {
 
 var (
 	// connectionURL matches the scheme with the credentials, the hosts, the database and the parameters.
-	connectionURL = regexp.MustCompile(`^(postgres(?:ql)?://(?:[^/?]*@)?)[^/?]*([^?]*)\??(.*)$`)
+	connectionURL = lazyregexp.New(`^(postgres(?:ql)?://(?:[^/?]*@)?)[^/?]*([^?]*)\??(.*)$`)
 	// semicolonPair and spacePair match one keyword with its value, in Npgsql's and in libpq's style.
-	semicolonPair = regexp.MustCompile(`(?:"[^"]*"|'[^']*'|[^;])+`)
-	spacePair     = regexp.MustCompile(`(?:'(?:\\.|[^'\\])*'|\s*=\s*|\S)+`)
+	semicolonPair = lazyregexp.New(`(?:"[^"]*"|'[^']*'|[^;])+`)
+	spacePair     = lazyregexp.New(`(?:'(?:\\.|[^'\\])*'|\s*=\s*|\S)+`)
 )
 
 // withoutHosts removes from a connection string the hosts, their ports, and the keywords that choose among them.
 func withoutHosts(connection string) string {
 	connection = strings.TrimSpace(connection)
-	if m := connectionURL.FindStringSubmatch(connection); m != nil {
+	if m := connectionURL().FindStringSubmatch(connection); m != nil {
 		parameters := slices.DeleteFunc(strings.Split(m[3], "&"), selectsHost)
 		return m[1] + "host" + m[2] + "?" + strings.Join(parameters, "&")
 	}
-	pairs := semicolonPair.FindAllString(connection, -1)
+	pairs := semicolonPair().FindAllString(connection, -1)
 	if len(pairs) == 1 {
-		pairs = spacePair.FindAllString(connection, -1)
+		pairs = spacePair().FindAllString(connection, -1)
 	}
 	return strings.Join(slices.DeleteFunc(pairs, selectsHost), ";")
 }

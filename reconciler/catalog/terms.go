@@ -3,8 +3,9 @@ package catalog
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // Terms say under which licence data may be used, and who has to be credited. Layers inherit each of the two from their
@@ -77,7 +78,7 @@ func caption(v value) string {
 
 // spdxID matches the form of SPDX ids: a name with a version, or one of the usual ids without. Words such as
 // "proprietary" have no page to link to.
-var spdxID = regexp.MustCompile(`^([A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*-[0-9][A-Za-z0-9.-]*|MIT|ISC|0BSD|Unlicense|CC-PDDC|WTFPL|Zlib)$`)
+var spdxID = lazyregexp.New(`^([A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*-[0-9][A-Za-z0-9.-]*|MIT|ISC|0BSD|Unlicense|CC-PDDC|WTFPL|Zlib)$`)
 
 // license reads an SPDX id, an address, or an object with name and url, as Honua.Server has it.
 func license(v value) License {
@@ -92,7 +93,7 @@ func license(v value) License {
 	case l.Name == "" || isWebAddress(l.URL):
 	case isWebAddress(l.Name):
 		l.URL = l.Name
-	case spdxID.MatchString(l.Name) && !strings.HasPrefix(l.Name, "LicenseRef-"):
+	case spdxID().MatchString(l.Name) && !strings.HasPrefix(l.Name, "LicenseRef-"):
 		l.URL = "https://spdx.org/licenses/" + l.Name + ".html"
 	default:
 		l.URL = ""

@@ -4,15 +4,16 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$`)
+var validName = lazyregexp.New(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$`)
 
 // ValidName reports whether a node or a cluster may have a name: letters, digits, '-', '_' and '.', at most 64.
-func ValidName(name string) bool { return validName.MatchString(name) }
+func ValidName(name string) bool { return validName().MatchString(name) }
 
 // Member is a node that gossip knows. This does not make it a member of the cluster.
 type Member struct {

@@ -6,13 +6,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // maxCollectionDepth limits how deep GeometryCollections can be nested.
@@ -234,12 +234,12 @@ func list[T any](p *parser, item func() T) []T {
 }
 
 // typeWord matches what people and programs write for the type of a GeoJSON object.
-var typeWord = regexp.MustCompile(`(?i)^"(multi|geometry|feature|circular|compound|curve)?[ _]?(point|line|string|linestring|polygon|collection|curve|surface|circle|topology|feature)s?"$`)
+var typeWord = lazyregexp.New(`(?i)^"(multi|geometry|feature|circular|compound|curve)?[ _]?(point|line|string|linestring|polygon|collection|curve|surface|circle|topology|feature)s?"$`)
 
 // DescribeType returns the value of a member "type" for a message. In other JSON that member has data, such as the kind
 // of a shop, so only the names of types are quoted.
 func DescribeType(value []byte) string {
-	if len(value) == 0 || typeWord.Match(value) {
+	if len(value) == 0 || typeWord().Match(value) {
 		return rawjson.Shorten(value)
 	}
 	return "(not a name of GeoJSON)"

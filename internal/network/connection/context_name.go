@@ -2,14 +2,15 @@ package connection
 
 import (
 	"fmt"
-	"regexp"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-var contextNamePattern = regexp.MustCompile(`^[\pL\pN\[][\pL\pN._:@\]-]*$`)
+var contextNamePattern = lazyregexp.New(`^[\pL\pN\[][\pL\pN._:@\]-]*$`)
 
 // CheckContextName fails for a name that a context cannot have.
 func CheckContextName(name string) error {
-	if !contextNamePattern.MatchString(name) {
+	if !contextNamePattern().MatchString(name) {
 		return fmt.Errorf("%q cannot name a context: use letters, digits, '.', '_' and '-'", name)
 	}
 	return nil

@@ -81,14 +81,14 @@ func (p *Process) End() error {
 // State says how the process ended. It is nil before End has returned.
 func (p *Process) State() *os.ProcessState { return p.cmd.ProcessState }
 
-// Dismiss ends a process that got no job.
+// Dismiss closes the input of a process that has no job, and waits for its exit.
 func (p *Process) Dismiss() {
 	in, _, err := p.Pipes()
 	if err != nil {
 		return
 	}
 	_ = in.Close()
-	_ = p.End() // it reports that it got no job
+	_ = p.End() // State tells more
 }
 
 const (

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"regexp"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -77,13 +77,13 @@ func yamlProperty(p catalog.Property) string {
 }
 
 var (
-	plainText = regexp.MustCompile(`^[\pL/]([\pL\pN_./ -]*[\pL\pN_])?$`)
-	keyword   = regexp.MustCompile(`(?i)^(null|true|false|yes|no|on|off|y|n)$`)
+	plainText = lazyregexp.New(`^[\pL/]([\pL\pN_./ -]*[\pL\pN_])?$`)
+	keyword   = lazyregexp.New(`(?i)^(null|true|false|yes|no|on|off|y|n)$`)
 )
 
 // scalar writes a text so that every version of YAML reads it as that text. YAML has the escapes of Go.
 func scalar(text string) string {
-	if plainText.MatchString(text) && !keyword.MatchString(text) {
+	if plainText().MatchString(text) && !keyword().MatchString(text) {
 		return text
 	}
 	return strconv.Quote(text)

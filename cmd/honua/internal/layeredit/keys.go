@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // maxIDBytes keeps descriptions out of the URLs of features.
@@ -18,22 +18,22 @@ const maxIDBytes = 200
 
 // These match the names of columns, as words in lower case.
 var (
-	idName   = regexp.MustCompile(`\b(id|uu?id|guid|uri|ident|identifier|(geo|global|osm|site|stop|station|feature|parcel|asset)id)\b`)
-	codeName = regexp.MustCompile(`\b(key|code|codigo|cd|ref|no|nr|num|number|nummer|numero|fips|iso)\b`)
+	idName   = lazyregexp.New(`\b(id|uu?id|guid|uri|ident|identifier|(geo|global|osm|site|stop|station|feature|parcel|asset)id)\b`)
+	codeName = lazyregexp.New(`\b(key|code|codigo|cd|ref|no|nr|num|number|nummer|numero|fips|iso)\b`)
 	// GIS programs number these columns anew with each export.
-	counterName = regexp.MustCompile(`^(fid|ogc fid|object ?id|oid|row ?id|global ?id)( \d*)?$`)
+	counterName = lazyregexp.New(`^(fid|ogc fid|object ?id|oid|row ?id|global ?id)( \d*)?$`)
 	// Amounts are edited, and contact details are personal, whatever else their names say.
-	unfitName = regexp.MustCompile(`phone|telef|mail|\b(tel|fax|mobile?|cell|contact|ssn|passport|iban|zip|post|postal|house|street|` +
+	unfitName = lazyregexp.New(`phone|telef|mail|\b(tel|fax|mobile?|cell|contact|ssn|passport|iban|zip|post|postal|house|street|` +
 		`area|length|count|total|sum|amount|price|population)\b|^(no|nr|num|number) .`)
-	wordBoundary = regexp.MustCompile(`(\p{Ll})(\p{Lu})`)
-	separators   = regexp.MustCompile(`[^\pL\pN]+`)
+	wordBoundary = lazyregexp.New(`(\p{Ll})(\p{Lu})`)
+	separators   = lazyregexp.New(`[^\pL\pN]+`)
 )
 
 // These match values.
 var (
-	uuidValue     = regexp.MustCompile(`^\{?[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\}?$`)
-	personalValue = regexp.MustCompile(`\S@\S+\.\pL|^(\+\d|\(\d+\))[\d ()./-]{6,}$|^(\d{3}[-. ])?\d{3}[-. ]\d{4}$`)
-	freeText      = regexp.MustCompile(`\pL{2} +\pL{2}`)
+	uuidValue     = lazyregexp.New(`^\{?[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\}?$`)
+	personalValue = lazyregexp.New(`\S@\S+\.\pL|^(\+\d|\(\d+\))[\d ()./-]{6,}$|^(\d{3}[-. ])?\d{3}[-. ]\d{4}$`)
+	freeText      = lazyregexp.New(`\pL{2} +\pL{2}`)
 )
 
 // keyRank says how surely a column's name marks it as the key; lower is better.
@@ -80,7 +80,7 @@ func findKeys(x *index.Index, subjects ...string) (keys []key) {
 	}
 	for _, column := range x.Columns() {
 		name := wordsOf(column.Name)
-		if !slices.Contains([]string{"string", "integer", "uuid"}, column.Type) || unfitName.MatchString(name) {
+		if !slices.Contains([]string{"string", "integer", "uuid"}, column.Type) || unfitName().MatchString(name) {
 			continue
 		}
 		values := surveyValues(x, column.Name)
@@ -101,15 +101,15 @@ func findKeys(x *index.Index, subjects ...string) (keys []key) {
 }
 
 func rankKey(name string, values valueSurvey, subjects []string) keyRank {
-	namedLikeKey := idName.MatchString(name) || codeName.MatchString(name)
-	subject := strings.TrimSpace(codeName.ReplaceAllString(idName.ReplaceAllString(name, ""), ""))
+	namedLikeKey := idName().MatchString(name) || codeName().MatchString(name)
+	subject := strings.TrimSpace(codeName().ReplaceAllString(idName().ReplaceAllString(name, ""), ""))
 	isSubject := slices.ContainsFunc(subjects, func(plural string) bool { return isSingularOf(subject, wordsOf(plural)) })
 	switch {
-	case counterName.MatchString(name):
+	case counterName().MatchString(name):
 		return exportCount
 	case name == "id", isSubject && (namedLikeKey || values.haveDigits): // WARD in the layer wards
 		return ownKey
-	case idName.MatchString(name), values.areUUIDs:
+	case idName().MatchString(name), values.areUUIDs:
 		return someID
 	case namedLikeKey:
 		return someCode
@@ -125,7 +125,7 @@ func isSingularOf(word, name string) bool {
 
 // wordsOf splits a name such as stopId or STOP_ID, and returns "stop id".
 func wordsOf(name string) string {
-	return strings.ToLower(strings.TrimSpace(separators.ReplaceAllString(wordBoundary.ReplaceAllString(name, "$1 $2"), " ")))
+	return strings.ToLower(strings.TrimSpace(separators().ReplaceAllString(wordBoundary().ReplaceAllString(name, "$1 $2"), " ")))
 }
 
 // valueSurvey is what the values of a column say about it as a key.
@@ -150,9 +150,9 @@ func surveyValues(x *index.Index, column string) valueSurvey {
 		}
 		if i < sample {
 			seen[string(id)] = true
-			s.unfit = s.unfit || personalValue.Match(id) || freeText.Match(id)
+			s.unfit = s.unfit || personalValue().Match(id) || freeText().Match(id)
 			s.haveDigits = s.haveDigits && bytes.ContainsAny(id, "0123456789")
-			s.areUUIDs = s.areUUIDs && uuidValue.Match(id)
+			s.areUUIDs = s.areUUIDs && uuidValue().Match(id)
 		}
 		fromZero, fromOne = fromZero && string(id) == strconv.Itoa(i), fromOne && string(id) == strconv.Itoa(i+1)
 	}

@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 const (
@@ -16,9 +17,9 @@ const (
 )
 
 var (
-	namePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+	namePattern = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 	// The last label starts with a letter, so that a mistyped IP address is no DNS name.
-	hostPattern = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
+	hostPattern = lazyregexp.New(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 )
 
 // Node is a member of a cluster.
@@ -39,7 +40,7 @@ func ParseNode(text string) (Node, error) {
 	if !found {
 		return Node{}, fmt.Errorf("%q is not a node: write NAME=HOST or NAME=HOST:PORT, such as node1=10.0.0.1", text)
 	}
-	if !namePattern.MatchString(name) {
+	if !namePattern().MatchString(name) {
 		return Node{}, fmt.Errorf("%q cannot name a node: use up to 63 letters, digits, '.', '_' and '-'", name)
 	}
 	node := Node{Name: name, Host: strings.Trim(endpoint, "[]"), Port: defaultPort, BootstrapExpect: 1}
@@ -62,7 +63,7 @@ func validHost(host string) bool {
 		return ip.Zone() == "" && !ip.IsUnspecified() && !ip.IsMulticast()
 	}
 	isRole := strings.HasSuffix(host, ".honua") // see tlsfiles.ServerRole
-	return len(host) <= 253 && hostPattern.MatchString(host) && !isRole
+	return len(host) <= 253 && hostPattern().MatchString(host) && !isRole
 }
 
 // Ports are the ports on which a node listens.

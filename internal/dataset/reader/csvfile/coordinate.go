@@ -2,13 +2,13 @@ package csvfile
 
 import (
 	"bytes"
-	"regexp"
 	"strconv"
 	"strings"
 
 	runewidth "golang.org/x/text/width"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // coordinate is the value of a cell in the column x or y.
@@ -43,11 +43,11 @@ func (c *coordinate) read(text []byte, mark byte, hemispheres string) {
 	}
 }
 
-var anglePattern = regexp.MustCompile(`^([-NSEW]?) ?([\d.,]{1,20}) ?(?:[°º] ?(?:([\d.,]{1,20}) ?['′’] ?(?:([\d.,]{1,20}) ?(?:["″”]|''))?)?)? ?([NSEW]?)$`)
+var anglePattern = lazyregexp.New(`^([-NSEW]?) ?([\d.,]{1,20}) ?(?:[°º] ?(?:([\d.,]{1,20}) ?['′’] ?(?:([\d.,]{1,20}) ?(?:["″”]|''))?)?)? ?([NSEW]?)$`)
 
 // angle reads degrees as people type them: 48.2°, 48.2 N or 48°12'30"N, also in the wide digits of East Asia.
 func angle(text []byte, hemispheres string) (float64, bool) {
-	parts := anglePattern.FindSubmatch(runewidth.Fold.Bytes(text))
+	parts := anglePattern().FindSubmatch(runewidth.Fold.Bytes(text))
 	if parts == nil {
 		return 0, false
 	}
@@ -69,9 +69,9 @@ func angle(text []byte, hemispheres string) (float64, bool) {
 	return 0, false
 }
 
-var spacedAngle = regexp.MustCompile(`^\s*([-NSEW]? ?\d{1,3})[ :](\d{1,2})[ :](\d{1,2}(?:[.,]\d+)?) ?([NSEW]?)\s*$`)
+var spacedAngle = lazyregexp.New(`^\s*([-NSEW]? ?\d{1,3})[ :](\d{1,2})[ :](\d{1,2}(?:[.,]\d+)?) ?([NSEW]?)\s*$`)
 
 // withSigns writes an angle like 48 12 30 N with the signs for degrees, minutes and seconds. Other texts stay as they are.
 func withSigns(text []byte) []byte {
-	return spacedAngle.ReplaceAll(text, []byte(`${1}°${2}'${3}"${4}`))
+	return spacedAngle().ReplaceAll(text, []byte(`${1}°${2}'${3}"${4}`))
 }

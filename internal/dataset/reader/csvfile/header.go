@@ -5,11 +5,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // sampleRows is the number of rows in which the header is looked for, and the number after it that show which columns have
@@ -100,11 +100,13 @@ func (t *table) namesGeometry(names []string) bool {
 	return len(pairs(names)) > 0 || slices.ContainsFunc(names, isGeometryName)
 }
 
-var twoCoordinates = regexp.MustCompile(`\d[.,]\d+[°NSEW ]*[,;|\s]+[-NSEW]?\d+[.,]\d|\d°\s*\d`)
+var twoCoordinates = lazyregexp.New(`\d[.,]\d+[°NSEW ]*[,;|\s]+[-NSEW]?\d+[.,]\d|\d°\s*\d`)
 
 // hasCoordinates reports whether a row has coordinates that are no cells of their own: they are in one column, or the
 // delimiter is wrong.
-func (h *header) hasCoordinates() bool { return twoCoordinates.MatchString(strings.Join(h.names, ",")) }
+func (h *header) hasCoordinates() bool {
+	return twoCoordinates().MatchString(strings.Join(h.names, ","))
+}
 
 // isRepeated reports whether a row is the header again, as in files that were joined.
 func (h *header) isRepeated(cells [][]byte) bool {

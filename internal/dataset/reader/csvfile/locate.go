@@ -3,13 +3,13 @@ package csvfile
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // location says which columns have the geometry: x and y, or wkt. The others are -1.
@@ -115,10 +115,10 @@ func (t *table) geometryColumns() (found []location) {
 }
 
 // geometryStart matches the beginning of well-known text, of well-known binary in hexadecimal digits, and of GeoJSON.
-var geometryStart = regexp.MustCompile(`(?i)^\s*((SRID=\d+;)?((MULTI)?(POINT|LINESTRING|POLYGON|CURVE|SURFACE)|GEOMETRYCOLLECTION|CIRCULARSTRING|COMPOUNDCURVE|CURVEPOLYGON)` +
+var geometryStart = lazyregexp.New(`(?i)^\s*((SRID=\d+;)?((MULTI)?(POINT|LINESTRING|POLYGON|CURVE|SURFACE)|GEOMETRYCOLLECTION|CIRCULARSTRING|COMPOUNDCURVE|CURVEPOLYGON)` +
 	`\s*Z?M?\s*(\(|EMPTY)|010[1-7]0000[0-9A-F]{34}|\{.*"coordinates")`)
 
-func isGeometry(text []byte) bool { return geometryStart.Match(text[:min(len(text), 80)]) }
+func isGeometry(text []byte) bool { return geometryStart().Match(text[:min(len(text), 80)]) }
 
 func isGeometryName(name string) bool {
 	switch strings.Join(words(name), "") {

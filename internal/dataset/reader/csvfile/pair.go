@@ -2,10 +2,10 @@ package csvfile
 
 import (
 	"bytes"
-	"regexp"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // splitPair returns the two coordinates of a cell such as "48.85, 2.35" or "(48,85; 2,35)", in their order.
@@ -36,8 +36,8 @@ func (t *table) isPair(cells [][]byte) bool {
 }
 
 var (
-	eastFirstName  = regexp.MustCompile(`(lon|lng|long|longitude)lat|east(ing)?north`)
-	northFirstName = regexp.MustCompile(`lat(itude)?(lon|lng)|north(ing)?east`)
+	eastFirstName  = lazyregexp.New(`(lon|lng|long|longitude)lat|east(ing)?north`)
+	northFirstName = lazyregexp.New(`lat(itude)?(lon|lng)|north(ing)?east`)
 )
 
 // orderOfPair says which coordinate comes first in a column, and whether its name says so. Otherwise degrees begin with the
@@ -46,9 +46,9 @@ var (
 func (t *table) orderOfPair(name string) (eastFirst, named bool) {
 	joined := strings.Join(words(name), "")
 	switch {
-	case eastFirstName.MatchString(joined):
+	case eastFirstName().MatchString(joined):
 		return true, true
-	case northFirstName.MatchString(joined):
+	case northFirstName().MatchString(joined):
 		return false, true
 	}
 	return t.projected, false

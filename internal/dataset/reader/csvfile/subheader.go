@@ -3,19 +3,19 @@ package csvfile
 import (
 	"bytes"
 	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // maxSubheaders limits the rows of units, tags or types below a header.
 const maxSubheaders = 3
 
 // annotation matches what stands below the name of a column: an HXL tag, a unit, or a type.
-var annotation = regexp.MustCompile(`(?i)^(#[a-z].*|\[[^\d\]][^\]]*\]|\([^\d)][^)]*\)|(decimal[ _]?|dezimal)?(deg|grad|°).{0,20}|dd|[kc]?m|ft|feet|met(er|re)s?|` +
+var annotation = lazyregexp.New(`(?i)^(#[a-z].*|\[[^\d\]][^\]]*\]|\([^\d)][^)]*\)|(decimal[ _]?|dezimal)?(deg|grad|°).{0,20}|dd|[kc]?m|ft|feet|met(er|re)s?|` +
 	`wgs ?84|epsg:\d+|lat(itude)?|lon(g|gitude)?|number|numeric|decimal|float|double|real|wkt|geometry)$`)
 
 // skipSubheaders leaves out the rows between the header and the data. Each would be a feature without a geometry, and make
@@ -48,7 +48,7 @@ func (t *table) isSubheader(row [][]byte, below [][][]byte) bool {
 	if t.at.wkt >= 0 {
 		positions = []int{t.at.wkt}
 	}
-	if !slices.ContainsFunc(positions, func(i int) bool { return !annotation.Match(row[i]) }) {
+	if !slices.ContainsFunc(positions, func(i int) bool { return !annotation().Match(row[i]) }) {
 		return true
 	}
 	filled := false
@@ -58,7 +58,7 @@ func (t *table) isSubheader(row [][]byte, below [][][]byte) bool {
 			continue
 		case isNumber(text), isGeometry(text), slices.Contains(positions, i) && bytes.ContainsAny(text, "0123456789"):
 			return false
-		case !annotation.Match(text) && !hasOnlyNumbers(below, i):
+		case !annotation().Match(text) && !hasOnlyNumbers(below, i):
 			return false
 		}
 		filled = true

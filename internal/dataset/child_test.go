@@ -1,0 +1,112 @@
+package dataset
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// startSharing returns a cache whose idle child does not time out.
+func (l *lab) startSharing() *Cache {
+	self, err := os.Executable()
+	l.must(err)
+	c := l.start(Config{Executable: self})
+	c.idle.timeout = time.Hour
+	return c
+}
+
+func (l *lab) commitCSV(content string) Spec {
+	spec := l.commit(content)
+	spec.Type = catalog.TypeCSV
+	return spec
+}
+
+// importRow imports a file in a child, and compares its index with the one that this process builds.
+func (l *lab) importRow(c *Cache, n int) {
+	l.Helper()
+	spec := l.commitCSV(fmt.Sprintf("n%d,lon,lat\n%[1]d,7.5,51.5\n", n))
+	got, err := os.ReadFile(l.open(c, spec).Path())
+	l.must(err)
+	own := &lab{T: l.T, data: l.data, indexes: l.TempDir()}
+	want, err := os.ReadFile(own.open(own.start(Config{}), spec).Path())
+	l.must(err)
+	if !bytes.Equal(got, want) {
+		l.Errorf("the index of file %d differs", n)
+	}
+}
+
+func TestSmallImportsShareAChildUntilAFileIsFaulty(t *testing.T) {
+	l := newLab(t)
+	c := l.startSharing()
+	l.importRow(c, 1)
+	first := c.idle.child
+	l.importRow(c, 2)
+	if first == nil || c.idle.child != first {
+		t.Fatal("the second file got another child")
+	}
+	if err := c.Import(t.Context(), l.commitCSV("no,coordinates\na,b\n"), nil); !errors.Is(err, ErrInvalid) {
+		t.Errorf("got %v, want ErrInvalid", err)
+	}
+	if c.idle.child != nil || first.process.State() == nil {
+		t.Error("the child outlives a faulty file")
+	}
+}
+
+func TestFileIsRetriedAloneIfASharedChildExits(t *testing.T) {
+	for name, end := range map[string]func(*child) error{
+		"killed":  func(c *child) error { return c.process.Kill() },
+		"failing": func(c *child) error { return c.jobs.Encode("no job") }, // a child of its own would not be retried
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLab(t)
+			c := l.startSharing()
+			l.importRow(c, 1)
+			l.must(end(c.idle.child))
+			l.importRow(c, 2)
+			if c.idle.child != nil {
+				t.Error("the child of the retry is shared")
+			}
+		})
+	}
+}
+
+func TestIdleChildExits(t *testing.T) {
+	for name, end := range map[string]func(*Cache){
+		"at Close": (*Cache).Close,
+		"at its timeout": func(c *Cache) {
+			c.idle.expiry.Reset(0)
+			c.idle.held.Wait()
+		},
+	} {
+		l := newLab(t)
+		c := l.startSharing()
+		l.importRow(c, 1)
+		process := c.idle.child.process
+		end(c)
+		if state := process.State(); state == nil || !state.Success() || c.idle.take() != nil {
+			t.Errorf("%s: %v", name, state)
+		}
+	}
+}
+
+func TestChildIsStartedInAdvanceOnlyAfterACommitThatNeededOne(t *testing.T) {
+	l := newLab(t)
+	c := l.startSharing()
+	l.importRow(c, 1)
+	c.idle.take().stop()
+	c.ExpectCommit()
+	early := c.idle.take()
+	if early == nil {
+		t.Fatal("no child was started")
+	}
+	early.stop()
+	c.ExpectCommit()
+	if c.idle.take() != nil {
+		t.Error("a child was started after a commit without imports")
+	}
+}
