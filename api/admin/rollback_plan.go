@@ -57,7 +57,7 @@ func keepPolicy(r *planning.Request, state *fsm.State, target *fsm.Deployment) {
 
 // keepRestrictions adjusts the plan of a rollback for the layers that stay private.
 func keepRestrictions(r *planning.Request, state *fsm.State, target *fsm.Deployment) {
-	restrictions := planning.RestrictionsAfterRollback(state, state.Environment(r.Environment), target.Digest)
+	restrictions := planning.NewVersions(nil).RestrictionsAfterRollback(state, state.Environment(r.Environment), target.Digest)
 	if kept := r.After.Model.KeptPrivate(restrictions); len(kept) > 0 {
 		layers := planning.ListNames(slices.Sorted(maps.Keys(kept)))
 		r.After.Warnings = append(r.After.Warnings, "kept private, although this version calls them public: "+layers)

@@ -94,7 +94,8 @@ const maxRestoreRestrictions = 192 << 10
 func restoreRestrictions(state, saved *fsm.State) (all []*pb.RestrictionsValue) {
 	size := 0
 	for env := range saved.Environments() {
-		added := &pb.RestrictionsValue{Environment: env.Name, Entries: planning.RollbackRestrictions(state, saved, env.Name, env.Base().Digest)}
+		entries := planning.NewVersions(nil).RollbackRestrictions(state, saved, env.Name, env.Base().Digest)
+		added := &pb.RestrictionsValue{Environment: env.Name, Entries: entries}
 		if size+proto.Size(added) > maxRestoreRestrictions && len(added.GetEntries()) > 0 {
 			added.Entries = []string{catalog.PrivateEnvironment}
 		}

@@ -27,6 +27,12 @@ func (l *Lease) Has(hash string) bool {
 	return l.store.Verify(hash) == nil
 }
 
+// Retain is Has without a look at the disk.
+func (l *Lease) Retain(hash string) bool {
+	l.Add(hash)
+	return l.store.Has(hash)
+}
+
 // Put is like Store.Put, and keeps the file.
 func (l *Lease) Put(size int64, content io.Reader) (string, error) {
 	return l.store.put(l, size, content)

@@ -2,12 +2,9 @@ package checkout
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,7 +20,8 @@ import (
 type Checkout struct {
 	dir    string
 	limits gitsync.Limits
-	data   temporaryStore
+	data   *temporaryStore
+	cache  *catalog.Cache
 	// These cache what Exposures has read.
 	models  map[environmentAt]*catalog.Model
 	private map[environmentAt]bool
@@ -36,7 +34,8 @@ func Open(dir string, limits gitsync.Limits) (*Checkout, error) {
 		return nil, err
 	}
 	return &Checkout{
-		dir: dir, limits: limits, data: temporaryStore(data),
+		dir: dir, limits: limits, cache: catalog.NewCache(nil),
+		data:   &temporaryStore{dir: data, unwritten: map[string][]byte{}},
 		models: map[environmentAt]*catalog.Model{}, private: map[environmentAt]bool{},
 	}, nil
 }
@@ -44,11 +43,14 @@ func Open(dir string, limits gitsync.Limits) (*Checkout, error) {
 // Close deletes the temporary folder.
 func (c *Checkout) Close() { _ = os.RemoveAll(c.DataDirectory()) }
 
-// DataDirectory returns the temporary folder.
-func (c *Checkout) DataDirectory() string { return string(c.data) }
+// DataDirectory returns the temporary folder. A file is certain to be there only after Locate.
+func (c *Checkout) DataDirectory() string { return c.data.dir }
 
 // Locate returns the copy of a data file that was read.
-func (c *Checkout) Locate(file catalog.DataFile) string { return c.data.path(file.SHA256) }
+func (c *Checkout) Locate(file catalog.DataFile) string {
+	_ = c.data.flush(file.SHA256) // if that fails, so does opening the file
+	return c.data.path(file.SHA256)
+}
 
 // Environments returns the sorted names of the environments that exist at any of the revisions, where "" is the files on
 // disk. It fails if there are none, so that a wrong folder cannot pass a check.
@@ -81,16 +83,18 @@ type Version struct {
 	// Files are all files except the Data.
 	Files []catalog.File
 	Data  []catalog.DataFile
+
+	cache *catalog.Cache
 }
 
 // Parse reads the files in the newest dialect.
 func (v *Version) Parse() catalog.Parsed {
-	return catalog.ParseWith(catalog.NewestDialect, v.Environment, v.Files, append(Unread(v.Reading), v.Data...))
+	return v.cache.Parse(catalog.NewestDialect, v.Environment, v.Files, append(Unread(v.Reading), v.Data...))
 }
 
 // Read reads an environment at a revision, or from the files on disk if revision is empty.
 func (c *Checkout) Read(ctx context.Context, revision, environment string) (*Version, error) {
-	return c.read(ctx, revision, environment, Selector{})
+	return c.read(ctx, revision, environment, Selector{Cache: c.cache})
 }
 
 func (c *Checkout) read(ctx context.Context, revision, environment string, selector gitsync.Selector) (*Version, error) {
@@ -99,7 +103,7 @@ func (c *Checkout) read(ctx context.Context, revision, environment string, selec
 		return nil, err
 	}
 	files, data := Split(reading.Files)
-	return &Version{Environment: environment, Reading: reading, Files: files, Data: data}, nil
+	return &Version{Environment: environment, Reading: reading, Files: files, Data: data, cache: c.cache}, nil
 }
 
 // Match reads the files on disk that a new data source with this path would have, as in catalog.DataSource.Files. The
@@ -148,28 +152,4 @@ func (t trialSelector) Select(environment string, files []gitsync.File) gitsync.
 	}
 	selected.Data = append(selected.Data, t...)
 	return selected
-}
-
-// temporaryStore is a folder of files that are named by their hashes. Unlike a node's store it syncs nothing.
-type temporaryStore string
-
-func (s temporaryStore) path(hash string) string { return filepath.Join(string(s), hash) }
-
-func (s temporaryStore) Has(hash string) bool {
-	_, err := os.Stat(s.path(hash))
-	return err == nil
-}
-
-func (s temporaryStore) Put(_ int64, content io.Reader) (string, error) {
-	file, err := os.CreateTemp(string(s), "partial-")
-	if err != nil {
-		return "", err
-	}
-	digest := sha256.New()
-	_, err = io.Copy(io.MultiWriter(file, digest), content)
-	if err := errors.Join(err, file.Close()); err != nil {
-		return "", errors.Join(err, os.Remove(file.Name()))
-	}
-	hash := hex.EncodeToString(digest.Sum(nil))
-	return hash, os.Rename(file.Name(), s.path(hash))
 }

@@ -10,9 +10,8 @@ import (
 )
 
 // Exposures warns of data that are private in a version and public in it or in another environment of the same revision, and the
-// reverse. An environment with errors is left out: its own validation reports them.
-func (c *Checkout) Exposures(ctx context.Context, revision string, version *Version) []catalog.Problem {
-	model := version.Parse().Model
+// reverse. An environment with errors is left out: its own validation reports them. model is that of the version.
+func (c *Checkout) Exposures(ctx context.Context, revision string, version *Version, model *catalog.Model) []catalog.Problem {
 	if model == nil {
 		return nil
 	}
@@ -51,15 +50,15 @@ func (c *Checkout) mentionsPrivate(ctx context.Context, revision, environment st
 	if mentions, known := c.private[key]; known {
 		return mentions
 	}
-	version, err := c.read(ctx, revision, environment, configurationSelector{})
+	version, err := c.read(ctx, revision, environment, configurationSelector{c.cache})
 	mentions := func(f catalog.File) bool { return bytes.Contains(bytes.ToLower(f.Content), []byte("private")) }
 	c.private[key] = err == nil && slices.ContainsFunc(version.Files, mentions)
 	return c.private[key]
 }
 
 // configurationSelector selects no data files.
-type configurationSelector struct{}
+type configurationSelector struct{ cache *catalog.Cache }
 
-func (configurationSelector) Select(environment string, files []gitsync.File) gitsync.Selection {
-	return gitsync.Selection{Configuration: Selector{}.Select(environment, files).Configuration}
+func (s configurationSelector) Select(environment string, files []gitsync.File) gitsync.Selection {
+	return gitsync.Selection{Configuration: Selector{Cache: s.cache}.Select(environment, files).Configuration}
 }

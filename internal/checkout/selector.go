@@ -12,12 +12,14 @@ type Selector struct {
 	// Unnamed also selects the folders for data if no data file is named. Before the fourth format they belong to the
 	// bundle then.
 	Unnamed bool
+	// Cache may be nil.
+	Cache *catalog.Cache
 }
 
 // Select implements gitsync.Selector.
 func (s Selector) Select(environment string, read []gitsync.File) gitsync.Selection {
 	files, _ := Split(read)
-	configuration, data := catalog.NamedFiles(environment, files)
+	configuration, data := s.Cache.NamedFiles(environment, files)
 	return gitsync.Selection{Configuration: configuration, Data: data, DataFolders: s.Unnamed && len(data) == 0}
 }
 

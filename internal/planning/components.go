@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -13,27 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
-
-// ErrNotKept means that a state does not have a bundle.
-var ErrNotKept = errors.New("the bundle is not kept")
-
-// Stored parses a bundle of a state. The digest "" stands for an environment that serves nothing.
-func Stored(state *fsm.State, environment, digest string) (Version, error) {
-	if digest == "" {
-		return Version{}, nil
-	}
-	stored := state.Bundle(digest)
-	if stored == nil {
-		return Version{}, ErrNotKept
-	}
-	b, err := content.Unpack(stored.Compressed, stored.RawSize)
-	if err != nil {
-		return Version{}, err
-	}
-	return VersionOf(environment, "", b)
-}
 
 // Components returns what a version consists of, sorted by name. The digests do not depend on the environment, nor on
 // where something is written.
@@ -95,13 +74,18 @@ func dataDigest(source catalog.DataSource) string {
 	return digest(hashes)
 }
 
-func digest(values ...any) string {
+func digest(values ...any) string { return new(digester).digest(values...) }
+
+// digester computes many digests with one buffer.
+type digester struct{ text []byte }
+
+func (d *digester) digest(values ...any) string {
 	const usualBytes = 512
-	text := make([]byte, 0, usualBytes)
+	d.text = slices.Grow(d.text[:0], usualBytes)
 	for _, value := range values {
-		text = appendValue(text, reflect.ValueOf(value))
+		d.text = appendValue(d.text, reflect.ValueOf(value))
 	}
-	sum := sha256.Sum256(text)
+	sum := sha256.Sum256(d.text)
 	return hex.EncodeToString(sum[:16])
 }
 
@@ -124,9 +108,21 @@ func appendValue(text []byte, v reflect.Value) []byte {
 	case reflect.Pointer:
 		text = appendValue(text, v.Elem())
 	default:
-		text = strconv.AppendQuote(text, formatValue(v))
+		text = appendQuoted(text, formatValue(v))
 	}
 	return append(text, ')')
+}
+
+// appendQuoted is strconv.AppendQuote, with a fast path for strings that need no escapes.
+func appendQuoted(text []byte, s string) []byte {
+	for i := range len(s) {
+		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return strconv.AppendQuote(text, s)
+		}
+	}
+	text = append(text, '"')
+	text = append(text, s...)
+	return append(text, '"')
 }
 
 // formatValue returns fmt.Sprint(v), with a fast path for plain strings. The result is deterministic, because fmt sorts map keys.

@@ -19,16 +19,17 @@ type LayerFingerprint struct {
 func LayerFingerprints(model *catalog.Model) iter.Seq2[string, LayerFingerprint] {
 	return func(yield func(string, LayerFingerprint) bool) {
 		type sourceDigests struct{ definition, data string }
+		var d digester
 		sources := make(map[string]sourceDigests, len(model.DataSources))
 		for _, s := range model.DataSources {
-			sources[s.ID] = sourceDigests{definition: digest(s.Type, s.ConnectionString, s.Options), data: dataDigest(s)}
+			sources[s.ID] = sourceDigests{definition: d.digest(s.Type, s.ConnectionString, s.Options), data: dataDigest(s)}
 		}
 		for _, service := range model.Services {
 			for _, layer := range service.Layers {
 				source := sources[layer.DataSource]
 				layer.DataSource, layer.Field, layer.AccessFile, layer.Checks = "", "", "", nil
-				definition := digest(layer, source.definition)
-				full, _ := strconv.ParseUint(digest(definition, source.data)[:16], 16, 64) // a digest is hexadecimal
+				definition := d.digest(layer, source.definition)
+				full, _ := strconv.ParseUint(d.digest(definition, source.data)[:16], 16, 64) // a digest is hexadecimal
 				if !yield(layer.ID, LayerFingerprint{Definition: definition, Full: full}) {
 					return
 				}

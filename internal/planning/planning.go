@@ -9,7 +9,6 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
@@ -27,19 +26,8 @@ type Version struct {
 	Exposures []catalog.Problem
 	// Dialect is that of its bundle, if it has one.
 	Dialect catalog.Dialect
-}
-
-// VersionOf parses a bundle. The error is its first catalog.Problem.
-func VersionOf(environment, commit string, b content.Bundle) (Version, error) {
-	parsed := b.Parse(environment)
-	v := Version{Commit: commit, Model: parsed.Model, Policy: b.Policy, Dialect: b.Dialect}
-	for _, problem := range parsed.Problems {
-		if problem.Severity == catalog.Error {
-			return Version{}, problem
-		}
-		v.Warnings = append(v.Warnings, problem.Error())
-	}
-	return v, nil
+	// Ignored is the first key about access that this dialect is too old to obey, or zero.
+	Ignored catalog.Problem
 }
 
 // Request says what to plan.

@@ -13,7 +13,7 @@ import (
 // version has one layer of a database, with some more members.
 func version(t *testing.T, layer, settings string) Version {
 	t.Helper()
-	v, err := VersionOf("production", "c1", content.Bundle{Dialect: catalog.NewestDialect, Files: []catalog.File{
+	v, err := NewVersions(nil).Parse("production", content.Bundle{Dialect: catalog.NewestDialect, Files: []catalog.File{
 		{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[
 			{"id":"parcels","title":"P","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,` + layer + `}]}]}`)},
 		{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"pg","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
@@ -48,7 +48,7 @@ func TestWhatAPlanNames(t *testing.T) {
 		return Request{Before: version(t, all, before), After: version(t, all, after)}
 	}
 	about := func(members string) Version {
-		v, err := VersionOf("production", "c1", content.Bundle{Dialect: catalog.NewestDialect, Files: []catalog.File{
+		v, err := NewVersions(nil).Parse("production", content.Bundle{Dialect: catalog.NewestDialect, Files: []catalog.File{
 			{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[],"catalog":{` + members + `}}`)},
 		}})
 		if err != nil {

@@ -34,7 +34,7 @@ func SignedLayers(state *fsm.State, env *fsm.Environment) []SignedLayer {
 	if len(found) == 0 {
 		return nil
 	}
-	active, err := Stored(state, env.Name, env.Active.Digest)
+	active, err := NewVersions(nil).Stored(state, env.Name, env.Active.Digest)
 	if err != nil {
 		return nil // nothing can be planned against it either
 	}

@@ -50,7 +50,7 @@ func Compose(environment string, files []File) Composition {
 
 // ComposeIn is Compose in a given dialect.
 func ComposeIn(dialect Dialect, environment string, files []File) Composition {
-	p := newParser(dialect, environment)
+	p := newParser(nil, dialect, environment)
 	p.index(files)
 	if dialect >= DialectV2 {
 		p.openMetadata()

@@ -45,7 +45,7 @@ type document struct {
 }
 
 // root returns the value of the whole document.
-func (d *document) root() value { return value{doc: d, key: -1, index: -1} }
+func (d *document) root() value { return value{doc: d, index: -1} }
 
 // position turns a byte offset into line and column.
 func (d *document) position(offset int32) Position {
@@ -57,7 +57,8 @@ func (d *document) position(offset int32) Position {
 }
 
 // text returns the decoded text of a string node.
-func (d *document) text(n node) []byte {
+func (d *document) text(at int32) []byte {
+	n := &d.nodes[at]
 	inner := d.content[n.start+1 : n.end-1]
 	if !n.escaped {
 		return inner

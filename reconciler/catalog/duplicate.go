@@ -10,13 +10,13 @@ func (s *scanner) findDuplicates(object int32) {
 	var buffer [smallObject]int32
 	keys := buffer[:0]
 	var seen map[string]bool
-	doc := document{content: s.content}
+	doc := document{content: s.content, nodes: s.nodes}
 	for i := object + 1; i < s.nodes[object].next; i = s.nodes[i+1].next {
-		key := doc.text(s.nodes[i])
+		key := doc.text(i)
 		if seen == nil && len(keys) == smallObject {
 			seen = make(map[string]bool, 4*smallObject)
 			for _, earlier := range keys {
-				seen[string(doc.text(s.nodes[earlier]))] = true
+				seen[string(doc.text(earlier))] = true
 			}
 		}
 		if seen != nil {
@@ -26,7 +26,7 @@ func (s *scanner) findDuplicates(object int32) {
 			seen[string(key)] = true
 			continue
 		}
-		if slices.ContainsFunc(keys, func(earlier int32) bool { return bytes.Equal(doc.text(s.nodes[earlier]), key) }) {
+		if slices.ContainsFunc(keys, func(earlier int32) bool { return bytes.Equal(doc.text(earlier), key) }) {
 			s.duplicates = append(s.duplicates, i)
 		}
 		keys = append(keys, i)
@@ -38,7 +38,6 @@ func (d *document) reportDuplicates() {
 	if len(d.duplicates) == 0 {
 		return
 	}
-	slices.Sort(d.duplicates)
 	d.reportDuplicatesIn(d.root())
 }
 
@@ -50,8 +49,8 @@ func (d *document) reportDuplicatesIn(v value) {
 		}
 	case kindObject:
 		for _, member := range v.members() {
-			if _, found := slices.BinarySearch(d.duplicates, member.key); found {
-				member.failAt(d.nodes[member.key].start, CodeDuplicateKey, "the property is given twice")
+			if _, found := slices.BinarySearch(d.duplicates, member.key()); found {
+				member.failAt(d.nodes[member.key()].start, CodeDuplicateKey, "the property is given twice")
 			}
 			d.reportDuplicatesIn(member)
 		}

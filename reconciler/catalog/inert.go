@@ -60,7 +60,7 @@ func (p *parser) keep(v value, extra map[string]json.RawMessage, known []string)
 	seen := p.effectless[name]
 	if seen == nil {
 		seen = &effectless{first: Problem{
-			Position: v.doc.position(v.doc.nodes[v.key].start), Field: v.path(), Severity: Warning, Code: CodeNoEffect,
+			Position: v.doc.position(v.doc.nodes[v.key()].start), Field: v.path(), Severity: Warning, Code: CodeNoEffect,
 			Message: "has no effect: " + reason,
 		}}
 		p.effectless[name] = seen

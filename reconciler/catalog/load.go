@@ -17,7 +17,7 @@ const byteOrderMark = "\xef\xbb\xbf"
 
 // load parses a file as JSON. If that fails, it reports the problem and ok is false. It first removes what the dialect
 // allows beside strict JSON, such as comments.
-func load(file File, problems *problems) (doc *document, ok bool) {
+func load(cache *Cache, file File, problems *problems) (doc *document, ok bool) {
 	doc = &document{file: file.Path, content: file.Content, problems: problems}
 	if len(file.Content) > maxFile {
 		problems.add(Problem{
@@ -37,36 +37,34 @@ func load(file File, problems *problems) (doc *document, ok bool) {
 	}
 	if isYAML(file.Path) {
 		problems.need(Position{File: file.Path, Line: 1, Column: 1}, "", "a YAML file")
-		if !doc.convert() {
-			return nil, false
-		}
-	} else if problems.dialect >= DialectV2 {
-		var first int
-		doc.content, first = relax(doc.content)
-		if first >= 0 {
-			problems.need(doc.position(int32(first)), "", "a comment or a trailing comma")
-		}
 	}
-	scanned, err := scan(doc.content, problems.dialect >= DialectV2)
-	if err != nil {
-		doc.refuse(err.offset, CodeSyntax, err.message)
+	if !doc.adopt(cache.syntaxOf(file.Path, doc.content, problems.dialect >= DialectV2)) {
 		return nil, false
 	}
-	doc.nodes, doc.duplicates = scanned.nodes, scanned.duplicates
 	doc.reportDuplicates()
 	return doc, true
 }
 
-// convert replaces the YAML content by the same content in JSON.
-func (d *document) convert() bool {
+// adopt completes the document with the syntax of its content. It reports a syntax error, and returns false then.
+func (d *document) adopt(s *syntax) bool {
 	d.source = d.content
-	converted, marks, err := convertYAML(d.source)
-	if err != nil {
+	if err := s.yamlErr; err != nil {
 		d.problems.add(Problem{Position: d.inSource(err.line, err.column), Message: invalidYAML + ": " + err.message, Code: CodeSyntax})
 		return false
 	}
-	d.content, d.marks = converted, marks
-	return true
+	if s.strict != nil {
+		d.content = s.strict
+	}
+	d.marks = s.marks
+	d.nodes = s.nodes
+	d.duplicates = s.duplicates
+	if s.relaxedAt >= 0 {
+		d.problems.need(d.position(int32(s.relaxedAt)), "", "a comment or a trailing comma")
+	}
+	if s.jsonErr != nil {
+		d.refuse(s.jsonErr.offset, CodeSyntax, s.jsonErr.message)
+	}
+	return s.jsonErr == nil
 }
 
 func (d *document) refuse(offset int, code, message string) {

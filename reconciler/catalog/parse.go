@@ -46,7 +46,10 @@ func ParseIn(dialect Dialect, environment string, files []File) Parsed {
 // ParseWith is ParseIn with data files of which only the hash is known. Those without a hash were not read: they are
 // only suggested for misspelt paths.
 func ParseWith(dialect Dialect, environment string, files []File, data []DataFile) Parsed {
-	p := newParser(dialect, environment)
+	return newParser(nil, dialect, environment).parse(files, data)
+}
+
+func (p *parser) parse(files []File, data []DataFile) Parsed {
 	p.index(files)
 	p.indexData(data)
 	p.checkNames()
@@ -75,6 +78,7 @@ func ParseWith(dialect Dialect, environment string, files []File, data []DataFil
 
 // parser is the state of one Parse.
 type parser struct {
+	cache     *Cache // may be nil
 	known     names
 	described map[string]bool
 	inert     map[string]string
@@ -91,6 +95,7 @@ type parser struct {
 	names    map[string]string // column names, which repeat from layer to layer, stored once
 	missing  bool              // the absence of datasources.json has been reported
 
+	sourceFiles    []string        // datasources.json and shared-config.json, as they are named
 	selfDescribing map[string]bool // by folded id: the data sources whose files tell their geometry
 
 	metadata   value                    // the root of metadata.json; without a document if it could not be read
@@ -103,6 +108,7 @@ type parser struct {
 	privateServices map[string]bool // by folded id
 	enforced        value           // the setting with which Honua.Server demands credentials, if it is true
 
+	naming            bool     // named is wanted
 	named             []string // the paths and patterns of data files, from the root of the configuration
 	unread            []string // files that exist, and were not read
 	patterns, matches int      // the numbers of paths with wildcards, and of their files
@@ -113,14 +119,13 @@ type parser struct {
 	ownLayers                   map[string]Position // by folded id, while the common files are read
 }
 
-func newParser(dialect Dialect, environment string) *parser {
+func newParser(cache *Cache, dialect Dialect, environment string) *parser {
 	return &parser{
+		cache:    cache,
 		problems: problems{dialect: dialect},
 		known:    namesOf(dialect), described: described(), inert: inert(),
 		parts: map[string]*serviceParts{}, effectless: map[string]*effectless{}, selfDescribing: map[string]bool{},
 		model:    &Model{Environment: environment, Settings: DefaultSettings()},
-		files:    map[string]File{},
-		data:     map[string]DataFile{},
 		sources:  map[string]int{},
 		services: map[string]Position{},
 		layers:   map[string]Position{},
@@ -133,6 +138,8 @@ func newParser(dialect Dialect, environment string) *parser {
 
 // index sorts the files into those with a meaning and those of which only the digest counts.
 func (p *parser) index(files []File) {
+	p.files = make(map[string]File, len(files))
+	p.data = make(map[string]DataFile, 2*len(files)) // usually each has a data file
 	for _, file := range files {
 		if _, twice := p.files[file.Path]; twice {
 			p.problems.add(Problem{Position: Position{File: file.Path}, Message: "the file is given twice", Code: CodeInvalid})
@@ -145,8 +152,8 @@ func (p *parser) index(files []File) {
 			read[spelling] = true
 		}
 	}
-	for path, file := range p.files {
-		if !read[path] {
+	for _, file := range files { // usually they are sorted already
+		if path := file.Path; !read[path] {
 			sum := sha256.Sum256(file.Content)
 			p.other(DataFile{Path: path, SHA256: hex.EncodeToString(sum[:]), Size: int64(len(file.Content))})
 		}
@@ -174,7 +181,7 @@ func (p *parser) open(path string) (root value, present, ok bool) {
 	if name == "" {
 		return value{}, false, false
 	}
-	doc, ok := load(p.files[name], &p.problems)
+	doc, ok := load(p.cache, p.files[name], &p.problems)
 	if !ok {
 		return value{}, true, false
 	}

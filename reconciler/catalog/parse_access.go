@@ -143,7 +143,7 @@ func (v value) refuseIfHiding(known []string) bool {
 	if advice == "" {
 		return false
 	}
-	v.failAt(v.doc.nodes[v.key].start, CodeUnsupported, "is unknown here and would hide nothing; %s", advice)
+	v.failAt(v.doc.nodes[v.key()].start, CodeUnsupported, "is unknown here and would hide nothing; %s", advice)
 	return true
 }
 

@@ -81,7 +81,7 @@ func (p *parser) check(v value) Check {
 
 // refuseUnknown reports an unknown key as an error: ignoring it would weaken a check.
 func (v value) refuseUnknown(known []string) {
-	v.failAt(v.doc.nodes[v.key].start, CodeInvalid, "unknown key (known: %s)%s", strings.Join(known, ", "), Suggest(v.name(), known))
+	v.failAt(v.doc.nodes[v.key()].start, CodeInvalid, "unknown key (known: %s)%s", strings.Join(known, ", "), Suggest(v.name(), known))
 }
 
 func condition(v value) string {

@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -25,17 +24,19 @@ func InDataFolder(environment, name string) bool {
 
 // DataFiles returns the data files that data sources name, each once, sorted by path.
 func (m *Model) DataFiles() []DataFile {
-	named := map[string]DataFile{}
+	named := make([]DataFile, 0, len(m.DataSources))
 	for i := range m.DataSources {
 		source := &m.DataSources[i]
 		if len(source.Files) == 0 && source.Data.Path != "" { // a model that was not parsed
-			named[source.Data.Path] = source.Data
+			named = append(named, source.Data)
 		}
-		for _, file := range source.Files {
-			named[file.Path] = file
-		}
+		named = append(named, source.Files...)
 	}
-	return slices.SortedFunc(maps.Values(named), func(a, b DataFile) int { return strings.Compare(a.Path, b.Path) })
+	if len(named) == 0 {
+		return nil
+	}
+	slices.SortFunc(named, func(a, b DataFile) int { return strings.Compare(a.Path, b.Path) })
+	return slices.CompactFunc(named, func(a, b DataFile) bool { return a.Path == b.Path })
 }
 
 // other records a file that is not read here.

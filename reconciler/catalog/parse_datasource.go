@@ -9,6 +9,7 @@ import (
 
 // readDataSources reads the environment's data sources, then the shared ones that it does not override.
 func (p *parser) readDataSources() {
+	p.sourceFiles = []string{p.written(DataSourcesPath(p.model.Environment)), p.written(SharedConfigPath)}
 	taken := map[string]Position{}
 	if root, present, ok := p.open(DataSourcesPath(p.model.Environment)); ok {
 		root.require("datasources")
@@ -77,7 +78,7 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 		v.require("type")
 	}
 	p.requirePlace(v)
-	if v.doc.file != p.written(DataSourcesPath(p.model.Environment)) && v.doc.file != p.written(SharedConfigPath) {
+	if !slices.Contains(p.sourceFiles, v.doc.file) {
 		s.Field = v.path()
 	}
 	var connection, file value

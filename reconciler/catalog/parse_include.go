@@ -51,7 +51,7 @@ func (p *parser) openIncludes() (patterns []string) {
 			continue
 		}
 		delete(p.data, name)
-		doc, ok := load(file, &p.problems)
+		doc, ok := load(p.cache, file, &p.problems)
 		switch {
 		case !ok:
 			p.complete = false

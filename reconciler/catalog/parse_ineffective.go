@@ -164,7 +164,7 @@ func (p *parser) checkUnreadFiles(layers map[string]*Layer, served map[string]va
 		if !readable || !isDocument || InDataFolder(p.model.Environment, name) || !mentionsHiding(file.Content) {
 			continue
 		}
-		doc, ok := load(file, &problems{dialect: NewestDialect}) // its own mistakes do not matter
+		doc, ok := load(p.cache, file, &problems{dialect: NewestDialect}) // its own mistakes do not matter
 		if !ok {
 			continue
 		}

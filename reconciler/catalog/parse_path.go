@@ -24,7 +24,11 @@ const (
 // NamedFiles returns the paths and patterns, from the root of the configuration, of the files that an environment's
 // configuration is written in and of its data files, as far as the given files tell. It reports no mistakes.
 func NamedFiles(environment string, files []File) (configuration, data []string) {
-	p := newParser(NewestDialect, environment)
+	return newParser(nil, NewestDialect, environment).namedFiles(files)
+}
+
+func (p *parser) namedFiles(files []File) (configuration, data []string) {
+	p.naming = true
 	for _, name := range p.paths() {
 		configuration = append(configuration, p.spellings(name)...)
 	}
@@ -55,11 +59,8 @@ func (p *parser) readPath(v value, s *DataSource) {
 	if !p.admitPattern(v, name) {
 		return
 	}
-	for _, place := range p.candidatePaths(name) {
-		// The extension decides which sidecars are fetched, because honua layer add does not know the type yet.
-		format, _ := fileformat.ByPath(place)
-		p.named = append(p.named, place)
-		p.named = append(p.named, format.SidecarPaths(int(p.problems.dialect), place)...)
+	if p.naming {
+		p.addNamed(name)
 	}
 	matches, exact := p.find(v, name, s.Type)
 	isPattern := !exact && glob.IsPattern(name)
@@ -77,6 +78,16 @@ func (p *parser) readPath(v value, s *DataSource) {
 		s.Data = p.summary(matches[0].Path, s)
 	default:
 		s.Data = matches[0]
+	}
+}
+
+// addNamed records where the files of a path may be.
+func (p *parser) addNamed(name string) {
+	for _, place := range p.candidatePaths(name) {
+		// The extension decides which sidecars are fetched, because honua layer add does not know the type yet.
+		format, _ := fileformat.ByPath(place)
+		p.named = append(p.named, place)
+		p.named = append(p.named, format.SidecarPaths(int(p.problems.dialect), place)...)
 	}
 }
 
@@ -156,7 +167,7 @@ func (p *parser) find(v value, name, sourceType string) (matches []DataFile, exa
 		}
 	}
 	switch {
-	case len(matches) > 0 || p.problems.full(Error):
+	case len(matches) > 0 || p.naming || p.problems.full(Error):
 	case pattern:
 		v.fail(CodeDangling, "no file matches %s", strings.Join(places, " or "))
 	case path.IsAbs(name):

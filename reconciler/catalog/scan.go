@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"bytes"
 	"fmt"
 	"unicode/utf8"
 )
@@ -48,11 +49,8 @@ func scan(content []byte, comments bool) (*scanner, *syntaxError) {
 // estimate returns about the number of nodes in content. Punctuation in strings counts too, so the result is limited.
 func estimate(content []byte) int {
 	count := 1
-	for _, c := range content {
-		switch c {
-		case ',', ':', '{', '[':
-			count++
-		}
+	for _, c := range []byte(",:{[") {
+		count += bytes.Count(content, []byte{c})
 	}
 	return min(count, len(content)/6+16)
 }

@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"encoding/binary"
+	"math/bits"
 	"strconv"
 	"unicode/utf16"
 )
@@ -8,7 +10,7 @@ import (
 // string reads the string whose opening quote stands at pos.
 func (s *scanner) string() *syntaxError {
 	escaped := false
-	for i := s.pos + 1; i < len(s.content); i++ {
+	for i := plainEnd(s.content, s.pos+1); i < len(s.content); i = plainEnd(s.content, i+1) {
 		c := s.content[i]
 		switch {
 		case c == '"':
@@ -30,6 +32,25 @@ func (s *scanner) string() *syntaxError {
 		}
 	}
 	return s.fail(s.pos, "a string is not closed before the end of the file")
+}
+
+// plainEnd returns the offset of the first quote, backslash or control character from an offset on, or the length.
+func plainEnd(content []byte, i int) int {
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	for ; i+8 <= len(content); i += 8 {
+		// Subtracting n from each byte sets the high bit of the first ASCII byte that is less than n.
+		word := binary.LittleEndian.Uint64(content[i:])
+		quotes := (word ^ ('"' * ones)) - ones
+		backslashes := (word ^ ('\\' * ones)) - ones
+		controls := word - ' '*ones
+		if found := (quotes | backslashes | controls) &^ word & highBits; found != 0 {
+			return i + bits.TrailingZeros64(found)/8
+		}
+	}
+	for i < len(content) && content[i] >= ' ' && content[i] != '"' && content[i] != '\\' {
+		i++
+	}
+	return i
 }
 
 // escape returns the length of the escape sequence that b begins with, or what is wrong with it. Halves of surrogate

@@ -40,7 +40,7 @@ func stateFileNames() []string {
 func ParseStateFile(file File) (StateFile, []Problem) {
 	found := problems{dialect: NewestDialect}
 	p := stateFileParser{known: map[string]int{}}
-	if doc, ok := load(file, &found); ok {
+	if doc, ok := load(nil, file, &found); ok {
 		p.file(doc.root())
 	}
 	slices.SortStableFunc(p.parsed.Deployments, func(a, b StateDeployment) int {

@@ -7,27 +7,29 @@ import (
 	"iter"
 	"math"
 	"strconv"
-	"strings"
 )
 
-// value is a node with its path, so that a problem can name the place and the path.
+// value is a node with its path, so that a problem can name the place and the path. With a fifth field, the
+// compiler would no longer keep it in registers.
 type value struct {
 	doc    *document
 	parent *value
 	at     int32
-	key    int32 // node of the key it stands under, -1 outside objects
 	index  int32 // place in its list, -1 outside lists
 }
 
-func (v value) node() node { return v.doc.nodes[v.at] }
-func (v value) kind() kind { return v.node().kind }
+// key returns the node of the key under which a member of an object stands.
+func (v value) key() int32 { return v.at - 1 }
+
+func (v value) node() *node { return &v.doc.nodes[v.at] }
+func (v value) kind() kind  { return v.node().kind }
 func (v value) raw() []byte {
 	return v.doc.content[v.node().start:v.node().end]
 }
 func (v value) position() Position { return v.doc.position(v.node().start) }
 
 // name returns the property's name as it is written.
-func (v value) name() string { return string(v.doc.text(v.doc.nodes[v.key])) }
+func (v value) name() string { return string(v.doc.text(v.key())) }
 
 // elements returns the values of a list. It reports a value that is no list.
 func (v value) elements() iter.Seq[value] {
@@ -37,7 +39,7 @@ func (v value) elements() iter.Seq[value] {
 		}
 		index := int32(0)
 		for i := v.at + 1; i < v.node().next; i = v.doc.nodes[i].next {
-			if !yield(value{doc: v.doc, parent: &v, at: i, key: -1, index: index}) {
+			if !yield(value{doc: v.doc, parent: &v, at: i, index: index}) {
 				return
 			}
 			index++
@@ -63,7 +65,7 @@ func (v value) members() iter.Seq2[[]byte, value] {
 			return
 		}
 		for i := v.at + 1; i < v.node().next; i = v.doc.nodes[i+1].next {
-			if !yield(v.doc.text(v.doc.nodes[i]), value{doc: v.doc, parent: &v, at: i + 1, key: i, index: -1}) {
+			if !yield(v.doc.text(i), value{doc: v.doc, parent: &v, at: i + 1, index: -1}) {
 				return
 			}
 		}
@@ -80,7 +82,7 @@ func (v value) fields(known []string) iter.Seq2[string, value] {
 			name, i := v.named(string(written), known)
 			if i >= 0 && v.lenient() {
 				if given&(1<<i) != 0 && name != string(written) {
-					member.failAt(v.doc.nodes[member.key].start, CodeDuplicateKey, "the property %s is given twice; case does not tell names apart", name)
+					member.failAt(v.doc.nodes[member.key()].start, CodeDuplicateKey, "the property %s is given twice; case does not tell names apart", name)
 				}
 				given |= 1 << i
 				if name != string(written) {
@@ -124,7 +126,7 @@ func (v value) text() string {
 	if !v.expectKind(kindString) {
 		return ""
 	}
-	return string(v.doc.text(v.node()))
+	return string(v.doc.text(v.at))
 }
 
 // boolean returns true or false, and reports a value that is neither.
@@ -174,24 +176,34 @@ func (v value) require(names ...string) {
 
 // has reports whether the object has the property. From DialectV2 on, its case does not matter, and null counts as
 // missing.
-func (v value) has(name string) bool { return v.get(name).doc != nil }
+func (v value) has(name string) bool { return v.find(name) > 0 }
 
 // get returns the property of an object, or the zero value if has returns false for it.
 func (v value) get(name string) value {
-	if v.doc == nil || v.kind() != kindObject {
+	at := v.find(name)
+	if at == 0 {
 		return value{}
 	}
+	return value{doc: v.doc, parent: new(v), at: at, index: -1}
+}
+
+// find returns the node of a property's value, or 0.
+func (v value) find(name string) int32 {
+	if v.doc == nil || v.kind() != kindObject {
+		return 0
+	}
+	lenient := v.lenient()
 	for i := v.at + 1; i < v.node().next; i = v.doc.nodes[i+1].next {
-		written := v.doc.text(v.doc.nodes[i])
+		written := v.doc.text(i)
 		matches := string(written) == name
-		if v.lenient() {
-			matches = strings.EqualFold(string(written), name) && v.doc.nodes[i+1].kind != kindNull
+		if lenient {
+			matches = (matches || bytes.EqualFold(written, []byte(name))) && v.doc.nodes[i+1].kind != kindNull
 		}
 		if matches {
-			return value{doc: v.doc, parent: &v, at: i + 1, key: i, index: -1}
+			return i + 1
 		}
 	}
-	return value{}
+	return 0
 }
 
 // missing reports a problem about a property that the object does not have.
@@ -206,7 +218,7 @@ func (v value) missing(name, message string) {
 func (v value) keep(extra map[string]json.RawMessage, known []string) map[string]json.RawMessage {
 	if !v.refuseIfHiding(known) && !v.doc.problems.full(Warning) {
 		v.doc.problems.add(Problem{
-			Position: v.doc.position(v.doc.nodes[v.key].start), Field: v.path(), Severity: Warning, Code: CodeUnknownProperty,
+			Position: v.doc.position(v.doc.nodes[v.key()].start), Field: v.path(), Severity: Warning, Code: CodeUnknownProperty,
 			Message: "unknown property, kept as it is" + Suggest(v.name(), known),
 		})
 	}
@@ -261,6 +273,6 @@ func (v value) path() string {
 	case v.index >= 0:
 		return v.parent.path() + "[" + strconv.Itoa(int(v.index)) + "]"
 	default:
-		return join(v.parent.path(), string(v.doc.text(v.doc.nodes[v.key])))
+		return join(v.parent.path(), string(v.doc.text(v.key())))
 	}
 }

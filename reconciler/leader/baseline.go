@@ -27,7 +27,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	}
 	known := w.models[env.Name]
 	if known == nil || known.digest != env.Active.Digest {
-		read, err := readActive(state, env)
+		read, err := readActive(w.versions, state, env)
 		if err != nil {
 			return &baseline{digest: env.Active.Digest, dialect: dialect}, err
 		}
@@ -57,7 +57,7 @@ func retainedPolicy(env *fsm.Environment) string {
 	return cmp.Or(env.Active.Policy.Digest(), "settings")
 }
 
-func readActive(state *fsm.State, env *fsm.Environment) (*baseline, error) {
+func readActive(versions *planning.Versions, state *fsm.State, env *fsm.Environment) (*baseline, error) {
 	stored := state.Bundle(env.Active.Digest)
 	if stored == nil {
 		return nil, fmt.Errorf("%w: its bundle is missing", errActiveUnreadable)
@@ -66,17 +66,13 @@ func readActive(state *fsm.State, env *fsm.Environment) (*baseline, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, err)
 	}
-	b := &baseline{digest: env.Active.Digest, policy: active.Policy}
-	parsed := active.Parse(env.Name)
-	if parsed.Model == nil {
-		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, parsed.Problems[0])
+	version, err := versions.Stored(state, env.Name, stored.Digest)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, err)
 	}
-	b.model = parsed.Model
-	for _, problem := range parsed.Problems {
-		b.warnings = append(b.warnings, problem.Error())
-	}
+	b := &baseline{digest: stored.Digest, policy: version.Policy, model: version.Model, warnings: version.Warnings}
 	if len(active.Data) > 0 {
-		_, patterns := catalog.NamedFiles(env.Name, active.Files)
+		_, patterns := versions.Files().NamedFiles(env.Name, active.Files)
 		b.patterns = strings.Join(patterns, "\n")
 	}
 	for _, file := range active.Files {

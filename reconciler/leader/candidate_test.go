@@ -181,7 +181,7 @@ func TestActiveContentThatCannotBeRead(t *testing.T) {
 	broken := r.candidate("c1", "{")
 	r.upload(broken)
 	for name, digest := range map[string]string{"missing": "none", "broken": broken.Digest} {
-		if _, err := readActive(r.store.State(), &fsm.Environment{Name: "prod", Active: &fsm.Active{Digest: digest}}); !errors.Is(err, errActiveUnreadable) {
+		if _, err := readActive(nil, r.store.State(), &fsm.Environment{Name: "prod", Active: &fsm.Active{Digest: digest}}); !errors.Is(err, errActiveUnreadable) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -75,6 +76,8 @@ type Config struct {
 	CheckRows func(ctx context.Context, state *fsm.State, env *fsm.Environment) []string
 	// WithoutAuth means that nobody can sign in at this node. Private layers then fail before anybody is asked to approve them.
 	WithoutAuth bool
+	// Versions caches what is parsed. The node half shares and prunes it. It may be nil.
+	Versions *planning.Versions
 }
 
 // ErrConfig means that a Config is incomplete.

@@ -13,16 +13,16 @@ import (
 
 // corrections returns the waiting deployments that give an audience something which a newer commit withholds (I21). If a
 // bundle cannot be read, its deployment counts as corrected.
-func corrections(state *fsm.State, env *fsm.Environment, waiting []string, commit, digest string) (found []*pb.CorrectionValue) {
+func corrections(versions *planning.Versions, state *fsm.State, env *fsm.Environment, waiting []string, commit, digest string) (found []*pb.CorrectionValue) {
 	if len(waiting) == 0 || !state.FormatEnabled(fsm.FifthFormat) {
 		return nil
 	}
-	active, activeErr := planning.Stored(state, env.Name, activeDigest(env))
-	newest, newestErr := planning.Stored(state, env.Name, digest)
+	active, activeErr := versions.Stored(state, env.Name, activeDigest(env))
+	newest, newestErr := versions.Stored(state, env.Name, digest)
 	served := active.Model.Restricted(state.Restrictions(env.Name))
 	for _, id := range waiting {
 		withheld := []string{"what cannot be compared"}
-		if version, err := planning.Stored(state, env.Name, state.Deployment(id).Digest); err == nil && activeErr == nil && newestErr == nil {
+		if version, err := versions.Stored(state, env.Name, state.Deployment(id).Digest); err == nil && activeErr == nil && newestErr == nil {
 			withheld = catalog.Withheld(served, version.Model, newest.Model)
 		}
 		if len(withheld) > 0 {
@@ -37,7 +37,7 @@ func corrections(state *fsm.State, env *fsm.Environment, waiting []string, commi
 
 // correctionOf returns what the newest planned commit withholds of a waiting deployment, or nil. That commit counts also if
 // it was rejected or cancelled, because the branch still has it.
-func correctionOf(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) *pb.CorrectionValue {
+func correctionOf(versions *planning.Versions, state *fsm.State, env *fsm.Environment, d *fsm.Deployment) *pb.CorrectionValue {
 	newest := state.Deployment(env.CurrentID)
 	for _, id := range env.Waiting {
 		if other := state.Deployment(id); newest == nil || other.Ordinal > newest.Ordinal || state.Bundle(newest.Digest) == nil {
@@ -47,7 +47,7 @@ func correctionOf(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) *pb
 	if newest == nil || newest.Ordinal <= d.Ordinal || state.Bundle(newest.Digest) == nil {
 		return nil
 	}
-	if found := corrections(state, env, []string{d.ID}, newest.Commit, newest.Digest); len(found) > 0 {
+	if found := corrections(versions, state, env, []string{d.ID}, newest.Commit, newest.Digest); len(found) > 0 {
 		return found[0]
 	}
 	return nil

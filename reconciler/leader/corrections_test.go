@@ -200,14 +200,14 @@ func TestI21CorrectionInANewPlan(t *testing.T) {
 	r.approve(older)
 	newer := r.record("c3", "roads", "parks:private", "wells")
 	state, env := r.store.State(), *r.env()
-	if found := correctionOf(state, &env, r.deployment(older)); found != nil {
+	if found := correctionOf(nil, state, &env, r.deployment(older)); found != nil {
 		t.Errorf("parks are public already: %v", found)
 	}
 	env.Active = nil
-	if found := correctionOf(state, &env, r.deployment(older)); !strings.Contains(found.GetSummary(), "c3 withholds what this one would publish: parks") {
+	if found := correctionOf(nil, state, &env, r.deployment(older)); !strings.Contains(found.GetSummary(), "c3 withholds what this one would publish: parks") {
 		t.Errorf("against another base: %v", found)
 	}
-	if found := correctionOf(state, &env, r.deployment(newer)); found != nil {
+	if found := correctionOf(nil, state, &env, r.deployment(newer)); found != nil {
 		t.Errorf("the newest one corrects itself: %v", found)
 	}
 }

@@ -17,15 +17,15 @@ const maxActivationBytes = 256 << 10
 
 // addLayers adds the layers of an operation's bundle to its activation, so that the state knows when each last changed. If
 // the bundle cannot be read or has too many layers, it is activated without times.
-func addLayers(m *pb.Activate, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
+func addLayers(m *pb.Activate, versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
 	if !state.FormatEnabled(fsm.FifthFormat) {
 		return
 	}
-	next, err := planning.Stored(state, env.Name, op.Digest)
+	next, err := versions.Stored(state, env.Name, op.Digest)
 	if err != nil || next.Model == nil {
 		return
 	}
-	sameData := layersWithSameData(state, env, op)
+	sameData := layersWithSameData(versions, state, env, op)
 	for id, fingerprint := range planning.LayerFingerprints(next.Model) {
 		layer := &pb.LayerValue{Fingerprint: fingerprint.Full}
 		if active, ok := sameData[id]; ok && active.Definition == fingerprint.Definition {
@@ -40,7 +40,7 @@ func addLayers(m *pb.Activate, state *fsm.State, env *fsm.Environment, op *fsm.O
 
 // layersWithSameData returns the active layers whose files a deployment replaces without changing any visible feature. A new
 // time would tell readers that hidden rows have changed. A rollback has no comparison of features, so it has no such layers.
-func layersWithSameData(state *fsm.State, env *fsm.Environment, op *fsm.Operation) map[string]planning.LayerFingerprint {
+func layersWithSameData(versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) map[string]planning.LayerFingerprint {
 	d := state.Deployment(op.TargetID)
 	if op.Kind != fsm.Deploy || d == nil || d.Base == nil || d.Base.Digest != activeDigest(env) {
 		return nil
@@ -58,7 +58,7 @@ func layersWithSameData(state *fsm.State, env *fsm.Environment, op *fsm.Operatio
 	if len(same) == 0 {
 		return nil
 	}
-	active, err := planning.Stored(state, env.Name, d.Base.Digest)
+	active, err := versions.Stored(state, env.Name, d.Base.Digest)
 	if err != nil || active.Model == nil {
 		return nil
 	}

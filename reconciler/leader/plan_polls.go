@@ -96,8 +96,11 @@ func (c *Candidate) isBusy(in *Inputs, env *fsm.Environment) bool {
 	if !c.inProgress() && len(c.Data) == 0 && len(c.Encoded) <= uploadsAtOnce {
 		return false
 	}
-	transfers := slices.ContainsFunc(c.Data, func(f catalog.DataFile) bool { return !in.State.DataReplicated(f.SHA256, in.Voters) })
-	return (c.inProgress() || transfers || len(c.Encoded) > uploadsAtOnce) && c.isUnsettled(in.State, env)
+	if !c.isUnsettled(in.State, env) { // first, because the rest looks at every file
+		return false
+	}
+	transfers := func(f catalog.DataFile) bool { return !in.State.DataReplicated(f.SHA256, in.Voters) }
+	return c.inProgress() || len(c.Encoded) > uploadsAtOnce || slices.ContainsFunc(c.Data, transfers)
 }
 
 // countWaiting counts a poll as a success if every environment that it covers has a commit that waits for a later format

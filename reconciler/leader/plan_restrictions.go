@@ -8,10 +8,10 @@ import (
 
 // changedRestrictions returns the restrictions that an operation lifts when it is activated, and those that it adds beside
 // the ones of its bundle. If that bundle cannot be read, all stay.
-func changedRestrictions(state *fsm.State, env *fsm.Environment, op *fsm.Operation) (lifted []byte, added []string) {
+func changedRestrictions(versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) (lifted []byte, added []string) {
 	stored := state.Restrictions(env.Name)
 	if op.Kind != fsm.Deploy {
-		replaced, added := planning.RollbackRestrictionChanges(state, env, op.Digest)
+		replaced, added := versions.RollbackRestrictionChanges(state, env, op.Digest)
 		if len(replaced) > 0 {
 			lifted = state.LiftedRestrictions(env.Name, func(entry string) bool { return replaced[entry] })
 		}
@@ -20,14 +20,14 @@ func changedRestrictions(state *fsm.State, env *fsm.Environment, op *fsm.Operati
 	if len(stored) == 0 {
 		return nil, nil
 	}
-	next, err := planning.Stored(state, env.Name, op.Digest)
+	next, err := versions.Stored(state, env.Name, op.Digest)
 	if err != nil || next.Model == nil {
 		return nil, nil
 	}
 	if !state.FormatEnabled(fsm.FifthFormat) {
 		return state.LiftedRestrictions(env.Name, next.Model.Lifts()), nil
 	}
-	active, _ := planning.Stored(state, env.Name, activeDigest(env)) // without it, only what is stored is carried on
+	active, _ := versions.Stored(state, env.Name, activeDigest(env)) // without it, only what is stored is carried on
 	lifts, added := catalog.DeploymentRestrictions(stored, active.Model, next.Model)
 	return state.LiftedRestrictions(env.Name, lifts), added
 }

@@ -11,13 +11,13 @@ import (
 )
 
 // addRollbackVerdicts adds to the activation of a rollback what the state machine cannot work out itself.
-func addRollbackVerdicts(m *pb.Activate, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
+func addRollbackVerdicts(m *pb.Activate, versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
 	target := state.Deployment(op.TargetID)
 	if op.Kind != fsm.Rollback || target == nil || !state.FormatEnabled(fsm.SixthFormat) {
 		return
 	}
 	if op.Automatic {
-		m.Reexposed = truncate(planning.ListNames(reexposed(state, env, op)), maxErrorText)
+		m.Reexposed = truncate(planning.ListNames(reexposed(versions, state, env, op)), maxErrorText)
 		return
 	}
 	current := fsm.PolicyInForce(state, env.Name)
@@ -31,14 +31,14 @@ func addRollbackVerdicts(m *pb.Activate, state *fsm.State, env *fsm.Environment,
 
 // reexposed describes the layers in which a rollback shows rows or columns that the active version withdrew, whether by
 // its configuration or by its data files.
-func reexposed(state *fsm.State, env *fsm.Environment, op *fsm.Operation) []string {
-	active, activeErr := planning.Stored(state, env.Name, activeDigest(env))
-	target, targetErr := planning.Stored(state, env.Name, op.Digest)
+func reexposed(versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) []string {
+	active, activeErr := versions.Stored(state, env.Name, activeDigest(env))
+	target, targetErr := versions.Stored(state, env.Name, op.Digest)
 	if activeErr != nil || targetErr != nil {
 		return []string{"any layer (the versions cannot be compared)"}
 	}
 	before := active.Model.Restricted(state.Restrictions(env.Name))
-	after := target.Model.Restricted(planning.RestrictionsAfterRollback(state, env, op.Digest))
+	after := target.Model.Restricted(versions.RestrictionsAfterRollback(state, env, op.Digest))
 	layers := catalog.Reexposed(before, after)
 
 	plan, _ := content.DecodePlan(state.Deployment(op.DeploymentID).Plan) // without it, only the configuration counts

@@ -56,6 +56,7 @@ type poller struct {
 
 func (t *tenure) newPoller(ctx context.Context, settings *fsm.Settings, branch string) *poller {
 	p := &poller{tenure: t, watcher: NewBranchWatcher(settings, branch), stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
+	p.watcher.versions = t.Versions
 	p.watcher.withoutAuth = t.WithoutAuth
 	p.watcher.Compare = func(before, after *catalog.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 		return t.compare(ctx, before, after, open, func(string) {})

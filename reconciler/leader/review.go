@@ -55,7 +55,7 @@ func (w *BranchWatcher) Review(state *fsm.State, r Review, read func(gitsync.Req
 	env, d := state.Environment(r.environment), state.Deployment(r.object)
 	switch {
 	case r.kind == reviewManifest:
-		return manifestCommands(state, r.environment, r.object)
+		return manifestCommands(w.versions, state, r.environment, r.object)
 	case d != nil && r.kind == reviewPlan && state.PlanStale(d):
 		m, err := w.replan(state, env, d, read)
 		return []*pb.Payload{{Command: &pb.Payload_ReplanDeployment{ReplanDeployment: m}}}, err
@@ -67,8 +67,8 @@ func (w *BranchWatcher) Review(state *fsm.State, r Review, read func(gitsync.Req
 	return nil, nil
 }
 
-func manifestCommands(state *fsm.State, environment, digest string) (commands []*pb.Payload, err error) {
-	version, err := planning.Stored(state, environment, digest)
+func manifestCommands(versions *planning.Versions, state *fsm.State, environment, digest string) (commands []*pb.Payload, err error) {
+	version, err := versions.Stored(state, environment, digest)
 	if errors.Is(err, planning.ErrNotKept) {
 		return nil, nil
 	} else if err != nil {

@@ -58,6 +58,7 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 
 		uploadSlot: make(chan struct{}, 1),
 	}
+	t.planner.versions = t.Versions
 	if t.CheckRows != nil {
 		t.planner.rowChecks = map[string]rowCheck{}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -15,25 +16,38 @@ import (
 // errNoBundle means that neither the state nor the disk has a bundle.
 var errNoBundle = errors.New("the content is not there")
 
-// modelFromDisk reads a stored bundle.
-func (n *Node) modelFromDisk(environment, digest string) (*catalog.Model, content.Bundle, error) {
+// openBundle reads a bundle from this node's disk.
+func (n *Node) openBundle(digest string) (content.Bundle, error) {
 	encoded, err := n.bundles.get(digest)
 	if err != nil {
-		return nil, content.Bundle{}, err
+		return content.Bundle{}, err
 	}
-	return parse(environment, encoded)
+	return content.Decode(encoded)
 }
 
-func parse(environment string, encoded []byte) (*catalog.Model, content.Bundle, error) {
-	opened, err := content.Decode(encoded)
+// version returns a version from the cache, or else from the disk.
+func (n *Node) version(environment, digest string) (planning.Version, error) {
+	return n.config.Versions.Get(environment, digest, func() (content.Bundle, error) { return n.openBundle(digest) })
+}
+
+// modelFromDisk always reads the stored bundle.
+func (n *Node) modelFromDisk(environment, digest string) (*catalog.Model, content.Bundle, error) {
+	opened, err := n.openBundle(digest)
 	if err != nil {
 		return nil, opened, err
 	}
-	parsed := opened.Parse(environment)
-	if parsed.Model == nil {
-		return nil, opened, problemError(parsed.Problems)
+	version, err := n.config.Versions.Get(environment, digest, func() (content.Bundle, error) { return opened, nil })
+	return version.Model, opened, err
+}
+
+// parse builds a model that shares no memory with the one that is served.
+func (n *Node) parse(environment string, encoded []byte) (*catalog.Model, error) {
+	opened, err := content.Decode(encoded)
+	if err != nil {
+		return nil, err
 	}
-	return parsed.Model, opened, nil
+	version, err := n.config.Versions.Parse(environment, opened)
+	return version.Model, err
 }
 
 // warnOfUnread logs which parts of a bundle from an earlier release would have another meaning by the present rules.
@@ -43,7 +57,7 @@ func (n *Node) warnOfUnread(environment, digest string, opened content.Bundle) {
 	if opened.Dialect >= catalog.NewestDialect {
 		return
 	}
-	today := opened.ParseIn(catalog.NewestDialect, environment)
+	today := n.config.Versions.Files().Parse(catalog.NewestDialect, environment, opened.Files, opened.Data)
 	warn := func(message, problem string) {
 		n.config.Logger.Warn(message, "environment", environment, "digest", digest, "problem", problem)
 	}

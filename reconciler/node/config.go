@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -90,6 +91,10 @@ type Config struct {
 	Tracer trace.Tracer
 	// IdentifiesReaders means that people can sign in to read private layers. Otherwise the node rejects such layers.
 	IdentifiesReaders bool
+	// ExpectCommit is called after a webhook or a sync, and must not block; optional.
+	ExpectCommit func()
+	// Versions caches what is parsed. If it is nil, the node has a cache of its own.
+	Versions *planning.Versions
 }
 
 // ErrConfig means that a Config is incomplete.

@@ -52,10 +52,11 @@ func TestIndexesAreKeptForVersionsWithData(t *testing.T) {
 	l.activate()
 	l.finish()
 	l.beginWithFile("roads")
-	var versions indexedVersions
-	first := versions.models(l.store.State())
-	if len(first) != 1 || first[0].DataFiles()[0].Size != 5 || !slices.Equal(versions.models(l.store.State()), first) {
-		t.Errorf("%v, then %v", first, versions.models(l.store.State()))
+	n := l.open()
+	defer n.Close()
+	first := n.indexedModels(l.store.State())
+	if len(first) != 1 || first[0].DataFiles()[0].Size != 5 || !slices.Equal(n.indexedModels(l.store.State()), first) {
+		t.Errorf("%v, then %v", first, n.indexedModels(l.store.State()))
 	}
 }
 

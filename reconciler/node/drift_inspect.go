@@ -147,7 +147,7 @@ func (n *Node) inspectCatalog(ctx context.Context, s Serving, encoded []byte) []
 	if known := n.compared[s.Environment]; known.digest == s.Digest && n.catalogDifference(s, known.fingerprint) == "" {
 		return nil
 	}
-	model, _, err := parse(s.Environment, encoded)
+	model, err := n.parse(s.Environment, encoded)
 	if err != nil {
 		return []Drift{{Kind: DriftContent, Object: s.Digest, Message: err.Error()}}
 	}
@@ -198,6 +198,7 @@ func (n *Node) rebuild(ctx context.Context, s Serving, model *catalog.Model, fin
 	if !ok || known.Epoch != s.Epoch || known.ActivationIndex != s.ActivationIndex || n.catalogDifference(s, fingerprint) == "" {
 		return false, nil
 	}
+	n.config.Versions.Forget(s.Environment, s.Digest)
 	built, err := n.build(ctx, s.Environment, s.Digest, s.DeploymentID, model)
 	if err != nil {
 		return false, err

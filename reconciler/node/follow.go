@@ -60,8 +60,13 @@ func (n *Node) awaitCaughtUp(ctx context.Context) bool {
 func (n *Node) follow(ctx context.Context) error {
 	data := newPrefetcher(n)
 	defer data.stop()
+	polled := n.config.Store.State().Meta().PollGeneration
 	for {
 		changed, begun := n.config.Store.Changed(), n.config.Now()
+		if requested := n.config.Store.State().Meta().PollGeneration; requested != polled && n.config.ExpectCommit != nil {
+			polled = requested
+			n.config.ExpectCommit()
+		}
 		retry := time.Hour
 		behind, err := n.catchUp(ctx, n.config.Store.State(), data.ready)
 		if err != nil {

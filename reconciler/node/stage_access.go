@@ -3,7 +3,6 @@ package node
 import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // checkAccess returns the reason why this node could not keep what a deployment says about access, or nil. A rollback is
@@ -15,15 +14,11 @@ func (n *Node) checkAccess(environment string, op *fsm.Operation, model *catalog
 	if problems := model.WithoutAuth(); len(problems) > 0 && !n.config.IdentifiesReaders {
 		return problems[0]
 	}
-	encoded, err := n.bundles.get(op.Digest)
+	version, err := n.version(environment, op.Digest)
 	if err != nil {
 		return err
 	}
-	opened, err := content.Decode(encoded)
-	if err != nil || opened.Dialect >= catalog.DialectV4 {
-		return err
-	}
-	ignored := opened.ParseIn(catalog.DialectV4, environment).Ignored
+	ignored := version.Ignored
 	if ignored.Message == "" {
 		return nil
 	}

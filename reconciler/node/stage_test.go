@@ -35,7 +35,7 @@ func TestReasonsOfRefusals(t *testing.T) {
 		t.Error(err)
 	}
 	encoded, _, _ := encodedContent(t, `{"services": [`)
-	if model, _, err := parse("x", encoded); err == nil || model != nil {
+	if model, err := new(Node).parse("x", encoded); err == nil || model != nil {
 		t.Errorf("a broken file became %+v", model)
 	}
 	n := newLab(t).open()

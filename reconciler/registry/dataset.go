@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -58,6 +59,28 @@ func datasets(model *catalog.Model) []Dataset {
 	return found
 }
 
+// unserved returns the datasets of a model, except for those that its environment serves without a fault.
+func (r *Registry) unserved(model *catalog.Model) []Dataset {
+	current, release, ok := r.Current(model.Environment)
+	if !ok {
+		return datasets(model)
+	}
+	defer release()
+	return slices.DeleteFunc(datasets(model), func(d Dataset) bool {
+		served := current.layerWith(d)
+		return served != nil && served.binding.open.Load() != nil && !served.Failing()
+	})
+}
+
+// layerWith returns the layer that has the very same definition and files as a dataset, or nil.
+func (c *Catalog) layerWith(d Dataset) *Layer {
+	layer := c.byID[d.Layer.ID]
+	if layer == nil || !reflect.DeepEqual(layer.definition, d.Layer) || !reflect.DeepEqual(&layer.binding.spec, d.Source) {
+		return nil
+	}
+	return layer
+}
+
 // Prepare builds the missing indexes of a model whose files are on disk, so that neither Build nor a request waits for
 // them. It goes on after a failure, and returns the first one. progress counts bytes, and may be nil.
 func (r *Registry) Prepare(ctx context.Context, model *catalog.Model, progress func(done, total int64)) error {
@@ -71,7 +94,7 @@ func (r *Registry) Prepare(ctx context.Context, model *catalog.Model, progress f
 	var sizes []int64
 	var done, total int64
 	seen := make(map[string]bool)
-	for _, d := range datasets(model) {
+	for _, d := range r.unserved(model) {
 		if key, size := r.config.Importer.Identify(d); !seen[key] {
 			seen[key] = true
 			distinct, sizes, total = append(distinct, d), append(sizes, size), total+size
@@ -99,13 +122,17 @@ func (r *Registry) Prune(keep []*catalog.Model, removed func(sha256 string) bool
 		return nil
 	}
 	var kept []Dataset
-	for _, model := range keep {
-		kept = append(kept, datasets(model)...)
-	}
+	listed := make(map[string]*Catalog) // one for each environment
 	r.mu.Lock()
 	for c := range r.live {
+		listed[c.environment] = c
 		kept = append(kept, datasets(c.model)...)
 	}
 	r.mu.Unlock()
+	for _, model := range keep {
+		c := listed[model.Environment]
+		isListed := func(d Dataset) bool { return c != nil && (c.model == model || c.layerWith(d) != nil) }
+		kept = append(kept, slices.DeleteFunc(datasets(model), isListed)...)
+	}
 	return r.config.Importer.Prune(kept, removed)
 }

@@ -37,6 +37,7 @@ func TestPrepareContinuesUnlessCancelled(t *testing.T) {
 				cancel()
 			}
 		}}}}
+		r.current.Store(&map[string]*Catalog{})
 		if err := r.Prepare(ctx, model, nil); !errors.Is(err, want) || imports != wantImports {
 			t.Errorf("%d imports and %v, want %d and %v", imports, err, wantImports, want)
 		}
@@ -79,6 +80,7 @@ func modelWithFiles(sources ...string) *catalog.Model {
 func TestEachDatasetIsImportedOnce(t *testing.T) {
 	importer := &notingImporter{}
 	r := &Registry{config: Config{Importer: importer}}
+	r.current.Store(&map[string]*Catalog{})
 	var steps []int64
 	err := r.Prepare(t.Context(), modelWithFiles("a", "a", "bad1", "bad2"), func(done, _ int64) { steps = append(steps, done) })
 	if err == nil || !strings.HasSuffix(err.Error(), ": bad1") || !slices.Equal(importer.imported, []string{"a", "bad1", "bad2"}) || !slices.Equal(steps, []int64{10, 20, 30}) {
@@ -89,7 +91,7 @@ func TestEachDatasetIsImportedOnce(t *testing.T) {
 func TestDatasetsOfLiveCatalogsAreKept(t *testing.T) {
 	importer := &notingImporter{}
 	r := &Registry{config: Config{Importer: importer}, live: map[*Catalog]struct{}{{model: modelWithFiles("served")}: {}}}
-	if err := r.Prune([]*catalog.Model{modelWithFiles("retained")}, nil); err != nil || !slices.Equal(importer.kept, []string{"retained", "served"}) {
+	if err := r.Prune([]*catalog.Model{modelWithFiles("retained")}, nil); err != nil || !slices.Equal(importer.kept, []string{"served", "retained"}) {
 		t.Errorf("%q, %v", importer.kept, err)
 	}
 }

@@ -9,10 +9,19 @@ import (
 
 // unchangedFrom maps each layer to the layer of an earlier catalog that reads the same data in the same way.
 func (c *Catalog) unchangedFrom(earlier *Catalog) map[*Layer]*Layer {
-	unchanged := make(map[*Layer]*Layer)
+	unchanged := make(map[*Layer]*Layer, len(c.layers))
+	var was, is demands // reused, because reflection moves them to the heap
+	sameSource := make(map[[2]*binding]bool, len(c.bindings))
 	for _, layer := range c.layers {
 		served := earlier.byID[layer.definition.ID]
-		if served != nil && reflect.DeepEqual(served.demands(), layer.demands()) {
+		if served == nil {
+			continue
+		}
+		was = served.demands()
+		is = layer.demands()
+		sources := [2]*binding{served.binding, layer.binding}
+		sameSource[sources] = sameSource[sources] || reflect.DeepEqual(&was.Source, &is.Source)
+		if sameSource[sources] && reflect.DeepEqual(&was.Layer, &is.Layer) {
 			unchanged[layer] = served
 		}
 	}
@@ -45,8 +54,13 @@ func (l *Layer) inherit(served *Layer) {
 	}
 }
 
-// demands returns the definitions of a layer and its source, without the fields that do not affect how data are read.
-func (l *Layer) demands() [2]any {
+// demands are the definitions of a layer and its source, without the fields that do not affect how data are read.
+type demands struct {
+	Layer  catalog.Layer
+	Source catalog.DataSource
+}
+
+func (l *Layer) demands() demands {
 	layer := *l.definition
 	layer.Pos, layer.Field = catalog.Position{}, ""
 	layer.Title, layer.Description, layer.Terms = "", "", catalog.Terms{}
@@ -58,5 +72,5 @@ func (l *Layer) demands() [2]any {
 	source := l.binding.spec
 	source.Pos, source.Overrides, source.Field = catalog.Position{}, catalog.Position{}, ""
 	source.Description = ""
-	return [2]any{layer, source}
+	return demands{layer, source}
 }

@@ -27,7 +27,8 @@ const (
 func (c *Catalog) warm() {
 	layers := make(map[*binding][]*Layer)
 	for _, l := range c.layers {
-		if _, ok := l.binding.driver.(Warmer); ok {
+		isWarm := l.unchecked && !l.binding.spec.IsDatabase() && l.binding.open.Load() != nil
+		if _, ok := l.binding.driver.(Warmer); ok && !isWarm {
 			layers[l.binding] = append(layers[l.binding], l)
 		}
 	}

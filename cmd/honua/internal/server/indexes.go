@@ -7,7 +7,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 )
@@ -27,31 +26,31 @@ func (srv *Server) newIndexes() *dataset.Cache {
 		Locate: func(file catalog.DataFile) string { return filepath.Join(root, node.DataFolder, file.SHA256) },
 		// The child counts for the node's cgroup, and has to end before the kernel ends them both.
 		MaxMemory: importMemory(cgroupMemory(os.DirFS("/"))), ReserveBytes: indexReserve,
-		Wanted:          func(spec dataset.Spec) bool { return needsIndex(srv.cluster.Store().State(), spec) },
+		Wanted:          func(spec dataset.Spec) bool { return srv.needsIndex(srv.cluster.Store().State(), spec) },
 		Jobs:            srv.jobs,
 		ColumnScheduler: dataset.ScheduleOn(srv.jobs),
 	})
 }
 
 // needsIndex reports whether a version that is active or being deployed has a layer with this index.
-func needsIndex(state *fsm.State, spec dataset.Spec) bool {
+func (srv *Server) needsIndex(state *fsm.State, spec dataset.Spec) bool {
 	for env := range state.Environments() {
-		if env.Active != nil && hasIndex(state, env.Name, env.Active.Digest, spec) {
+		if env.Active != nil && srv.hasIndex(state, env.Name, env.Active.Digest, spec) {
 			return true
 		}
-		if env.Operation != nil && hasIndex(state, env.Name, env.Operation.Digest, spec) {
+		if env.Operation != nil && srv.hasIndex(state, env.Name, env.Operation.Digest, spec) {
 			return true
 		}
 	}
 	return false
 }
 
-func hasIndex(state *fsm.State, environment, digest string, spec dataset.Spec) bool {
+func (srv *Server) hasIndex(state *fsm.State, environment, digest string, spec dataset.Spec) bool {
 	bundle := state.Bundle(digest)
 	if bundle == nil || !slices.Contains(bundle.Data, spec.Files[0].SHA256) {
 		return false
 	}
-	version, err := planning.Stored(state, environment, digest)
+	version, err := srv.versions.Stored(state, environment, digest)
 	key := spec.Key()
 	return err == nil && slices.ContainsFunc(catalog.DataPairs(nil, version.Model), func(p catalog.DataPair) bool {
 		return dataset.SpecOf(*p.NewSource, p.After).Key() == key

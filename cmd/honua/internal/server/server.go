@@ -32,6 +32,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
@@ -71,6 +72,7 @@ type Server struct {
 	indexes  *dataset.Cache
 	node     *node.Node
 	leader   *leader.Leader
+	versions *planning.Versions
 	rows     *rowwatch.Watcher
 	notifier *notify.Notifier
 	group    *group
@@ -315,6 +317,7 @@ func (srv *Server) closeListeners() error {
 func (srv *Server) openRegistry(context.Context) error {
 	logger := srv.component("registry")
 	srv.jobs = scheduler.New(scheduler.Config{FreeMemory: func() int64 { return freeMemory(os.DirFS("/")) }})
+	srv.versions = planning.NewVersions(srv.component("reconciler"))
 	srv.indexes = srv.newIndexes()
 	files, err := geojson.New(geojson.Config{DataDirectory: srv.config.Registry.DataDirectory, Indexes: srv.indexes, Logger: logger})
 	if err != nil {
@@ -394,6 +397,7 @@ func (srv *Server) openNode(ctx context.Context) error {
 	var err error
 	addresses := srv.addresses()
 	srv.node, err = node.Open(ctx, node.Config{
+		Versions: srv.versions, ExpectCommit: srv.indexes.ExpectCommit,
 		Files: srv.files().FS, IdentifiesReaders: srv.config.IdentifiesReaders(),
 		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Build(), Incarnation: srv.cluster.Incarnation(),
 		DataDirectory: srv.config.Cluster.DataDirectory, LayerDirectory: srv.config.Registry.DataDirectory, StateDirectory: srv.config.GitOps.StateDirectory,
@@ -420,6 +424,7 @@ func (srv *Server) openLeader(context.Context) error {
 		Nodes:     &nodes{cluster: srv.cluster, self: srv.config.Cluster.NodeID, local: srv.node},
 		Open:      (&repositories{server: srv}).open,
 		Comparer:  &compare.Comparer{Executable: srv.process.Executable, Indexes: srv.indexes, Registry: srv.registry, Logger: srv.component("gitsync")},
+		Versions:  srv.versions,
 		CheckRows: srv.rows.BeforeActivation,
 		Transfer:  func(ctx context.Context, id string) error { return srv.cluster.Transfer(ctx, nil, id) },
 		Now:       clock.Now, SetTime: srv.cluster.SetTime, Random: rand.Float64, Logger: srv.component("gitsync"), Tracer: srv.traces.Tracer(),

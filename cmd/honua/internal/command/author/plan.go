@@ -242,7 +242,7 @@ func readRevision(ctx context.Context, s *cli.Session, local *checkout.Checkout,
 	if err := refuseRevision(s, environment, name, problems); err != nil {
 		return planning.Version{}, err
 	}
-	found.Model, found.Policy, found.Exposures = model, rules, local.Exposures(ctx, name, version)
+	found.Model, found.Policy, found.Exposures = model, rules, local.Exposures(ctx, name, version, model)
 	if reading.Policy != nil {
 		found.PolicyFile, _ = policy.Parse(policy.File, reading.Policy) // its problems were reported above
 	}

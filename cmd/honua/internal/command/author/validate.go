@@ -123,12 +123,13 @@ func (job validator) run(ctx context.Context, environment string) (validation.Re
 	if !v.Valid {
 		return v, nil
 	}
-	found, unchecked, err := compareWithData(ctx, version.Parse().Model, job.data, job.local.DataDirectory())
+	found, unchecked, err := compareWithData(ctx, version.Parse().Model, job.data, job.local.Locate)
 	if err != nil {
 		return validation.Result{}, err
 	}
 	v.Valid, v.Unchecked = !catalog.HasErrors(found), unchecked
-	v.Problems = append(v.Problems, validation.Problems(append(found, job.local.Exposures(ctx, job.revision, version)...))...)
+	found = append(found, job.local.Exposures(ctx, job.revision, version, version.Parse().Model)...)
+	v.Problems = append(v.Problems, validation.Problems(found)...)
 	return v, nil
 }
 

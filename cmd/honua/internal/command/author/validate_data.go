@@ -6,7 +6,6 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"path/filepath"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -19,21 +18,21 @@ import (
 
 // compareWithData checks every layer against its data, as a node does at staging, and runs its checks. It reads files in a folder, and
 // databases that this machine can reach. Without a folder, it only checks the layers whose data are in the repository, and
-// returns how many others there are. committed has the data files of the repository, under their hashes.
-func compareWithData(ctx context.Context, model *catalog.Model, folder, committed string) (problems []catalog.Problem, others int, err error) {
+// returns how many others there are. locate finds the data files of the repository.
+func compareWithData(ctx context.Context, model *catalog.Model, folder string, locate func(catalog.DataFile) string) (problems []catalog.Problem, others int, err error) {
 	if folder == "" {
 		others = keepCommitted(model)
 	}
 	quiet := slog.New(slog.DiscardHandler) // the problems contain everything that would be logged
-	if folder == "" {
-		folder = committed // the drivers want one, and no layer that is left reads it
-	}
 	scratch, err := os.MkdirTemp("", "honua-index-")
 	if err != nil {
 		return nil, 0, err
 	}
 	defer func() { _ = os.RemoveAll(scratch) }() // a folder for temporary files
-	indexes := dataset.NewCache(dataset.Config{Directory: scratch, Locate: func(file catalog.DataFile) string { return filepath.Join(committed, file.SHA256) }})
+	if folder == "" {
+		folder = scratch // the drivers want one, and no layer that is left reads it
+	}
+	indexes := dataset.NewCache(dataset.Config{Directory: scratch, Locate: locate})
 	defer indexes.Close()
 	defer context.AfterFunc(ctx, indexes.Close)() // an import does not end with the check that asked for it
 	texts, textErr := geojson.New(geojson.Config{DataDirectory: folder, Indexes: indexes, Logger: quiet})
@@ -60,7 +59,7 @@ func compareWithData(ctx context.Context, model *catalog.Model, folder, committe
 		built.Release()
 	}
 	failed := (&compare.Comparer{Indexes: indexes}).Check(ctx, model, func(sha256 string) io.WriterTo {
-		return compare.File(filepath.Join(committed, sha256))
+		return compare.File(locate(catalog.DataFile{SHA256: sha256}))
 	})
 	return append(found, failed...), others, nil
 }

@@ -24,7 +24,7 @@ func TestValidateWithData(t *testing.T) {
 			{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"d","type":"GeoJSON","connectionString":"points.geojson"}]}`)},
 		}
 		model, _ := catalog.Parse("production", files)
-		found, _, err := compareWithData(t.Context(), model, dir, t.TempDir())
+		found, _, err := compareWithData(t.Context(), model, dir, nil)
 		if err != nil || len(found) == 0 || catalog.HasErrors(found) != (property == "nam") {
 			t.Fatalf("%s: %v, %v", property, found, err)
 		}
@@ -58,7 +58,7 @@ func TestValidateWithCommittedData(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(committed, model.DataFiles()[0].SHA256), files[2].Content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	found, others, err := compareWithData(t.Context(), model, "", committed)
+	found, others, err := compareWithData(t.Context(), model, "", func(f catalog.DataFile) string { return filepath.Join(committed, f.SHA256) })
 	if err != nil || others != 1 || len(found) != 1 {
 		t.Fatalf("%v, %d layers were not compared, %v", found, others, err)
 	}

@@ -1,0 +1,130 @@
+package planning
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/lru"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+// ErrNotKept means that a state does not have a bundle.
+var ErrNotKept = errors.New("the bundle is not kept")
+
+// These limit a cache between two calls of Prune. A version counts with the size of its files.
+const (
+	maxVersions     = 1 << 13
+	maxVersionBytes = 128 << 20
+)
+
+// Versions caches one immutable model for each environment and digest, before restrictions. A node's control loops
+// share it. It is safe for concurrent use, and a nil Versions parses everything again.
+type Versions struct {
+	files  *catalog.Cache
+	parsed *lru.Cache[versionKey, Version]
+}
+
+type versionKey struct{ environment, digest string }
+
+// NewVersions returns an empty cache. logger may be nil.
+func NewVersions(logger *slog.Logger) *Versions {
+	return &Versions{files: catalog.NewCache(logger), parsed: lru.New[versionKey, Version](maxVersions, maxVersionBytes)}
+}
+
+// Files returns the cache with which files are parsed, which may be nil.
+func (c *Versions) Files() *catalog.Cache {
+	if c == nil {
+		return nil
+	}
+	return c.files
+}
+
+// Stored returns a version of a state. The digest "" stands for an environment that serves nothing.
+func (c *Versions) Stored(state *fsm.State, environment, digest string) (Version, error) {
+	if digest == "" {
+		return Version{}, nil
+	}
+	stored := state.Bundle(digest)
+	if stored == nil {
+		return Version{}, ErrNotKept
+	}
+	return c.Get(environment, digest, func() (content.Bundle, error) {
+		return content.Unpack(stored.Compressed, stored.RawSize)
+	})
+}
+
+// Get returns a version. If that is not cached, it calls open, which must return the bundle with this digest.
+func (c *Versions) Get(environment, digest string, open func() (content.Bundle, error)) (Version, error) {
+	key := versionKey{environment, digest}
+	if c != nil {
+		if known, ok := c.parsed.Get(key); ok {
+			return known, nil
+		}
+	}
+	b, err := open()
+	if err != nil {
+		return Version{}, err
+	}
+	version, err := c.Parse(environment, b)
+	if err == nil && c != nil {
+		c.parsed.Add(key, version, sizeOf(b))
+	}
+	return version, err
+}
+
+// Parse builds a version that shares no memory with a cached one. The error is its first catalog.Problem.
+func (c *Versions) Parse(environment string, b content.Bundle) (Version, error) {
+	parsed := c.Files().Parse(max(b.Dialect, catalog.DialectV1), environment, b.Files, b.Data)
+	v := Version{Model: parsed.Model, Dialect: b.Dialect}
+	v.Policy = bytes.Clone(b.Policy) // or it would keep the whole bundle in memory
+	for _, problem := range parsed.Problems {
+		if problem.Severity == catalog.Error {
+			return Version{}, problem
+		}
+		v.Warnings = append(v.Warnings, problem.Error())
+	}
+	if b.Dialect < catalog.DialectV4 {
+		v.Ignored = c.Files().Ignored(environment, b.Files, b.Data)
+	}
+	v.Warnings = slices.Clip(v.Warnings)
+	return v, nil
+}
+
+// Forget drops a version whose model was found damaged.
+func (c *Versions) Forget(environment, digest string) {
+	if c != nil {
+		c.parsed.Remove(versionKey{environment, digest})
+	}
+}
+
+// Prune keeps only the versions that are active or being deployed, and those with data files that may be next.
+func (c *Versions) Prune(state *fsm.State) {
+	if c == nil {
+		return
+	}
+	wanted := map[versionKey]bool{}
+	for env := range state.Environments() {
+		for _, b := range state.BundlesAtHand(env) {
+			wanted[versionKey{env.Name, b.Digest}] = len(b.Data) > 0 // the model names their indexes
+		}
+		wanted[versionKey{env.Name, env.Base().Digest}] = true
+		if env.Operation != nil {
+			wanted[versionKey{env.Name, env.Operation.Digest}] = true
+		}
+	}
+	c.parsed.RemoveFunc(func(key versionKey) bool { return !wanted[key] })
+}
+
+func sizeOf(b content.Bundle) (size int) {
+	for _, file := range b.Files {
+		size += len(file.Content)
+	}
+	for _, file := range b.Data {
+		size += len(file.Path) + len(file.SHA256)
+	}
+	return size
+}
