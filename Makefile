@@ -108,6 +108,7 @@ ifneq ($(LEADERS),0)
 	go test -count=1 -vet=off -tags system -run '^TestChaos(Leaders|Partitions|Power|Killed)' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
 	go test -count=1 -vet=off -tags system -run '^TestRandomFilters$$' ./test/system/postgis -filters 10000
 	go test -count=1 -vet=off -tags system -run '^TestEveryProjectedCRS$$' ./test/system -timeout 30m -crs-step 1
+	HONUA_TEST_FEATURES=500000 go test -count=1 -vet=off -tags system -run '^TestDenseTilesShowTheWholeTown$$' ./reconciler/registry/geojson ./test/system/postgis
 	go test -count=1 -vet=off -run '^TestSecondExport$$' ./cmd/honua/internal/layeredit -exports 2000
 endif
 

@@ -62,7 +62,7 @@ func (s *suite) tilesetsList() { s.eachTileset(func(collection, tilesetOf) {}) }
 func (s *suite) tilesetDescription() {
 	s.eachTileset(func(c collection, t tilesetOf) {
 		item := t.find("item")
-		if t.DataType != "vector" || t.URI != matrixSetURI || item.Type != typeTile || !strings.HasSuffix(item.Href, "/{tileMatrix}/{tileRow}/{tileCol}") {
+		if t.DataType != "vector" || t.URI != matrixSetURI || item.Type != typeTile || !strings.Contains(item.Href, "/{tileMatrix}/{tileRow}/{tileCol}?v=") {
 			s.Errorf("%s: %+v", c.ID, t)
 		}
 		if i := slices.IndexFunc(t.Links, func(l struct {

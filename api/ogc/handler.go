@@ -61,10 +61,12 @@ type exchange struct {
 	title       string          // of the collection
 	columns     map[string]bool // the properties that features have in the response; nil: all
 	dataVersion string          // of the layer's source, once answeredByValidator has read it
-	cards       []card          // the layers that an HTML page describes
-	status      int
-	aborted     bool
-	release     func() // frees the slot; nil without one
+	// foreignVersion means that the URL names another version of the layer than this node serves.
+	foreignVersion bool
+	cards          []card // the layers that an HTML page describes
+	status         int
+	aborted        bool
+	release        func() // frees the slot; nil without one
 }
 
 // ServeHTTP answers one request.
@@ -159,7 +161,7 @@ func (x *exchange) answerFrom(ctx context.Context, catalog *registry.Catalog, ha
 	}
 	header["Vary"] = x.documents.vary
 	x.base = x.h.originOf(x.r).URL() + x.h.config.Mount + x.at.prefix
-	params, err := parseParams(x.r.URL.RawQuery)
+	params, err := parseParams(joinAppendedQuery(x.r.URL.RawQuery))
 	if err != nil {
 		x.problem(http.StatusBadRequest, err.Error())
 		return

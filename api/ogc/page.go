@@ -169,8 +169,15 @@ func (x *exchange) writePage(p *page, chosen format) {
 }
 
 func (x *exchange) setCacheControl() {
-	if x.documents.control != nil && !x.view.personal {
-		x.w.Header()["Cache-Control"] = x.documents.control
+	header := x.w.Header()
+	switch {
+	case x.view.personal: // authorize has forbidden caching
+	case x.foreignVersion:
+		header.Set("Cache-Control", "no-store")
+	case x.at.route == routeTileset && !x.h.config.Preauthorized:
+		header.Set("Cache-Control", "no-cache") // it has the version of the tiles
+	case x.documents.control != nil:
+		header["Cache-Control"] = x.documents.control
 	}
 }
 

@@ -25,6 +25,8 @@ type stream struct {
 	zipper  *gzip.Writer  // nil: not compressed
 	spooled *spool.Buffer // nil while all is in buffer
 	zip     bool
+	// precompressed means that the bytes are gzip when they are written.
+	precompressed bool
 	// started means that the status is sent, and unspooled that this happened before the response was complete.
 	started, unspooled bool
 }
@@ -59,9 +61,17 @@ func (s *stream) freeZipper() {
 }
 
 // sendBody answers with a body that is in memory, and does not hold on to it while the client reads.
-func (x *exchange) sendBody(body []byte) {
+func (x *exchange) sendBody(body []byte) { x.sendPrecompressed(body, nil) }
+
+// sendPrecompressed is sendBody for a body whose gzip form may exist already.
+func (x *exchange) sendPrecompressed(body, compressed []byte) {
 	s := x.h.newStream(x)
 	defer x.h.freeStream(s)
+	if s.zip && compressed != nil {
+		s.zip = false
+		s.precompressed = true
+		body = compressed
+	}
 	err := s.write(body)
 	if err == nil {
 		err = s.finish()
@@ -130,7 +140,7 @@ func (s *stream) pass(part []byte) error {
 
 func (s *stream) start() {
 	s.started = true
-	if s.zip {
+	if s.zip || s.precompressed {
 		s.x.w.Header().Set("Content-Encoding", "gzip")
 	}
 	s.x.status = http.StatusOK

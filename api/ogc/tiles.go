@@ -45,7 +45,7 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 		x.fail(layer.Definition(), err)
 		return
 	}
-	x.params = withoutTileVersion(x.params, definition)
+	x.takeURLVersion(layer, definition)
 	known := append(tileParams(), shownParameter)
 	for _, p := range filterable(definition) {
 		known = append(known, p.Name)
@@ -58,21 +58,28 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 		x.problem(http.StatusBadRequest, err.Error())
 		return
 	}
-	columns, err := shown(x.params, definition, &t.Query)
+	t.Columns, err = shown(x.params, definition, &t.Query)
 	if err != nil {
 		x.problem(http.StatusBadRequest, err.Error())
 		return
 	}
 	chosen, ok := x.chooseFormat(x.h.offers.tile)
-	if !ok || x.answeredByValidator(ctx, layer, chosen) || !x.admit(ctx, layer) {
+	if !ok || x.answeredByValidator(ctx, layer, chosen) {
+		return
+	}
+	if cached, found := layer.CachedTile(ctx, t); found {
+		x.sendTile(cached, chosen)
+		return
+	}
+	if !x.admit(ctx, layer) {
 		return
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, x.h.config.FilterTime, errFilterTime)
 	defer cancel()
-	encoded, err := layer.Tile(ctx, t)
+	encoded, err := layer.EncodedTile(ctx, t)
 	switch {
 	case err == nil:
-		x.sendTile(withColumns(encoded, columns), chosen)
+		x.sendTile(encoded, chosen)
 	case errors.Is(context.Cause(ctx), errFilterTime) && !errors.Is(err, registry.ErrBusy):
 		x.problem(http.StatusBadRequest, fmt.Sprintf("The tile could not be made within %v. Zoom in, or add a filter.", x.h.config.FilterTime))
 	default:
@@ -81,23 +88,23 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 }
 
 // sendTile sends a tile. If the data source has no version for its data, the ETag is a hash of the tile.
-func (x *exchange) sendTile(encoded []byte, chosen format) {
+func (x *exchange) sendTile(tile registry.EncodedTile, chosen format) {
 	header := x.w.Header()
 	if header["Etag"] == nil {
 		hash := sha256.New()
-		hash.Write([]byte(x.documents.digest[0]))
-		hash.Write(encoded)
+		hash.Write([]byte(x.view.layer.Revision()))
+		hash.Write(tile.Plain)
 		etag := `W/"` + hex.EncodeToString(hash.Sum(nil)[:12]) + `"`
 		header["Etag"] = []string{etag}
 		if x.unmodified(etag) {
 			return
 		}
 	}
-	if len(encoded) == 0 {
+	if len(tile.Plain) == 0 {
 		x.status = http.StatusNoContent
 		x.w.WriteHeader(x.status)
 		return
 	}
 	header["Content-Type"] = chosen.header
-	x.sendBody(encoded)
+	x.sendPrecompressed(tile.Plain, tile.Gzip)
 }

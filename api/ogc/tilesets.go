@@ -93,7 +93,7 @@ func (x *exchange) tileset(ctx context.Context, layer *registry.Layer) {
 		if chosen.mediaType == typeTileJSON {
 			return newPage(tileJSON(x.base, query, layer, description))
 		}
-		return newPage(tilesetDocument(x.base, layer, description))
+		return newPage(tilesetDocument(x.base, query, layer, description))
 	})
 }
 
@@ -104,7 +104,7 @@ type templated struct {
 	Templated bool `json:"templated"`
 }
 
-func tilesetDocument(base string, served *registry.Layer, description *geo.Description) object {
+func tilesetDocument(base, query string, served *registry.Layer, description *geo.Description) object {
 	layer := served.Definition()
 	collection := collectionURL(base, layer.ID)
 	at := collection + "/tiles/" + webMercatorQuad
@@ -131,7 +131,7 @@ func tilesetDocument(base string, served *registry.Layer, description *geo.Descr
 			link{Href: at + "?f=tilejson", Rel: "alternate", Type: typeTileJSON, Title: "This document as TileJSON"},
 			link{Href: base + "/tileMatrixSets/" + webMercatorQuad, Rel: relTilingScheme, Type: typeJSON, Title: webMercatorQuad},
 			link{Href: collection, Rel: relGeodata, Type: typeJSON, Title: titleOf(layer)},
-			templated{link{Href: at + "/{tileMatrix}/{tileRow}/{tileCol}", Rel: "item", Type: typeTile, Title: "Tiles"}, true},
+			templated{link{Href: at + "/{tileMatrix}/{tileRow}/{tileCol}" + query, Rel: "item", Type: typeTile, Title: "Tiles"}, true},
 		},
 	}
 	setText(document, "description", layer.Description)

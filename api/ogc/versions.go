@@ -6,13 +6,17 @@ import (
 	"encoding/hex"
 	"slices"
 	"strconv"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 const (
-	// tileVersionParameter is in the URLs of tiles only for caches. The node ignores its value.
+	// tileVersionParameter is in URLs only for caches. Its first half names the deployed layer, and its second half the data
+	// outside the repository.
 	tileVersionParameter = "v"
 	// pageVersionParameter is in links that continue from an offset, and names the file in which the offset was counted.
 	pageVersionParameter = "page-version"
@@ -30,15 +34,20 @@ func versionOf(parts ...string) string {
 	return hex.EncodeToString(hash.Sum(nil)[:versionBytes])
 }
 
-// tileQuery returns the query of a layer's tile URLs. Its version follows the time of the last change and not the content, so
-// a rollback does not return to a URL under which a cache has stored the tiles that it takes back.
-func (x *exchange) tileQuery(ctx context.Context, layer *registry.Layer) (string, error) {
-	if x.h.config.Upgrading() {
-		return "", nil
-	}
+// deployedVersion follows the time of a layer's last change and not its content, so a rollback does not return to a URL under
+// which a cache has stored the tiles that it takes back.
+func (x *exchange) deployedVersion(layer *registry.Layer) string {
 	deployed := x.documents.digest[0]
 	if updated := layer.Updated(); !updated.IsZero() {
 		deployed = strconv.FormatInt(updated.UnixMilli(), 10)
+	}
+	return versionOf(layer.Definition().ID, deployed, strconv.Itoa(mvt.Version))[:versionBytes]
+}
+
+// tileQuery returns the query of a layer's tile URLs.
+func (x *exchange) tileQuery(ctx context.Context, layer *registry.Layer) (string, error) {
+	if x.h.config.Upgrading() {
+		return "", nil
 	}
 	data := ""
 	if !layer.Committed() { // its data change without a deployment
@@ -48,23 +57,37 @@ func (x *exchange) tileQuery(ctx context.Context, layer *registry.Layer) (string
 			return "", err
 		}
 	}
-	return "?" + tileVersionParameter + "=" + versionOf(layer.Definition().ID, deployed, data), nil
+	return "?" + tileVersionParameter + "=" + x.deployedVersion(layer) + versionOf(data)[:versionBytes], nil
 }
 
-// withoutTileVersion removes the version from the parameters of a tile. If the layer has a property of the same name, any value
-// that does not look like a version still selects features.
-func withoutTileVersion(p params, layer *catalog.Layer) params {
-	value, given := p.lookup(tileVersionParameter)
+// takeURLVersion removes the version from the parameters. A node that lags behind it, or is ahead, must not fill caches under
+// that URL. If the layer has a property of the same name, any value that does not look like a version still selects features.
+func (x *exchange) takeURLVersion(layer *registry.Layer, described *catalog.Layer) {
+	value, given := x.params.lookup(tileVersionParameter)
 	if !given {
-		return p
+		return
 	}
+	isProperty := slices.ContainsFunc(described.Properties, func(p catalog.Property) bool { return p.Name == tileVersionParameter })
+	if !isVersion(value) && (isProperty || x.at.route != routeTile) {
+		return
+	}
+	x.foreignVersion = !strings.HasPrefix(value, x.deployedVersion(layer))
+	x.params = x.params.without(tileVersionParameter)
+}
+
+// joinAppendedQuery accepts "v=…?filter=…". Clients append their query to a tileset's URL template, which had none before 0.6.
+func joinAppendedQuery(query string) string {
+	const prefix = tileVersionParameter + "="
+	version, appended, found := strings.Cut(query, "?")
+	if found && strings.HasPrefix(version, prefix) && isVersion(version[len(prefix):]) {
+		return version + "&" + appended
+	}
+	return query
+}
+
+func isVersion(value string) bool {
 	decoded, err := hex.DecodeString(value)
-	isVersion := err == nil && len(decoded) == versionBytes
-	isProperty := slices.ContainsFunc(layer.Properties, func(p catalog.Property) bool { return p.Name == tileVersionParameter })
-	if isProperty && !isVersion {
-		return p
-	}
-	return p.without(tileVersionParameter)
+	return err == nil && len(decoded) == versionBytes
 }
 
 // pageVersion identifies the list of features in which offsets count. It is empty unless the layer is an indexed file, whose

@@ -3,8 +3,10 @@ package ogc
 import (
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -97,5 +99,56 @@ func TestLinksDuringAnUpgradeHaveNoVersions(t *testing.T) {
 	next, tile := b.linkOfPage("/ogc/collections/towns/items", "next"), b.tileURL("towns")
 	if next != "/ogc/collections/towns/items?offset=10" || strings.Contains(tile, "?") {
 		t.Errorf("%s, %s", next, tile)
+	}
+}
+
+func TestOnlyTheNodesOwnVersionIsCacheable(t *testing.T) {
+	b, model := townBench(t, nil), townModel()
+	foreign := b.tileURL("towns")
+	model.Settings.ResponseCaching = catalog.CacheSettings{Enabled: true, Public: true, MaxAge: time.Hour}
+	b.activate("digest-2", model)
+	own := b.tileURL("towns")
+	b.write("towns.geojson", towns(100, "changed without a deployment"))
+	const tileset, cacheable = "/ogc/collections/towns/tiles/WebMercatorQuad", "public, max-age=3600"
+	items := strings.NewReplacer("tiles/WebMercatorQuad/0/0/0", "items").Replace
+	for path, want := range map[string]string{
+		own: cacheable, own + "?port=true": cacheable, tileset + "/0/0/0": cacheable, items(own): cacheable,
+		foreign: "no-store", tileset + "/0/0/0?v=anything": "no-store", items(foreign): "no-store",
+		tileset: "no-cache", tileset + "?f=tilejson": "no-cache",
+	} {
+		if got := b.get(path); got.StatusCode != http.StatusOK || got.Header.Get("Cache-Control") != want {
+			t.Errorf("%s: %s with %q, want %q", path, got.Status, got.Header.Get("Cache-Control"), want)
+		}
+	}
+	_, version, _ := strings.Cut(b.tileURL("towns"), "?")
+	if got := b.get(tileset); !strings.Contains(string(got.body), "{tileCol}?"+version) {
+		t.Errorf("the tileset lacks %s: %s", version, got.body)
+	}
+}
+
+func TestETagsFollowTheLayerAndNotTheDeployment(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*catalog.Model)
+		want   int
+	}{
+		"another layer": {func(m *catalog.Model) {
+			other := m.Services[0].Layers[0]
+			other.ID = "other"
+			m.Services[0].Layers[0].Pos.Line += 9
+			m.Services[0].Layers = slices.Insert(m.Services[0].Layers, 0, other)
+		}, http.StatusNotModified},
+		"filter":     {func(m *catalog.Model) { m.Services[0].Layers[0].Filter = "size > 20" }, http.StatusOK},
+		"properties": {func(m *catalog.Model) { m.Services[0].Layers[0].Properties = m.Services[0].Layers[0].Properties[:1] }, http.StatusOK},
+		"page size":  {func(m *catalog.Model) { m.Settings.Ogc.DefaultLimit = 3 }, http.StatusOK},
+	} {
+		for _, path := range []string{"/ogc/collections/towns/tiles/WebMercatorQuad/0/0/0", "/ogc/collections/towns/items"} {
+			b, model := townBench(t, nil), townModel()
+			etag := b.get(path).Header.Get("Etag")
+			test.change(model)
+			b.activate("digest-2", model)
+			if got := b.get(path, "If-None-Match", etag); got.StatusCode != test.want {
+				t.Errorf("%s: %s: %s", name, path, got.Status)
+			}
+		}
 	}
 }

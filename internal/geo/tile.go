@@ -20,13 +20,15 @@ type Tile struct {
 
 	// Name is the name of the layer in the tile.
 	Name string
-	// Limit is the number of features from which on those that would cover each other are left out; see package mvt.
+	// Limit is the number of points above which those that would cover each other are left out; see package mvt.
 	Limit int
 	// Query selects features; only its Time, Filters and Where are used.
 	Query Query
 	// ReadAt, if it is not nil, is for a Dated source whose address may lead to several servers. After reading the features, the
 	// source calls it with the state of the server that it read them from.
 	ReadAt func(state string)
+	// Columns, if it is not nil, limits the properties of the features. With fewer properties, more features fit.
+	Columns map[string]bool
 }
 
 // Exists reports whether the matrix has this tile.

@@ -74,7 +74,7 @@ func (c *Catalog) addLayers(bindings *binder) []catalog.Problem {
 	for s := range c.model.Services {
 		service := &c.model.Services[s]
 		for l := range service.Layers {
-			layer := &Layer{definition: &service.Layers[l], index: layerIndex{s, l}, health: new(layerHealth)}
+			layer := &Layer{catalog: c, definition: &service.Layers[l], index: layerIndex{s, l}, health: new(layerHealth)}
 			layer.binding = bindings.bind(layer.definition)
 			if layer.binding == nil {
 				problems = append(problems, layer.problem(geo.Finding{

@@ -16,6 +16,7 @@ import (
 
 // Layer is one layer of a catalog with its data source. It is valid as long as the caller holds the catalog.
 type Layer struct {
+	catalog    *Catalog
 	definition *catalog.Layer
 	binding    *binding
 	index      layerIndex
@@ -23,6 +24,8 @@ type Layer struct {
 	updated    time.Time
 	// filter caches fixedFilter for committed data, whose columns never change.
 	filter atomic.Pointer[cql.Filter]
+	// revision caches Revision.
+	revision atomic.Pointer[string]
 	// unchecked means that the strict checks left it out.
 	unchecked bool
 	// health is shared with the unchanged layer of the previous catalog.

@@ -128,7 +128,7 @@ func (r *Registry) adopt(c *Catalog) {
 
 // retire closes the data sources of a drained catalog.
 func (r *Registry) retire(c *Catalog) {
-	r.tiles.forget(c.layers)
+	r.dropObsoleteTiles(c.environment)
 	for _, b := range c.bindings {
 		b.close(r.config.Logger)
 	}

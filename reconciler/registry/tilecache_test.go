@@ -57,7 +57,7 @@ func tileOf(t *testing.T, c *Catalog, layer string, tile geo.Tile) string {
 	return string(drawn)
 }
 
-// A tile is drawn once for everything on which it depends: the activation, the layer, the state of the data, the place and
+// A tile is drawn once for everything on which it depends: the layer's definition, the state of the data, the place and
 // the filter.
 func TestTilesAreKept(t *testing.T) {
 	d, r := newDrawing(t)
@@ -84,15 +84,24 @@ func TestTilesAreKept(t *testing.T) {
 	check("another name", c, "cities", geo.Tile{Matrix: 1, Name: "x"})
 	check("a filter", c, "cities", geo.Tile{Matrix: 1, Query: where("a")})
 	check("another filter", c, "cities", geo.Tile{Matrix: 1, Query: where("b")})
+	check("no columns", c, "cities", geo.Tile{Matrix: 1, Columns: map[string]bool{}})
+	check("one column", c, "cities", geo.Tile{Matrix: 1, Columns: map[string]bool{"name": true}})
 	check("another layer", c, "roads", geo.Tile{Matrix: 1})
 	d.state.Store("second")
 	check("other data", c, "cities", geo.Tile{Matrix: 1})
-	next := mustBuild(t, r, "1", Structural, model)
-	check("another activation", next, "cities", geo.Tile{Matrix: 1})
+	check("the other layer", c, "roads", geo.Tile{Matrix: 1})
+	changed := testModel(fakeSourceOf("cities", "a"), fakeSourceOf("roads", "a"))
+	changed.Services[0].Layers[0].IDColumn = "code"
+	next := mustBuild(t, r, "2", Structural, changed)
 	c.Release()
-	if kept := r.tiles.tiles.Len(); kept != 1 {
-		t.Errorf("%d tiles are kept, and one activation that has one is left", kept)
+	if kept := r.tiles.tiles.Len(); kept != 2 {
+		t.Errorf("%d tiles are cached, and the unchanged layer has two", kept)
 	}
+	roads, _ := next.Layer("roads")
+	if tile, _ := roads.CachedTile(t.Context(), geo.Tile{Matrix: 1}); string(tile.Plain) != fmt.Sprint(number) {
+		t.Errorf("the unchanged layer has the tile %q, not %d", tile.Plain, number)
+	}
+	check("another definition", next, "cities", geo.Tile{Matrix: 1})
 	next.Release()
 	if r.tiles.tiles.Len() != 0 || r.tiles.tiles.Bytes() != 0 {
 		t.Errorf("%d tiles with %d bytes are left", r.tiles.tiles.Len(), r.tiles.tiles.Bytes())
@@ -124,13 +133,13 @@ func TestKeptTilesHaveALimit(t *testing.T) {
 	const limit = 10 * (tileOverhead + 1000)
 	k := newTileCache(limit)
 	for i := range 100 {
-		k.add(tileKey{row: i}, make([]byte, 1000))
+		k.add(tileKey{row: i}, EncodedTile{Plain: make([]byte, 700), Gzip: make([]byte, 300)})
 		k.tiles.Get(tileKey{row: 0})
 	}
 	if _, first := k.tiles.Get(tileKey{row: 0}); !first || k.tiles.Bytes() > limit || k.tiles.Len() != 10 {
 		t.Errorf("%d tiles with %d bytes; the one in use is kept: %v", k.tiles.Len(), k.tiles.Bytes(), first)
 	}
-	k.add(tileKey{row: 101}, make([]byte, limit))
+	k.add(tileKey{row: 101}, EncodedTile{Plain: make([]byte, limit)})
 	if k.tiles.Bytes() > limit {
 		t.Errorf("one large tile takes %d bytes", k.tiles.Bytes())
 	}

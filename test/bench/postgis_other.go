@@ -21,3 +21,6 @@ func attributes(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
 // tables fails for the same reason.
 func tables(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// denseTiles fails for the same reason.
+func denseTiles(ctx context.Context, b *bench) error { return postgis(ctx, b) }

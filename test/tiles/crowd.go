@@ -38,8 +38,8 @@ func Crowd() []Place {
 }
 
 // CheckCrowd checks the tiles of Crowd's features. draw returns one; if kind is not empty, only features of that kind are to
-// be in it.
-func CheckCrowd(t *testing.T, draw func(matrix, row, column int, kind string) []byte) {
+// be in it. Only points are thinned: so few lines or polygons all fit.
+func CheckCrowd(t *testing.T, geometryType string, draw func(matrix, row, column int, kind string) []byte) {
 	t.Helper()
 	all := Crowd()
 	// shown returns the features whose places are in a tile, and not only in its buffer.
@@ -53,6 +53,15 @@ func CheckCrowd(t *testing.T, draw func(matrix, row, column int, kind string) []
 			}
 		}
 		return ids
+	}
+	if rare := shown(0, 0, 0, "rare"); len(rare) != len(all)/50 {
+		t.Errorf("%d features of the rare kind, not %d", len(rare), len(all)/50)
+	}
+	if geometryType != "Point" {
+		if world := shown(0, 0, 0, ""); len(world) != len(all) {
+			t.Errorf("the world shows %d of %d features", len(world), len(all))
+		}
+		return
 	}
 	tiles, deepest := 0, 0
 	var descend func(matrix, row, column int, above map[int]bool)
@@ -93,9 +102,6 @@ func CheckCrowd(t *testing.T, draw func(matrix, row, column int, kind string) []
 	}
 	if world := shown(0, 0, 0, ""); !world[len(all)] || len(world) < CrowdLimit/3 {
 		t.Errorf("the world shows %d features; the lone one is there: %v", len(world), world[len(all)])
-	}
-	if rare := shown(0, 0, 0, "rare"); len(rare) != len(all)/50 {
-		t.Errorf("%d features of the rare kind, not %d", len(rare), len(all)/50)
 	}
 }
 

@@ -1,4 +1,4 @@
-// Package tiles decodes vector tiles, for the tests of code that creates them.
+// Package tiles decodes and renders vector tiles, for the tests of code that creates them.
 package tiles
 
 import (

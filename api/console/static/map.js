@@ -8,6 +8,7 @@ import { credit, land } from './land.js';
 import { project, unproject, withoutPoles } from './mercator.js';
 import { number } from './text.js';
 import { decode, evened, squares } from './tiles.js';
+import { versionParameter } from './version.js';
 
 const TILE = 256;
 const LIMIT = 2000; // greatest number of features that are read one by one
@@ -346,6 +347,7 @@ export class HonuaMap {
 
   async fetch(layer, box, signal) {
     if (layer.whole) return layer.whole;
+    if (!layer.changes && !layer.feature) layer.version ??= await versionParameter(layer.url, (url) => this.request(outside(url)));
     if (layer.crowded && box) {
       const matched = await this.count(layer, box, signal);
       if (matched > LIMIT) return this.tilesOf(layer, this.world([0, 0]), this.world([this.width, this.height]), this.scale, signal, matched);
@@ -356,6 +358,10 @@ export class HonuaMap {
     const drawn = layer.nameless ? '' : `&properties=${encodeURIComponent(layer !== this.under && this.by || '')}`;
     const several = layer.changes ? layer.changes + box : `${layer.url}/items?f=json&limit=${LIMIT}${drawn}${this.selection(layer, box)}`;
     const response = await this.request(outside(one || several), { signal });
+    if (response.status === 400 && layer.version) { // during an upgrade, nodes of 0.5 refuse it
+      layer.version = '';
+      return this.fetch(layer, box, signal);
+    }
     const body = await response.json().catch(() => null);
     if (!body) throw Object.assign(new Error('The node did not answer with features.'), { status: response.ok ? 404 : response.status });
     if (one && response.ok) return { features: [body], numberMatched: 1 };
@@ -378,7 +384,7 @@ export class HonuaMap {
   }
 
   // selection returns the parameters that select the features of a layer.
-  selection(layer, box) { return box + (layer !== this.under && this.filter && '&' + this.filter || ''); }
+  selection(layer, box) { return box + (layer.version ?? '') + (layer !== this.under && this.filter && '&' + this.filter || ''); }
 
   async count(layer, box, signal) {
     const response = await this.request(outside(`${layer.url}/items?f=json&limit=1&properties=${this.selection(layer, box)}`), { signal });

@@ -5,6 +5,7 @@ import { land } from './land.js';
 import { boxOf } from './map.js';
 import { project, withoutPoles } from './mercator.js';
 import { decode, squares } from './tiles.js';
+import { versionParameter } from './version.js';
 
 const MARGIN = 10; // pixels around the features
 const MAX_SCALE = 256 * 2 ** 15; // in pixels around the world
@@ -77,8 +78,9 @@ function fit([left, top, right, bottom], width, height) {
  */
 async function read(url, { width, height, left, top, scale }) {
   const wanted = squares([left, top], [left + width / scale, top + height / scale], Math.max(scale, MIN_TILE_SCALE));
+  const version = await versionParameter(url, fetch);
   const tiles = await Promise.all([...wanted].map(async ([path, place]) => {
-    const response = await fetch(`${url}/tiles/WebMercatorQuad/${path}?properties=`);
+    const response = await fetch(`${url}/tiles/WebMercatorQuad/${path}?properties=${version}`);
     if (!response.ok) throw new Error(`HTTP status ${response.status}`);
     return decode(await response.arrayBuffer(), place);
   }));

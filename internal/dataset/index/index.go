@@ -17,6 +17,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 
@@ -50,6 +51,8 @@ type Index struct {
 	locator func() *locator
 	counts  *lru.Cache[countKey, int]
 	sets    sync.Pool // of *featureSet
+
+	outlines atomic.Pointer[OutlineCache] // nil until it has a geometry of this index
 }
 
 // Open verifies the checksum of a file and maps it. The caller closes the index.
@@ -114,6 +117,9 @@ func assemble(m *mapping, meta *metadata) (*Index, error) {
 func (x *Index) Close() {
 	if x.release() {
 		x.indexed.close()
+		if cache := x.outlines.Load(); cache != nil {
+			cache.forget(x)
+		}
 	}
 }
 
@@ -176,12 +182,14 @@ func (x *Index) Shape(feature int) orb.Geometry {
 	switch {
 	case len(text) == 0:
 		return nil
-	case bytes.HasPrefix(text, []byte(`{"type":"Point"`)): // its box takes less time to read
+	case isPoint(text): // its box takes less time to read
 		return x.Bound(feature).Min
 	}
 	shape, _ := geojson.Parse(text) // it was valid when the index was built
 	return shape
 }
+
+func isPoint(geometry []byte) bool { return bytes.HasPrefix(geometry, []byte(`{"type":"Point"`)) }
 
 // Columns returns the properties of all features, with their types. Do not change them.
 func (x *Index) Columns() []catalog.Property { return x.columns }

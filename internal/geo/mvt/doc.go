@@ -1,3 +1,13 @@
-// Package mvt writes vector tiles in version 2.1 of Mapbox's format (https://github.com/mapbox/vector-tile-spec), for
-// sources that cannot do it themselves.
+// Package mvt encodes vector tiles in version 2.1 of Mapbox's format (https://github.com/mapbox/vector-tile-spec).
+//
+// Every driver streams the features of a tile into a Builder. If they fit the Budget, the tile has them all. Otherwise it is
+// generalised, never truncated:
+//
+//   - Small polygons and lines are merged into rasters of the tile's pixels (coverage.go, network.go).
+//   - Each cell of a grid elects one of its merged features as its representative (election.go), which is drawn with the
+//     raster's shape in that cell (patch.go, mesh.go). Of the points in a cell, only the representative is drawn.
+//   - The merge threshold or the cell doubles until the tile fits.
+//
+// The parts of a multi-geometry are merged separately, so that a layer looks the same whether or not it was dissolved. Rasters
+// hold integers and elections compare hashes, so the order in which a database returns its rows does not change a tile.
 package mvt

@@ -38,7 +38,7 @@ func (ps *Points) Grow(count int) { ps.all = slices.Grow(ps.all, count) }
 // Add adds a point. Its position is given from the centre of the map to the east and to the north, as a share of the whole map.
 // Points that are not on the map are ignored.
 func (ps *Points) Add(east, north float64, hash, value uint32) {
-	if math.Abs(north) < 0.5 && !math.IsInf(east, 0) && !math.IsNaN(east) {
+	if isOnMap(east, north) {
 		ps.all = append(ps.all, Point{mortonCode: mortonCodeAt(worldBits, east, north), Hash: hash, Value: value})
 	}
 }
@@ -111,16 +111,30 @@ func (ps *Points) Choose(t geo.Tile) (points iter.Seq2[Point, orb.Point], count 
 	}
 	slices.SortFunc(chosen, func(a, b Small) int { return cmp.Compare(ps.all[a.Key].Value, ps.all[b.Key].Value) })
 	points = func(yield func(Point, orb.Point) bool) {
-		unit := geo.WorldWidth(geo.WebMercator) / (1 << worldBits)
 		for _, one := range chosen {
 			point := ps.all[one.Key]
-			x, y := pixelOf(point.mortonCode)
-			if !yield(point, orb.Point{(float64(x) + 0.5 - 1<<(worldBits-1)) * unit, (float64(y) + 0.5 - 1<<(worldBits-1)) * unit}) {
+			if !yield(point, positionOf(point.mortonCode)) {
 				return
 			}
 		}
 	}
 	return points, len(chosen)
+}
+
+// Rounded returns the position that Choose returns for a point, or false if Points.Add ignores it.
+func Rounded(east, north float64) (orb.Point, bool) {
+	return positionOf(mortonCodeAt(worldBits, east, north)), isOnMap(east, north)
+}
+
+func isOnMap(east, north float64) bool {
+	return math.Abs(north) < 0.5 && !math.IsInf(east, 0) && !math.IsNaN(east)
+}
+
+func positionOf(mortonCode uint64) orb.Point {
+	const centre = 1<<(worldBits-1) - 0.5
+	unit := geo.WorldWidth(geo.WebMercator) / (1 << worldBits)
+	x, y := pixelOf(mortonCode)
+	return orb.Point{(float64(x) - centre) * unit, (float64(y) - centre) * unit}
 }
 
 // square is a part of the map in units of worldBits, from its south-western corner. It does not include its eastern and its

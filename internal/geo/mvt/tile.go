@@ -23,15 +23,6 @@ const (
 	Margin = float64(Buffer) / Extent
 )
 
-// MostFeatures limits the number of features in a tile, as a multiple of the tile's own limit. It is needed because features
-// that are larger than a pixel are not left out otherwise.
-const MostFeatures = 12
-
-// Most was the limit before.
-//
-// Deprecated: use MostFeatures.
-const Most = 5
-
 // Hash spreads the numbers of features evenly, because features with similar numbers may be close together.
 func Hash(number uint64) uint32 { return uint32((number + 1) * 0x9e3779b97f4a7c15 >> 32) }
 
@@ -60,10 +51,7 @@ const (
 
 // Tile is a vector tile that is being written. It has one layer.
 type Tile struct {
-	name     string
-	west     float64 // in metres of Web Mercator
-	north    float64
-	scale    float64 // units per metre
+	area     geo.Tile
 	keys     map[string]uint64
 	values   map[uint32]uint32 // the number of each value, by a hash of its encoding, or by the next free key after that
 	offsets  []int             // where in heads each value is
@@ -71,18 +59,13 @@ type Tile struct {
 	features []byte
 	heads    []byte // keys and values as fields of the layer
 	tags     []byte
-	shape    []byte
 	one      []byte
 	count    int
 }
 
 // New begins a tile.
 func New(t geo.Tile) *Tile {
-	box := t.Box(0)
-	return &Tile{
-		name: t.Name, west: box.MinX, north: box.MaxY, scale: Extent / (box.MaxX - box.MinX), keys: map[string]uint64{},
-		values: map[uint32]uint32{}, seed: maphash.MakeSeed(),
-	}
+	return &Tile{area: t, keys: map[string]uint64{}, values: map[uint32]uint32{}, seed: maphash.MakeSeed()}
 }
 
 // Expect makes room for as many features.
@@ -113,6 +96,9 @@ func (t *Tile) TagText(name string, text []byte) {
 }
 
 func (t *Tile) tag(name string, encoded []byte) {
+	if t.area.Columns != nil && !t.area.Columns[name] {
+		return
+	}
 	key, known := t.keys[name]
 	if !known {
 		key = uint64(len(t.keys))
@@ -157,16 +143,19 @@ func appendValue(out []byte, value any) []byte {
 	return out
 }
 
-// Add writes a feature with the properties that were tagged since the last one. The geometry is in metres of Web
-// Mercator, and Add changes it. Features that are outside the tile or too small to be visible are left out. The id is
-// written if it is a whole number.
+// Add writes a feature with the properties that were tagged since the last one, unless it is outside the tile. The geometry
+// is in Web Mercator. Add is part of the released API; drivers use a Builder, which also limits the tile's size.
 func (t *Tile) Add(id any, geometry orb.Geometry) {
-	defer func() { t.tags = t.tags[:0] }()
-	var kind uint64
-	t.shape, kind = t.appendGeometry(t.shape[:0], geometry)
-	if len(t.shape) == 0 {
-		return
+	b := NewBuilder(t.area, Source{})
+	b.Add(0, geometry)
+	if d := newDraft(b); len(d.shapes) > 0 {
+		t.write(id, uint64(d.shapes[0].kind), d.draw(d.shapes))
 	}
+	t.tags = t.tags[:0]
+}
+
+// write adds a feature with the tagged properties. The format only has ids that are non-negative integers.
+func (t *Tile) write(id any, kind uint64, geometry []byte) {
 	out := t.one[:0]
 	if number, isWhole := id.(int64); isWhole && number >= 0 {
 		out = protowire.AppendVarint(protowire.AppendTag(out, featureID, protowire.VarintType), uint64(number))
@@ -175,11 +164,15 @@ func (t *Tile) Add(id any, geometry orb.Geometry) {
 		out = protowire.AppendBytes(protowire.AppendTag(out, featureTags, protowire.BytesType), t.tags)
 	}
 	out = protowire.AppendVarint(protowire.AppendTag(out, featureType, protowire.VarintType), kind)
-	out = protowire.AppendBytes(protowire.AppendTag(out, featureGeometry, protowire.BytesType), t.shape)
+	out = protowire.AppendBytes(protowire.AppendTag(out, featureGeometry, protowire.BytesType), geometry)
 	t.features = protowire.AppendBytes(protowire.AppendTag(t.features, layerFeatures, protowire.BytesType), out)
 	t.one = out
+	t.tags = t.tags[:0]
 	t.count++
 }
+
+// size returns the bytes of the features and values so far.
+func (t *Tile) size() int { return len(t.features) + len(t.heads) }
 
 // Bytes returns the tile, or nil if it has no features.
 func (t *Tile) Bytes() []byte {
@@ -187,7 +180,7 @@ func (t *Tile) Bytes() []byte {
 		return nil
 	}
 	begin := protowire.AppendVarint(protowire.AppendTag(nil, layerVersion, protowire.VarintType), 2)
-	begin = protowire.AppendString(protowire.AppendTag(begin, layerName, protowire.BytesType), t.name)
+	begin = protowire.AppendString(protowire.AppendTag(begin, layerName, protowire.BytesType), t.area.Name)
 	end := protowire.AppendVarint(protowire.AppendTag(nil, layerExtent, protowire.VarintType), Extent)
 	length := len(begin) + len(t.features) + len(t.heads) + len(end)
 	tile := protowire.AppendTag(make([]byte, 0, length+2*binary.MaxVarintLen64), tileLayers, protowire.BytesType)

@@ -82,7 +82,10 @@ func TestAreasWithoutArea(t *testing.T) {
 	if len(layer.Features) != 3 || len(layer.Features[0].Paths) != 2 {
 		t.Fatalf("%+v", layer.Features)
 	}
-	for i, want := range []string{"[[[2048 2048] [2056 2048] [2056 2056] [2048 2056] [2048 2048]]]", "[[[2058 2038] [2066 2038] [2066 2046] [2058 2046] [2058 2038]]]"} {
+	for i, want := range []string{
+		"[[[2048 2048] [2056 2048] [2056 2056] [2048 2056] [2048 2048]]]",
+		"[[[2054 2034] [2062 2034] [2062 2042] [2054 2042] [2054 2034]] [[2344 2034] [2352 2034] [2352 2042] [2344 2042] [2344 2034]]]",
+	} {
 		if got := fmt.Sprint(layer.Features[i+1].Paths); got != want {
 			t.Errorf("%s, not %s", got, want)
 		}

@@ -18,14 +18,15 @@ const maxQueued = 1024
 
 // Limits say how many requests may work at once.
 type Limits struct {
-	// Total counts all requests, PerClient those of one client, and PerResource those of one client for one resource. All
-	// clients behind a proxy can look like one, and PerResource then keeps a slow resource from blocking the others.
+	// Total counts all requests, and PerClient those of one client. Beyond PerResource requests, a client gets only one slot
+	// for each further resource. All clients behind a proxy can look like one, and slow resources then block no others.
 	Total, PerClient, PerResource int
 	// Timeout is how long a request waits.
 	Timeout time.Duration
 }
 
-// Limiter admits a bounded number of requests. A free slot goes to the client that has the fewest.
+// Limiter admits a bounded number of requests. A free slot goes to the client that has the fewest, and there to the resource
+// that has the fewest.
 type Limiter struct {
 	limits Limits
 
@@ -138,8 +139,7 @@ func (l *Limiter) admit() *waiter {
 	}
 	next := -1
 	for i, w := range l.waiting {
-		c := w.client
-		if (next < 0 || c.running < l.waiting[next].client.running) && c.running < l.limits.PerClient && l.uses[w.use] < l.limits.PerResource {
+		if l.eligible(w) && (next < 0 || l.precedes(w, l.waiting[next])) {
 			next = i
 		}
 	}
@@ -153,4 +153,16 @@ func (l *Limiter) admit() *waiter {
 	w.client.running++
 	l.uses[w.use]++
 	return w
+}
+
+func (l *Limiter) eligible(w *waiter) bool {
+	running := w.client.running
+	return running < l.limits.PerClient && (running < l.limits.PerResource || l.uses[w.use] == 0)
+}
+
+func (l *Limiter) precedes(w, other *waiter) bool {
+	if w.client != other.client {
+		return w.client.running < other.client.running
+	}
+	return l.uses[w.use] < l.uses[other.use]
 }

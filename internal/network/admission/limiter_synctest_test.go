@@ -13,14 +13,16 @@ import (
 // A step such as "ax1" is the first request of client a for resource x, and "-ax1" is its end.
 func TestWhoIsAdmitted(t *testing.T) {
 	for name, test := range map[string]struct{ steps, admitted string }{
-		"one resource":                  {"ax1 ax2 ax3 bx1", "ax1 ax2 bx1"},
-		"one client":                    {"ax1 ay1 az1 aw1 bw1", "ax1 ay1 az1 bw1"},
-		"all clients":                   {"ax1 bx1 cx1 dx1 ex1", "ax1 bx1 cx1 dx1"},
-		"the resource is free again":    {"ax1 ax2 ax3 ax4 -ax1", "ax1 ax2 ax3"},
-		"the fewest come first":         {"ax1 bx1 cx1 dx1 ax2 ex1 fx1 -bx1", "ax1 bx1 cx1 dx1 ex1"},
-		"a request that gave up":        {"ax1 ax2 ax3 ax4 -ax3 -ax1", "ax1 ax2 ax4"},
-		"giving up frees no slot":       {"ax1 ax2 ax3 ax4 -ax3", "ax1 ax2"},
-		"a blocked request blocks none": {"ax1 ax2 ax3 ay1", "ax1 ax2 ay1"},
+		"one resource":                    {"ax1 ax2 ax3 bx1", "ax1 ax2 bx1"},
+		"one client":                      {"ax1 ay1 az1 aw1 bw1", "ax1 ay1 az1 bw1"},
+		"all clients":                     {"ax1 bx1 cx1 dx1 ex1", "ax1 bx1 cx1 dx1"},
+		"the resource is free again":      {"ax1 ax2 ax3 ax4 -ax1", "ax1 ax2 ax3"},
+		"the fewest come first":           {"ax1 bx1 cx1 dx1 ax2 ex1 fx1 -bx1", "ax1 bx1 cx1 dx1 ex1"},
+		"a request that gave up":          {"ax1 ax2 ax3 ax4 -ax3 -ax1", "ax1 ax2 ax4"},
+		"giving up frees no slot":         {"ax1 ax2 ax3 ax4 -ax3", "ax1 ax2"},
+		"a blocked request blocks none":   {"ax1 ax2 ax3 ay1", "ax1 ax2 ay1"},
+		"two busy resources leave a slot": {"ax1 ay1 ax2 ay2 az1", "ax1 ay1 az1"},
+		"the idle resource comes first":   {"ax1 ax2 bx1 bx2 ax3 ay1 -ax1", "ax1 ax2 bx1 bx2 ay1"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := NewLimiter(Limits{Total: 4, PerClient: 3, PerResource: 2, Timeout: time.Minute})

@@ -28,7 +28,7 @@ func TestCrowdedTiles(t *testing.T) {
 			}
 			d, _ := testDriver(t, map[string]string{"crowd.geojson": `{"type":"FeatureCollection","features":[` + strings.Join(features, ",") + "]}"})
 			source := open(t, d, "crowd.geojson")
-			tiles.CheckCrowd(t, func(matrix, row, column int, kind string) []byte {
+			tiles.CheckCrowd(t, kind, func(matrix, row, column int, kind string) []byte {
 				tile := geo.Tile{Matrix: matrix, Row: row, Column: column, Name: "crowd", Limit: tiles.CrowdLimit}
 				if kind != "" {
 					tile.Query.Where = &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: kind}, EPSG: geo.WGS84}

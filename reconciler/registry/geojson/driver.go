@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -51,7 +53,10 @@ func (c Config) Validate() error {
 }
 
 // Driver opens files as data sources.
-type Driver struct{ config Config }
+type Driver struct {
+	config   Config
+	outlines *index.OutlineCache
+}
 
 // New returns a driver, or an error that wraps ErrConfig.
 func New(config Config) (*Driver, error) {
@@ -64,12 +69,12 @@ func New(config Config) (*Driver, error) {
 	if config.RefreshInterval == 0 {
 		config.RefreshInterval = 2 * time.Second
 	}
-	return &Driver{config: config}, nil
+	return &Driver{config: config, outlines: index.NewOutlineCache()}, nil
 }
 
 // Open opens files of the repository, or the file that the connection string names; see catalog.FilePath.
 func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source, error) {
-	s := &source{config: d.config}
+	s := &source{config: d.config, outlines: d.outlines}
 	s.config.Indexes = d.indexes()
 	switch {
 	case spec.Dataset.Source != nil:

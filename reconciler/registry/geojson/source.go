@@ -18,8 +18,9 @@ import (
 
 // source serves one index, which is replaced if it is damaged, or if its file in the data directory changes.
 type source struct {
-	config Config
-	path   string // in the data directory; empty for files of the repository
+	config   Config
+	outlines *index.OutlineCache
+	path     string // in the data directory; empty for files of the repository
 
 	current atomic.Pointer[snapshot]
 
@@ -209,7 +210,7 @@ func (s *source) Select(ctx context.Context, layer *catalog.Layer, id string, wh
 
 // Tile makes a vector tile from the features in its area.
 func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]byte, error) {
-	return read(ctx, s, func(now *snapshot) ([]byte, error) { return now.Tile(ctx, layer, t) })
+	return read(ctx, s, func(now *snapshot) ([]byte, error) { return now.Tile(ctx, layer, t, s.outlines) })
 }
 
 // Version returns a hash of the files and of the way in which they are read.

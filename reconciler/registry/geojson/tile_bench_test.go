@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -28,10 +30,11 @@ func BenchmarkTile(b *testing.B) {
 		b.Fatal(err)
 	}
 	layer := &catalog.Layer{ID: "cities"}
+	outlines := index.NewOutlineCache()
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		t := geo.Tile{Matrix: 2, Row: i / 4 % 4, Column: i % 4, Name: "cities", Limit: 3500}
-		if tile, err := d.Tile(b.Context(), layer, t); err != nil || len(tile) == 0 {
+		if tile, err := d.Tile(b.Context(), layer, t, outlines); err != nil || len(tile) == 0 {
 			b.Fatal(len(tile), err)
 		}
 	}

@@ -33,7 +33,7 @@ func TestCrowdedTiles(t *testing.T) {
 	for table, kind := range map[string]string{"places": "Point", "roads": "LineString"} {
 		t.Run(table, func(t *testing.T) {
 			layer := &catalog.Layer{ID: table, Table: table, GeometryColumn: "geom", GeometryType: kind, SRID: 4326}
-			tiles.CheckCrowd(t, func(matrix, row, column int, kind string) []byte {
+			tiles.CheckCrowd(t, kind, func(matrix, row, column int, kind string) []byte {
 				tile := geo.Tile{Matrix: matrix, Row: row, Column: column, Name: "crowd", Limit: tiles.CrowdLimit}
 				if kind != "" {
 					tile.Query.Where = &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: kind}, EPSG: geo.WGS84}

@@ -38,7 +38,7 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]
 		c.within(p, area, wraps)
 		inMetres := orb.Bound{Min: orb.Point{area.MinX, area.MinY}, Max: orb.Point{area.MaxX, area.MaxY}}
 		r := reader{source: s, layer: layer, plan: p, conditions: c}
-		each := func(statement string, args []any, take func(row []any, shape orb.Geometry) bool) error {
+		each := func(statement string, args []any, take func(row []any, shape orb.Geometry)) error {
 			return r.each(ctx, f.db, statement, args, func(row []any) (bool, error) {
 				if !r.matches(row) {
 					return true, nil
@@ -54,23 +54,28 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]
 				if shape == nil || !shape.Bound().Intersects(inMetres) {
 					return true, nil
 				}
-				return take(row, shape), nil
+				take(row, shape)
+				return true, nil
 			})
 		}
 		crowd := mvt.NewCrowd(t)
-		if crowded, err := f.hasMore(ctx, p.table, c, t.Limit); err != nil {
-			return s.failed(ctx, err)
-		} else if crowded {
+		crowded := false
+		if strings.HasSuffix(layer.GeometryType, "Point") {
+			crowded, err = f.hasMore(ctx, p.table, c, t.Limit)
+			if err != nil {
+				return s.failed(ctx, err)
+			}
+		}
+		if crowded {
 			columns := p.selectRows()
 			if len(c.rows) == 0 {
 				columns = p.selectGeometries()
 			}
 			var large []int64
-			if err := each(columns+c.where(), c.args, func(row []any, shape orb.Geometry) bool {
+			if err := each(columns+c.where(), c.args, func(row []any, shape orb.Geometry) {
 				if key := keyOf(row[0]); !crowd.Add(key, shape.Bound()) && len(large) <= maxKeys {
 					large = append(large, int64(key))
 				}
-				return true
 			}); err != nil {
 				return err
 			}
@@ -79,19 +84,47 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]
 				c = selected
 			}
 		}
-		tile := mvt.New(t)
-		err = each(p.selectRows()+c.where(), c.args, func(row []any, shape orb.Geometry) bool {
-			if !crowd.Has(keyOf(row[0]), shape.Bound()) {
-				return true
+		var current []any
+		builder := mvt.NewBuilder(t, p.tileSource(&current))
+		err = each(p.selectRows()+c.where(), c.args, func(row []any, shape orb.Geometry) {
+			if key := keyOf(row[0]); crowd.Has(key, shape.Bound()) {
+				current = row
+				builder.Add(key, shape)
 			}
-			p.tag(tile, row)
-			tile.Add(row[0], shape)
-			return tile.Len() < mvt.MostFeatures*max(1, t.Limit)
 		})
-		encoded = tile.Bytes()
+		if err != nil {
+			return err
+		}
+		encoded, err = builder.Bytes(ctx)
 		return err
 	})
 	return encoded, err
+}
+
+// tileSource describes rows to a tile builder. current points to the row that is being added.
+func (p *plan) tileSource(current *[]any) mvt.Source {
+	const valueBytes = 32
+	return mvt.Source{
+		Retain: func() (record any, size int) {
+			row := slices.Clone(*current)
+			row[1] = nil // the geometry
+			for _, value := range row {
+				size += valueBytes
+				switch value := value.(type) {
+				case string:
+					size += len(value)
+				case []byte:
+					size += len(value)
+				}
+			}
+			return row, size
+		},
+		Describe: func(tile *mvt.Tile, _ uint64, record any) any {
+			row, _ := record.([]any)
+			p.tag(tile, row)
+			return row[0]
+		},
+	}
 }
 
 // maxKeys is the largest number of features larger than a pixel that are read by their keys.

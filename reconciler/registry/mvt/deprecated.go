@@ -20,8 +20,8 @@ const (
 	Extent       = mvt.Extent
 	Buffer       = mvt.Buffer
 	Margin       = mvt.Margin
-	MostFeatures = mvt.MostFeatures
-	Most         = mvt.Most
+	MostFeatures = 12
+	Most         = 5
 )
 
 // Crowd is an alias of [mvt.Crowd].

@@ -17,36 +17,25 @@ import (
 // database grouped them, but more points would need too much memory.
 const maxPoints = 1 << 16
 
-// crowd returns a condition for the rows that a tile shows if more rows than its limit overlap it, otherwise nil. It chooses
+// crowd returns a condition for the points that a tile shows if more than its limit overlap it, otherwise nil. It chooses
 // them as mvt.Crowd does.
 func (s *source) crowd(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, c *conditions) (func(*statement), error) {
-	if p.geometry.geometry == "Point" {
-		all, read, err := s.readPoints(ctx, conn, p, t, p.selectCoordinates(c))
-		if err != nil || (len(all) <= t.Limit && read <= maxPoints) {
-			return nil, err
-		}
-		if read <= maxPoints {
-			return p.among(t, mvt.OnePerSpot(mvt.InMortonOrder(all), max(1, t.Limit)), p.hasKeys()), nil
-		}
-	} else {
-		count := newStatement()
-		count.without, count.fresh, count.results = c.without, c.fresh, p.formats[:1]
-		count.add("SELECT count(*) FROM (SELECT")
-		p.addFrom(count)
-		c.where(count)
-		count.add(" LIMIT ")
-		count.bind(int64(t.Limit)+1, "::int8")
-		count.add(") s")
-		if found, err := s.count(ctx, conn, count); err != nil || found <= t.Limit {
-			return nil, err
-		}
+	if p.geometry.geometry != "Point" {
+		return nil, nil
+	}
+	all, read, err := s.readPoints(ctx, conn, p, t, p.selectCoordinates(c))
+	if err != nil || (len(all) <= t.Limit && read <= maxPoints) {
+		return nil, err
+	}
+	if read <= maxPoints {
+		return p.among(mvt.OnePerSpot(mvt.InMortonOrder(all), max(1, t.Limit)), p.hasKeys()), nil
 	}
 	// The database finds one row for each pixel, because that can be far fewer than the table has.
 	small, _, err := s.readPoints(ctx, conn, nil, t, p.selectPixels(t, c))
 	if err != nil {
 		return nil, err
 	}
-	return p.among(t, mvt.OnePerSpot(mvt.InMortonOrder(small), max(1, t.Limit)), false), nil
+	return p.among(mvt.OnePerSpot(mvt.InMortonOrder(small), max(1, t.Limit)), false), nil
 }
 
 func (p *plan) hasWholeIDs() bool { return p.id.hasType("int2", "int4", "int8") }
@@ -54,8 +43,8 @@ func (p *plan) hasWholeIDs() bool { return p.id.hasType("int2", "int4", "int8") 
 // hasKeys reports whether an index finds rows by whole numbers as their ids.
 func (p *plan) hasKeys() bool { return p.key() != "" && p.hasWholeIDs() }
 
-// among returns the condition that a row is large or one of the chosen ones, which have their keys or hashes as Key.
-func (p *plan) among(t geo.Tile, chosen []mvt.Small, byKey bool) func(*statement) {
+// among returns the condition that a row is one of the chosen ones, which have their keys or hashes as Key.
+func (p *plan) among(chosen []mvt.Small, byKey bool) func(*statement) {
 	var list strings.Builder
 	for i, one := range chosen {
 		list.WriteString([]string{"{", ","}[min(i, 1)])
@@ -68,8 +57,7 @@ func (p *plan) among(t geo.Tile, chosen []mvt.Small, byKey bool) func(*statement
 	return func(s *statement) {
 		switch {
 		case list.Len() == 0:
-			s.add("NOT ")
-			p.isSmall(s, t)
+			s.add("false")
 			return
 		case byKey:
 			s.add(p.quoted(p.id), " = ANY (")
@@ -77,15 +65,9 @@ func (p *plan) among(t geo.Tile, chosen []mvt.Small, byKey bool) func(*statement
 			s.add(")")
 			return
 		}
-		s.add("(")
-		if p.geometry.geometry != "Point" {
-			s.add("NOT ")
-			p.isSmall(s, t)
-			s.add(" OR ")
-		}
 		s.add(p.hash(), " IN (SELECT pg_catalog.unnest(")
 		s.bind(list.String()+"}", "::int8[]")
-		s.add(")))")
+		s.add("))")
 	}
 }
 
@@ -109,21 +91,6 @@ func (p *plan) around() float64 {
 
 // pixel returns the size of a pixel in the same units.
 func (p *plan) pixel(t geo.Tile) float64 { return p.around() / float64(int(mvt.Pixels)<<t.Matrix) }
-
-// isSmall adds the condition that a geometry is smaller than a pixel.
-func (p *plan) isSmall(s *statement, t geo.Tile) {
-	if p.geometry.geometry == "Point" {
-		s.add("true")
-		return
-	}
-	shape := p.searched()
-	s.add("(")
-	for i, axis := range []string{"X", "Y"} {
-		s.add([]string{"", " AND "}[i], p.function("ST_"+axis+"Max"), "(", shape, ") - ", p.function("ST_"+axis+"Min"), "(", shape, ") < ")
-		s.bind(p.pixel(t), "::float8")
-	}
-	s.add(")")
-}
 
 // shares returns how far a point of the table's system is from the centre of the map of the world to the east and to the north,
 // as shares of the whole map. Other systems than those of the whole world have a map of their own.
@@ -155,18 +122,12 @@ func (p *plan) selectCoordinates(c *conditions) *statement {
 	return s
 }
 
-// selectPixels finds the first row of each pixel among those that are smaller than one, with the share of the map at which its pixel begins; see shares.
+// selectPixels finds the first point of each pixel, with the share of the map at which its pixel begins; see shares.
 func (p *plan) selectPixels(t geo.Tile, c *conditions) *statement {
 	s := newStatement()
 	s.without, s.fresh, s.results = c.without, c.fresh, []int16{binaryFormat, binaryFormat, binaryFormat}
 	shape := p.searched()
-	centre := func(axis string) string {
-		if p.geometry.geometry == "Point" {
-			return p.function("ST_"+axis) + "(" + shape + ")"
-		}
-		return "(" + p.function("ST_"+axis+"Min") + "(" + shape + ") + " + p.function("ST_"+axis+"Max") + "(" + shape + "))/2"
-	}
-	x, y := centre("X"), centre("Y")
+	x, y := p.function("ST_X")+"("+shape+")", p.function("ST_Y")+"("+shape+")"
 	if geo.IsInDegrees(p.srid) { // as in shares, and exactly 0 on the equator, too, because many points are there
 		sine := "pg_catalog.sin(pg_catalog.radians(greatest(-89, least(89, " + y + "))))"
 		y = "pg_catalog.degrees(pg_catalog.ln((1 + " + sine + ")/(1 - " + sine + ")))/2"
@@ -182,8 +143,6 @@ func (p *plan) selectPixels(t geo.Tile, c *conditions) *statement {
 	s.add("::float8, min(", p.hash(), ")")
 	p.addFrom(s)
 	c.where(s)
-	s.add(" AND ")
-	p.isSmall(s, t)
 	p.convertibleOnly(s)
 	s.add(" GROUP BY 1, 2")
 	return s

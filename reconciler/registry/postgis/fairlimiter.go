@@ -139,10 +139,11 @@ func (t *fairLimiter) release(table string) {
 // next lets requests go on as long as there are connections for them.
 func (t *fairLimiter) next() {
 	for t.taken < t.total {
+		reserved := t.taken == t.total-1 // the last connection is for a table that has none
 		chosen := -1
 		for i, one := range t.waiting {
 			limit := t.limit
-			if t.blocked[one.table] != nil {
+			if t.blocked[one.table] != nil || reserved {
 				limit = 1
 			}
 			if held := t.held[one.table]; held < limit && (chosen < 0 || cmp.Or(held-t.held[t.waiting[chosen].table], one.round-t.waiting[chosen].round) < 0) {

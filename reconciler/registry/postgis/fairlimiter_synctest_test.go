@@ -3,6 +3,7 @@ package postgis
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -165,6 +166,19 @@ func TestClientsTakeTurns(t *testing.T) {
 		}
 		if order != "aababacac" {
 			t.Errorf("the order is %s", order)
+		}
+	})
+}
+
+func TestTwoBusyTablesLeaveAConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limiter := newFairLimiter(10, func() int { return 10 })
+		for i := range 20 {
+			go func() { _ = limiter.take(t.Context(), fmt.Sprint("busy", i%2)) }()
+		}
+		synctest.Wait()
+		if err := limiter.take(t.Context(), "quiet"); err != nil {
+			t.Error(err)
 		}
 	})
 }

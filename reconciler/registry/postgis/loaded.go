@@ -53,8 +53,11 @@ func (s *source) Load(ctx context.Context, layer *catalog.Layer, t geo.Tile, lim
 		if err != nil || c.none {
 			return err
 		}
+		st := p.selectTileRows(c, known)
+		st.add(" LIMIT ")
+		st.bind(int64(limit/mvt.PointBytes+1), "::int8")
 		err = s.readTile(ctx, conn, t, func() (err error) {
-			all, err = s.allPoints(ctx, conn, p, p.selectPoints(c, known, limit/mvt.PointBytes+1), int(known.rows), limit)
+			all, err = s.allPoints(ctx, conn, p, st, int(known.rows), limit)
 			return err
 		})
 		if errors.Is(err, errHeavy) {
@@ -78,7 +81,7 @@ type points struct {
 
 const blockBits = 18
 
-// allPoints reads the rows of selectPoints. It returns errHeavy if they need too much memory, or more time than ctx has.
+// allPoints reads the rows of selectTileRows. It returns errHeavy if they need too much memory, or more time than ctx has.
 func (s *source) allPoints(ctx context.Context, conn *pgxpool.Conn, p *plan, st *statement, expected, limit int) (*points, error) {
 	answer, err := st.run(ctx, conn, s.shared.Load())
 	if err != nil {
@@ -121,55 +124,15 @@ func (ps *points) add(row [][]byte) {
 	east, north := p.shares(x, y)
 	ps.onMap.Add(east, north, p.rowHash(row), uint32(last)<<blockBits|uint32(len(*block)))
 	ps.size += mvt.PointBytes
-	for i, value := range row[:p.width()] {
-		switch {
-		case i == 1: // the geometry
-		case value == nil:
-			*block = append(*block, 0)
-		default:
-			*block = append(binary.AppendUvarint(*block, uint64(len(value))+1), value...)
-		}
-	}
+	*block = p.appendPacked(*block, row)
 }
 
-// rowHash returns the hash of a row of selectPoints.
+// rowHash returns the hash of a row of selectTileRows.
 func (p *plan) rowHash(row [][]byte) uint32 {
-	raw := row[0]
-	if !p.hasWholeIDs() {
-		raw = row[p.width()]
+	if p.hasWholeIDs() {
+		return hashOf(integerOf(row[0]))
 	}
-	var id int64
-	switch len(raw) {
-	case 2:
-		id = int64(int16(binary.BigEndian.Uint16(raw)))
-	case 4:
-		id = int64(int32(binary.BigEndian.Uint32(raw)))
-	case 8:
-		id = int64(binary.BigEndian.Uint64(raw))
-	}
-	if !p.hasWholeIDs() {
-		return uint32(id)
-	}
-	return hashOf(id)
-}
-
-// row returns the values of a point. That of the geometry is nil.
-func (ps *points) row(at uint32, row [][]byte) [][]byte {
-	rest := ps.blocks[at>>blockBits][at&(1<<blockBits-1):]
-	for i := range ps.plan.width() {
-		if i == 1 {
-			row = append(row, nil)
-			continue
-		}
-		length, n := binary.Uvarint(rest)
-		rest = rest[n:]
-		if length == 0 {
-			row = append(row, nil)
-			continue
-		}
-		row, rest = append(row, rest[:length-1]), rest[length-1:]
-	}
-	return row
+	return uint32(integerOf(row[p.width()]))
 }
 
 // Size returns the memory that the points take.
@@ -180,14 +143,15 @@ func (ps *points) Tile(t geo.Tile) (tile []byte, ok bool) {
 	if t.Matrix > mvt.FinestMatrix {
 		return nil, false
 	}
-	drawn := mvt.New(t)
+	var packed []byte
+	builder := mvt.NewBuilder(t, mvt.Source{Retain: func() (any, int) { return packed, 0 }, Describe: ps.plan.tileDescriber()})
 	chosen, count := ps.onMap.Choose(t)
-	drawn.Expect(count)
-	var row [][]byte
-	var text []byte
+	builder.Expect(count)
 	for point, at := range chosen {
-		row = ps.row(point.Value, row[:0])
-		text = ps.plan.addPoint(drawn, row, at, text)
+		packed = ps.blocks[point.Value>>blockBits][point.Value&(1<<blockBits-1):]
+		id, _ := unpack(packed)
+		builder.AddPoints(ps.plan.tileKey(id), at)
 	}
-	return drawn.Bytes(), true
+	tile, err := builder.Bytes(context.Background()) //nolint:forbidigo // the released interface has no context, and Limit bounds the work
+	return tile, err == nil
 }

@@ -202,9 +202,9 @@ func TestHowTilesSelectRows(t *testing.T) {
 		"areas on the map":           {"Polygon", geo.WebMercator, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"!ST_Transform"}},
 		"areas in metres":            {"Polygon", utm32, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "!ST_ClipByBox2D"}},
 		"areas in degrees":           {"Polygon", geo.WGS84, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "ST_ClipByBox2D"}},
-		"points without a choice":    {"Point", geo.WGS84, func(p *plan, s *statement) { p.among(town, nil, true)(s) }, []string{"NOT true"}},
-		"points by their keys":       {"Point", geo.WGS84, func(p *plan, s *statement) { p.among(town, []mvt.Small{{Key: 7}}, true)(s) }, []string{`t."id" = ANY (`, "!unnest"}},
-		"lines by their hashes":      {"LineString", geo.WGS84, func(p *plan, s *statement) { p.among(town, []mvt.Small{{Hash: 7}}, false)(s) }, []string{"ST_XMax", "unnest"}},
+		"points without a choice":    {"Point", geo.WGS84, func(p *plan, s *statement) { p.among(nil, true)(s) }, []string{"false"}},
+		"points by their keys":       {"Point", geo.WGS84, func(p *plan, s *statement) { p.among([]mvt.Small{{Key: 7}}, true)(s) }, []string{`t."id" = ANY (`, "!unnest"}},
+		"points by their hashes":     {"Point", geo.WGS84, func(p *plan, s *statement) { p.among([]mvt.Small{{Hash: 7}}, false)(s) }, []string{"unnest"}},
 	} {
 		p, s := mapPlan(t, test.kind, test.srid), newStatement()
 		test.add(p, s)

@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// Tile lets the database make a vector tile.
+// Tile encodes a vector tile from the rows in its area.
 func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]byte, error) {
 	var tile []byte
 	for attempt := 0; ; attempt++ {
@@ -41,11 +41,7 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]
 				if shown != nil {
 					c.add(shown)
 				}
-				if p.geometry.geometry == "Point" {
-					tile, err = s.points(ctx, conn, p, t, p.selectPoints(c, known, mvt.MostFeatures*max(1, t.Limit)))
-					return err
-				}
-				tile, err = s.first(ctx, conn, p.selectTile(t, c, known))
+				tile, err = s.drawRows(ctx, conn, p, t, p.selectTileRows(c, known))
 				return err
 			})
 		})
@@ -61,77 +57,6 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]
 
 // poles is the latitude in degrees at which Web Mercator ends.
 const poles = "85.06"
-
-// selectTile makes the tile from rows. Each OFFSET 0 lets the database compute a geometry once, although it is used more often.
-func (p *plan) selectTile(t geo.Tile, c *conditions, known columnStats) *statement {
-	s := newStatement()
-	s.without, s.fresh, s.results = c.without, c.fresh, p.formats[:1]
-	shape, geometry, id := p.alias("shape"), p.alias("geom"), p.alias("id")
-	columns := ""
-	whole := p.id.hasType("int2", "int4", "int8")
-	if whole {
-		columns = ", " + id
-	}
-	for i := range p.properties {
-		columns += ", " + quote(p.properties[i].column.name)
-	}
-	s.add("SELECT ", p.function("ST_AsMVT"), "(q, ")
-	s.bind(t.Name, "::text")
-	s.add(", ", strconv.Itoa(mvt.Extent), ", '", geometry, "'")
-	if whole {
-		s.add(", '", id, "'")
-	}
-	s.add(") FROM (SELECT * FROM (SELECT ")
-	p.addTileGeometry(s, t, shape)
-	s.add(" AS ", geometry, columns, " FROM (SELECT ")
-	p.inMercator(s, known.beyond)
-	s.add(" AS ", shape)
-	if whole {
-		s.add(", ", p.quoted(p.id), " AS ", id)
-	}
-	for i := range p.properties {
-		s.add(", ", p.properties[i].inTile(), " AS ", quote(p.properties[i].column.name))
-	}
-	p.addFrom(s)
-	c.where(s)
-	s.add(" OFFSET 0) s OFFSET 0) r WHERE ", geometry, " IS NOT NULL LIMIT ")
-	s.bind(int64(mvt.MostFeatures*max(1, t.Limit)), "::int8")
-	s.add(") q")
-	return s
-}
-
-// addTileGeometry adds a geometry in the units of the tile. PostGIS returns null for a line or an area that is too small to be visible.
-// It then becomes as large as a pixel, because otherwise a town would vanish with its houses.
-func (p *plan) addTileGeometry(s *statement, t geo.Tile, shape string) {
-	inTile := func(add func()) {
-		s.add(p.function("ST_AsMVTGeom"), "(")
-		add()
-		s.add(", ")
-		s.bindBox(p, t.Box(0), geo.WebMercator)
-		s.add("::", p.table.functions, "box2d, ", strconv.Itoa(mvt.Extent), ", ", strconv.Itoa(mvt.Buffer), ", true)")
-	}
-	s.add("coalesce(")
-	inTile(func() { s.add(shape) })
-	s.add(", ")
-	inTile(func() {
-		tile := t.Box(0)
-		x, y := (tile.MinX+tile.MaxX)/2, (tile.MinY+tile.MaxY)/2
-		closest := func() {
-			s.add(p.function("ST_ClosestPoint"), "(", shape, ", ")
-			s.bindBox(p, geo.BBox{MinX: x, MinY: y, MaxX: x, MaxY: y}, geo.WebMercator)
-			s.add(")")
-		}
-		pixel := strconv.FormatFloat(geo.WorldWidth(geo.WebMercator)/float64(int(mvt.Pixels)<<t.Matrix), 'f', -1, 64)
-		s.add("CASE ", p.function("ST_Dimension"), "(", shape, ") WHEN 2 THEN ", p.function("ST_Expand"), "(")
-		closest()
-		s.add(", ", pixel, "/2) WHEN 1 THEN ", p.function("ST_MakeLine"), "(")
-		closest()
-		s.add(", ", p.function("ST_Translate"), "(")
-		closest()
-		s.add(", ", pixel, ", 0)) END")
-	})
-	s.add(")")
-}
 
 // overlaps adds the condition that a row's box overlaps the tile with its buffer, if the tile can be converted to the table's
 // system.
@@ -210,39 +135,4 @@ func (p *plan) inMercator(s *statement, beyond bool) {
 			"box2d) ELSE " + shape + " END"
 	}
 	p.convertible(s, p.function("ST_Transform")+"("+shape+", "+strconv.Itoa(geo.WebMercator)+")")
-}
-
-// alias returns a name that no property has.
-func (p *plan) alias(name string) string {
-	for p.column(name) != nil {
-		name += "_"
-	}
-	return name
-}
-
-// inTile returns SQL for a property in a form for ST_AsMVT: numbers and booleans directly, times as features show them,
-// and everything else as text. What features show as null is left out. ST_AsMVT would split objects into several properties.
-func (shown *property) inTile() string {
-	c := shown.column
-	value := c.quoted + asText
-	switch {
-	case shown.declared == "json":
-		return shown.form.before + c.quoted + shown.form.after
-	case shown.declared == "string":
-		return value
-	case c.hasType("numeric"):
-		value = c.quoted + "::pg_catalog.float8"
-	case shown.declared == "datetime" && c.isTime():
-		at := c.quoted
-		if !c.hasType("timestamptz") {
-			at = "(" + at + "::pg_catalog.timestamp AT TIME ZONE 'UTC')"
-		}
-		value = "pg_catalog.replace(pg_catalog.to_json(" + at + ") #>> '{}', '+00:00', 'Z')"
-	case c.hasType("bool", "int2", "int4", "int8", "float4", "float8"):
-		value = c.quoted
-	}
-	if condition := c.shown(c.quoted); condition != "" {
-		return "CASE WHEN " + condition + " THEN " + value + " END"
-	}
-	return value
 }

@@ -52,7 +52,7 @@ func TestCrowdedTiles(t *testing.T) {
 			if (loaded != nil) != test.loads {
 				t.Fatalf("all features were read at once: %v", loaded != nil)
 			}
-			tiles.CheckCrowd(t, func(matrix, row, column int, kind string) []byte {
+			tiles.CheckCrowd(t, test.kind, func(matrix, row, column int, kind string) []byte {
 				tile := geo.Tile{Matrix: matrix, Row: row, Column: column, Name: "crowd", Limit: tiles.CrowdLimit}
 				if kind != "" {
 					tile.Query.Where = &cql.Filter{Root: &cql.Comparison{Property: "kind", Type: "string", Operator: cql.Equal, Value: kind}, EPSG: geo.WGS84}
@@ -62,7 +62,7 @@ func TestCrowdedTiles(t *testing.T) {
 					t.Fatal(err)
 				}
 				if loaded != nil && kind == "" {
-					if together, ok := loaded.Tile(tile); ok != (matrix <= mvt.FinestMatrix) || (ok && !slices.Equal(idsIn(t, together), idsIn(t, drawn))) {
+					if together, ok := loaded.Tile(tile); ok != (matrix <= mvt.FinestMatrix) || (ok && !slices.Equal(together, drawn)) {
 						t.Errorf("%d/%d/%d shows other features if all are read at once: %v", matrix, row, column, ok)
 					}
 				}
@@ -220,5 +220,28 @@ func TestVeryCrowdedTile(t *testing.T) {
 	}
 	if len(features) != 36 || len(places) != 36 || !lone {
 		t.Errorf("%d features at %d places; the lone one is there: %v", len(features), len(places), lone)
+	}
+}
+
+func TestDenseTilesShowTheWholeTown(t *testing.T) {
+	d := newDatabase(t, postgres.ForTest(t), "dense", "SELECT")
+	for _, town := range tiles.Towns(tiles.TownSize()) {
+		for _, statement := range town.SQL() {
+			d.run(statement)
+		}
+		layer := &catalog.Layer{ID: town.Name, Table: town.Name, GeometryColumn: "geom", GeometryType: town.GeometryType, SRID: 4326}
+		if town.Name == "buildings" {
+			d.run("ALTER TABLE buildings ALTER geom TYPE geometry(MultiPolygon, 25832) USING ST_Multi(ST_Transform(geom, 25832)); ANALYZE buildings")
+			layer.GeometryType = "MultiPolygon"
+			layer.SRID = 25832
+		}
+		source := d.open().(registry.Tiler)
+		tiles.CheckTown(t, town, func(zoom, row, column int) []byte {
+			drawn, err := source.Tile(t.Context(), layer, geo.Tile{Matrix: zoom, Row: row, Column: column, Name: town.Name, Limit: geo.TileFeatures})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return drawn
+		})
 	}
 }
