@@ -34,8 +34,13 @@ const (
 	CodeFilter            = "source_filter"      // the layer's own filter does not fit its properties
 )
 
-// UpdateCommand is advice in a message that several layers share. ProblemAt fills in the id of the layer.
+// UpdateCommand is advice in a message that several layers share. ForLayer fills in the id of the layer.
 const UpdateCommand = "`honua layer add --update LAYER`"
+
+// ForLayer returns a message whose UpdateCommand names a layer.
+func ForLayer(message, id string) string {
+	return strings.ReplaceAll(message, UpdateCommand, strings.Replace(UpdateCommand, "LAYER", id, 1))
+}
 
 // Redact returns the finding without the values, ids and positions of features that it quotes. Everything that a cluster
 // stores or sends goes through it; only local commands, whose user can read the data, show them.
@@ -68,13 +73,12 @@ func ProblemAt(f Finding, definition *catalog.Layer, service, layer int) catalog
 	if f.Field != "" {
 		field += "." + f.Field
 	}
-	f.Message = strings.ReplaceAll(f.Message, UpdateCommand, strings.Replace(UpdateCommand, "LAYER", definition.ID, 1))
 	severity := catalog.Error
 	if f.Warning {
 		severity = catalog.Warning
 	}
 	return catalog.Problem{
 		Position: definition.Pos, Field: field, Code: f.Code, Severity: severity,
-		Message: fmt.Sprintf("layer %q, data source %q: %s", definition.ID, definition.DataSource, f.Message),
+		Message: fmt.Sprintf("layer %q, data source %q: %s", definition.ID, definition.DataSource, ForLayer(f.Message, definition.ID)),
 	}
 }

@@ -163,7 +163,7 @@ func (b *binding) problem(checks []layerCheck) catalog.Problem {
 	}
 	return catalog.Problem{
 		Position: b.spec.Pos, Field: field, Code: code, Severity: catalog.Error,
-		Message: fmt.Sprintf("%v (%s)", err, layerNames(checks)),
+		Message: fmt.Sprintf("%s (%s)", geo.ForLayer(err.Error(), checks[0].layer.definition.ID), layerNames(checks)),
 	}
 }
 

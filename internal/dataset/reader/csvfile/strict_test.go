@@ -166,3 +166,12 @@ func TestErrorsQuoteNoRow(t *testing.T) {
 		}
 	}
 }
+
+func TestRowOfDashesIsNoFeatureFromDialect6(t *testing.T) {
+	for dialect, want := range map[catalog.Dialect]string{catalog.DialectV5: `"-" "a"`, catalog.DialectV6: `"a"`} {
+		in := reader.Input{File: readertest.File("a.csv", "v,lat,lon\n-,--,--\na,48.1,11.5\n"), Options: reader.Options{Dialect: dialect}}
+		if got := valuesOf(readertest.Read(t, Read, in)); got != want {
+			t.Errorf("dialect %d: got %s, want %s", dialect, got, want)
+		}
+	}
+}
