@@ -31,7 +31,7 @@ func TestThePageOfTheAPIIsComplete(t *testing.T) {
 	rows := map[string]string{}
 	for line := range strings.Lines(page) {
 		cells := strings.Split(line, "|")
-		if len(cells) < 6 {
+		if len(cells) < 5 {
 			continue
 		}
 		for name := range strings.SplitSeq(cells[1], ",") {
