@@ -245,7 +245,27 @@ func TestKilledImportIsRetried(t *testing.T) {
 	c.CheckJournals(development)
 }
 
-// A follower that is still importing at the deadline is skipped, is named by `honua status`, and catches up.
+// Imports that are killed on the leader fail no check, and the commit is deployed once they succeed.
+func TestKilledImportFailsNoCheck(t *testing.T) {
+	t.Parallel()
+	c := startUnattended(t, harness.Options{Nodes: 1})
+	c.Repo.Write("environments/development/metadata.json", `{"services": [{"id": "gis-service", "title": "GIS Service", "layers": [
+		{"id": "cities", "title": "Cities", "datasource": "files", "geometryType": "Point", "srid": 4326, "checks": [{"count": {"min": 1}}]}]}]}`)
+	commit, hold := commitHeld(t, c, c.Nodes[0], "Como")
+	for range 3 {
+		child := hold.Await()
+		child.Signal(syscall.SIGKILL)
+		awaitExit(t, child)
+	}
+	awaitStatusLine(t, c, "cannot import", "memory")
+	hold.Release()
+	if d := await(t, c, development, commit, complete, failed); d.GetState() != complete {
+		t.Fatalf("after three killed imports: %v", d)
+	}
+}
+
+// A follower that is still importing at the deadline is skipped, is named by `honua status`, and catches up. Until then
+// clients wait for it, further deployments do not, and they do not restart its import.
 func TestSlowFollowerIsSkipped(t *testing.T) {
 	t.Parallel()
 	impatient := unattended()
@@ -271,6 +291,20 @@ func TestSlowFollowerIsSkipped(t *testing.T) {
 	awaitCity(t, development, "Como", c.Others(follower)...)
 	awaitCity(t, development, "Aosta", follower)
 	awaitStatusLine(t, c, follower.ID, "catching up")
+
+	child := hold.Await()
+	for i := range 3 { // the import is stuck now, so a deployment that waited for it would fail
+		commit = c.Repo.SetTitle(development, fmt.Sprint("Cities ", i))
+		if d := await(t, c, development, commit, complete, failed); d.GetState() != complete {
+			t.Fatalf("beside a follower that was skipped: %v", d)
+		}
+	}
+	if r := c.CLI("environment", "wait", development, "--commit", commit, "--timeout", "2s").Expect(t, 3); !strings.Contains(r.Err, follower.ID) {
+		t.Errorf("wait does not name the follower: %s", r.Err)
+	}
+	if !child.Running() {
+		t.Error("a small deployment has cancelled the import")
+	}
 
 	hold.Release()
 	awaitCity(t, development, "Como", follower)

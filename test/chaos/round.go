@@ -162,14 +162,15 @@ func (r *round) start(ctx context.Context) (err error) {
 	r.doer = faults.New(faults.Config{
 		Cluster: r.cluster, Network: r.network, Git: r.git, Repository: r.repo, Leader: r.leaders.newest,
 		Disks: r.disks, WebhookSecret: webhookSecret, Applied: r.applied, Begun: r.begun,
-		AdjustReplica: adjustSettings, PollReplica: r.pollReplica,
+		AdjustReplica: adjustSettings, PollReplica: r.pollReplica, Environment: development, ApproveUntil: r.approveUntil,
 	})
 	return r.approveUntil(ctx, harness.StartWithin, r.ready)
 }
 
 func (r *round) policy(e history.Environment) harness.Section {
 	p := harness.Section{"StagingTimeout": "00:00:20", "HealthCheckTimeout": "00:00:20", "RequiresApproval": e.Approvers > 0}
-	if e.Name == development && slices.Contains(r.Kinds, plan.Throttle) { // short enough for a throttled node to be skipped
+	throttles := slices.Contains(r.Kinds, plan.Throttle) || slices.Contains(r.Kinds, plan.Lag)
+	if e.Name == development && throttles { // short enough for a throttled node to be skipped
 		p["StagingTimeout"] = "00:00:04"
 	}
 	if e.Approvers > 0 {
@@ -216,7 +217,8 @@ func (r *round) pollReplica(ctx context.Context, n *harness.Node) (stop func()) 
 
 // rage does faults while clients and pollers are at work.
 func (r *round) rage(ctx context.Context) error {
-	schedule := plan.Make(plan.Config{Seed: r.Seed, Length: r.Length, Nodes: r.Nodes, Kinds: r.Kinds, Windows: faults.Windows()})
+	kinds := slices.DeleteFunc(slices.Clone(r.Kinds), plan.Kind.ChecksProgress)
+	schedule := plan.Make(plan.Config{Seed: r.Seed, Length: r.Length, Nodes: r.Nodes, Kinds: kinds, Windows: faults.Windows()})
 	for i := range schedule {
 		schedule[i].At += time.Since(r.begun)
 	}

@@ -15,6 +15,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/chaos/clients"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
+	"github.com/honua-io/honua-gitops/test/chaos/plan"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -92,16 +93,49 @@ func (r *round) settle(ctx context.Context) ([]history.End, error) {
 			return nil, fmt.Errorf("I14: nothing is wrong any more, and a command does not commit: %w", err)
 		}
 	}
-	last := map[string]string{}
-	for i, e := range environments() {
-		last[e.Name] = r.cluster.Repo.SetTitle(e.Name, fmt.Sprintf("The end %d", i))
+	if err := r.deployEverywhere(ctx, "The end"); err != nil {
+		return nil, err
 	}
-	newest := last[environments()[len(environments())-1].Name]
-	if err := r.approveUntil(ctx, settleWithin, func(ctx context.Context) error { return r.rested(ctx, newest) }); err != nil {
-		return nil, fmt.Errorf("nothing is wrong any more, and the last commit is not served: %w", err)
+	if err := r.checkProgress(ctx); err != nil {
+		return nil, err
 	}
 	ends, err := r.ends(ctx)
 	return ends, errors.Join(err, r.stop())
+}
+
+// deployEverywhere commits a title to each environment, and waits until the cluster is at rest.
+func (r *round) deployEverywhere(ctx context.Context, title string) error {
+	var newest string
+	for _, e := range environments() {
+		newest = r.cluster.Repo.SetTitle(e.Name, title)
+	}
+	if err := r.approveUntil(ctx, settleWithin, func(ctx context.Context) error { return r.rested(ctx, newest) }); err != nil {
+		return fmt.Errorf("nothing is wrong any more, and the last commit is not served: %w", err)
+	}
+	return nil
+}
+
+// checkProgress does the faults that expect progress, one at a time. After each, every node has to catch up.
+func (r *round) checkProgress(ctx context.Context) error {
+	var observers sync.WaitGroup
+	defer observers.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	observers.Go(func() { r.leaders.follow(ctx) })
+	observers.Go(func() { clients.Poll(ctx, r.cluster.Nodes, environments(), r.polls, r.begun) })
+	for _, kind := range plan.Kinds() {
+		if !kind.ChecksProgress() || !slices.Contains(r.Kinds, kind) {
+			continue
+		}
+		fault := plan.Fault{Number: -1, Kind: kind, At: time.Since(r.begun), Node: int(r.Seed % uint64(r.Nodes))}
+		if err := r.doer.Run(ctx, []plan.Fault{fault}); err != nil {
+			return err
+		}
+		if err := r.deployEverywhere(ctx, "After "+string(kind)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // rested returns nil when every node serves the last commit of each environment and nothing is under way.

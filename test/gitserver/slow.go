@@ -104,3 +104,15 @@ func waits(r *http.Request, closing <-chan struct{}, d time.Duration) bool {
 	}
 	return false
 }
+
+// Delay answers each request properly, after a latency.
+func Delay(latency time.Duration) Behaviour {
+	return func(w http.ResponseWriter, r *http.Request, normal http.Handler, closing <-chan struct{}) {
+		select {
+		case <-time.After(latency):
+			normal.ServeHTTP(w, r)
+		case <-r.Context().Done():
+		case <-closing:
+		}
+	}
+}

@@ -209,6 +209,8 @@ func (t *transition) everyoneStaged(op *fsm.Operation) {
 		case p.Abstained && (t.b.w.node(p.NodeID).fullUntil > 0 || t.b.w.disturbed):
 		case p.Lagging && t.b.w.node(p.NodeID).throttled.operation >= op.ID:
 			t.b.w.count("lagging nodes skipped")
+		case p.Lagging && slices.Contains(t.prev.Environment(t.payload.GetActivate().GetEnvironment()).Skipped, p.NodeID):
+			t.b.w.count("lagging nodes skipped again")
 		case n != nil && n.Available && n.Incarnation == p.Incarnation && slices.Contains(voters, p.NodeID):
 			t.broken("staging", "%s is available and has not staged it", p.NodeID)
 		}

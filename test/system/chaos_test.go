@@ -50,7 +50,7 @@ func TestChaosKilledChildrenAndThrottling(t *testing.T) {
 }
 
 func TestChaosEverything(t *testing.T) {
-	chaos(t, "--minutes", "0.6", "--least", "child=1,throttle=1")
+	chaos(t, "--minutes", "0.6", "--least", "child=1,throttle=1,lag=1,remove=1")
 }
 
 // chaos runs the chaos program on real clusters, and expects that every promise held.

@@ -47,6 +47,10 @@ type Config struct {
 	// AdjustReplica changes the settings of a read replica, and PollReplica records what it serves until stop is called.
 	AdjustReplica func(settings harness.Section)
 	PollReplica   func(ctx context.Context, n *harness.Node) (stop func())
+	// Environment is the one that Repository.CommitData changes.
+	Environment string
+	// ApproveUntil approves every deployment that waits, until check returns nil.
+	ApproveUntil func(ctx context.Context, within time.Duration, check func(context.Context) error) error
 }
 
 // Doer carries out faults.
@@ -137,6 +141,10 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 		return d.killChild(ctx, a)
 	case plan.Throttle:
 		return d.throttle(ctx, a)
+	case plan.Lag:
+		return d.lag(ctx, a)
+	case plan.Remove:
+		return d.remove(ctx, a)
 	case plan.Webhook:
 		return d.storm(ctx, a)
 	default:

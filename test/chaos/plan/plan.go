@@ -49,11 +49,19 @@ const (
 	Child Kind = "child"
 	// Throttle lets a node, or only its child processes, run for a small part of the time.
 	Throttle Kind = "throttle"
+	// Lag moves the branch every two seconds, beside a slow Git server and a voter that imports slowly.
+	Lag Kind = "lag"
+	// Remove removes a running voter, and restarts it after a deployment.
+	Remove Kind = "remove"
 )
+
+// ChecksProgress reports whether a kind of fault expects deployments to complete. Other faults and the clients' pauses
+// would excuse a standstill, so it is done once in each round, after the schedule.
+func (k Kind) ChecksProgress() bool { return k == Lag || k == Remove }
 
 // Kinds are all kinds, in the order in which they are shown.
 func Kinds() []Kind {
-	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child, Throttle}
+	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child, Throttle, Lag, Remove}
 }
 
 // ParseKinds reads a comma-separated list; "all" is all of them.

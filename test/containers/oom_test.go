@@ -1,0 +1,132 @@
+//go:build system
+
+// Package containers runs nodes under the real limits of Docker containers. It needs no registry.
+package containers
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/gitserver"
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }
+
+const development = "development"
+
+// The kernel kills a voter's imports. The others deploy, status names the cause, further deployments do not repeat the
+// import each, and the voter catches up once it has memory.
+func TestVoterWhoseImportsAreOOMKilled(t *testing.T) {
+	c, container := startWithContainer(t, "node3")
+	if c.Leader().ID == "node3" {
+		c.CLI("cluster", "transfer-leader").Expect(t, 0)
+	}
+	docker(t, "update", "--memory", "56m", "--memory-swap", "56m", container)
+
+	c.Repo.WriteCities(development, "Aosta", 1)
+	c.Repo.Write(harness.CitiesPath(development), `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,`+
+		`"properties":{"name":"Aosta","population":7},"geometry":{"type":"LineString","coordinates":[`+
+		strings.Repeat("[7.12345,45.12345],", 2_000_000)+`[7,45]]}}]}`)
+	commitTitle(c, "One huge feature")
+	harness.Eventually(t, 3*harness.DeployWithin, func() error {
+		if out := c.CLI("status", "-o", "json").Out; !strings.Contains(out, `"node_memory"`) {
+			return fmt.Errorf("status does not name the lack of memory:\n%s", c.CLI("status").Out)
+		}
+		return nil
+	})
+	before := oomKills(t, container)
+
+	const deployments = 8
+	var commit string
+	for i := range deployments {
+		commit = commitTitle(c, fmt.Sprint("Cities ", i))
+		c.CLI("environment", "sync", development).Expect(t, 0)
+	}
+	if after := oomKills(t, container); before == 0 || after-before >= deployments {
+		t.Errorf("%d OOM kills at first, and %d after %d more deployments", before, after, deployments)
+	}
+
+	docker(t, "update", "--memory", "1g", "--memory-swap", "1g", container)
+	harness.Eventually(t, 3*harness.DeployWithin, func() error {
+		if r := c.CLI("environment", "wait", development, "--commit", commit, "--timeout", "5s"); r.Code != 0 {
+			return fmt.Errorf("with more memory: %s", r.Err)
+		}
+		return nil
+	})
+	c.AwaitServed(development, commit)
+}
+
+func commitTitle(c *harness.Cluster, title string) string {
+	c.Repo.Write("environments/development/metadata.json", fmt.Sprintf(`{"services": [{"id": "gis-service", "title": "GIS", "layers": [
+		{"id": "cities", "title": %q, "datasource": "files", "geometryType": "LineString", "srid": 4326}]}]}`, title))
+	return c.Repo.Commit(title)
+}
+
+// startWithContainer starts three nodes on loopback, one of them in a container of an empty image.
+func startWithContainer(t *testing.T, id string) (c *harness.Cluster, container string) {
+	container = fmt.Sprint("honua-oom-test-", os.Getpid())
+	emptyTar := filepath.Join(t.TempDir(), "empty.tar")
+	if err := os.WriteFile(emptyTar, make([]byte, 1024), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	docker(t, "import", emptyTar, container)
+	t.Cleanup(func() { docker(t, "rmi", container) })
+	var git *gitserver.Server
+	c = harness.Start(t, harness.Options{
+		Idle:     true,
+		Policies: map[string]harness.Section{development: {"RequiresApproval": false, "MinimumRiskLevelForApproval": "Critical"}},
+		RepositoryOf: func(dir string) string {
+			if git == nil {
+				git = gitserver.New(t, filepath.Dir(dir))
+			}
+			return git.URL + "/" + filepath.Base(dir)
+		},
+		Adjust: func(_ *harness.Node, s harness.Section) { s["Cluster"].(harness.Section)["RaftMultiplier"] = 6 },
+		Launch: func(n *harness.Node, command *exec.Cmd) *exec.Cmd {
+			if n.ID != id {
+				return command
+			}
+			return exec.Command("docker", "run", "--name", container, "--network", "host", "--memory", "1g", "--memory-swap", "1g",
+				"--user", strconv.Itoa(os.Getuid()), "--tmpfs", "/tmp", "-v", command.Path+":/honua:ro", "-v", c.Dir+":"+c.Dir,
+				container, "/honua", "server", "--config", n.SettingsFile())
+		},
+	})
+	t.Cleanup(func() { docker(t, "rm", "--force", container) })
+	for _, n := range c.Nodes {
+		n.Start()
+	}
+	c.AwaitReady()
+	return c, container
+}
+
+func docker(t *testing.T, args ...string) string {
+	t.Helper()
+	out, err := exec.Command("docker", args...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("docker %v: %v\n%s", args, err, out)
+	}
+	return string(bytes.TrimSpace(out))
+}
+
+// oomKills returns the kernel's count for a container, with cgroups v1 or v2.
+func oomKills(t *testing.T, container string) int {
+	t.Helper()
+	cgroup := "/proc/" + docker(t, "inspect", "--format", "{{.State.Pid}}", container) + "/root/sys/fs/cgroup/"
+	for _, file := range []string{"memory/memory.oom_control", "memory.events"} {
+		content, _ := os.ReadFile(cgroup + file) // only one of them exists
+		if match := regexp.MustCompile(`oom_kill (\d+)`).FindSubmatch(content); match != nil {
+			kills, _ := strconv.Atoi(string(match[1])) // these are digits
+			return kills
+		}
+	}
+	t.Fatal("the container has no counter of OOM kills")
+	return 0
+}
