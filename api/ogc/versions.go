@@ -68,10 +68,15 @@ func (x *exchange) takeURLVersion(layer *registry.Layer, described *catalog.Laye
 		return
 	}
 	isProperty := slices.ContainsFunc(described.Properties, func(p catalog.Property) bool { return p.Name == tileVersionParameter })
-	if !isVersion(value) && (isProperty || x.at.route != routeTile) {
+	own := strings.HasPrefix(value, x.deployedVersion(layer))
+	taken := isVersion(value) || !isProperty
+	if x.at.route == routeItems { // where any other value has always been a property's, or an error
+		taken = isVersion(value) && (own || !isProperty)
+	}
+	if !taken {
 		return
 	}
-	x.foreignVersion = !strings.HasPrefix(value, x.deployedVersion(layer))
+	x.foreignVersion = !own
 	x.params = x.params.without(tileVersionParameter)
 }
 

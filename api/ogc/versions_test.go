@@ -84,6 +84,9 @@ func TestPropertyNamedLikeTheTileVersion(t *testing.T) {
 	b.write("towns.geojson", strings.ReplaceAll(towns(9, "a"), `"mark"`, `"v"`))
 	model.Services[0].Layers[0].Properties[1].Name = "v"
 	b.activate("digest-2", model)
+	if got := decode[featurePage](t, b.get("/ogc/collections/towns/items?v=0123456789abcdef")).ids(); got != "" {
+		t.Errorf("a value that looks like a version selects %s", got)
+	}
 	const tile = "/ogc/collections/towns/tiles/WebMercatorQuad/0/0/0"
 	for path, want := range map[string]int{b.tileURL("towns"): http.StatusOK, tile + "?v=a": http.StatusOK, tile + "?v=b": http.StatusNoContent} {
 		if got := b.get(path); got.StatusCode != want {
