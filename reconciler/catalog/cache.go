@@ -13,6 +13,8 @@ const (
 	// maxCachedFiles and maxSyntaxBytes leave room for the 5,000 layers with two files each that an environment can have.
 	maxCachedFiles = 1 << 15
 	maxSyntaxBytes = 16 << 20
+	// largeFileBytes is the size above which only one file is cached.
+	largeFileBytes = 4 << 20
 	// maxCachedNames and maxNameBytes limit the results of NamedFiles.
 	maxCachedNames = 1 << 12
 	maxNameBytes   = 4 << 20
@@ -28,8 +30,8 @@ type Cache struct {
 
 // syntaxKey is all that the lenient syntax of a file depends on.
 type syntaxKey struct {
-	content [sha256.Size]byte
-	yaml    bool
+	content     [sha256.Size]byte
+	yaml, large bool
 }
 
 // namedFiles is a result of NamedFiles.
@@ -71,10 +73,13 @@ func (c *Cache) syntaxOf(name string, content []byte, lenient bool) *syntax {
 	if c == nil {
 		return parseSyntax(content, isYAML(name), lenient)
 	}
-	key := syntaxKey{content: sha256.Sum256(content), yaml: isYAML(name)}
+	key := syntaxKey{content: sha256.Sum256(content), yaml: isYAML(name), large: len(content) > largeFileBytes}
 	parsed, ok := c.syntax.Get(key)
 	if !ok {
 		c.logger.Debug("parsing a file", "file", name)
+		if key.large { // it is usually the next version of the last one, and both would take megabytes
+			c.syntax.RemoveFunc(func(other syntaxKey) bool { return other.large })
+		}
 		parsed = parseSyntax(content, key.yaml, true)
 		c.syntax.Add(key, parsed, parsed.size())
 	}

@@ -25,7 +25,11 @@ func (m *Model) Exposures(others ...*Model) []Problem {
 		return nil
 	}
 	var found problems
-	layers, own := layersByID(m), m.grants()
+	layers := layersByID(m)
+	var own []exposure.Grant
+	if len(others) > 0 || m.FirstPrivateLayer() != nil { // else nothing is private
+		own = m.grants()
+	}
 	warn := func(code, layer, format string, args ...any) {
 		found.add(Problem{Position: layers[fold(layer)].Pos, Severity: Warning, Code: code, Message: fmt.Sprintf(format, args...)})
 	}

@@ -10,7 +10,10 @@ import (
 // readDataSources reads the environment's data sources, then the shared ones that it does not override.
 func (p *parser) readDataSources() {
 	p.sourceFiles = []string{p.written(DataSourcesPath(p.model.Environment)), p.written(SharedConfigPath)}
-	taken := map[string]Position{}
+	expected := len(p.ownIncludes) + len(p.commonIncludes) // usually each has one
+	p.sources = make(map[string]int, expected)
+	p.selfDescribing = make(map[string]bool, expected)
+	taken := make(map[string]Position, expected)
 	if root, present, ok := p.open(DataSourcesPath(p.model.Environment)); ok {
 		root.require("datasources")
 		for name, v := range root.fields(p.known.dataSources) {
@@ -28,7 +31,7 @@ func (p *parser) readDataSources() {
 		p.dataSources(own, taken, false)
 	}
 	p.includedDataSources(p.ownIncludes, taken, false)
-	taken = map[string]Position{}
+	clear(taken)
 	p.readSharedConfig(taken)
 	p.includedDataSources(p.commonIncludes, taken, true)
 }

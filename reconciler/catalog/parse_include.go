@@ -76,8 +76,9 @@ func (p *parser) warnOfEnding(name string, wanted *glob.Set) {
 }
 
 func (p *parser) includedDataSources(roots []value, taken map[string]Position, shared bool) {
-	for _, root := range roots {
+	for i, root := range roots {
 		if list := root.get("datasources"); list.doc != nil {
+			p.model.DataSources = slices.Grow(p.model.DataSources, len(roots)-i)
 			p.dataSources(list, taken, shared)
 		}
 	}
@@ -142,8 +143,8 @@ func (p *parser) isReplaced(layer value) bool {
 
 // idOf returns the folded id of an object, or "". It reports nothing.
 func idOf(v value) string {
-	if id := v.get("id"); id.doc != nil && id.kind() == kindString {
-		return fold(id.text())
+	if at := v.find("id"); at > 0 && v.doc.nodes[at].kind == kindString {
+		return fold(string(v.doc.text(at)))
 	}
 	return ""
 }

@@ -82,16 +82,18 @@ func (p *parser) checkHidingKeys() {
 	if !p.clean() || p.metadata.doc == nil {
 		return
 	}
-	layers, served := layersByID(p.model), map[string]value{}
+	layers := layersByID(p.model)
+	served := make(map[string]value, len(layers))
 	roots := slices.Concat([]value{p.metadata}, p.ownIncludes, p.commonIncludes)
 	for _, d := range definitions(roots...) {
-		layer := layers[idOf(d.layer)]
+		id := idOf(d.layer)
+		layer := layers[id]
 		switch {
 		case layer == nil:
-		case served[idOf(d.layer)].doc != nil: // the common files come last
-			p.checkOverride(layer, served[idOf(d.layer)], d)
+		case served[id].doc != nil: // the common files come last
+			p.checkOverride(layer, served[id], d)
 		default:
-			served[idOf(d.layer)] = d.layer
+			served[id] = d.layer
 			p.checkEmptyList(layer, d.layer)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -62,15 +63,19 @@ func readActive(versions *planning.Versions, state *fsm.State, env *fsm.Environm
 	if stored == nil {
 		return nil, fmt.Errorf("%w: its bundle is missing", errActiveUnreadable)
 	}
-	active, err := content.Unpack(stored.Compressed, stored.RawSize)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, err)
-	}
 	version, err := versions.Stored(state, env.Name, stored.Digest)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, err)
 	}
 	b := &baseline{digest: stored.Digest, policy: version.Policy, model: version.Model, warnings: version.Warnings}
+	inDataFolder := func(f catalog.FileDigest) bool { return catalog.InDataFolder(env.Name, f.Path) }
+	if len(stored.Data) == 0 && !slices.ContainsFunc(b.model.Files, inDataFolder) {
+		return b, nil
+	}
+	active, err := content.Unpack(stored.Compressed, stored.RawSize)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, err)
+	}
 	if len(active.Data) > 0 {
 		_, patterns := versions.Files().NamedFiles(env.Name, active.Files)
 		b.patterns = strings.Join(patterns, "\n")

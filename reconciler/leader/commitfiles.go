@@ -49,23 +49,6 @@ func (f commitFiles) parse(dialect catalog.Dialect, environment string) catalog.
 	return f.cache.Parse(dialect, environment, f.files, slices.Concat(f.data, f.unread))
 }
 
-// parsedFiles are the files of a commit with their meaning in the newest dialect.
-type parsedFiles struct {
-	files        []catalog.File
-	data, unread []catalog.DataFile
-	result       catalog.Parsed
-}
-
-// parseNewest returns earlier, which may be nil, if the files are the same. Otherwise it parses them.
-func (f commitFiles) parseNewest(environment string, earlier *parsedFiles) *parsedFiles {
-	sameFile := func(a, b catalog.File) bool { return a.Path == b.Path && bytes.Equal(a.Content, b.Content) }
-	sameData := earlier != nil && slices.Equal(f.data, earlier.data) && slices.Equal(f.unread, earlier.unread)
-	if sameData && slices.EqualFunc(f.files, earlier.files, sameFile) {
-		return earlier
-	}
-	return &parsedFiles{files: f.files, data: f.data, unread: f.unread, result: f.parse(catalog.NewestDialect, environment)}
-}
-
 // bundle returns what is stored of the files. If no data source names a data file, the content has every file as it is,
 // and so the digest that earlier releases gave it. Otherwise it has the hashes of the data files that are named.
 func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, policy []byte) content.Bundle {

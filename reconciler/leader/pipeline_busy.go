@@ -119,7 +119,7 @@ func (p *Pipelines) rereadOutdated(ctx context.Context, lines []*pipeline) {
 	state := p.executor.State()
 	p.read(ctx, slices.DeleteFunc(slices.Clone(lines), func(line *pipeline) bool {
 		env, c := state.Environment(line.name), p.watcher.known[line.name]
-		return c == nil || c.inProgress() || c.Current(env) || !c.isUnsettled(state, env)
+		return c == nil || c.inProgress() || (c.Current(env) && !c.unplanned) || !c.isUnsettled(state, env)
 	}))
 }
 

@@ -54,7 +54,7 @@ func TestGatedEnvironmentIsRecordedAfterItsSource(t *testing.T) {
 	}
 	r.runAll()
 	r.push("c2", "stage: large1", "prod: large2")
-	r.run(2) // the download of prod, and the comparison of stage
+	r.run(1) // the download of prod
 	r.expectRecorded("lab c2", "prod c1", "stage c2")
 }
 
