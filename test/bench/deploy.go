@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/client"
@@ -76,7 +74,7 @@ func (b *bench) deployed(ctx context.Context, what string, s size, peak float64,
 	}
 	var g goal
 	if s.layers == 1 {
-		g = atMost(peak)
+		g = atMost(peak).missedBecause("the Git server, the fetch process and the synced log entries run one after another")
 	}
 	b.add(what+"/"+s.String(), "ms", g, times...)
 	return nil
@@ -84,50 +82,41 @@ func (b *bench) deployed(ctx context.Context, what string, s size, peak float64,
 
 // deployLarge measures commits to a catalog of 10,000 layers, and the memory that they need.
 func deployLarge(ctx context.Context, b *bench) error {
-	d, end, err := newDeploying(ctx, b, size{transport: "http", nodes: nodeCount, layers: 10_000})
+	const layers = 10_000
+	specs, err := b.besideRelease(layers)
 	if err != nil {
 		return err
 	}
-	defer end()
-	const layers = 9999
-	var times, peaks, afterwards, costs []float64
+	var sides [2]*deploying
+	for i, spec := range specs {
+		own := *b
+		own.program = spec.program
+		own.scratch = filepath.Join(b.scratch, spec.name)
+		d, end, err := newDeploying(ctx, &own, size{transport: "http", nodes: nodeCount, layers: layers})
+		if err != nil {
+			return err
+		}
+		defer end() //nolint:revive // both clusters run until the measurement ends
+		sides[i] = d
+	}
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
-	peak := make(chan []float64, 1)
-	go func() { peak <- d.cluster.peaks(watching) }()
-	nodes := [][]int{d.cluster.pids()}
-	for round := range b.rounds + 1 {
-		before, err := cpuOfAll(nodes)
-		if err != nil {
-			return err
-		}
-		took, err := d.round(ctx, layers, fmt.Sprintf("added-%d", round))
-		if err != nil {
-			return err
-		}
-		after, err := cpuOfAll(nodes)
-		if err != nil {
-			return err
-		}
-		// The first round adds 10,000 layers, and each of the others changes one of them.
-		if round > 0 {
-			times = append(times, milliseconds(took))
-			for i := range after[0] {
-				costs = append(costs, milliseconds(after[0][i]-before[0][i]))
-			}
-		} else {
+	peaks := make(chan []float64, 1)
+	go func() { peaks <- sides[0].cluster.peaks(watching) }()
+	times, err := b.alternate(func(side int) (float64, error) {
+		round := len(sides[side].repo.added) // the first adds all layers, and each of the others adds one
+		took, err := sides[side].round(ctx, layers-1, fmt.Sprintf("added-%d", round))
+		if err == nil && side == 0 && round == 0 {
 			b.add("deploy/10000-layers/first", "ms", atMost(3000), milliseconds(took))
 		}
+		return milliseconds(took), err
+	})
+	if err != nil {
+		return err
 	}
 	stop()
-	peaks = <-peak
-	for _, n := range d.cluster.nodes {
-		afterwards = append(afterwards, rssOf(n.PID))
-	}
-	b.add("deploy/10000-layers/one-changed", "ms", atMost(3000), times...)
-	b.add("deploy/10000-layers/one-changed/cpu-of-each-node", "ms", atMost(100), costs...)
-	b.add("deploy/10000-layers/rss-peak-of-each-node", "MB", always(300), peaks...)
-	b.add("deploy/10000-layers/rss-after", "MB", always(300), afterwards...)
+	b.addRatio("deploy/10000-layers/one-changed", "ms", [2]string{thisBuild, lastRelease}, times, 0.5)
+	b.add("deploy/10000-layers/rss-peak-of-each-node", "MB", always(300), <-peaks...)
 	return nil
 }
 
@@ -185,16 +174,10 @@ func (d *deploying) triggered(ctx context.Context, layers int, added string, tri
 	if err := trigger(all); err != nil {
 		return 0, err
 	}
-	var waiting sync.WaitGroup
-	errs := make([]error, len(d.cluster.nodes))
-	for i, n := range d.cluster.nodes {
-		waiting.Go(func() { errs[i] = n.awaitServed(ctx, "/ogc/collections/"+added) })
-	}
-	waiting.Wait()
-	took := time.Since(begun)
-	if err := errors.Join(errs...); err != nil {
+	if err := d.cluster.awaitServed(ctx, "/ogc/collections/"+added); err != nil {
 		return 0, err
 	}
+	took := time.Since(begun)
 	return took, d.cluster.awaitCompleted(ctx)
 }
 

@@ -58,7 +58,7 @@ func (b *bench) lived(ctx context.Context, environments int) error {
 	for _, n := range cluster.nodes {
 		memory, peak = append(memory, rssOf(n.PID)), append(peak, peakRSS(n.PID))
 	}
-	b.add(name+"/restart/stop-to-ready", "ms", atMost(2000), whole...)
+	b.add(name+"/restart/stop-to-ready", "ms", atMost(2000).missedBecause("all nodes read their snapshots at once, and then elect a leader"), whole...)
 	b.add(name+"/restart/start-to-healthy", "ms", goal{}, healthy...)
 	b.add(name+"/rss-of-each-node", "MB", goal{}, memory...)
 	b.add(name+"/rss-peak-of-each-node", "MB", goal{}, peak...)

@@ -91,7 +91,7 @@ func askDatabase(ctx context.Context, b *bench, name, connection string, serverP
 	return b.ask(ctx, map[string]int{"node": node.PID, "postgres": serverPID}, node.http, []asking{
 		{name + "/collections", func() string { return collectionsPath }, atLeast(23_500)},
 		// On average, a box of three degrees has 28 points, and one of thirty degrees has 2,800.
-		{name + "/items-10", randomPage(itemsPath, area{3, 3, 10}, 10), atLeast(8_850)},
+		{name + "/items-10", randomPage(itemsPath, area{3, 3, 10}, 10), atLeast(8_850).missedBecause("the database and the clients share the cores")},
 		{name + "/items-1000", randomPage(itemsPath, area{30, 30, 200}, 1000), atLeast(615)},
 	})
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // clockTick is the unit of process times in /proc.
@@ -41,20 +43,23 @@ func cpuTime(pid int) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	// The second field is a name in parentheses. The state follows it, and the 14th to 17th fields are the times.
+	// The second field is a name in parentheses. The state follows it, and the 16th and 17th are the times of children.
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	if len(fields) < 15 {
 		return 0, fmt.Errorf("/proc/%d/stat has %d fields", pid, len(fields))
 	}
 	var ticks int64
-	for _, field := range fields[11:15] {
+	for _, field := range fields[13:15] {
 		n, err := strconv.ParseInt(field, 10, 64)
 		if err != nil {
 			return 0, err
 		}
 		ticks += n
 	}
-	return time.Duration(ticks) * clockTick, nil
+	// The clock of clock_getcpuclockid(3) has the process's own time, and is far finer than a tick.
+	var own unix.Timespec
+	err = unix.ClockGettime(int32(^pid<<3|2), &own)
+	return time.Duration(own.Nano()) + time.Duration(ticks)*clockTick, err
 }
 
 // rssOf returns the resident memory of a process and its descendants, in megabytes of 10^6 bytes.

@@ -24,11 +24,19 @@ type goal struct {
 	atLeast bool
 	// worst means that every value must meet the limit, and not only the median.
 	worst bool
+	// gap explains why the goal is known to be missed.
+	gap string
 }
 
 func atMost(limit float64) goal  { return goal{limit: limit} }
 func atLeast(limit float64) goal { return goal{limit: limit, atLeast: true} }
 func always(limit float64) goal  { return goal{limit: limit, worst: true} }
+
+// missedBecause returns the goal with an explanation, which the report prints if it is missed.
+func (g goal) missedBecause(gap string) goal {
+	g.gap = gap
+	return g
+}
 
 func (g goal) String() string {
 	if g.limit == 0 {
@@ -67,6 +75,7 @@ type figure struct {
 	summary
 	Goal    string      `json:"goal,omitempty"`
 	Verdict string      `json:"verdict,omitempty"`
+	Gap     string      `json:"gap,omitempty"`
 	Load    string      `json:"load"`
 	Time    time.Time   `json:"time"`
 	Machine environment `json:"machine"`
@@ -118,6 +127,9 @@ func (r *report) add(name, unit string, g goal, values ...float64) {
 		Machine: r.machine, Values: values,
 	}
 	f.Verdict = g.met(f.summary)
+	if f.Verdict == "missed" {
+		f.Gap = g.gap
+	}
 	r.figures = append(r.figures, f)
 	// A write error also appears when the file is closed.
 	_ = json.NewEncoder(r.lines).Encode(f)
@@ -152,6 +164,11 @@ func (r *report) printTable() error {
 	for _, f := range r.figures {
 		fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\n",
 			f.Name, f.Unit, f.N, number(f.Median), number(f.P90), number(f.Max), f.Goal, f.Verdict, f.Load)
+	}
+	for _, f := range r.figures {
+		if f.Gap != "" {
+			fmt.Fprintf(table, "\n%s is a known miss: %s.\n", f.Name, f.Gap)
+		}
 	}
 	return table.Flush()
 }

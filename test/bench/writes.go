@@ -80,7 +80,7 @@ func writes(ctx context.Context, b *bench) error {
 			for _, n := range cluster.nodes {
 				memory = append(memory, rssOf(n.PID))
 			}
-			b.add(load.name+"/rss-of-each-node", "MB", atMost(100), memory...)
+			b.add(load.name+"/rss-of-each-node", "MB", atMost(100).missedBecause("a node retains request ids and audit records, and maps its Raft log"), memory...)
 		}
 	}
 	return nil
