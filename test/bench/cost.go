@@ -45,15 +45,15 @@ func (b *bench) alternate(measure func(side int) (float64, error)) (values [2][]
 }
 
 // addRatio records the values of two sides, and the median of the first relative to that of the second.
-func (b *bench) addRatio(name, unit string, sides [2]string, values [2][]float64, limit float64) {
+func (b *bench) addRatio(name, unit string, sides [2]string, values [2][]float64, limit goal) {
 	for i, side := range sides {
 		b.add(name+"/"+side, unit, goal{}, values[i]...)
 	}
-	b.add(name+"/ratio", "times", atMost(limit), median(values[0])/median(values[1]))
+	b.add(name+"/ratio", "times", limit, median(values[0])/median(values[1]))
 }
 
 // compareCPU records the CPU time of the same edit at two sites.
-func (b *bench) compareCPU(ctx context.Context, name string, sites []*site, change edit, limit float64) error {
+func (b *bench) compareCPU(ctx context.Context, name string, sites []*site, change edit, limit goal) error {
 	values, err := b.alternate(func(side int) (float64, error) {
 		cost, err := sites[side].push(ctx, change, false)
 		return cost.cpu, err
@@ -67,29 +67,30 @@ func (b *bench) compareCPU(ctx context.Context, name string, sites []*site, chan
 func costOfLayers(ctx context.Context, b *bench) error {
 	specs := []siteSpec{{"1000-layers", b.program, 1, 1000}, {"100-layers", b.program, 1, 100}}
 	return b.withSites(ctx, specs, func(sites []*site) error {
-		if err := b.compareCPU(ctx, "cost/one-row", sites, addRow, 2); err != nil {
+		if err := b.compareCPU(ctx, "cost/one-row", sites, addRow, atMost(2)); err != nil {
 			return err
 		}
-		return b.compareCPU(ctx, "cost/no-input", sites, editReadme, 1.5)
+		return b.compareCPU(ctx, "cost/no-input", sites, editReadme, atMost(1.5))
 	})
 }
 
 func costOfEnvironments(ctx context.Context, b *bench) error {
+	limit := atMost(1.3).missedBecause("every node records the new head in the state file of each environment")
 	specs := []siteSpec{{"30-environments", b.program, 30, 10}, {"3-environments", b.program, 3, 10}}
 	return b.withSites(ctx, specs, func(sites []*site) error {
-		return b.compareCPU(ctx, "cost/one-environment", sites, addRow, 1.3)
+		return b.compareCPU(ctx, "cost/one-environment", sites, addRow, limit)
 	})
 }
 
 func costOfFormats(ctx context.Context, b *bench) error {
 	specs := []siteSpec{{"CSV", b.program, 1, 1}, {"GeoJSON", b.program, 1, 1}}
 	return b.withSites(ctx, specs, func(sites []*site) error {
-		return b.compareCPU(ctx, "cost/50-new-layers", sites, addFiftyLayers, 2)
+		return b.compareCPU(ctx, "cost/50-new-layers", sites, addFiftyLayers, atMost(2))
 	})
 }
 
 // compareWithRelease records a duration at two sites with one layer, of which the second runs the last release.
-func (b *bench) compareWithRelease(ctx context.Context, name string, limit float64, measure func(*site) (float64, error)) error {
+func (b *bench) compareWithRelease(ctx context.Context, name string, limit goal, measure func(*site) (float64, error)) error {
 	specs, err := b.besideRelease(1)
 	if err != nil {
 		return err
@@ -104,7 +105,8 @@ func (b *bench) compareWithRelease(ctx context.Context, name string, limit float
 }
 
 func costOfWebhook(ctx context.Context, b *bench) error {
-	return b.compareWithRelease(ctx, "cost/webhook-to-served", 0.6, func(s *site) (float64, error) {
+	limit := atMost(0.6).missedBecause("a lone commit still starts four processes, and here all nodes share the cores")
+	return b.compareWithRelease(ctx, "cost/webhook-to-served", limit, func(s *site) (float64, error) {
 		cost, err := s.push(ctx, addRow, true)
 		return cost.latency, err
 	})
@@ -112,7 +114,7 @@ func costOfWebhook(ctx context.Context, b *bench) error {
 
 func costOfFailover(ctx context.Context, b *bench) error {
 	rounds := map[*site]int{}
-	return b.compareWithRelease(ctx, "cost/failover", noWorse, func(s *site) (float64, error) {
+	return b.compareWithRelease(ctx, "cost/failover", atMost(noWorse), func(s *site) (float64, error) {
 		rounds[s]++
 		took, err := loseLeader(ctx, s.cluster, rounds[s]-1, syscall.SIGKILL)
 		return milliseconds(took), err
@@ -147,8 +149,8 @@ func costOfIdling(ctx context.Context, b *bench) error {
 				cpu[side] = append(cpu[side], 100*sum(spent[side]).Seconds()/period.Seconds())
 			}
 		}
-		b.addRatio("cost/idle-cpu", "%", [2]string{thisBuild, lastRelease}, cpu, noWorse)
-		b.addRatio("cost/idle-memory", "MB", [2]string{thisBuild, lastRelease}, memory, noWorse)
+		b.addRatio("cost/idle-cpu", "%", [2]string{thisBuild, lastRelease}, cpu, atMost(noWorse))
+		b.addRatio("cost/idle-memory", "MB", [2]string{thisBuild, lastRelease}, memory, atMost(noWorse))
 		return nil
 	})
 }
@@ -179,7 +181,7 @@ func costOfPlan(ctx context.Context, b *bench) error {
 		return milliseconds(time.Since(begun)), nil
 	})
 	if err == nil {
-		b.addRatio("cost/plan", "ms", [2]string{thisBuild, lastRelease}, values, 0.5)
+		b.addRatio("cost/plan", "ms", [2]string{thisBuild, lastRelease}, values, atMost(0.5))
 	}
 	return err
 }

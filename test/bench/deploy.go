@@ -115,7 +115,7 @@ func deployLarge(ctx context.Context, b *bench) error {
 		return err
 	}
 	stop()
-	b.addRatio("deploy/10000-layers/one-changed", "ms", [2]string{thisBuild, lastRelease}, times, 0.5)
+	b.addRatio("deploy/10000-layers/one-changed", "ms", [2]string{thisBuild, lastRelease}, times, atMost(0.5))
 	b.add("deploy/10000-layers/rss-peak-of-each-node", "MB", always(300), <-peaks...)
 	return nil
 }
