@@ -40,8 +40,8 @@ func (d *Doer) lag(ctx context.Context, a *history.Applied) error {
 	}
 	for _, phase := range []gitserver.Phase{gitserver.Advertise, gitserver.List, gitserver.Fetch} {
 		d.Git.Behave(phase, gitserver.Delay(gitLatency))
-		defer d.Git.Behave(phase, nil)
 	}
+	defer d.Git.Reset()
 	var throttler sync.WaitGroup
 	defer throttler.Wait()
 	throttled, release := context.WithCancel(ctx)
