@@ -5,7 +5,7 @@ version: "2"
 
 run:
   # Files behind this tag are linted too.
-  build-tags: [system]
+  build-tags: [system, docker]
 
 linters:
   default: none

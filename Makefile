@@ -229,7 +229,7 @@ test-release: ## before a release: random seeds, runs in bulk, the race detector
 .PHONY: test-docker
 test-docker: ## a cluster of containers, deployed to, killed, cut off and out of memory; needs Docker, docker-compose, curl and jq
 	deploy/docker/test.sh
-	CGO_ENABLED=0 go test -count=1 -tags system ./test/containers
+	CGO_ENABLED=0 go test -count=1 -tags docker ./test/containers
 
 .PHONY: test-systemd
 test-systemd: ## a cluster on three hosts with systemd, installed by the docs, killed and out of room; needs root, Docker, debootstrap and jq

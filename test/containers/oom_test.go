@@ -1,4 +1,4 @@
-//go:build system
+//go:build docker
 
 // Package containers runs nodes under the real limits of Docker containers. It needs no registry.
 package containers
