@@ -77,6 +77,7 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 		author.NewPlanCommand(s),
 		author.NewSchemaCommand(s),
 	)...)
+	root.AddCommand(node.WorkerCommands()...)
 	addVersion(root, s)
 	for _, command := range root.Commands() {
 		complete := author.CompleteEnvironments

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // startSharing returns a cache whose idle child does not time out.
@@ -80,7 +81,7 @@ func TestIdleChildExits(t *testing.T) {
 		"at Close": (*Cache).Close,
 		"at its timeout": func(c *Cache) {
 			c.idle.expiry.Reset(0)
-			c.idle.held.Wait()
+			wait.Done(t, c.idle.held.Wait)
 		},
 	} {
 		l := newLab(t)
