@@ -46,7 +46,7 @@ func TestForwardedCommandIsAppliedAtOnce(t *testing.T) {
 	})
 }
 
-// A command that the leader's task marks as awaited is applied on every node at once. Others may take a commit
+// A command that the leader marks as awaited is applied on every node at once. Others may take a commit
 // interval.
 func TestAwaitedDecisionIsAppliedAtOnce(t *testing.T) {
 	bubble(t, func(l *lab) {
@@ -56,7 +56,10 @@ func TestAwaitedDecisionIsAppliedAtOnce(t *testing.T) {
 		for i := range 20 {
 			time.Sleep(100 * time.Millisecond)
 			command := poll("")
-			command.Term, command.Awaited = term, true
+			command.Awaited = true
+			if i%2 == 0 { // the report that the leader holds a data file names no term
+				command.Term = term
+			}
 			begun := time.Now()
 			result, err := leader.node.Propose(l.t.Context(), command)
 			if err != nil {

@@ -105,8 +105,7 @@ func (b *bench) compareWithRelease(ctx context.Context, name string, limit goal,
 }
 
 func costOfWebhook(ctx context.Context, b *bench) error {
-	limit := atMost(0.6).missedBecause("a lone commit still starts four processes, and here all nodes share the cores")
-	return b.compareWithRelease(ctx, "cost/webhook-to-served", limit, func(s *site) (float64, error) {
+	return b.compareWithRelease(ctx, "cost/webhook-to-served", atMost(0.6), func(s *site) (float64, error) {
 		cost, err := s.push(ctx, addRow, true)
 		return cost.latency, err
 	})
