@@ -115,7 +115,8 @@ func deployLarge(ctx context.Context, b *bench) error {
 		return err
 	}
 	stop()
-	b.addRatio("deploy/10000-layers/one-changed", "ms", [2]string{thisBuild, lastRelease}, times, atMost(0.5))
+	half := atMost(0.5).missedBecause("all layers are in the one file that changes, which every node parses again")
+	b.addRatio("deploy/10000-layers/one-changed", "ms", [2]string{thisBuild, lastRelease}, times, half)
 	b.add("deploy/10000-layers/rss-peak-of-each-node", "MB", always(300), <-peaks...)
 	return nil
 }
