@@ -1,9 +1,10 @@
 package planning
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -12,9 +13,9 @@ import (
 // heading a warning is shown, and one that is not recognized counts as new.
 var (
 	// warningPosition matches the numbers that change when lines are inserted above.
-	warningPosition = regexp.MustCompile(`:\d+:\d+|\[\d+\]|\b(line|row|record) \d+`)
+	warningPosition = lazyregexp.New(`:\d+:\d+|\[\d+\]|\b(line|row|record) \d+`)
 	// warningCount matches the number of occurrences that a warning does not list.
-	warningCount = regexp.MustCompile(` and (\d+) more| \((\d+) of them\)`)
+	warningCount = lazyregexp.New(` and (\d+) more| \((\d+) of them\)`)
 )
 
 // separateWarnings sets the existing warnings of a plan, and moves them behind the new ones, because lists are truncated.
@@ -40,13 +41,13 @@ func separateWarnings(plan *catalog.Plan, earlier []string) {
 // topicOf returns the first clause of a warning, without positions and counts.
 func topicOf(warning string) string {
 	first, _, _ := strings.Cut(warning, "; ")
-	return warningPosition.ReplaceAllString(warningCount.ReplaceAllString(first, ""), "")
+	return warningPosition().ReplaceAllString(warningCount().ReplaceAllString(first, ""), "")
 }
 
 // weightOf grows with the occurrences that a warning lists or counts.
 func weightOf(warning string) int {
 	weight := 1 + strings.Count(warning, "; ")
-	for _, match := range warningCount.FindAllStringSubmatch(warning, -1) {
+	for _, match := range warningCount().FindAllStringSubmatch(warning, -1) {
 		count, _ := strconv.ParseInt(match[1]+match[2], 10, 32) // it saturates
 		weight += int(count)
 	}
