@@ -24,12 +24,18 @@ func stageOnReplicas(in Inputs, env *fsm.Environment, op *fsm.Operation, d *Deci
 		q := Question{Environment: env.Name, Operation: op.ID, Node: id}
 		if a, ok := in.Answers[q]; !ok || a.Incarnation != n.Incarnation {
 			d.Questions = append(d.Questions, q)
-			// A replica that lags and gets no requests need not switch with the others.
-			lags := nodecondition.Recorded(n, env.Name, env.Active).Condition().Lags()
-			outstanding = outstanding || !lags || !in.Peers[id].Status.GetNotReady()
+			outstanding = outstanding || !outOfService(in, env, op, n)
 		}
 	}
 	return outstanding
+}
+
+// outOfService reports whether a replica lags and gets no requests, so that it need not switch with the others. A status
+// from before the operation does not count, because the replica may have become ready since.
+func outOfService(in Inputs, env *fsm.Environment, op *fsm.Operation, n *fsm.Node) bool {
+	status := in.Peers[n.ID].Status
+	lags := nodecondition.Recorded(n, env.Name, env.Active).Condition().Lags()
+	return lags && status.GetNotReady() && status.GetNowMs() > op.Begun
 }
 
 // awaitsReplicas reports whether an activation that the voters allow still waits for read replicas. A rollback never does.

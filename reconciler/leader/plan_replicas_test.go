@@ -90,6 +90,8 @@ func TestActivationWaitsForALaggingReplicaOnlyWhileItIsReady(t *testing.T) {
 	r.answer(false, true, "a", "b", "c")
 	r.carryOut()
 	r.decides("ask r to stage", "wake 2000")
-	r.in.Peers["r"] = Peer{Status: &pb.GetNodeStatusResponse{NotReady: true}}
+	r.in.Peers["r"] = Peer{Status: &pb.GetNodeStatusResponse{NotReady: true, NowMs: r.in.Now - 500}}
+	r.decides("ask r to stage", "wake 2000") // it may be ready by now
+	r.in.Peers["r"] = Peer{Status: &pb.GetNodeStatusResponse{NotReady: true, NowMs: r.in.Now + 1}}
 	r.decides("ask r to stage", "propose env/prod activate", "wake 2000")
 }
