@@ -72,7 +72,7 @@ type Node struct {
 	// erasing is the last attempt to take removed data files off this disk, or nil.
 	erasing  atomic.Pointer[erasing]
 	caughtUp atomic.Bool
-	// removed means that this process was removed. fenced outlasts it; see Fenced.
+	// removed and fenced are set when an operator removes this node. Only fenced survives a restart; see Fenced.
 	removed  atomic.Bool
 	fenced   atomic.Bool
 	stopping atomic.Bool

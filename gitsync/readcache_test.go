@@ -105,3 +105,11 @@ func TestI17ContentThatNobodyHasIsNotAnEmptyFile(t *testing.T) {
 		}
 	}
 }
+
+// The child reads untrusted input, so a question that it should not ask must not crash the node.
+func TestCacheQueryWithoutACacheIsRefused(t *testing.T) {
+	host := &caller{requests: []Request{{Environment: "production"}}}
+	if _, err := host.cached(cacheQuery{All: true}); !errors.Is(err, errUntimely) {
+		t.Errorf("got %v, want %v", err, errUntimely)
+	}
+}

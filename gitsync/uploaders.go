@@ -27,7 +27,7 @@ func newlyNamed(files []File, deployed []string) (paths []string) {
 	return paths
 }
 
-// newlyNamed is the function of that name for the files that were collected.
+// newlyNamed returns the collected data files that the deployed commit did not reference.
 func (c *collector) newlyNamed() []string {
 	if c.reused {
 		return c.task.Previous.NewlyNamed

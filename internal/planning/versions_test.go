@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -31,5 +32,11 @@ func TestVersionsShareAModelUntilItIsDropped(t *testing.T) {
 		if get("a", "1") == first {
 			t.Errorf("%s keeps the model", name)
 		}
+	}
+}
+
+func TestStoredRefusesAVersionThatIsNotRetained(t *testing.T) {
+	if _, err := NewVersions(nil).Stored(fsm.New(), "production", "expired"); !errors.Is(err, ErrNotKept) {
+		t.Errorf("got %v, want %v", err, ErrNotKept)
 	}
 }

@@ -46,7 +46,7 @@ func NewCache(logger *slog.Logger) *Cache {
 	}
 }
 
-// Parse is ParseWith. It always builds a new model.
+// Parse is like ParseWith, but reuses cached syntax trees. It always builds a new model.
 func (c *Cache) Parse(dialect Dialect, environment string, files []File, data []DataFile) Parsed {
 	if c != nil {
 		c.logger.Debug("building a model", "environment", environment, "dialect", int(dialect))
@@ -54,7 +54,7 @@ func (c *Cache) Parse(dialect Dialect, environment string, files []File, data []
 	return newParser(c, dialect, environment).parse(files, data)
 }
 
-// NamedFiles is the function of that name. The results are shared, and must not be changed.
+// NamedFiles is a cached form of the package-level NamedFiles. The results are shared, and must not be changed.
 func (c *Cache) NamedFiles(environment string, files []File) (configuration, data []string) {
 	if c == nil {
 		return NamedFiles(environment, files)
@@ -68,7 +68,7 @@ func (c *Cache) NamedFiles(environment string, files []File) (configuration, dat
 	return configuration, data
 }
 
-// syntaxOf is parseSyntax.
+// syntaxOf returns the syntax tree of a file, and parses it on a cache miss.
 func (c *Cache) syntaxOf(name string, content []byte, lenient bool) *syntax {
 	if c == nil {
 		return parseSyntax(content, isYAML(name), lenient)

@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/nodecondition"
 )
 
-// shortageOf returns the shortage for which data could not be loaded, or "".
+// shortageOf classifies an error as a lack of disk space or memory. It returns "" for any other error.
 func shortageOf(err error) nodecondition.Condition {
 	switch {
 	case errors.Is(err, blobstore.ErrNoRoom), errors.Is(err, dataset.ErrNoRoom):

@@ -86,7 +86,7 @@ func (a *randomAuthor) rename(file string) string {
 	return renamed
 }
 
-// changes returns each kind of change by its name. A rollback needs no commit, and is nil.
+// changes maps each kind of change to a function that edits the repository. It is nil for a rollback, which edits nothing.
 func (a *randomAuthor) changes() map[string]func() {
 	return map[string]func(){
 		"rows":         func() { a.writeRows(a.anyLayer().data) },

@@ -134,7 +134,7 @@ func (ids *IDs) Given() bool { return ids.given }
 // Unique reports whether the file gives every feature an id of its own.
 func (ids *IDs) Unique() bool { return ids.given && ids.made == 0 }
 
-// Repeated yields each feature that has the id of an earlier one, in ascending order, with the feature that keeps the id.
+// Repeated yields each feature with a duplicate id, in file order, together with the first feature that has this id.
 // An empty string counts as a missing id.
 func (ids *IDs) Repeated() iter.Seq2[int, int] {
 	return func(yield func(feature, owner int) bool) {

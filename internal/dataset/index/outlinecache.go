@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// minOutlineBytes is the length from which a geometry is cached: about 1,500 vertices.
+	// minOutlineBytes is the minimum GeoJSON size of a cached geometry: about 1,500 vertices.
 	minOutlineBytes = 32 << 10
 	// outlineCacheBytes has room for four million vertices.
 	outlineCacheBytes = 64 << 20

@@ -73,7 +73,7 @@ func (d *Doer) lag(ctx context.Context, a *history.Applied) error {
 	return d.feedUntil(ctx, func() error { return d.allReached(seen.activation) })
 }
 
-// feedProgress counts completed deployments, and those of them that skipped a voter. activation is the newest one's.
+// feedProgress counts completed deployments, and how many skipped a voter. activation is the latest activation index.
 type feedProgress struct {
 	completed, skipping int
 	activation          uint64
