@@ -58,7 +58,7 @@ $(TEST_BIN):
 
 .PHONY: run
 run: ## build honua and run a three-node cluster on this machine; the first run holds back a broken export (DEV_FLAGS=…)
-	@echo "building $(BIN); from nothing this takes a minute or two"
+	@echo "building $(BIN); the first build takes about three minutes on two cores"
 	@$(MAKE) --no-print-directory --silent build
 	@exec $(BIN) dev $(or $(DEV_FLAGS),$(if $(wildcard .honua-dev),,--demo))
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs go build with the given arguments and shows progress. The first build
-# downloads some hundred modules and compiles for a minute or two, and go build
+# downloads some hundred modules and compiles for a few minutes, and go build
 # alone would print nothing.
 set -euo pipefail
 go build -v "$@" 2>&1 | awk '
