@@ -18,8 +18,6 @@ import (
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
-func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }
-
 const development = "development"
 
 // The kernel kills a voter's imports. The others deploy, status names the cause, further deployments do not repeat the
@@ -29,7 +27,7 @@ func TestVoterWhoseImportsAreOOMKilled(t *testing.T) {
 	if c.Leader().ID == "node3" {
 		c.CLI("cluster", "transfer-leader").Expect(t, 0)
 	}
-	docker(t, "update", "--memory", "56m", "--memory-swap", "56m", container)
+	docker(t, "update", "--memory", "60m", "--memory-swap", "60m", container)
 
 	c.Repo.WriteCities(development, "Aosta", 1)
 	c.Repo.Write(harness.CitiesPath(development), `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,`+
@@ -70,7 +68,8 @@ func commitTitle(c *harness.Cluster, title string) string {
 	return c.Repo.Commit(title)
 }
 
-// startWithContainer starts three nodes on loopback, one of them in a container of an empty image.
+// startWithContainer starts three nodes on loopback, one of them in a container of an empty image. That node cannot see
+// its cgroup: if it knew the limit, it would refuse a large import before the kernel kills it.
 func startWithContainer(t *testing.T, id string) (c *harness.Cluster, container string) {
 	container = fmt.Sprint("honua-oom-test-", os.Getpid())
 	emptyTar := filepath.Join(t.TempDir(), "empty.tar")
@@ -79,6 +78,10 @@ func startWithContainer(t *testing.T, id string) (c *harness.Cluster, container 
 	}
 	docker(t, "import", emptyTar, container)
 	t.Cleanup(func() { docker(t, "rmi", container) })
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
 	var git *gitserver.Server
 	c = harness.Start(t, harness.Options{
 		Idle:     true,
@@ -96,7 +99,8 @@ func startWithContainer(t *testing.T, id string) (c *harness.Cluster, container 
 			}
 			return exec.Command("docker", "run", "--name", container, "--network", "host", "--memory", "1g", "--memory-swap", "1g",
 				"--user", strconv.Itoa(os.Getuid()), "--tmpfs", "/tmp", "-v", command.Path+":/honua:ro", "-v", c.Dir+":"+c.Dir,
-				container, "/honua", "server", "--config", n.SettingsFile())
+				"--tmpfs", "/sys/fs/cgroup", "-v", self+":/test:ro",
+				container, "/test", superviseCommand, "/honua", "server", "--config", n.SettingsFile())
 		},
 	})
 	t.Cleanup(func() { docker(t, "rm", "--force", container) })
@@ -119,9 +123,14 @@ func docker(t *testing.T, args ...string) string {
 // oomKills returns the kernel's count for a container, with cgroups v1 or v2.
 func oomKills(t *testing.T, container string) int {
 	t.Helper()
-	cgroup := "/proc/" + docker(t, "inspect", "--format", "{{.State.Pid}}", container) + "/root/sys/fs/cgroup/"
-	for _, file := range []string{"memory/memory.oom_control", "memory.events"} {
-		content, _ := os.ReadFile(cgroup + file) // only one of them exists
+	cgroups, err := os.ReadFile("/proc/" + docker(t, "inspect", "--format", "{{.State.Pid}}", container) + "/cgroup")
+	if err != nil {
+		t.Fatal(err)
+	}
+	counters := map[string]string{"memory": "memory.oom_control", "": "memory.events"}
+	for _, cgroup := range regexp.MustCompile(`(?m)^\d+:(memory|):(.*)$`).FindAllStringSubmatch(string(cgroups), -1) {
+		controller, path := cgroup[1], cgroup[2]
+		content, _ := os.ReadFile(filepath.Join("/sys/fs/cgroup", controller, path, counters[controller])) // only one of them exists
 		if match := regexp.MustCompile(`oom_kill (\d+)`).FindSubmatch(content); match != nil {
 			kills, _ := strconv.Atoi(string(match[1])) // these are digits
 			return kills

@@ -1,0 +1,41 @@
+//go:build docker
+
+package containers
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"syscall"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+const superviseCommand = "supervise"
+
+func TestMain(m *testing.M) {
+	if len(os.Args) > 2 && os.Args[1] == superviseCommand {
+		os.Exit(supervise(os.Args[2], os.Args[3:]))
+	}
+	os.Exit(harness.Main(m))
+}
+
+// supervise runs a node, and restarts it after SIGKILL, as the systemd unit and the Compose file do. The OOM killer also
+// kills the node if it allocates before the memory of a killed child is freed. Docker's own restart would reset the
+// container's count of OOM kills.
+func supervise(program string, args []string) (exitCode int) {
+	for {
+		node := exec.Command(program, args...)
+		node.Stdout = os.Stdout
+		node.Stderr = os.Stderr
+		err := node.Run()
+		if err == nil {
+			return 0
+		}
+		fmt.Fprintln(os.Stderr, "supervise:", err)
+		if node.ProcessState == nil || node.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
+			return 1
+		}
+	}
+}
