@@ -19,6 +19,11 @@ type policy struct {
 	Approvers    int
 }
 
+// weakens reports whether p is less strict than current in any field.
+func (p policy) weakens(current policy) bool {
+	return (current.Always && !p.Always) || (current.Gate && !p.Gate) || p.Approvers < current.Approvers
+}
+
 type layer struct {
 	Title string
 	// Columns are those of the file beside "name". If Listed is not nil, only those are published.

@@ -48,6 +48,8 @@ type story struct {
 	views map[string]view
 	// checked is the newest activation of each environment that was compared with its plan.
 	checked map[string]*pb.Activation
+	// policy is the one in effect in production after the checked activation.
+	policy policy
 	// bases has, for each commit, the commits that production has served since that commit or since the last rollback.
 	bases map[string][]string
 	// seen has the plan that each approver of a deployment saw, and rollbackPlan that of the newest rollback.
@@ -62,7 +64,7 @@ type story struct {
 
 func pick[T any](s *story, list []T) T { return list[s.random.IntN(len(list))] }
 
-// I5, I18, I19: readers get what the last plan said, and people approved what is risky about it.
+// I5, I18, I19, I24: readers get what the last plan said, and people approved what is risky about it.
 func TestThePlanIsTrue(t *testing.T) {
 	first := harness.Seed(t)
 	for seed := first; seed < first+*stories; seed++ {
@@ -89,6 +91,28 @@ func TestThePlanIsTrue(t *testing.T) {
 			s.AwaitEqualStates()
 		})
 	}
+}
+
+// I24: a rollback keeps a stricter policy, so the next deployment needs that policy's approvals.
+func TestRetainedPolicyGovernsTheNextDeployment(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, 1, harness.Options{})
+	s.begin(policy{Approvers: 1})
+	deploy := func(p policy) {
+		s.commit(config{Layers: s.configs[s.head].Layers, Policy: p}, "policy")
+		s.poll()
+		s.approve()
+		s.release()
+		if s.policy != p {
+			t.Fatalf("production has the policy %+v, want %+v", s.policy, p)
+		}
+	}
+	deploy(policy{Approvers: 2})
+	s.rollBack(production)
+	if kind := s.checked[production].GetKind(); kind != "rollback" {
+		t.Fatalf("the last activation is a %s, want a rollback", kind)
+	}
+	deploy(policy{Always: true, Approvers: 1})
 }
 
 func newStory(t *testing.T, seed uint64, options harness.Options) *story {
@@ -303,7 +327,7 @@ func (s *story) check(e *pb.Environment) {
 	for _, a := range activations[s.checked[name].GetIndex():e.GetActivationIndex()] {
 		from := s.checked[name].GetCommit()
 		happened := differences(s.views[layers(from)], s.views[layers(a.GetCommit())])
-		if name == production && s.configs[from].Policy != s.configs[a.GetCommit()].Policy {
+		if name == production && s.policyAfter(a) != s.policy {
 			happened["policy"] = true
 		}
 		plan := s.rollbackPlan
@@ -320,13 +344,23 @@ func (s *story) check(e *pb.Environment) {
 				earlier := differences(s.views[layers(base)], s.views[layers(a.GetCommit())])
 				dropLaterNarrowing(happened, earlier)
 			}
-			s.checkApprovals(a, from, happened)
+			s.checkApprovals(a, happened)
 		}
 		if name == production {
 			s.recordBase(a)
+			s.policy = s.policyAfter(a)
 		}
 		s.checked[name] = a
 	}
+}
+
+// policyAfter returns the policy that is in effect after an activation in production. A rollback never weakens it (I24).
+func (s *story) policyAfter(a *pb.Activation) policy {
+	next := s.configs[a.GetCommit()].Policy
+	if a.GetKind() == "rollback" && next.weakens(s.policy) {
+		return s.policy
+	}
+	return next
 }
 
 // recordBase records an activation in production as a base of all commits. After a rollback, earlier plans do not count.
@@ -349,7 +383,7 @@ func dropLaterNarrowing(happened, earlier changes) {
 }
 
 // checkApprovals checks that as many people as the policy asks for have approved a plan with all risky changes that happened.
-func (s *story) checkApprovals(a *pb.Activation, from string, happened changes) {
+func (s *story) checkApprovals(a *pb.Activation, happened changes) {
 	s.t.Helper()
 	maps.DeleteFunc(happened, func(_ string, risky bool) bool { return !risky })
 	risky, informed := slices.Sorted(maps.Keys(happened)), 0
@@ -358,8 +392,8 @@ func (s *story) checkApprovals(a *pb.Activation, from string, happened changes) 
 			informed++
 		}
 	}
-	if p := s.configs[from].Policy; (p.Always || len(risky) > 0) && informed < p.Approvers {
-		s.t.Fatalf("%s needs %d approvals of %q, and people saw %v", a.GetDeploymentId(), p.Approvers, risky, s.seen[a.GetDeploymentId()])
+	if (s.policy.Always || len(risky) > 0) && informed < s.policy.Approvers {
+		s.t.Fatalf("%s needs %d approvals of %q, and people saw %v", a.GetDeploymentId(), s.policy.Approvers, risky, s.seen[a.GetDeploymentId()])
 	}
 	delete(s.seen, a.GetDeploymentId())
 }
