@@ -22,13 +22,17 @@ type botRun struct {
 	log     string
 }
 
-func (r botRun) awaitOutput(t *testing.T, text string) {
+// awaitOutput waits until the bot has printed one of the texts.
+func (r botRun) awaitOutput(t *testing.T, texts ...string) {
 	t.Helper()
 	harness.Eventually(t, harness.StartWithin, func() error {
-		if out := read(t, r.log); !strings.Contains(out, text) {
-			return fmt.Errorf("the bot has not printed %q:\n%s", text, out)
+		out := read(t, r.log)
+		for _, text := range texts {
+			if strings.Contains(out, text) {
+				return nil
+			}
 		}
-		return nil
+		return fmt.Errorf("the bot has printed none of %q:\n%s", texts, out)
 	})
 }
 
@@ -92,7 +96,8 @@ func TestReleaseBot(t *testing.T) {
 	follower := c.Others(leader)[0]
 	leader.Kill()
 	follower.Kill()
-	release.awaitOutput(t, "cannot confirm that the watch is current")
+	// Several events can show a deployment awaiting approval, so the outage hits either another approval or the watch.
+	release.awaitOutput(t, "retrying: no quorum", "cannot confirm that the watch is current")
 	leader.Start()
 	follower.Start()
 	c.Leader()
