@@ -76,7 +76,7 @@ type Config struct {
 	CheckRows func(ctx context.Context, state *fsm.State, env *fsm.Environment) []string
 	// WithoutAuth means that nobody can sign in at this node. Private layers then fail before anybody is asked to approve them.
 	WithoutAuth bool
-	// Versions caches parsed versions. The node's control loop shares and prunes it. It may be nil.
+	// Versions caches parsed configurations. The node's control loop shares and prunes it. It may be nil.
 	Versions *planning.Versions
 }
 

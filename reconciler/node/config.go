@@ -93,7 +93,7 @@ type Config struct {
 	IdentifiesReaders bool
 	// ExpectCommit is called after a webhook or a sync, and must not block; optional.
 	ExpectCommit func()
-	// Versions caches parsed versions. If it is nil, the node has a cache of its own.
+	// Versions caches parsed configurations. If it is nil, the node creates its own cache.
 	Versions *planning.Versions
 }
 

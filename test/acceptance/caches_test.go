@@ -86,7 +86,7 @@ func (a *randomAuthor) rename(file string) string {
 	return renamed
 }
 
-// changes maps each kind of change to a function that edits the repository. It is nil for a rollback, which edits nothing.
+// changes maps each kind of change to a function that edits the repository. A rollback edits nothing, and maps to nil.
 func (a *randomAuthor) changes() map[string]func() {
 	return map[string]func(){
 		"rows":         func() { a.writeRows(a.anyLayer().data) },

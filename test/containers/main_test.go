@@ -21,9 +21,10 @@ func TestMain(m *testing.M) {
 	os.Exit(harness.Main(m))
 }
 
-// supervise runs a node, and restarts it after SIGKILL, as the systemd unit and the Compose file do. The OOM killer also
-// kills the node if it allocates before the memory of a killed child is freed. Docker's own restart would reset the
-// container's count of OOM kills.
+// supervise runs a node, and restarts it after SIGKILL, as the systemd unit and the Compose file do. After killing a
+// child, the OOM killer can kill the node too, because the child's memory is not freed immediately.
+//
+// The test cannot use Docker's restart policy, which would reset the container's count of OOM kills.
 func supervise(program string, args []string) (exitCode int) {
 	for {
 		node := exec.Command(program, args...)

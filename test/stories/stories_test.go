@@ -64,7 +64,7 @@ type story struct {
 
 func pick[T any](s *story, list []T) T { return list[s.random.IntN(len(list))] }
 
-// I5, I18, I19, I24: readers get what the last plan said, and people approved what is risky about it.
+// I5, I18, I19, I24: each activation makes exactly the changes in its plan, and every risky change was approved.
 func TestThePlanIsTrue(t *testing.T) {
 	first := harness.Seed(t)
 	for seed := first; seed < first+*stories; seed++ {
