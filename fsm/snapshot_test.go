@@ -28,7 +28,7 @@ var update = flag.Bool("update", false, "write the newest golden files")
 const newestGolden = "v6.snap"
 
 // newestReleasedFormat is the newest format whose golden snapshot -update must leave alone.
-const newestReleasedFormat = FifthFormat
+const newestReleasedFormat = SixthFormat
 
 // populated returns a state in which every field of every record is set.
 func populated(records int) *State {

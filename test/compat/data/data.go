@@ -19,7 +19,7 @@ import (
 )
 
 // Clusters returns the names of all recorded clusters.
-func Clusters() []string { return []string{Single, Three, Informed, Gated, Tagged, Checked} }
+func Clusters() []string { return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched} }
 
 // These are the recorded clusters.
 const (
@@ -35,6 +35,8 @@ const (
 	Tagged = "tagged"
 	// Checked has one node of 0.5.0, with checks, a .csvt file, a broken export that awaits approval, and a withdrawn commit.
 	Checked = "checked"
+	// Watched has one node of 0.6.0, with open findings about database rows, a retained policy, and applied settings.
+	Watched = "watched"
 )
 
 // Placeholder is in the nodes' settings in place of the cluster's folder.
@@ -56,7 +58,7 @@ func File(t testing.TB, cluster, name string) []byte {
 
 // Host returns the addresses of a cluster's nodes. They cannot change, because they are in the nodes' directories.
 func Host(cluster string) func(i int) string {
-	third := map[string]int{Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6}[cluster]
+	third := map[string]int{Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
 

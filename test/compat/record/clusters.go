@@ -38,6 +38,7 @@ func clusters() map[string]recorded {
 		data.Gated:    {released.Third, gated},
 		data.Tagged:   {released.Fourth, tagged},
 		data.Checked:  {released.Fifth, checked},
+		data.Watched:  {released.Sixth, watched},
 	}
 }
 

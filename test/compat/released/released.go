@@ -26,12 +26,14 @@ const (
 	Fourth = "65d1e3b1e6f6fa6486ed1a33aa622ff34eada9a9"
 	// Fifth is 0.5.0, which brought format 5.
 	Fifth = "2d39fc700474a22ae2522769f1e97fda6683cc1a"
+	// Sixth is 0.6.0, which brought format 6.
+	Sixth = "6643afe864d01974c2dd55162666f2c4b1514042"
 	// Newest is the newest release.
-	Newest = Fifth
+	Newest = Sixth
 )
 
 // Commits returns the released builds, the oldest first.
-func Commits() []string { return []string{First, Second, Third, Fourth, Fifth} }
+func Commits() []string { return []string{First, Second, Third, Fourth, Fifth, Sixth} }
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
 
