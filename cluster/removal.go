@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -29,7 +30,7 @@ func (n *Node) Fenced() bool { return n.fenced.Load() }
 
 // recordRemoval is called on the leader before a node leaves the configuration, so that it is never taken for expired.
 func (n *Node) recordRemoval(ctx context.Context, term uint64, id string) error {
-	if !n.store.State().FormatEnabled(fsm.SixthFormat) {
+	if !n.store.State().FormatEnabled(format.RecordedRemovals) {
 		return nil
 	}
 	result, err := n.Propose(ctx, Command{Term: term, IssuedAt: clock.Now().UnixMilli(), Payload: &pb.Payload{
@@ -43,7 +44,7 @@ func (n *Node) explainAbsence(response *pb.GetPeerStateResponse, caller string) 
 	if response.GetKnowsCaller() || n.leading.Load() == nil {
 		return
 	}
-	if state := n.store.State(); state.FormatEnabled(fsm.SixthFormat) {
+	if state := n.store.State(); state.FormatEnabled(format.RecordedRemovals) {
 		response.CallerRemoved = state.NodeRemoved(caller)
 		response.CallerExpired = !response.GetCallerRemoved()
 	}
@@ -98,7 +99,7 @@ func (n *Node) checkMembership(ctx context.Context, silence time.Duration) error
 		n.unreached.Store(0)
 	}
 	removed, expired := leader.GetCallerRemoved(), leader.GetCallerExpired()
-	if dropped(leader) && leader.GetFormat() < fsm.SixthFormat { // the leader has no record
+	if dropped(leader) && leader.GetFormat() < format.RecordedRemovals { // the leader has no record
 		expired = !n.cfg.Voter && silence >= n.cfg.NonvoterExpiry*9/10
 		removed = !expired
 	}

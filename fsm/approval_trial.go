@@ -1,8 +1,10 @@
 package fsm
 
+import "github.com/honua-io/honua-gitops/internal/format"
+
 // inTrial reports whether a deployment has a gate that suspends its approval timeout.
 func (c *change) inTrial(d *Deployment) bool {
-	return c.meta.Format >= SixthFormat && d.Gate() != nil && d.TrialEnded == 0
+	return c.meta.Format >= format.ApprovalsOutlastTrials && d.Gate() != nil && d.TrialEnded == 0
 }
 
 // TrialEnds returns when the suspended approval timeout of a deployment starts to run, in Unix milliseconds: now, if its gate

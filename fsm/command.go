@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -52,7 +53,7 @@ var ErrEnvelope = errors.New("the command cannot be encoded")
 
 // Header describes a command: who asks for it, when, and under which request id.
 type Header struct {
-	// Format is the one in force where the command is made; 0 is FirstFormat.
+	// Format is the one in force where the command is made; 0 is format.Initial.
 	Format     uint32
 	RequestID  string
 	IssuedAt   int64
@@ -72,7 +73,7 @@ func Encode(h Header, payload *pb.Payload) ([]byte, error) {
 	}
 	sum := sha256.Sum256(body)
 	data, err := proto.Marshal(&pb.Envelope{
-		Format:       max(h.Format, FirstFormat),
+		Format:       max(h.Format, format.Initial),
 		RequestId:    h.RequestID,
 		IssuedAtMs:   h.IssuedAt,
 		Checksum:     sum[:],

@@ -3,6 +3,7 @@ package fsm
 import (
 	"math"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -36,7 +37,7 @@ type command struct {
 func decided[M any](m M, run func(*change, M) (Result, error)) command {
 	return command{
 		run: func(c *change) (Result, error) { return run(c, m) }, decision: true,
-		format: FirstFormat, size: MaxCommandBytes,
+		format: format.Initial, size: MaxCommandBytes,
 	}
 }
 
@@ -72,9 +73,9 @@ func commandOf(payload *pb.Payload) command {
 	case *pb.Payload_UploadChunk:
 		return decided(m.UploadChunk, (*change).uploadChunk)
 	case *pb.Payload_StoreData:
-		return decided(m.StoreData, (*change).storeData).since(ThirdFormat)
+		return decided(m.StoreData, (*change).storeData).since(format.DataFiles)
 	case *pb.Payload_DetachData:
-		return decided(m.DetachData, (*change).detachData).since(FourthFormat)
+		return decided(m.DetachData, (*change).detachData).since(format.DataOutsideLog)
 	case *pb.Payload_CreateDeployment:
 		return decided(m.CreateDeployment, (*change).createDeployment)
 	case *pb.Payload_BeginStaging:
@@ -100,35 +101,35 @@ func commandOf(payload *pb.Payload) command {
 	case *pb.Payload_RecordFault:
 		return decided(m.RecordFault, (*change).recordFault)
 	case *pb.Payload_RecordDelivery:
-		return decided(m.RecordDelivery, (*change).recordDelivery).since(SecondFormat)
+		return decided(m.RecordDelivery, (*change).recordDelivery).since(format.Notifications)
 	case *pb.Payload_ReportHealth:
-		return decided(m.ReportHealth, (*change).reportHealth).since(SecondFormat)
+		return decided(m.ReportHealth, (*change).reportHealth).since(format.Notifications)
 	case *pb.Payload_ObserveOutages:
-		return decided(m.ObserveOutages, (*change).observeOutages).since(FourthFormat)
+		return decided(m.ObserveOutages, (*change).observeOutages).since(format.OutageEvents)
 	case *pb.Payload_ObserveRows:
-		return decided(m.ObserveRows, (*change).observeRows).since(SixthFormat)
+		return decided(m.ObserveRows, (*change).observeRows).since(format.DatabaseRows)
 	case *pb.Payload_RecordRemoval:
-		return decided(m.RecordRemoval, (*change).recordRemoval).since(SixthFormat)
+		return decided(m.RecordRemoval, (*change).recordRemoval).since(format.RecordedRemovals)
 	case *pb.Payload_RemindApproval:
-		return decided(m.RemindApproval, (*change).remindApproval).since(SecondFormat)
+		return decided(m.RemindApproval, (*change).remindApproval).since(format.Notifications)
 	case *pb.Payload_ReplanDeployment:
-		return decided(m.ReplanDeployment, (*change).replan).since(FourthFormat)
+		return decided(m.ReplanDeployment, (*change).replan).since(format.Replanning)
 	case *pb.Payload_StoreManifest:
-		return decided(m.StoreManifest, (*change).storeManifest).since(FourthFormat)
+		return decided(m.StoreManifest, (*change).storeManifest).since(format.LayerGates)
 	case *pb.Payload_ObserveAncestry:
-		return decided(m.ObserveAncestry, (*change).observeAncestry).since(FourthFormat)
+		return decided(m.ObserveAncestry, (*change).observeAncestry).since(format.LayerGates)
 	case *pb.Payload_ObserveHead:
-		return decided(m.ObserveHead, (*change).observeHead).since(FifthFormat)
+		return decided(m.ObserveHead, (*change).observeHead).since(format.Withdrawals)
 	case *pb.Payload_RecordPlanning:
-		return decided(m.RecordPlanning, (*change).recordPlanning).since(FifthFormat)
+		return decided(m.RecordPlanning, (*change).recordPlanning).since(format.IndependentPipelines)
 	case *pb.Payload_ObserveGates:
-		return decided(m.ObserveGates, (*change).observeGates).since(FourthFormat)
+		return decided(m.ObserveGates, (*change).observeGates).since(format.LayerGates)
 	case *pb.Payload_CorrectTime:
-		return decided(m.CorrectTime, (*change).correctTime).since(ThirdFormat)
+		return decided(m.CorrectTime, (*change).correctTime).since(format.ClockCorrection)
 	case *pb.Payload_AddSessionKey:
-		return decided(m.AddSessionKey, (*change).addSessionKey).since(ThirdFormat)
+		return decided(m.AddSessionKey, (*change).addSessionKey).since(format.Sessions)
 	case *pb.Payload_EndSession:
-		return decided(m.EndSession, (*change).endSession).since(ThirdFormat)
+		return decided(m.EndSession, (*change).endSession).since(format.Sessions)
 
 	case *pb.Payload_SetSettings:
 		c := asked(m.SetSettings, (*change).setSettings).upTo(MaxSettingsBytes)
@@ -165,17 +166,17 @@ func commandOf(payload *pb.Payload) command {
 	case *pb.Payload_RecordAction:
 		return asked(m.RecordAction, (*change).recordAction)
 	case *pb.Payload_ChangeDelivery:
-		return asked(m.ChangeDelivery, (*change).changeDelivery).since(SecondFormat)
+		return asked(m.ChangeDelivery, (*change).changeDelivery).since(format.Notifications)
 	case *pb.Payload_RemoveData:
-		return asked(m.RemoveData, (*change).removeData).since(ThirdFormat)
+		return asked(m.RemoveData, (*change).removeData).since(format.DataFiles)
 	case *pb.Payload_ReserveData:
-		c := asked(m.ReserveData, (*change).reserveData).since(FourthFormat).awaitedByNodes()
+		c := asked(m.ReserveData, (*change).reserveData).since(format.DataOutsideLog).awaitedByNodes()
 		c.decision = m.ReserveData.GetEnvironment() != "" // else somebody restores a backup
 		return c
 	case *pb.Payload_RecordData:
-		return asked(m.RecordData, (*change).recordData).since(FourthFormat)
+		return asked(m.RecordData, (*change).recordData).since(format.DataOutsideLog)
 	case *pb.Payload_RecordProgress:
-		return asked(m.RecordProgress, (*change).recordProgress).since(FourthFormat)
+		return asked(m.RecordProgress, (*change).recordProgress).since(format.StagingProgress)
 	default:
 		return command{}.since(math.MaxUint32) // no format has brought it
 	}

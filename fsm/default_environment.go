@@ -1,5 +1,7 @@
 package fsm
 
+import "github.com/honua-io/honua-gitops/internal/format"
+
 // DefaultEnvironment returns the environment that a new node serves at /ogc unless its own settings name one: the first by
 // name when the cluster began. It is "" before the cluster has settings.
 func (s *State) DefaultEnvironment() string { return s.meta.defaultEnvironment() }
@@ -21,7 +23,7 @@ func (m *Meta) defaultEnvironment() string {
 // leave only one.
 func (c *change) keepDefaultEnvironment(next *Settings) {
 	switch {
-	case c.meta.Format < FourthFormat:
+	case c.meta.Format < format.DefaultEnvironment:
 	case len(next.Environments) == 1:
 		c.meta.DefaultEnvironment = ""
 	default:

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // EventKind is what an event is about. Its numbers are part of the snapshot.
@@ -117,7 +119,7 @@ const (
 // emit stores an event for the targets that want it. Call it after audit, because the event gets its id from the audit
 // record.
 func (c *change) emit(e Event) {
-	if c.meta.Format < SecondFormat || c.deliveries.len() == 0 {
+	if c.meta.Format < format.Notifications || c.deliveries.len() == 0 {
 		return
 	}
 	e.Number, e.At = c.meta.Events+1, c.now()
@@ -176,11 +178,11 @@ func (c *change) tellMove(d *Deployment, from DeploymentState) {
 // nameEarlier adds the approved deployment that begins by itself although a newer one awaits approval.
 func (c *change) nameEarlier(d *Deployment, e *Event) {
 	env := c.environments.get(d.Environment)
-	if c.meta.Format < ThirdFormat || env == nil {
+	if c.meta.Format < format.Gates || env == nil {
 		return
 	}
 	for earlier := range c.waiting(env) {
-		if p := c.rules().passage(earlier, c.now()); c.meta.Format >= FourthFormat && (p.Lost || p.Unfit || p.Replaced) {
+		if p := c.rules().passage(earlier, c.now()); c.meta.Format >= format.LayerGates && (p.Lost || p.Unfit || p.Replaced) {
 			continue // it does not begin before somebody acts
 		}
 		if c.newCorrection(earlier) != nil {

@@ -1,6 +1,9 @@
 package fsm
 
-import pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+import (
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
 
 // healthSettles says how long, in milliseconds, a change of an environment's health has to last before people are told.
 // The restart of a node is shorter.
@@ -16,7 +19,7 @@ func (c *change) noteHealthChange(env *Environment) {
 	troubled, settled := env.Health.troubled()
 	c.noteHealthy(env)
 	switch {
-	case c.meta.Format < SecondFormat || !settled:
+	case c.meta.Format < format.Notifications || !settled:
 	case troubled == env.Troubled:
 		env.TurnedAt = 0
 	case env.TurnedAt == 0:
@@ -53,7 +56,7 @@ func (c *change) reportHealth(command *pb.ReportHealth) (Result, error) {
 		kind, action = EventDegraded, "environment.degraded"
 	}
 	event := Event{Kind: kind, Environment: env.Name, Reason: env.HealthMessage}
-	if c.meta.Format >= SixthFormat && env.Troubled {
+	if c.meta.Format >= format.LayerFaults && env.Troubled {
 		c.announceOutages(env, &event)
 	}
 	c.audit(action, env.Name, env.Name, env.Health.String(), event.Reason)

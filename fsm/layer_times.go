@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -54,7 +55,7 @@ func (t *layerTimes) byFingerprint() map[uint64]int64 {
 
 // stampLayers records the layers of an activation. Those that were active already keep their times.
 func (c *change) stampLayers(environment string, layers []*pb.LayerValue) {
-	if c.meta.Format < FifthFormat {
+	if c.meta.Format < format.LayerTimes {
 		return
 	}
 	if len(layers) == 0 {

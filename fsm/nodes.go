@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -83,7 +84,7 @@ func (c *change) report(n *Node, command *pb.ObserveNode) {
 	}
 	reported := make([]Served, 0, len(command.GetServes()))
 	for _, s := range command.GetServes() {
-		if c.meta.Format >= SixthFormat && !n.KnowsFaults(s) {
+		if c.meta.Format >= format.LayerFaults && !n.KnowsFaults(s) {
 			n.setFaults(s.GetEnvironment(), faultsOf(s))
 		}
 		reported = append(reported, Served{
@@ -154,7 +155,7 @@ func (c *change) noteServed(p *Participant, active *Active, environment string) 
 	n := *known
 	n.Serves = slices.Clone(known.Serves)
 	served := Served{Environment: environment, Epoch: active.Epoch, Index: active.Index, Digest: active.Digest, Healthy: true}
-	if c.meta.Format >= ThirdFormat && len(p.Problems) > 0 {
+	if c.meta.Format >= format.ServedProblems && len(p.Problems) > 0 {
 		served.Healthy, served.Message = false, strings.Join(p.Problems, "; ")
 	}
 	if served.Healthy { // else the next report brings the faults up to date

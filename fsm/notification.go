@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -95,7 +96,7 @@ func (n *Notification) check(inForce uint32) error {
 		}
 	}
 	for _, event := range n.Events {
-		if !slices.Contains(EventNames(), event) || (inForce < FourthFormat && IsOutageEvent(event)) {
+		if !slices.Contains(EventNames(), event) || (inForce < format.OutageEvents && IsOutageEvent(event)) {
 			return bad("there is no event %q", event)
 		}
 	}

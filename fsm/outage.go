@@ -50,7 +50,7 @@ func (o *outage) due() int64 {
 	return 0
 }
 
-// IsOutageEvent reports whether an event in the settings is about nodes or the Git server. These need FourthFormat, and a
+// IsOutageEvent reports whether an event in the settings is about nodes or the Git server. These need format.OutageEvents, and a
 // target gets them only if it lists them.
 func IsOutageEvent(name string) bool {
 	return slices.Contains(eventNames[EventNodeLost:EventGitBack+1], name)

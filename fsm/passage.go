@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -42,7 +43,7 @@ func (r rules) passageByContent(own, other *Environment, d *Deployment, now int6
 
 // noteUnobserved restarts the time at all gates if no leader has written anything for as long as an outage lasts.
 func (c *change) noteUnobserved() {
-	if c.meta.Format < FourthFormat || c.now()-c.base.meta.Now < healthSettles {
+	if c.meta.Format < format.LayerGates || c.now()-c.base.meta.Now < healthSettles {
 		return
 	}
 	for known := range c.environments.all("") {
@@ -97,7 +98,7 @@ func (t *tables) gates(settings *Settings) iter.Seq2[*Environment, *Gate] {
 
 // reviewLater notes that the gates before and behind an environment have to be looked at when the command is done.
 func (c *change) reviewLater(environment string) {
-	if c.meta.Format < FourthFormat || c.manifests.len() == 0 {
+	if c.meta.Format < format.LayerGates || c.manifests.len() == 0 {
 		return
 	}
 	if c.unreviewed == nil {

@@ -1,6 +1,9 @@
 package fsm
 
-import pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+import (
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
 
 // PreviousPolicy is the policy that was in effect before a deployment was activated. It is zero for that of the settings.
 type PreviousPolicy struct {
@@ -34,7 +37,7 @@ func versionPolicy(settings *Settings, d *Deployment) *Policy {
 // rollbackWeakens reports whether an operation is a manual rollback whose target has a weaker policy (I24). Only the leader
 // can read whole policies, so the command carries its verdict. That is refused if the settings or the format changed since.
 func (c *change) rollbackWeakens(env *Environment, target *Deployment, verdict *pb.PolicyComparison) (bool, error) {
-	if op := env.Operation; c.meta.Format < SixthFormat || op.Kind != Rollback || op.Automatic {
+	if op := env.Operation; c.meta.Format < format.RetainedPolicy || op.Kind != Rollback || op.Automatic {
 		return false, nil
 	}
 	current := policyInForce(c.meta.Settings, env, env.Name)
@@ -51,7 +54,7 @@ func (c *change) rollbackWeakens(env *Environment, target *Deployment, verdict *
 // carryPolicy decides the policy of a new activation, which starts with that of its content (I24).
 func (c *change) carryPolicy(before, active *Active, op *Operation, keepCurrent bool) {
 	switch {
-	case c.meta.Format < SixthFormat || before == nil:
+	case c.meta.Format < format.RetainedPolicy || before == nil:
 	case op.Kind == Deploy:
 		active.PreviousPolicy = &PreviousPolicy{Policy: before.Policy, Commit: before.PolicySource()}
 	case op.Automatic && before.PreviousPolicy != nil:

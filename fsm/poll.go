@@ -1,6 +1,9 @@
 package fsm
 
-import pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+import (
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
 
 // observePoll records the result of a poll of a branch. A successful poll counts
 // as a reconciliation of every environment that follows the branch, and a failed
@@ -32,7 +35,7 @@ func (c *change) observePoll(command *pb.ObservePoll) (Result, error) {
 // coveredBy returns whether a poll is complete for an environment of its branch. From format 5 on, a poll is recorded in
 // parts, so that no environment waits for the imports of another (I22).
 func (c *change) coveredBy(command *pb.ObservePoll) func(environment string) bool {
-	if c.meta.Format < FifthFormat || len(command.GetEnvironments()) == 0 {
+	if c.meta.Format < format.IndependentPipelines || len(command.GetEnvironments()) == 0 {
 		return func(string) bool { return true }
 	}
 	listed := make(map[string]bool, len(command.GetEnvironments()))

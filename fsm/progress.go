@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -50,7 +51,7 @@ func (c *change) recordProgress(command *pb.RecordProgress) (Result, error) {
 // withProgress returns a list with a node's newest report. Nodes stay in the order of their first reports.
 func (c *change) withProgress(list []Progress, command *pb.RecordProgress) []Progress {
 	p := Progress{NodeID: command.GetNodeId(), Step: command.GetStep(), Done: command.GetDone(), Total: command.GetTotal(), Since: c.now()}
-	if c.meta.Format >= FifthFormat {
+	if c.meta.Format >= format.SkipSlowVoters {
 		p.Updated = c.now()
 	}
 	list = slices.Clone(list)
@@ -66,7 +67,7 @@ func (c *change) withProgress(list []Progress, command *pb.RecordProgress) []Pro
 // skipLagging is called at the deadline of staging. If a majority has staged, it skips the participants that are still
 // making progress, so that a slow node is no worse than a dead one. It reports whether that lets the operation go on.
 func (c *change) skipLagging(env *Environment, op *Operation) bool {
-	if c.meta.Format < FifthFormat || 2*countStaged(op) <= c.voters() {
+	if c.meta.Format < format.SkipSlowVoters || 2*countStaged(op) <= c.voters() {
 		return false
 	}
 	timeout := c.policyOf(env, c.deployments.get(op.TargetID)).stagingTimeout()
@@ -129,7 +130,7 @@ func (c *change) voters() int {
 
 // abstain marks the participants that have no room for the data files. Their answers count neither for nor against.
 func (c *change) abstain(op *Operation, answers []*pb.AnswerValue) {
-	if c.meta.Format < FourthFormat {
+	if c.meta.Format < format.StagingProgress {
 		return
 	}
 	for _, a := range answers {

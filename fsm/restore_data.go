@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -14,7 +15,7 @@ func (s *State) Replaceable(saved *State, force bool) bool {
 
 // checkBackupData refuses a restore whose data files are not, or no longer, on a majority of the voters (I20).
 func (c *change) checkBackupData(command *pb.RestoreBackup) error {
-	if c.meta.Format < FourthFormat || len(command.GetVoters()) == 0 {
+	if c.meta.Format < format.DataOutsideLog || len(command.GetVoters()) == 0 {
 		return nil
 	}
 	r := c.reservations.get("")
@@ -28,7 +29,7 @@ func (c *change) checkBackupData(command *pb.RestoreBackup) error {
 // restoreData says where the files of a restored state are now, and keeps every removal. An active version stays even if
 // one of its files was removed; other versions with such a file go.
 func (c *change) restoreData(before *State) {
-	if c.meta.Format < FourthFormat {
+	if c.meta.Format < format.DataOutsideLog {
 		return
 	}
 	for saved := range c.dataFiles.all("") {

@@ -1,6 +1,10 @@
 package fsm
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+)
 
 // rollbackRecord is a finished rollback. Formats before 6 have none.
 type rollbackRecord struct {
@@ -28,7 +32,7 @@ func (s *State) RollbackOutcome(env *Environment, operation uint64) *Outcome {
 
 // recordRollback stores an outcome if it is that of a rollback, and drops those beyond the history limit.
 func (c *change) recordRollback(environment string, outcome *Outcome) {
-	if c.meta.Format < SixthFormat || outcome.Kind != Rollback {
+	if c.meta.Format < format.RollbackHistory || outcome.Kind != Rollback {
 		return
 	}
 	c.rollbacks.put(&rollbackRecord{Environment: environment, Outcome: *outcome})

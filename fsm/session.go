@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -45,7 +46,7 @@ func (s *State) SessionEnded(id string) bool { return s.sessions.get(id) != nil 
 
 // NeedsSessionKey reports whether the leader has to make a key now, given in Unix milliseconds.
 func (s *State) NeedsSessionKey(now int64) bool {
-	if !s.FormatEnabled(ThirdFormat) {
+	if !s.FormatEnabled(format.Sessions) {
 		return false
 	}
 	keys := s.sessionKeys()

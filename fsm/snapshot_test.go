@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -25,7 +26,7 @@ var update = flag.Bool("update", false, "write the newest golden files")
 // v1.snap never changes, because clusters have such files. The same is true for
 // this one once a release has written it. Until then, write it again (-update)
 // when records get a new field.
-const newestGolden = "v6.snap"
+const newestGolden = "v7.snap"
 
 // newestReleasedFormat is the newest format whose golden snapshot -update must leave alone.
 const newestReleasedFormat = SixthFormat
@@ -35,7 +36,7 @@ func populated(records int) *State {
 	from := &counted{}
 	c := newChange(New(), Entry{}, nil)
 	c.meta = *filled[Meta](from)
-	c.meta.Format = newestFormat
+	c.meta.Format = format.Newest
 	for range records {
 		c.environments.put(filled[Environment](from))
 		c.deployments.put(filled[Deployment](from))
@@ -155,7 +156,7 @@ func TestSnapshotSharesRecords(t *testing.T) {
 // and the same meaning as then.
 func TestGoldenSnapshots(t *testing.T) {
 	folder := filepath.Join("testdata", "snapshot")
-	if *update && newestFormat > newestReleasedFormat {
+	if *update && format.Newest > newestReleasedFormat {
 		if err := os.WriteFile(filepath.Join(folder, newestGolden), written(t, populated(2)), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -194,6 +195,7 @@ var goldenHashes = map[string]string{
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
 	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
 	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
+	"v7.snap": "fdc8ac5b197869c781bff606508c52c1ebece336214673bde47af06a0c5d49a7",
 }
 
 func TestSnapshotInfo(t *testing.T) {

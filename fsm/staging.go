@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -141,7 +142,7 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 		late = false
 	}
 	code, problems := c.stagingFault(op, late)
-	if failed := command.GetFailedChecks(); len(failed) > 0 && c.meta.Format >= SixthFormat && op.Kind == Deploy {
+	if failed := command.GetFailedChecks(); len(failed) > 0 && c.meta.Format >= format.DatabaseRows && op.Kind == Deploy {
 		code, problems = ReasonCheckFailed, failed
 	}
 	switch {
@@ -325,7 +326,7 @@ func (c *change) outcomeOf(op *Operation, ok bool, message string) *Outcome {
 // keepParticipants stores the answers of the nodes in the record of the deployment.
 func (c *change) keepParticipants(op *Operation) {
 	known := c.deployments.get(op.DeploymentID)
-	if c.meta.Format < SecondFormat || op.Kind != Deploy || known == nil {
+	if c.meta.Format < format.ParticipantResults || op.Kind != Deploy || known == nil {
 		return
 	}
 	d := *known

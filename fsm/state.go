@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"iter"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // Meta has the parts of a State that exist once, and are not in tables.
@@ -86,7 +88,7 @@ func deploymentBundleKey(environment, commit, digest string) string {
 // whatever the build knows, so that a log leads to the same state everywhere
 // (I11).
 func New() *State {
-	return &State{meta: Meta{Format: FirstFormat, Epoch: 1, Ordinal: importedOrdinals}, tables: newTables()}
+	return &State{meta: Meta{Format: format.Initial, Epoch: 1, Ordinal: importedOrdinals}, tables: newTables()}
 }
 
 // Hash returns the state hash at the applied index. Nodes with equal indexes

@@ -1,9 +1,11 @@
 package fsm
 
+import "github.com/honua-io/honua-gitops/internal/format"
+
 // observeTag notes which tag a poll found, and whether that has moved.
 func (c *change) observeTag(env *Environment, tag, commit string) {
 	switch {
-	case c.meta.Format < FourthFormat || tag == "":
+	case c.meta.Format < format.Tags || tag == "":
 		env.LatestTag, env.TaggedCommit = "", ""
 	case tag != env.LatestTag:
 		env.LatestTag, env.TaggedCommit = tag, commit
@@ -15,7 +17,7 @@ func (c *change) observeTag(env *Environment, tag, commit string) {
 // recordTag gives a deployment its tag. People expect a tag to stay, so one that has moved counts as a rewritten branch,
 // even if it has moved forwards (I13).
 func (c *change) recordTag(env *Environment, d *Deployment, tag string) {
-	if c.meta.Format < FourthFormat {
+	if c.meta.Format < format.Tags {
 		return
 	}
 	d.Tag = tag

@@ -1,11 +1,13 @@
 package fsm
 
+import "github.com/honua-io/honua-gitops/internal/format"
+
 // shortTermMs is the time below which a leader's term counts as short.
 const shortTermMs = 5 * 60 * 1000
 
 // countTerm is called for the first entry of a term. Only the log can count leaders that crash, because they forget.
 func (c *change) countTerm() {
-	if c.meta.Format < SixthFormat {
+	if c.meta.Format < format.TermCounts {
 		return
 	}
 	if c.now()-c.meta.TermBegan < shortTermMs {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -102,7 +103,7 @@ func (c *change) createToken(command *pb.CreateTokenCommand) (Result, error) {
 	if t.Identity == "" {
 		t.Identity = c.actor()
 	}
-	if c.meta.Format >= FourthFormat {
+	if c.meta.Format >= format.PrivateLayers {
 		t.Reads = command.GetReads()
 	}
 	if err := t.check(); err != nil {
@@ -206,7 +207,7 @@ func (c *change) revokeToken(command *pb.RevokeTokenCommand) (Result, error) {
 
 // recordAction records an action that did not change the state.
 func (c *change) recordAction(command *pb.RecordActionCommand) (Result, error) {
-	if command.GetAction() == OpenSource && c.meta.Format >= SecondFormat {
+	if command.GetAction() == OpenSource && c.meta.Format >= format.OpenDataSource {
 		return c.openSource(command)
 	}
 	if !slices.Contains([]string{"gossip_key.install", "gossip_key.use", "gossip_key.remove"}, command.GetAction()) {

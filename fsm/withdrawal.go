@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -90,7 +91,7 @@ func (c *change) supersedeWithdrawn(env *Environment, d *Deployment, why string)
 // newCorrection returns what a newer commit withholds of a deployment, unless people have been asked about that already.
 func (c *change) newCorrection(d *Deployment) *pb.CorrectionValue {
 	for _, correction := range c.corrections {
-		if c.meta.Format >= FifthFormat && correction.GetDeploymentId() == d.ID && correction.GetDigest() != d.Corrected {
+		if c.meta.Format >= format.Withdrawals && correction.GetDeploymentId() == d.ID && correction.GetDigest() != d.Corrected {
 			return correction
 		}
 	}

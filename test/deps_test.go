@@ -30,7 +30,7 @@ func folderRules() []folderRule {
 	gitShared := []string{"gitsync/internal/failure", "gitsync/internal/untrusted"}
 	return []folderRule{
 		{"proto", nil, "messages know nothing but messages"},
-		{"fsm", []string{"proto"}, "the state machine is pure: what it does follows from its log alone"},
+		{"fsm", []string{"proto", "internal/format"}, "the state machine is pure: what it does follows from its log alone"},
 		{"gitsync", nil, "reading a repository is of use without a cluster, and knows nothing of what the files mean"},
 		{"gitsync/internal/protocol", gitShared, gitWhy},
 		{"gitsync/internal/repository", gitShared, gitWhy},
@@ -240,6 +240,9 @@ func checkOwners(name string, imports []string) (problems []string) {
 }
 
 func checkPure(name string, imports []string) (problems []string) {
+	if name == "internal/format" && len(imports) > 0 {
+		return []string{name + " must import nothing, because the state machine imports it"}
+	}
 	if !inFolder(name, "fsm") {
 		return nil
 	}
@@ -263,6 +266,8 @@ func TestImportRulesBite(t *testing.T) {
 	}{
 		{"fsm", module + "proto/honua/gitops/v1", false},
 		{"fsm", module + "fsm/bundle", false},
+		{"fsm", module + "internal/format", false},
+		{"internal/format", "os", true},
 		{"fsm", module + "internal/syntax/duration", true},
 		{"fsm", "time", true},
 		{"fsm/bundle", "math/rand/v2", true},

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/platform/mmap"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -53,7 +54,7 @@ func (c *Cache) openStored(ctx context.Context, key string, spec Spec) *index.In
 // newJob locates the files of a request.
 func (c *Cache) newJob(r request) (*job, error) {
 	j := &job{Spec: r.spec, Memory: c.config.MaxMemory}
-	if r.spec.Dialect < catalog.DialectV4 { // such files had no limit when they were deployed
+	if r.spec.Dialect < format.DialectFileFormats { // such files had no limit when they were deployed
 		j.Memory += 8 * r.spec.Size()
 	}
 	for _, file := range r.spec.Files {

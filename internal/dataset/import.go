@@ -19,7 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // ErrInvalid says that a file cannot be served on any node. Other errors are troubles of this machine.
@@ -153,7 +153,7 @@ func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *i
 	}
 	if err != nil {
 		reason := err.Error()
-		if j.Spec.Dialect >= catalog.DialectV4 { // the advice names types that other files cannot have
+		if j.Spec.Dialect >= format.DialectFileFormats { // the advice names types that other files cannot have
 			reason = cmp.Or(reader.Advice(in.File, j.Spec.Type), reason)
 		}
 		return &FileError{Path: in.Path, Reason: reason, Invalid: true}

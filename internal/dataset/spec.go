@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -38,15 +39,15 @@ func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
 		spec.Files = []catalog.DataFile{source.Data}
 	}
 	if source.Type == catalog.TypeGeoJSON {
-		spec.Dialect = max(source.Dialect, catalog.DialectV3)
-		if spec.StrictImport() || (spec.Dialect >= catalog.DialectV4 && layer.SRID != geo.WGS84) {
+		spec.Dialect = max(source.Dialect, format.DialectDataFiles)
+		if spec.StrictImport() || (spec.Dialect >= format.DialectFileFormats && layer.SRID != geo.WGS84) {
 			spec.SRID = layer.SRID
 		}
 		return spec
 	}
 	o := source.Options
 	spec.Options = reader.Options{
-		Dialect: max(source.Dialect, catalog.DialectV4), X: o.X, Y: o.Y, WKT: o.WKT, Delimiter: o.Delimiter, Encoding: o.Encoding,
+		Dialect: max(source.Dialect, format.DialectFileFormats), X: o.X, Y: o.Y, WKT: o.WKT, Delimiter: o.Delimiter, Encoding: o.Encoding,
 		Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID, Types: make(map[string]string, len(layer.Properties)),
 	}
 	for _, p := range layer.Properties {
@@ -89,5 +90,5 @@ func (s Spec) groups() [][]int {
 // has reports whether one of the files has a hash that matches. matches may be nil. A file in a node's data directory never
 // matches: it is the operator's, and may have been moved there from the repository.
 func (s Spec) has(matches func(sha256 string) bool) bool {
-	return matches != nil && s.Dialect >= catalog.DialectV3 && slices.ContainsFunc(s.Files, func(file catalog.DataFile) bool { return matches(file.SHA256) })
+	return matches != nil && s.Dialect >= format.DialectDataFiles && slices.ContainsFunc(s.Files, func(file catalog.DataFile) bool { return matches(file.SHA256) })
 }

@@ -1,5 +1,7 @@
 package fileformat
 
+import "github.com/honua-io/honua-gitops/internal/format"
+
 // The names of the formats, as the type of a data source spells them.
 const (
 	GeoJSON    = "GeoJSON"
@@ -14,7 +16,7 @@ var formats = []Format{
 	{
 		Name:            GeoJSON,
 		Noun:            "GeoJSON file",
-		Since:           3,
+		Since:           format.DialectDataFiles,
 		Extensions:      []string{".geojson", ".json", ".geojsonl", ".geojsons", ".ndjson", ".jsonl"},
 		Options:         []string{"fileColumn"},
 		HasOwnIDs:       true,
@@ -24,22 +26,22 @@ var formats = []Format{
 	{
 		Name:       CSV,
 		Noun:       "CSV file",
-		Since:      4,
+		Since:      format.DialectFileFormats,
 		Extensions: []string{".csv", ".tsv", ".psv", ".txt"},
-		Sidecars:   []Sidecar{{Extension: ".csvt", Since: 5, Role: Auxiliary}},
+		Sidecars:   []Sidecar{{Extension: ".csvt", Since: format.DialectStrictImport, Role: Auxiliary}},
 		Options:    []string{"x", "y", "wkt", "delimiter", "encoding", "fileColumn"},
 	},
 	{
 		Name:       Shapefile,
 		Noun:       "Shapefile",
-		Since:      4,
+		Since:      format.DialectFileFormats,
 		Extensions: []string{".shp"},
 		Archives:   []string{".zip"},
 		Sidecars: []Sidecar{
-			{Extension: ".cpg", Since: 4, Role: Part},
-			{Extension: ".dbf", Since: 4, Role: Part, IdentifiesData: true},
-			{Extension: ".prj", Since: 4, Role: Part},
-			{Extension: ".shx", Since: 4, Role: Part},
+			{Extension: ".cpg", Since: format.DialectFileFormats, Role: Part},
+			{Extension: ".dbf", Since: format.DialectFileFormats, Role: Part, IdentifiesData: true},
+			{Extension: ".prj", Since: format.DialectFileFormats, Role: Part},
+			{Extension: ".shx", Since: format.DialectFileFormats, Role: Part},
 		},
 		Options:   []string{"encoding", "fileColumn"},
 		HasTables: true, // an archive can hold several
@@ -47,11 +49,11 @@ var formats = []Format{
 	{
 		Name:       GeoPackage,
 		Noun:       "GeoPackage",
-		Since:      4,
+		Since:      format.DialectFileFormats,
 		Extensions: []string{".gpkg"},
 		Sidecars: []Sidecar{
-			{Extension: ".gpkg-wal", Since: 5, Role: Auxiliary},
-			{Extension: ".gpkg-shm", Since: 5, Role: Ignored},
+			{Extension: ".gpkg-wal", Since: format.DialectStrictImport, Role: Auxiliary},
+			{Extension: ".gpkg-shm", Since: format.DialectStrictImport, Role: Ignored},
 		},
 		Options:         []string{"fileColumn"},
 		HasTables:       true,

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -55,7 +56,7 @@ func (v Version) Components() []fsm.Component {
 // hasAccessComponent reports whether a layer is private in a way that a gate has to notice. An environment that is private
 // as a whole would hide that a commit makes one of its layers private. Earlier dialects keep the manifests that are stored.
 func (v Version) hasAccessComponent(layer *catalog.Layer) bool {
-	return layer.Private && (v.Dialect < catalog.DialectV5 || layer.AccessFile != "")
+	return layer.Private && (v.Dialect < format.DialectRowRestrictions || layer.AccessFile != "")
 }
 
 // dataDigest leaves out the paths, so that files which are copied to another environment stay the same.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -12,7 +13,7 @@ import (
 // stored restrictions remain.
 func (c *Versions) RollbackRestrictions(state, from *fsm.State, environment, digest string) []string {
 	env := state.Environment(environment)
-	if env == nil || env.Active == nil || !state.FormatEnabled(fsm.FifthFormat) {
+	if env == nil || env.Active == nil || !state.FormatEnabled(format.RowRestrictions) {
 		return nil
 	}
 	active, _ := c.Stored(state, environment, env.Active.Digest)
@@ -23,7 +24,7 @@ func (c *Versions) RollbackRestrictions(state, from *fsm.State, environment, dig
 // RollbackRestrictionChanges returns the stored restrictions that a rollback to a bundle replaces, and those that it adds.
 // Before format 6 it replaces none.
 func (c *Versions) RollbackRestrictionChanges(state *fsm.State, env *fsm.Environment, digest string) (replaced map[string]bool, added []string) {
-	if !state.FormatEnabled(fsm.SixthFormat) {
+	if !state.FormatEnabled(format.RollbackRestrictions) {
 		return nil, c.RollbackRestrictions(state, state, env.Name, digest)
 	}
 	active, _ := c.Stored(state, env.Name, env.Active.Digest)

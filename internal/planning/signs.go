@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
@@ -22,7 +23,7 @@ type SignRules struct {
 
 // SignRulesOf returns the rules of an environment.
 func SignRulesOf(state *fsm.State, environment string) SignRules {
-	rules := SignRules{WarnOnly: !state.FormatEnabled(fsm.FifthFormat), TablesWarnOnly: !state.FormatEnabled(fsm.SixthFormat)}
+	rules := SignRules{WarnOnly: !state.FormatEnabled(format.ExportSigns), TablesWarnOnly: !state.FormatEnabled(format.DatabaseRows)}
 	for env, gate := range state.Gates() {
 		if env.Name == environment || gate.Environment == environment {
 			rules.Feeds = append(rules.Feeds, strings.Fields(gate.Feeds)...)

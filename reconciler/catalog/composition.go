@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // Origin says which of the layers of configuration a value comes from. Each overrides the one below it.
@@ -52,7 +54,7 @@ func Compose(environment string, files []File) Composition {
 func ComposeIn(dialect Dialect, environment string, files []File) Composition {
 	p := newParser(nil, dialect, environment)
 	p.index(files)
-	if dialect >= DialectV2 {
+	if dialect >= format.DialectLenient {
 		p.openMetadata()
 		p.openIncludes()
 	}

@@ -1,10 +1,13 @@
 package catalog
 
+import "github.com/honua-io/honua-gitops/internal/format"
+
 // Dialect numbers the rules by which configuration files are read. A later dialect accepts more forms of input, and
 // uses properties that an earlier one ignored. A bundle is always read in the dialect in which it was deployed, so
 // that a digest never changes its meaning. content.Bundle has the number.
 type Dialect int
 
+// These are the numbers of the dialects. Code in this module uses the names in internal/format instead.
 const (
 	// DialectV1 is the dialect of 0.1.0: JSON without comments and without null, property names in one case.
 	DialectV1 Dialect = 1
@@ -23,7 +26,7 @@ const (
 	// and integers such as 10.0 in GeoJSON. Nodes know it from format 6 of the log on.
 	DialectV6 Dialect = 6
 	// NewestDialect is the latest that this build reads.
-	NewestDialect = DialectV6
+	NewestDialect Dialect = format.DialectNewest
 )
 
 // Parsed is the result of reading files in a dialect.
@@ -37,14 +40,16 @@ type Parsed struct {
 	Need Problem
 	// Must means that an earlier dialect would publish what these files hide, or serve other data than they name.
 	Must bool
-	// Ignored is the first place for which Must holds in the dialects before DialectV4 only, or zero.
+	// Ignored is the first place for which Must holds in the dialects without private layers only, or zero.
 	Ignored Problem
 	// Disabled are the layers that the model leaves out, because they or their services are not enabled.
 	Disabled []Layer
 }
 
-// need records a place at which a dialect before DialectV2 would refuse the file or read something else.
-func (p *problems) need(at Position, field, what string) { p.needFrom(DialectV2, at, field, what) }
+// need records a place at which a dialect before format.DialectLenient would refuse the file or read something else.
+func (p *problems) need(at Position, field, what string) {
+	p.needFrom(format.DialectLenient, at, field, what)
+}
 
 // needFrom is need for a given dialect. The place that needs the latest dialect is kept.
 func (p *problems) needFrom(dialect Dialect, at Position, field, what string) {
@@ -56,11 +61,11 @@ func (p *problems) needFrom(dialect Dialect, at Position, field, what string) {
 
 // earliest returns the earliest dialect in which the files have the same meaning.
 func (p *problems) earliest() Dialect {
-	return max(p.least, DialectV1)
+	return max(p.least, format.DialectInitial)
 }
 
 // need records that an earlier dialect refuses or ignores this value.
-func (v value) need(what string) { v.needDialect(DialectV2, what) }
+func (v value) need(what string) { v.needDialect(format.DialectLenient, what) }
 
 // needDialect records that the dialects before the given one refuse or ignore this value.
 func (v value) needDialect(dialect Dialect, what string) {
@@ -73,12 +78,12 @@ func (v value) needDialect(dialect Dialect, what string) {
 func (v value) must(what string) {
 	if !v.doc.problems.must {
 		v.doc.problems.must = true
-		if v.doc.problems.least <= DialectV2 {
+		if v.doc.problems.least <= format.DialectLenient {
 			v.doc.problems.least = 0
 			v.need(what)
 		}
 	}
 }
 
-// lenient reports whether the document is read in a dialect from DialectV2 on.
-func (v value) lenient() bool { return v.doc != nil && v.doc.problems.dialect >= DialectV2 }
+// lenient reports whether the document is read in a dialect from format.DialectLenient on.
+func (v value) lenient() bool { return v.doc != nil && v.doc.problems.dialect >= format.DialectLenient }

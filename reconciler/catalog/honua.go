@@ -3,6 +3,8 @@ package catalog
 import (
 	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // Honua.Server keeps layers, services and data sources side by side in one metadata.json. This file reads what that
@@ -174,7 +176,7 @@ func (p *parser) query(v value, l *Layer) {
 			member.fail(CodeUnsupported, "a filter that hides rows must be written as cql, like \"cql\": \"status = 'active'\"")
 			continue
 		}
-		if p.problems.dialect < DialectV4 {
+		if p.problems.dialect < format.DialectPrivateLayers {
 			l.Filter = "" // the last one counts
 		}
 		l.filter(member)

@@ -2,21 +2,23 @@ package catalog
 
 import (
 	"bytes"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// Ignored returns Parsed.Ignored for DialectV4. It builds no model unless a file has a key that may matter.
+// Ignored returns Parsed.Ignored for format.DialectPrivateLayers. It builds no model unless a file has a key that may matter.
 func (c *Cache) Ignored(environment string, files []File, data []DataFile) Problem {
-	p := newParser(c, DialectV4, environment)
+	p := newParser(c, format.DialectPrivateLayers, environment)
 	p.index(files)
 	for _, path := range p.paths() { // other files are read only if one of these has the key include
 		if root, _, ok := p.open(path); ok && root.doc.hasKey(mayNeedAccessDialect) {
-			return c.Parse(DialectV4, environment, files, data).Ignored
+			return c.Parse(format.DialectPrivateLayers, environment, files, data).Ignored
 		}
 	}
 	return Problem{}
 }
 
-// mayNeedAccessDialect is true for the keys for which DialectV4 calls mustAccessDialect.
+// mayNeedAccessDialect is true for the keys for which format.DialectPrivateLayers calls mustAccessDialect.
 func mayNeedAccessDialect(key []byte) bool {
 	return bytes.EqualFold(key, []byte("access")) || bytes.EqualFold(key, []byte("filter")) || bytes.EqualFold(key, []byte("include"))
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"unicode/utf8"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // maxFile is the size in bytes beyond which a file is refused unread.
@@ -26,7 +28,7 @@ func load(cache *Cache, file File, problems *problems) (doc *document, ok bool) 
 		})
 		return nil, false
 	}
-	if content, marked := bytes.CutPrefix(file.Content, []byte(byteOrderMark)); marked && problems.dialect >= DialectV2 {
+	if content, marked := bytes.CutPrefix(file.Content, []byte(byteOrderMark)); marked && problems.dialect >= format.DialectLenient {
 		doc.content = content
 		problems.need(Position{File: file.Path, Line: 1, Column: 1}, "", "a byte order mark")
 	}
@@ -38,7 +40,7 @@ func load(cache *Cache, file File, problems *problems) (doc *document, ok bool) 
 	if isYAML(file.Path) {
 		problems.need(Position{File: file.Path, Line: 1, Column: 1}, "", "a YAML file")
 	}
-	if !doc.adopt(cache.syntaxOf(file.Path, doc.content, problems.dialect >= DialectV2)) {
+	if !doc.adopt(cache.syntaxOf(file.Path, doc.content, problems.dialect >= format.DialectLenient)) {
 		return nil, false
 	}
 	doc.reportDuplicates()

@@ -1,6 +1,10 @@
 package catalog
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+)
 
 // names has the properties that a dialect knows, by the object to which they belong. Other properties are kept as they
 // are written.
@@ -29,30 +33,30 @@ func namesOf(dialect Dialect) names {
 		},
 		caching: []string{"Enabled", "MaxAgeSeconds", "Public"},
 	}
-	if dialect >= DialectV2 {
+	if dialect >= format.DialectLenient {
 		n.metadata = append(n.metadata, "layers", "dataSources", "server")
 		n.service = append(n.service, "dataSourceId", "enabled", "ogc")
 		n.layer = append(n.layer, "fields", "enabled", "serviceId", "storage", "extent", "query", "sqlView", "idField", "geometryField")
 		n.property = append(n.property, "dataType")
 		n.dataSource = append(n.dataSource, "provider")
 	}
-	if dialect >= DialectV3 {
+	if dialect >= format.DialectDataFiles {
 		n.dataSource = append(n.dataSource, "path")
 	}
-	if dialect >= DialectV4 {
+	if dialect >= format.DialectPrivateLayers {
 		n.metadata = append(n.metadata, "include")
 		n.ogc = append(n.ogc, "Access")
 		n.service = append(n.service, "license", "attribution", "access")
 		n.layer = append(n.layer, "license", "attribution", "access", "filter")
 		n.dataSource = append(n.dataSource, "x", "y", "wkt", "delimiter", "encoding", "fileColumn")
 	}
-	if dialect >= DialectV5 {
+	if dialect >= format.DialectChecks {
 		n.layer = append(n.layer, "checks", expectedChangesKey)
 	}
 	return n
 }
 
-// named returns the name in the list that a property matches, or "". From DialectV2 on, case does not matter.
+// named returns the name in the list that a property matches, or "". From format.DialectLenient on, case does not matter.
 func (v value) named(name string, known []string) (string, int) {
 	for i, one := range known {
 		if one == name {

@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // SharedConfigPath is the file whose data sources and settings every environment inherits.
@@ -165,9 +167,9 @@ func (p *parser) paths() []string {
 	return []string{MetadataPath(environment), DataSourcesPath(environment), AppSettingsPath(environment), SharedConfigPath}
 }
 
-// spellings returns the possible names of one of these files. From DialectV2 on it can also be YAML.
+// spellings returns the possible names of one of these files. From format.DialectLenient on it can also be YAML.
 func (p *parser) spellings(path string) []string {
-	if p.problems.dialect < DialectV2 {
+	if p.problems.dialect < format.DialectLenient {
 		return []string{path}
 	}
 	stem := strings.TrimSuffix(path, ".json")
@@ -199,7 +201,7 @@ func (p *parser) written(path string) string {
 
 // checkNames reports files that are there under two names, and those that nobody would read because of their names.
 func (p *parser) checkNames() {
-	if p.problems.dialect < DialectV2 {
+	if p.problems.dialect < format.DialectLenient {
 		return
 	}
 	known := map[string]string{}

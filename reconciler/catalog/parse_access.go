@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
@@ -31,9 +32,9 @@ func (s Settings) HasAccess() bool {
 	return given
 }
 
-// mustAccessDialect records that a dialect before DialectV4 would ignore this value, and so publish what it hides.
+// mustAccessDialect records that a dialect before format.DialectPrivateLayers would ignore this value, and so publish what it hides.
 func (v value) mustAccessDialect(what string) {
-	v.needDialect(DialectV4, what)
+	v.needDialect(format.DialectPrivateLayers, what)
 	p := v.doc.problems
 	p.must = true
 	if p.ignored.Message == "" {
@@ -87,7 +88,7 @@ func (p *parser) inheritAccess() {
 
 // unknownSection looks for what is meant to protect layers in a section of the settings that is not known.
 func (p *parser) unknownSection(section value) {
-	if p.problems.dialect < DialectV4 {
+	if p.problems.dialect < format.DialectPrivateLayers {
 		return
 	}
 	if access := section.get("Access"); access.doc != nil && access.kind() == kindString && spelled(access.text(), accessValues()) != "" {
@@ -121,7 +122,7 @@ func (v value) refuseHidingMembers(known ...string) {
 // refuseIfHiding reports an unknown property as an error if it looks as if it hides something: ignoring it would publish
 // that. The names belong to the dialect, because a version that was activated must stay readable.
 func (v value) refuseIfHiding(known []string) bool {
-	if v.doc.problems.dialect < DialectV4 || v.kind() == kindNull {
+	if v.doc.problems.dialect < format.DialectPrivateLayers || v.kind() == kindNull {
 		return false
 	}
 	name := strings.Map(func(r rune) rune {

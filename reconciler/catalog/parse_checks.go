@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // maxChecks limits the checks of one layer, each of which reads all rows.
@@ -15,7 +17,7 @@ func severities() []string { return []string{Error.String(), Warning.String()} }
 
 // checks reads the checks of a layer, once its data source is known. Their columns and CQL2 are validated with the data.
 func (p *parser) checks(v value, l *Layer) {
-	p.problems.needFrom(DialectV5, v.position(), v.path(), "checks")
+	p.problems.needFrom(format.DialectChecks, v.position(), v.path(), "checks")
 	p.problems.must = true // an earlier dialect would deploy what they refuse
 	if i, found := p.sources[fold(l.DataSource)]; found && !p.supportsChecks(v, &p.model.DataSources[i]) {
 		return
@@ -34,11 +36,11 @@ func (p *parser) supportsChecks(v value, source *DataSource) bool {
 	switch {
 	case source.Path != "":
 		return true
-	case p.problems.dialect < DialectV6:
+	case p.problems.dialect < format.DialectTableChecks:
 		v.fail(CodeUnsupported, "checks run only on files of the repository, and data source %s has no path; in a database, use constraints",
 			shorten(source.ID))
 	case source.IsDatabase():
-		v.needDialect(DialectV6, "checks of a database layer")
+		v.needDialect(format.DialectTableChecks, "checks of a database layer")
 		return true
 	default:
 		v.fail(CodeUnsupported, "checks run only on files of the repository and on databases, and data source %s is neither; "+

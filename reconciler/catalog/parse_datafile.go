@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // DataFile is a file of the repository with the features of layers. A bundle has only its path, size and hash.
@@ -67,7 +69,7 @@ func (p *parser) indexData(data []DataFile) {
 // leaveOutData forgets the files in the folders for data if a data source has a path. A bundle then has only the files
 // that are read, so the others are no part of the model.
 func (p *parser) leaveOutData() {
-	if p.problems.least < DialectV3 {
+	if p.problems.least < format.DialectDataFiles {
 		return
 	}
 	named := map[string]bool{}
@@ -79,7 +81,7 @@ func (p *parser) leaveOutData() {
 
 // requirePlace reports a data source that does not say where its data are, or says it twice.
 func (p *parser) requirePlace(v value) {
-	if p.problems.dialect < DialectV3 {
+	if p.problems.dialect < format.DialectDataFiles {
 		v.require("connectionString")
 		return
 	}
@@ -102,15 +104,15 @@ func (p *parser) dataPathProblem(name, sourceType string) string {
 		return "" // the type is wrong, which is reported already
 	case sourceType == TypePostgreSQL:
 		return "a database is not a file of this repository; use connectionString"
-	case sourceType == TypeSQLite && p.problems.dialect >= DialectV4:
+	case sourceType == TypeSQLite && p.problems.dialect >= format.DialectFileFormats:
 		return "SQLite cannot be in the repository; convert the file with `ogr2ogr -preserve_fid cities.gpkg cities.db`, or put it into the data " +
 			"directory of every node (Registry.DataDirectory) and name it in connectionString"
-	case sourceType != TypeGeoJSON && p.problems.dialect < DialectV4:
+	case sourceType != TypeGeoJSON && p.problems.dialect < format.DialectFileFormats:
 		return "only GeoJSON can be in the repository; convert the file with `ogr2ogr -preserve_fid cities.geojson cities.gpkg`, or put it into the data " +
 			"directory of every node (Registry.DataDirectory) and name it in connectionString"
 	case strings.ContainsAny(name, "\x00\\"):
 		return "the path must be written with forward slashes"
-	case p.problems.dialect >= DialectV4:
+	case p.problems.dialect >= format.DialectPatterns:
 		return p.forbiddenPathProblem(name)
 	case path.IsAbs(name) || !filepath.IsLocal(name) || !strings.HasPrefix(path.Clean(name), dataFolder):
 		return "must be a path like data/cities.geojson: a file in the folder data of the environment, or in " + commonFolder + dataFolder

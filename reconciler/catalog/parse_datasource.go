@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // readDataSources reads the environment's data sources, then the shared ones that it does not override.
@@ -68,7 +70,7 @@ func (p *parser) dataSources(list value, taken map[string]Position, shared bool)
 			continue
 		}
 		source.Shared = shared
-		p.selfDescribing[fold(source.ID)] = p.problems.dialect >= DialectV4 && v.has("path")
+		p.selfDescribing[fold(source.ID)] = p.problems.dialect >= format.DialectFileFormats && v.has("path")
 		p.sources[fold(source.ID)] = len(p.model.DataSources)
 		p.model.DataSources = append(p.model.DataSources, source)
 	}
@@ -123,7 +125,7 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 	return s
 }
 
-// sourceType reads a type, from DialectV2 on also as the provider's name in Honua.Server's format.
+// sourceType reads a type, from format.DialectLenient on also as the provider's name in Honua.Server's format.
 func (p *parser) sourceType(v value) string {
 	known := dataSourceTypesIn(p.problems.dialect)
 	if !v.lenient() {

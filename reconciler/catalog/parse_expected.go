@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 const expectedChangesKey = "expectedChanges"
@@ -43,16 +45,16 @@ func (l *Layer) unknown() map[string]json.RawMessage {
 // expectedChanges validates the list of codes. The key needs no dialect, because ignoring it only makes plans more cautious.
 func (p *parser) expectedChanges(v value, l *Layer) {
 	l.Extra = v.store(l.Extra)
-	if p.problems.dialect < DialectV5 || v.kind() == kindNull {
+	if p.problems.dialect < format.DialectChecks || v.kind() == kindNull {
 		return
 	}
 	known := SignCodes()
-	if p.problems.dialect < DialectV6 {
+	if p.problems.dialect < format.DialectDefects {
 		known = signCodesV5()
 	}
 	for element := range v.elements() {
 		if code := p.word(element, "sign", known); code != "" && !slices.Contains(signCodesV5(), code) {
-			element.needDialect(DialectV6, "the sign "+code)
+			element.needDialect(format.DialectDefects, "the sign "+code)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
@@ -37,25 +38,25 @@ func (o *FileOptions) all() []fileOption {
 
 // fileOptions reads the options of a data source whose type is known.
 func (p *parser) fileOptions(v value, s *DataSource) {
-	if p.problems.dialect < DialectV4 || s.Type == "" {
+	if p.problems.dialect < format.DialectFileFormats || s.Type == "" {
 		return
 	}
-	format, isFile := fileformat.ByName(s.Type)
+	fileFormat, isFile := fileformat.ByName(s.Type)
 	inRepository := v.has("path")
-	if connection := v.get("connectionString"); connection.doc != nil && !inRepository && isFile && !format.InDataDirectory {
-		connection.fail(CodeInvalid, "a %s is read from this repository only; commit it, and name it in path", format.Noun)
+	if connection := v.get("connectionString"); connection.doc != nil && !inRepository && isFile && !fileFormat.InDataDirectory {
+		connection.fail(CodeInvalid, "a %s is read from this repository only; commit it, and name it in path", fileFormat.Noun)
 	}
-	since := cmp.Or(Dialect(format.Since), DialectV4) // a database with a path is refused elsewhere
-	knowsOptions := inRepository && since >= DialectV4
+	since := cmp.Or(Dialect(fileFormat.Since), format.DialectFileFormats) // a database with a path is refused elsewhere
+	knowsOptions := inRepository && since >= format.DialectFileFormats
 	if knowsOptions {
-		v.needDialect(since, "a "+cmp.Or(format.Noun, s.Type)+" in the repository")
+		v.needDialect(since, "a "+cmp.Or(fileFormat.Noun, s.Type)+" in the repository")
 	}
 	for _, option := range s.Options.all() {
 		member := v.get(option.name)
 		switch {
 		case member.doc == nil:
-		case inRepository && slices.Contains(format.Options, option.name):
-			member.needDialect(DialectV4, option.name)
+		case inRepository && slices.Contains(fileFormat.Options, option.name):
+			member.needDialect(format.DialectFileFormats, option.name)
 			p.problems.must = true // an earlier dialect would serve other columns
 			*option.value = p.fileOption(option.name, member)
 		case knowsOptions:
@@ -115,7 +116,7 @@ func (p *parser) requireGeometry(v value, l *Layer) {
 	case p.describesItself(l.DataSource):
 		for _, name := range names {
 			if !v.has(name) {
-				v.needDialect(DialectV4, "a layer without "+name)
+				v.needDialect(format.DialectFileFormats, "a layer without "+name)
 			}
 		}
 		if !v.has("geometryType") {

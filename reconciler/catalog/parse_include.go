@@ -7,13 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
 // includePatterns reads the property include, and returns its patterns from the root of the configuration.
 func (p *parser) includePatterns() (patterns []string) {
 	list := p.metadata.get("include")
-	if list.doc == nil || p.problems.dialect < DialectV4 {
+	if list.doc == nil || p.problems.dialect < format.DialectIncludes {
 		return nil
 	}
 	list.mustAccessDialect("include")
@@ -123,7 +124,7 @@ func (p *parser) readInclude(root value) {
 
 // hasInclude reports whether metadata.json can leave services and layers to other files.
 func (p *parser) hasInclude() bool {
-	return p.problems.dialect >= DialectV4 && p.metadata.has("include")
+	return p.problems.dialect >= format.DialectIncludes && p.metadata.has("include")
 }
 
 // isIncluded reports whether a service or a layer stands in an included file.

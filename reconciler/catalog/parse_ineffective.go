@@ -9,6 +9,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // CodeIneffective marks a key that is meant to hide something, and does not. It is a warning, and an error in the commit
@@ -126,7 +128,7 @@ func (p *parser) checkOverride(layer *Layer, own value, common definition) {
 
 // noteAccessFiles records which file makes each layer private.
 func (p *parser) noteAccessFiles(roots []value, served map[string]value) {
-	if p.problems.dialect < DialectV4 || p.model.FirstPrivateLayer() == nil {
+	if p.problems.dialect < format.DialectPrivateLayers || p.model.FirstPrivateLayer() == nil {
 		return
 	}
 	services := map[string]string{}

@@ -1,8 +1,12 @@
 package catalog
 
-import "slices"
+import (
+	"slices"
 
-// openMetadata reads metadata.json as a document: from DialectV2 on it may also hold data sources and server settings,
+	"github.com/honua-io/honua-gitops/internal/format"
+)
+
+// openMetadata reads metadata.json as a document: from format.DialectLenient on it may also hold data sources and server settings,
 // which are read before the services.
 func (p *parser) openMetadata() {
 	root, present, ok := p.open(MetadataPath(p.model.Environment))
@@ -12,7 +16,7 @@ func (p *parser) openMetadata() {
 		})
 	}
 	if !ok {
-		p.complete = p.complete && !(present && p.problems.dialect >= DialectV2)
+		p.complete = p.complete && !(present && p.problems.dialect >= format.DialectLenient)
 		return
 	}
 	p.metadata = root

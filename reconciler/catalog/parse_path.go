@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
@@ -42,7 +43,7 @@ func (p *parser) namedFiles(files []File) (configuration, data []string) {
 
 // readPath finds the files that a data source names.
 func (p *parser) readPath(v value, s *DataSource) {
-	v.needDialect(DialectV3, "a data file in the repository")
+	v.needDialect(format.DialectDataFiles, "a data file in the repository")
 	if !v.expectKind(kindString) {
 		return
 	}
@@ -52,8 +53,8 @@ func (p *parser) readPath(v value, s *DataSource) {
 		return
 	}
 	name := path.Clean(s.Path)
-	if _, overridden := p.sources[fold(s.ID)]; overridden && p.problems.dialect >= DialectV4 {
-		v.needDialect(DialectV4, "a shared data source whose file is not read")
+	if _, overridden := p.sources[fold(s.ID)]; overridden && p.problems.dialect >= format.DialectPatterns {
+		v.needDialect(format.DialectPatterns, "a shared data source whose file is not read")
 		return
 	}
 	if !p.admitPattern(v, name) {
@@ -64,8 +65,8 @@ func (p *parser) readPath(v value, s *DataSource) {
 	}
 	matches, exact := p.find(v, name, s.Type)
 	isPattern := !exact && glob.IsPattern(name)
-	if p.problems.dialect >= DialectV4 && (!strings.HasPrefix(name, dataFolder) || isPattern) {
-		v.needDialect(DialectV4, "a pattern, or a data file outside the folders for data")
+	if p.problems.dialect >= format.DialectPatterns && (!strings.HasPrefix(name, dataFolder) || isPattern) {
+		v.needDialect(format.DialectPatterns, "a pattern, or a data file outside the folders for data")
 	}
 	for _, file := range matches {
 		s.Files = append(append(s.Files, file), p.sidecarsOf(file, s.Type)...)
@@ -135,7 +136,7 @@ func (p *parser) candidatePaths(name string) []string {
 
 // admitPattern counts the paths with wildcards, because each is compared with all files.
 func (p *parser) admitPattern(v value, name string) bool {
-	if p.problems.dialect < DialectV4 || !glob.IsPattern(name) {
+	if p.problems.dialect < format.DialectPatterns || !glob.IsPattern(name) {
 		return true
 	}
 	p.patterns++
@@ -151,7 +152,7 @@ func (p *parser) find(v value, name, sourceType string) (matches []DataFile, exa
 	places := p.candidatePaths(name)
 	matches = p.existing(places)
 	exact = len(matches) > 0
-	pattern := !exact && p.problems.dialect >= DialectV4 && glob.IsPattern(name)
+	pattern := !exact && p.problems.dialect >= format.DialectPatterns && glob.IsPattern(name)
 	if pattern {
 		matches = p.match(places, sourceType)
 	}

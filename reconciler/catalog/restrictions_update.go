@@ -26,7 +26,7 @@ func (a *additions) add(entry string) (fits bool) {
 }
 
 // unstoredRestrictions returns the restrictions on rows and columns of the active model that are not stored, because it
-// was deployed before DialectV5. Earlier dialects restrict a source only if no public layer reads it.
+// was deployed before format.DialectRowRestrictions. Earlier dialects restrict a source only if no public layer reads it.
 func (m *Model) unstoredRestrictions(stored []string) []exposure.Restriction {
 	if m == nil || m.FirstPrivateLayer() == nil {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -41,7 +42,7 @@ func (t Terms) or(inherited Terms) Terms {
 
 // readAbout reads the catalog, and passes its terms and those of services on.
 func (p *parser) readAbout() {
-	if p.problems.dialect < DialectV4 {
+	if p.problems.dialect < format.DialectTerms {
 		return
 	}
 	about := p.metadata.get("catalog")
@@ -57,7 +58,7 @@ func (p *parser) readAbout() {
 
 // terms reads license and attribution of a layer, a service or the catalog.
 func (p *parser) terms(v value) Terms {
-	if p.problems.dialect < DialectV4 {
+	if p.problems.dialect < format.DialectTerms {
 		return Terms{}
 	}
 	return Terms{License: license(v.get("license")), Attribution: caption(v.get("attribution"))}
@@ -72,7 +73,7 @@ func caption(v value) string {
 		v.warn(CodeNoEffect, "is not shown: it must be %s, not %s%s", kindString, v.kind(), v.quoteHint(kindString))
 		return ""
 	}
-	v.needDialect(DialectV4, v.name())
+	v.needDialect(format.DialectTerms, v.name())
 	return strings.TrimSpace(v.text())
 }
 

@@ -72,7 +72,7 @@ func (v value) members() iter.Seq2[[]byte, value] {
 	}
 }
 
-// fields returns the properties of an object, each with its name in the list of known ones, or with "". From DialectV2
+// fields returns the properties of an object, each with its name in the list of known ones, or with "". From format.DialectLenient
 // on, the case of a name does not matter, and a known property that is null counts as missing. It reports a value that
 // is no object.
 func (v value) fields(known []string) iter.Seq2[string, value] {
@@ -174,7 +174,7 @@ func (v value) require(names ...string) {
 	}
 }
 
-// has reports whether the object has the property. From DialectV2 on, its case does not matter, and null counts as
+// has reports whether the object has the property. From format.DialectLenient on, its case does not matter, and null counts as
 // missing.
 func (v value) has(name string) bool { return v.find(name) > 0 }
 

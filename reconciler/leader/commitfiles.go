@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
@@ -54,7 +55,7 @@ func (f commitFiles) parse(dialect catalog.Dialect, environment string) catalog.
 func (f commitFiles) bundle(parsed catalog.Parsed, dialect catalog.Dialect, policy []byte) content.Bundle {
 	c := content.Bundle{Files: f.files, Policy: policy, Dialect: dialect}
 	switch {
-	case dialect < catalog.DialectV3:
+	case dialect < format.DialectDataFiles:
 		c.Files = slices.Clone(f.files)
 		for _, d := range f.data {
 			c.Files = append(c.Files, catalog.File{Path: d.Path, Content: f.whole(d.SHA256)})
@@ -103,12 +104,12 @@ func (f commitFiles) whole(sha256 string) []byte {
 
 // lacks reports whether a bundle without references misses one of its files.
 func (f commitFiles) lacks(c content.Bundle, dialect catalog.Dialect) bool {
-	return dialect < catalog.DialectV3 && slices.ContainsFunc(c.Files, func(file catalog.File) bool { return file.Content == nil })
+	return dialect < format.DialectDataFiles && slices.ContainsFunc(c.Files, func(file catalog.File) bool { return file.Content == nil })
 }
 
 // within returns the data files that get into the state with a bundle, by themselves or as a part of it.
 func (f commitFiles) within(c content.Bundle, dialect catalog.Dialect) []catalog.DataFile {
-	if dialect < catalog.DialectV3 {
+	if dialect < format.DialectDataFiles {
 		return f.data
 	}
 	return c.Data

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -24,7 +25,7 @@ func changedRestrictions(versions *planning.Versions, state *fsm.State, env *fsm
 	if err != nil || next.Model == nil {
 		return nil, nil
 	}
-	if !state.FormatEnabled(fsm.FifthFormat) {
+	if !state.FormatEnabled(format.RowRestrictions) {
 		return state.LiftedRestrictions(env.Name, next.Model.Lifts()), nil
 	}
 	active, _ := versions.Stored(state, env.Name, activeDigest(env)) // without it, only what is stored is carried on

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -78,7 +79,7 @@ func (p *Planner) workInProgress(in *Inputs) map[string]fsm.Planning {
 // recordPlanning proposes the progress that the state lacks, so that every node can show it.
 func (p *Planner) recordPlanning(in *Inputs, uptime time.Duration, actions *Actions) {
 	const key = "planning"
-	if !in.State.FormatEnabled(fsm.FifthFormat) {
+	if !in.State.FormatEnabled(format.IndependentPipelines) {
 		return
 	}
 	work := p.workInProgress(in)

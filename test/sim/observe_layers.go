@@ -6,6 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -69,7 +70,7 @@ func (t *transition) noteLayers(was, is *fsm.Environment) {
 	if op == nil {
 		return
 	}
-	if op.Kind == fsm.Rollback && op.Phase == fsm.Verifying && is.Operation == nil && t.payload.GetFinishDeployment() != nil && t.next.FormatEnabled(fsm.FourthFormat) {
+	if op.Kind == fsm.Rollback && op.Phase == fsm.Verifying && is.Operation == nil && t.payload.GetFinishDeployment() != nil && t.next.FormatEnabled(format.Replanning) {
 		for _, id := range is.Waiting {
 			delete(t.b.votes, id)
 			delete(t.b.overrides, id)
@@ -101,7 +102,7 @@ func (t *transition) noteLayers(was, is *fsm.Environment) {
 
 // planIsTrue checks that the plan of a deployment which begins leads from the active layers to its own (I18).
 func (t *transition) planIsTrue(env *fsm.Environment, d *fsm.Deployment) {
-	if !t.prev.FormatEnabled(fsm.FourthFormat) {
+	if !t.prev.FormatEnabled(format.LayerGates) {
 		return
 	}
 	plan, err := content.DecodePlan(d.Plan)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // policyRunEvery says which runs are about policies: those whose seed is two more than a multiple of it.
@@ -62,7 +63,7 @@ func (t *transition) activatePolicy(environment string, op *fsm.Operation) {
 	w, before := t.b.w, t.b.policies[environment]
 	next := policyModel{current: w.library.policyIn[op.Digest]}
 	switch {
-	case !t.prev.FormatEnabled(fsm.SixthFormat):
+	case !t.prev.FormatEnabled(format.RetainedPolicy):
 	case op.Kind == fsm.Deploy:
 		next.beforeDeployment = &before.current
 	case op.Automatic:
@@ -113,7 +114,7 @@ func (t *transition) countRetained(env *fsm.Environment, policy *fsm.Policy) {
 func (t *transition) policyChangeIsCritical(d *fsm.Deployment) {
 	current, next := t.b.policies[d.Environment].current, t.b.w.library.policyIn[d.Digest]
 	differs := current != "" && next != "" && current != next
-	if differs && t.prev.FormatEnabled(fsm.SixthFormat) && d.Risk != fsm.Critical {
+	if differs && t.prev.FormatEnabled(format.RetainedPolicy) && d.Risk != fsm.Critical {
 		t.broken("I24", "deployment %s replaces the policy in effect, and has the risk %s", d.ID, d.Risk)
 	}
 }
@@ -121,7 +122,7 @@ func (t *transition) policyChangeIsCritical(d *fsm.Deployment) {
 // undoesExpected checks that an accepted rollback undoes the deployment that it names.
 func (t *transition) undoesExpected() {
 	m := t.payload.GetRollback()
-	if m.GetExpectedActiveId() == "" || !t.prev.FormatEnabled(fsm.SixthFormat) {
+	if m.GetExpectedActiveId() == "" || !t.prev.FormatEnabled(format.ConditionalRollback) {
 		return
 	}
 	if active := t.b.newest(m.GetEnvironment()).deployment; active != m.GetExpectedActiveId() {

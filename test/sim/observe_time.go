@@ -2,6 +2,7 @@ package sim
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // corrected checks that setting the replicated clock back changes nothing but times.
@@ -57,7 +58,7 @@ func (t *transition) outlastsTrial() {
 		}
 	}
 	d := t.prev.Deployment(t.payload.GetExpireApproval().GetDeploymentId())
-	if d == nil || d.Gate() == nil || !t.prev.FormatEnabled(fsm.SixthFormat) || t.b.w.misled {
+	if d == nil || d.Gate() == nil || !t.prev.FormatEnabled(format.ApprovalsOutlastTrials) || t.b.w.misled {
 		return
 	}
 	t.b.w.count("gates: approvals expired")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -23,7 +24,7 @@ type settingsFile struct {
 
 // at returns the settings as a node reports them in a state.
 func (f *settingsFile) at(state *fsm.State) *settingsFile {
-	if state.FormatEnabled(fsm.ThirdFormat) {
+	if state.FormatEnabled(format.Gates) {
 		return f
 	}
 	return f.earlier

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 )
@@ -68,7 +69,7 @@ func (w *world) lead(n *node, term uint64) {
 // time returns the time that a node gives to entries while it leads. Builds that do not know the third format give them the
 // time of their own clock, so a cluster may have a time in the future on record.
 func (n *node) time() int64 {
-	if n.format < fsm.ThirdFormat {
+	if n.format < format.InitialSettings {
 		n.w.misled = n.w.misled || n.skew != 0
 		return n.clock()
 	}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // newest is the newest format that the build under test knows. A build with the tag
@@ -11,11 +12,11 @@ const newest = fsm.FormatVersion
 
 // upgrades lets most runs begin with the release before, and plans the first upgrade of a node.
 func (w *world) upgrades() {
-	if newest == fsm.FirstFormat || w.alwaysGated || w.aboutPolicies() || w.chance(0.4) {
+	if newest == format.Initial || w.alwaysGated || w.aboutPolicies() || w.chance(0.4) {
 		return
 	}
 	for _, n := range w.nodes {
-		n.format = fsm.FirstFormat
+		n.format = format.Initial
 	}
 	w.after(w.between(1000, 8000), w.upgrade)
 }
@@ -33,7 +34,7 @@ func (w *world) upgrade() {
 	case n.format < newest:
 		n.install(newest)
 	case w.harm(0.1, "build taken back"):
-		n.install(fsm.FirstFormat)
+		n.install(format.Initial)
 		n.takenBack = true
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -58,7 +59,7 @@ func settings() *pb.SettingsValue {
 // Notify adds targets for notifications, and puts the second format into force.
 func (n *Node) Notify(targets ...*pb.NotificationValue) {
 	n.t.Helper()
-	n.Raise(fsm.SecondFormat)
+	n.Raise(format.Notifications)
 	changed := settings()
 	changed.Notifications, changed.RepositoryUrl = targets, "https://github.com/example/config.git"
 	n.Call(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: changed}}})
@@ -67,7 +68,7 @@ func (n *Node) Notify(targets ...*pb.NotificationValue) {
 // Gate makes production wait until development, on a branch, has been healthy for a time. It puts the third format into force.
 func (n *Node) Gate(branch string, healthyFor time.Duration) {
 	n.t.Helper()
-	n.Raise(fsm.ThirdFormat)
+	n.Raise(format.Gates)
 	changed := settings()
 	changed.Environments[0].Branch = branch
 	changed.Environments[1].Policy = &pb.PolicyValue{

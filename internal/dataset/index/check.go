@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -38,7 +39,7 @@ func (x *Index) check(layer *catalog.Layer) []geo.Finding {
 
 func (x *Index) checkReferenceSystem(srid int) []geo.Finding {
 	codes := x.meta.Systems
-	if x.meta.Dialect >= catalog.DialectV5 { // the importer has compared the srid
+	if x.meta.Dialect >= format.DialectStrictImport { // the importer has compared the srid
 		return x.Misplaced()
 	}
 	if srid == 0 || srid == geo.WGS84 || len(codes) == 0 || slices.Contains(codes, srid) || slices.Contains(codes, 0) {
@@ -86,7 +87,7 @@ func (x *Index) checkIDs(column string) []geo.Finding {
 func (x *Index) Misplaced() []geo.Finding {
 	findings := slices.Clone(x.meta.Positions)
 	for i := range findings {
-		if x.meta.Dialect < catalog.DialectV4 && findings[i].Redacted == "" { // an index of an earlier build, which quoted coordinates
+		if x.meta.Dialect < format.DialectFileFormats && findings[i].Redacted == "" { // an index of an earlier build, which quoted coordinates
 			findings[i].Redacted = "found positions that do not fit the CRS, or a CRS that cannot be converted; `honua validate` has the details"
 		}
 	}
@@ -115,7 +116,7 @@ func (x *Index) Warnings() []geo.Finding {
 func (x *Index) checkProperty(layer *catalog.Layer, index int) []geo.Finding {
 	p := layer.Properties[index]
 	finding := func(field, message string) []geo.Finding {
-		if x.meta.Dialect >= catalog.DialectV4 {
+		if x.meta.Dialect >= format.DialectFileFormats {
 			message += fmt.Sprintf("; if the file is right, run `honua layer add --update %s`", layer.ID)
 		}
 		return []geo.Finding{{Field: fmt.Sprintf("properties[%d].%s", index, field), Code: geo.CodeProperty, Message: message}}

@@ -65,7 +65,7 @@ type metadata struct {
 	Positions               []geo.Finding // findings about coordinates that do not fit the CRS
 	Flaws, Repairs, Remarks notes
 
-	// These are set from catalog.DialectV6 on.
+	// These are set from format.DialectDefects on.
 	Defects    *defectTable `json:",omitempty"`
 	Schemaless bool         `json:",omitempty"`
 

@@ -29,7 +29,7 @@ type system struct {
 	failed   bool
 	failedAt [2]float64
 
-	audit *audit // nil before catalog.DialectV5
+	audit *audit // nil before format.DialectStrictImport
 
 	// Of the features that were read for a conversion, so many looked like degrees; see projection.CheckUnits.
 	read, degrees int

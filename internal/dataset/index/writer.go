@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
@@ -17,7 +18,7 @@ import (
 
 // Options say how features are indexed.
 type Options struct {
-	// Dialect decides what is repaired: before catalog.DialectV4 nothing is, so that versions are served as they were.
+	// Dialect decides what is repaired: before format.DialectFileFormats nothing is, so that versions are served as they were.
 	Dialect catalog.Dialect
 	// SRID is the system of files that name none; 0 is WGS 84.
 	SRID int
@@ -68,10 +69,10 @@ type Writer struct {
 // NewWriter begins an index.
 func NewWriter(to io.Writer, options Options) *Writer {
 	w := &Writer{
-		options: options, repairs: options.Dialect >= catalog.DialectV4, out: output{to: to}, extent: nowhere(), systems: map[reader.System]*system{},
+		options: options, repairs: options.Dialect >= format.DialectFileFormats, out: output{to: to}, extent: nowhere(), systems: map[reader.System]*system{},
 		meta: metadata{Dialect: options.Dialect, IDColumn: options.IDColumn, Types: map[string]int{}},
 	}
-	if options.Dialect >= catalog.DialectV6 {
+	if options.Dialect >= format.DialectDefects {
 		w.defective = map[reader.Defect][]uint32{}
 		w.meta.Defects = &defectTable{Features: map[reader.Defect]span{}}
 		w.meta.Schemaless = options.Schemaless
@@ -98,7 +99,7 @@ func (w *Writer) Begin(schema reader.Schema) error {
 	maps.DeleteFunc(w.meta.Detected, func(option, value string) bool { return schema.Detected[option] != value })
 	w.system = w.systems[schema.System]
 	if w.system == nil {
-		if w.options.Dialect >= catalog.DialectV5 {
+		if w.options.Dialect >= format.DialectStrictImport {
 			w.system = resolveSystem(w.meta.rules(), schema.System, w.options.SRID, reader.Source{Path: w.path, Arguments: schema.GDALArguments})
 		} else {
 			w.system = newSystem(schema.System, w.options.SRID)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -58,7 +59,7 @@ func (r *Result) emptiedColumns(t *tally) Evidence {
 		return Evidence{Code: sign.Code, Message: sign.Message, Rows: rows}
 	}
 	return Evidence{
-		Code: catalog.SignColumnEmptied, Since: catalog.DialectV6, Rows: rows,
+		Code: catalog.SignColumnEmptied, Since: format.DialectDefects, Rows: rows,
 		Message: "a third or more of the values become empty or a marker such as NA, in " + listColumns(names),
 	}
 }

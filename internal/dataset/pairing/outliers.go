@@ -9,6 +9,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -66,7 +67,7 @@ func (r *Result) outliers(t *tally) Evidence {
 		found.Message = outliersMessage(atOrigin, outside, *r.Change.After, farthest)
 		return found
 	}
-	found.Since = catalog.DialectV6
+	found.Since = format.DialectDefects
 	found.Message = outOf(len(affected), *r.Change.After) + " would be near the others only with swapped axes or a flipped sign"
 	return found
 }

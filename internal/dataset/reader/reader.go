@@ -9,6 +9,7 @@ import (
 	"context"
 	"io"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -55,9 +56,9 @@ type Options struct {
 	Types map[string]string
 }
 
-// StrictImport reports whether the rules of catalog.DialectV5 apply. They refuse, or read differently, some files that earlier
+// StrictImport reports whether the rules of format.DialectStrictImport apply. They refuse, or read differently, some files that earlier
 // dialects misread.
-func (o Options) StrictImport() bool { return o.Dialect >= catalog.DialectV5 }
+func (o Options) StrictImport() bool { return o.Dialect >= format.DialectStrictImport }
 
 // Sink takes what a reader finds.
 type Sink interface {

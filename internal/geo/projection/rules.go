@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -13,7 +14,9 @@ import (
 type Rules struct{ strict bool }
 
 // RulesOf returns the rules for the files of a dialect.
-func RulesOf(dialect catalog.Dialect) Rules { return Rules{strict: dialect >= catalog.DialectV5} }
+func RulesOf(dialect catalog.Dialect) Rules {
+	return Rules{strict: dialect >= format.DialectStrictImport}
+}
 
 func (r Rules) datums() datums {
 	if r.strict {

@@ -26,7 +26,7 @@ type header struct {
 	padded    bool // blanks follow the delimiters, and are no part of the values
 	locates   bool // it names columns with coordinates or geometries
 	hasValues bool // it has numbers or geometries, so it may be no header at all
-	comment   bool // it begins like a comment or a tag; set from catalog.DialectV5 on
+	comment   bool // it begins like a comment or a tag; set from format.DialectStrictImport on
 }
 
 // better reports whether a row is more likely the header than another.

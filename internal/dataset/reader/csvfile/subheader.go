@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -41,7 +40,7 @@ func (t *table) skipSubheaders() {
 
 // isSubheader tells a row that describes the columns from a feature without a position.
 func (t *table) isSubheader(row [][]byte, below [][][]byte) bool {
-	if t.in.Dialect >= catalog.DialectV6 && len(bytes.Trim(bytes.Join(row, nil), "-–—=")) == 0 { // a rule, or no units
+	if t.in.Dialect >= format.DialectLooseValues && len(bytes.Trim(bytes.Join(row, nil), "-–—=")) == 0 { // a rule, or no units
 		return true
 	}
 	positions := []int{t.at.x, t.at.y}

@@ -7,9 +7,8 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
@@ -73,7 +72,7 @@ func (t *table) survey(ctx context.Context) error {
 	t.warn(odd.notes, "left out, because there is only one cell, as in a note")
 	t.warn(total, "the last row looks like a sum, and is served as a feature; delete it if it is none")
 	t.warn(odd.short, "fewer cells than columns; the last columns have no value")
-	if t.in.Dialect >= catalog.DialectV6 {
+	if t.in.Dialect >= format.DialectDefects {
 		t.warn(odd.long, "more cells than columns; the values may be in the wrong columns")
 	}
 	t.warn(s.missing, "no position; served without a geometry")

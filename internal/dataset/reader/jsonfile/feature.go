@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -61,7 +62,7 @@ func featureOf(element []byte, dialect catalog.Dialect) reader.Feature {
 	f, err := Split(element)
 	if err != nil {
 		// People who edit by hand forget the type. What has a geometry is a feature all the same.
-		if f.GeoJSON == nil || dialect < catalog.DialectV4 {
+		if f.GeoJSON == nil || dialect < format.DialectFileFormats {
 			f = reader.Feature{Defects: reader.UnreadablePosition}
 		}
 		f.Flaws = append(f.Flaws, err.Error())

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -38,7 +39,7 @@ func readSystem(value []byte, dialect catalog.Dialect) reader.System {
 	if isCRS84(name) {
 		return reader.System{EPSG: geo.WGS84, Name: name}
 	}
-	if parts := compoundName.FindStringSubmatch(name); parts != nil && dialect >= catalog.DialectV5 {
+	if parts := compoundName.FindStringSubmatch(name); parts != nil && dialect >= format.DialectStrictImport {
 		return reader.System{EPSG: epsgCode(parts[1]), Name: name}
 	}
 	return reader.System{EPSG: epsgCode(name), Name: name}
