@@ -4,8 +4,12 @@ import (
 	"iter"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/aspect"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
+
+// visible has the aspects of a layer that its readers can notice.
+const visible = aspect.All &^ (aspect.SourceName | aspect.Checks)
 
 // LayerFingerprint identifies a layer as it is served.
 type LayerFingerprint struct {
@@ -27,8 +31,7 @@ func LayerFingerprints(model *catalog.Model) iter.Seq2[string, LayerFingerprint]
 		for _, service := range model.Services {
 			for _, layer := range service.Layers {
 				source := sources[layer.DataSource]
-				layer.DataSource, layer.Field, layer.AccessFile, layer.Checks = "", "", "", nil
-				definition := d.digest(layer, source.definition)
+				definition := d.digest(aspect.Only(layer, visible), source.definition)
 				full, _ := strconv.ParseUint(d.digest(definition, source.data)[:16], 16, 64) // a digest is hexadecimal
 				if !yield(layer.ID, LayerFingerprint{Definition: definition, Full: full}) {
 					return

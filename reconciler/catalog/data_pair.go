@@ -1,6 +1,10 @@
 package catalog
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/aspect"
+)
 
 // DataPair is a layer that reads a file of the repository before or after a change, and whose features may therefore
 // change.
@@ -97,39 +101,37 @@ func (s *DataSource) IsDatabase() bool {
 	return s != nil && s.Path == "" && !s.committed() && s.Type != TypeGeoJSON
 }
 
+// changed returns the aspects in which the layer differs. An added or removed layer differs in all.
+func (p DataPair) changed() aspect.Set {
+	changed := aspect.Changed(p.Before, p.After) | aspect.Changed(p.OldSource, p.NewSource)
+	if p.Old.SHA256 != p.New.SHA256 { // a caller may have set the files without the sources' Data
+		changed |= aspect.Table
+	}
+	return changed
+}
+
 // SameRows reports whether the layer selects the same rows before and after, with the same geometries and ids.
 func (p DataPair) SameRows() bool {
-	return p.SameGeometries() && p.Before.Filter == p.After.Filter && p.Before.IDColumn == p.After.IDColumn &&
-		p.Before.GeometryType == p.After.GeometryType
+	return !p.changed().Any(aspect.Origin | aspect.Geometry | aspect.Shape | aspect.Filter)
 }
 
 // SameGeometries reports whether the layer reads the same geometry column of the same table, in the same CRS.
-func (p DataPair) SameGeometries() bool {
-	return p.sameTable() && p.Before.GeometryColumn == p.After.GeometryColumn && p.Before.SRID == p.After.SRID
-}
+func (p DataPair) SameGeometries() bool { return !p.changed().Any(aspect.Origin | aspect.Geometry) }
 
 // committed reports whether the layer reads a file of the repository both before and after.
 func (p DataPair) committed() bool { return p.Old.SHA256 != "" && p.New.SHA256 != "" }
 
 // sameTable reports whether the layer reads the same table or file before and after.
-func (p DataPair) sameTable() bool {
-	a, b := p.OldSource, p.NewSource
-	return a != nil && b != nil && a.Type == b.Type && a.ConnectionString == b.ConnectionString && p.Old.SHA256 == p.New.SHA256 &&
-		p.Before.Table == p.After.Table
-}
+func (p DataPair) sameTable() bool { return !p.changed().Any(aspect.Origin) }
 
-// same reports whether the layer reads the same data in the same way, and shows the same of them.
+// same reports whether the layer serves the same features, and has no new check.
 func (p DataPair) same() bool {
-	if !p.sameTable() {
+	changed := p.changed()
+	if changed.Any(aspect.Origin | aspect.Import | aspect.Geometry | aspect.Shape | aspect.Filter | aspect.Columns) {
 		return false
 	}
-	sameReading := p.OldSource.Options == p.NewSource.Options && p.OldSource.Dialect == p.NewSource.Dialect
-	fileNameChanged := p.NewSource.Options.FileColumn != "" && p.Old.Path != p.New.Path
-	if !sameReading || fileNameChanged {
+	if changed.Any(aspect.FilePath) && p.NewSource.Options.FileColumn != "" {
 		return false
 	}
-	a, b := p.Before, p.After
-	return a.IDColumn == b.IDColumn && a.Filter == b.Filter && a.SRID == b.SRID && a.GeometryType == b.GeometryType &&
-		a.GeometryColumn == b.GeometryColumn && len(missingChecks(b.Checks, a.Checks)) == 0 &&
-		slices.EqualFunc(a.Properties, b.Properties, func(x, y Property) bool { return x.Name == y.Name && x.Type == y.Type })
+	return !changed.Any(aspect.Checks) || len(missingChecks(p.After.Checks, p.Before.Checks)) == 0
 }

@@ -2,16 +2,14 @@ package catalog
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"fmt"
 	"iter"
-	"net/url"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/exposure"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
 )
 
@@ -115,7 +113,7 @@ func (s *DataSource) resolve(table string, files []DataFile) (sources []exposure
 		for _, name := range names {
 			common.Names = append(common.Names, fold(name.Table))
 		}
-		common.Location = exposure.Database(connectionDigest(s.ConnectionString))
+		common.Location = exposure.Database(connstring.Digest(s.ConnectionString))
 		return []exposure.Source{common}
 	case s.Type == TypeSQLite, format.HasTables:
 		if table != "" {
@@ -143,29 +141,4 @@ func (s *DataSource) resolve(table string, files []DataFile) (sources []exposure
 		}
 	}
 	return sources
-}
-
-// connectionDigest identifies the database behind a connection string, in any order of its keywords. It leaves out those
-// that cannot change which tables and rows are read, so that a new password or timeout is not a new source.
-func connectionDigest(connection string) string {
-	parts := strings.Split(connection, ";")
-	if u, err := url.Parse(connection); err == nil && u.Host != "" {
-		parts = append(strings.Split(u.RawQuery, "&"), "url="+u.User.Username()+"@"+u.Host+u.Path)
-	} else if strings.ContainsAny(connection, `"'`) { // a quoted value may contain semicolons
-		parts = []string{"quoted=" + connection}
-	}
-	var significant []string
-	for _, part := range parts {
-		keyword, value, _ := strings.Cut(part, "=")
-		keyword = strings.NewReplacer(" ", "", "_", "").Replace(fold(keyword))
-		incidental := slices.ContainsFunc([]string{"password", "pwd", "pool", "timeout", "ssl", "applicationname", "keepalive"}, func(word string) bool {
-			return strings.Contains(keyword, word)
-		})
-		hasMoreKeywords := strings.Contains(value, " ") && strings.Contains(value, "=") // as in "password=x host=y"
-		if keyword != "" && (!incidental || hasMoreKeywords || strings.Contains(keyword, "${")) {
-			significant = append(significant, keyword+"="+strings.TrimSpace(value))
-		}
-	}
-	slices.Sort(significant)
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(significant, ";"))))
 }

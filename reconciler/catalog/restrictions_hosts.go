@@ -2,10 +2,9 @@ package catalog
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/exposure"
-	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 )
 
 // rehosted are the public layers of a rollback's target that are public now, and differ only in their database hosts.
@@ -50,7 +49,7 @@ func (m *Model) databases() map[string]string {
 	databases := map[string]string{}
 	for layer := range m.layers() {
 		if source := sources[fold(layer.DataSource)]; source != nil && source.Type == TypePostgreSQL {
-			databases[fold(layer.ID)] = connectionDigest(withoutHosts(source.ConnectionString))
+			databases[fold(layer.ID)] = connstring.DigestWithoutHosts(source.ConnectionString)
 		}
 	}
 	return databases
@@ -71,33 +70,4 @@ func (h rehosted) exempt(r exposure.Restriction) exposure.Restriction {
 		r.Public = append(slices.Clip(r.Public), exposure.Extract{Source: g.Sources[0], Columns: g.Columns, Rows: g.Rows})
 	}
 	return r
-}
-
-var (
-	// connectionURL matches the scheme with the credentials, the hosts, the database and the parameters.
-	connectionURL = lazyregexp.New(`^(postgres(?:ql)?://(?:[^/?]*@)?)[^/?]*([^?]*)\??(.*)$`)
-	// semicolonPair and spacePair match one keyword with its value, in Npgsql's and in libpq's style.
-	semicolonPair = lazyregexp.New(`(?:"[^"]*"|'[^']*'|[^;])+`)
-	spacePair     = lazyregexp.New(`(?:'(?:\\.|[^'\\])*'|\s*=\s*|\S)+`)
-)
-
-// withoutHosts removes from a connection string the hosts, their ports, and the keywords that choose among them.
-func withoutHosts(connection string) string {
-	connection = strings.TrimSpace(connection)
-	if m := connectionURL().FindStringSubmatch(connection); m != nil {
-		parameters := slices.DeleteFunc(strings.Split(m[3], "&"), selectsHost)
-		return m[1] + "host" + m[2] + "?" + strings.Join(parameters, "&")
-	}
-	pairs := semicolonPair().FindAllString(connection, -1)
-	if len(pairs) == 1 {
-		pairs = spacePair().FindAllString(connection, -1)
-	}
-	return strings.Join(slices.DeleteFunc(pairs, selectsHost), ";")
-}
-
-func selectsHost(pair string) bool {
-	keyword, value, _ := strings.Cut(pair, "=")
-	keyword = strings.NewReplacer(" ", "", "_", "").Replace(fold(keyword))
-	hostKeywords := []string{"host", "server", "port", "targetsessionattributes", "targetsessionattrs", "loadbalancehosts"}
-	return slices.Contains(hostKeywords, keyword) && !strings.Contains(value, "=")
 }

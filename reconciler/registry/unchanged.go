@@ -1,27 +1,28 @@
 package registry
 
 import (
-	"reflect"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/aspect"
 )
+
+// reading has the aspects that may affect how a layer's data are read.
+const reading = aspect.All &^ (aspect.Labels | aspect.Access)
 
 // unchangedFrom maps each layer to the layer of an earlier catalog that reads the same data in the same way.
 func (c *Catalog) unchangedFrom(earlier *Catalog) map[*Layer]*Layer {
 	unchanged := make(map[*Layer]*Layer, len(c.layers))
-	var was, is demands // reused, because reflection moves them to the heap
 	sameSource := make(map[[2]*binding]bool, len(c.bindings))
 	for _, layer := range c.layers {
 		served := earlier.byID[layer.definition.ID]
 		if served == nil {
 			continue
 		}
-		was = served.demands()
-		is = layer.demands()
 		sources := [2]*binding{served.binding, layer.binding}
-		sameSource[sources] = sameSource[sources] || reflect.DeepEqual(&was.Source, &is.Source)
-		if sameSource[sources] && reflect.DeepEqual(&was.Layer, &is.Layer) {
+		if _, compared := sameSource[sources]; !compared {
+			sameSource[sources] = !aspect.Changed(&served.binding.spec, &layer.binding.spec).Any(reading)
+		}
+		if sameSource[sources] && !aspect.Changed(served.definition, layer.definition).Any(reading) {
 			unchanged[layer] = served
 		}
 	}
@@ -52,25 +53,4 @@ func (l *Layer) inherit(served *Layer) {
 	if open != nil && l.binding.open.CompareAndSwap(nil, open) {
 		l.binding.registry.pool.hold(open.entry.key)
 	}
-}
-
-// demands are the definitions of a layer and its source, without the fields that do not affect how data are read.
-type demands struct {
-	Layer  catalog.Layer
-	Source catalog.DataSource
-}
-
-func (l *Layer) demands() demands {
-	layer := *l.definition
-	layer.Pos, layer.Field = catalog.Position{}, ""
-	layer.Title, layer.Description, layer.Terms = "", "", catalog.Terms{}
-	layer.Private, layer.AccessFile = false, ""
-	layer.Checks = slices.Clone(layer.Checks)
-	for i := range layer.Checks {
-		layer.Checks[i].Pos = catalog.Position{}
-	}
-	source := l.binding.spec
-	source.Pos, source.Overrides, source.Field = catalog.Position{}, catalog.Position{}, ""
-	source.Description = ""
-	return demands{layer, source}
 }

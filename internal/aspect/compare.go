@@ -1,0 +1,87 @@
+package aspect
+
+import "reflect"
+
+// Changed returns the aspects in which two layers, or two data sources, differ. If either is nil, these are All.
+// T must be catalog.Layer or catalog.DataSource.
+func Changed[T any](before, after *T) Set {
+	if before == nil || after == nil {
+		return All
+	}
+	return changed(tableOf(reflect.TypeFor[T]()), reflect.ValueOf(before).Elem(), reflect.ValueOf(after).Elem())
+}
+
+func changed(fields []field, before, after reflect.Value) (set Set) {
+	for i := range fields {
+		f := &fields[i]
+		a, b := before.Field(i), after.Field(i)
+		switch {
+		case f.parts != nil:
+			set |= changedParts(f, a, b)
+		case f.aspect == None || equal(a, b):
+		case f.further != nil:
+			set |= f.aspect | f.further(before, after)
+		default:
+			set |= f.aspect
+		}
+	}
+	return set
+}
+
+func changedParts(f *field, before, after reflect.Value) (set Set) {
+	if before.Kind() == reflect.Struct {
+		return changed(f.parts, before, after)
+	}
+	if before.Len() != after.Len() {
+		set = f.aspect
+	}
+	for i := range min(before.Len(), after.Len()) {
+		set |= changed(f.parts, before.Index(i), after.Index(i))
+	}
+	return set
+}
+
+// equal is reflect.DeepEqual, except that an empty list equals nil. Strings, which most fields are, take a fast path.
+func equal(a, b reflect.Value) bool {
+	kind := a.Kind()
+	if kind == reflect.String {
+		return a.String() == b.String()
+	}
+	isList := kind == reflect.Slice || kind == reflect.Map
+	if isList && a.Len()+b.Len() == 0 {
+		return true
+	}
+	return reflect.DeepEqual(a.Addr().Interface(), b.Addr().Interface())
+}
+
+// Only returns a copy of a layer or a data source in which the fields of all other aspects are zero, for use in a digest.
+// The connection string counts as Connection. T must be catalog.Layer or catalog.DataSource.
+func Only[T any](value T, kept Set) T {
+	keep(tableOf(reflect.TypeFor[T]()), reflect.ValueOf(&value).Elem(), kept)
+	return value
+}
+
+func keep(fields []field, value reflect.Value, kept Set) {
+	for i := range fields {
+		f := &fields[i]
+		v := value.Field(i)
+		switch {
+		case f.parts != nil && v.Kind() == reflect.Struct:
+			keep(f.parts, v, kept)
+		case !kept.Any(f.aspect):
+			v.SetZero()
+		case f.parts != nil && v.Len() > 0:
+			keepInElements(f.parts, v, kept)
+		}
+	}
+}
+
+// keepInElements replaces a list, because the original shares its elements.
+func keepInElements(parts []field, list reflect.Value, kept Set) {
+	copied := reflect.MakeSlice(list.Type(), list.Len(), list.Len())
+	reflect.Copy(copied, list)
+	for i := range copied.Len() {
+		keep(parts, copied.Index(i), kept)
+	}
+	list.Set(copied)
+}
