@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/internal/rows"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
@@ -72,8 +73,12 @@ type Config struct {
 	// Transfer makes another voter the leader. If it is nil, a leader stays although it cannot store a commit.
 	Transfer func(ctx context.Context, nodeID string) error
 	// CheckRows runs the checks of the database layers that an environment's operation changes, and returns the failures
-	// that prevent its activation. If it is nil, they are not checked.
+	// that prevent its activation. If it is nil, they are checked only with WatchRows.
 	CheckRows func(ctx context.Context, state *fsm.State, env *fsm.Environment) []string
+	// WatchRows starts the control loop for the rows of database layers, which reads them through Comparer.Registry.
+	// RowInterval is the time between its scheduled runs. With 0, it checks only deployments.
+	WatchRows   bool
+	RowInterval time.Duration
 	// WithoutAuth means that nobody can sign in at this node. Private layers then fail before anybody is asked to approve them.
 	WithoutAuth bool
 	// Versions caches parsed configurations. The node's control loop shares and prunes it. It may be nil.
@@ -103,6 +108,8 @@ type Leader struct {
 	transferred sync.Map
 	// jobs admits the downloads.
 	jobs *scheduler.Scheduler
+	// rows is nil without Config.WatchRows.
+	rows *rows.Watcher
 }
 
 // New checks the configuration.
@@ -120,5 +127,11 @@ func New(config Config) (*Leader, error) {
 	if indexes := config.Comparer.Indexes; indexes != nil {
 		jobs = indexes.Jobs() // a node has one scheduler
 	}
-	return &Leader{config: config, jobs: jobs}, nil
+	l := &Leader{config: config, jobs: jobs}
+	if config.WatchRows {
+		if err := l.openRowWatcher(); err != nil {
+			return nil, err
+		}
+	}
+	return l, nil
 }

@@ -65,6 +65,9 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 	defer t.workers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	if l.rows != nil {
+		t.workers.Go(func() { l.rows.Lead(ctx, term) })
+	}
 	t.run(ctx)
 	return nil
 }

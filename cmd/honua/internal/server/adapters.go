@@ -26,8 +26,12 @@ func (t *leaderTask) Lead(ctx context.Context, term cluster.Term) error {
 	defer messages.Wait()
 	messages.Go(func() { t.server.notifier.Lead(ctx, term.Number) })
 	messages.Go(func() { t.server.keepSessionKey(ctx, term.Number) })
-	messages.Go(func() { t.server.rows.Lead(ctx, term.Number) })
 	return t.server.leader.Lead(ctx, term.Number)
+}
+
+// inspectRows lets the node half call the leader half, which is created after it.
+func (srv *Server) inspectRows(ctx context.Context, environment string) *pb.RowReport {
+	return srv.leader.InspectRows(ctx, environment)
 }
 
 // proposer gives the leader half access to the cluster.

@@ -1,4 +1,4 @@
-package rowwatch
+package rows
 
 import (
 	"cmp"
@@ -18,12 +18,13 @@ const baselineTimeout = time.Second
 // It returns the failures that prevent the activation. A deployment that only narrows exposure is not checked, because it
 // can be as urgent as a rollback.
 func (w *Watcher) BeforeActivation(ctx context.Context, state *fsm.State, env *fsm.Environment) []string {
-	active, next, err := w.config.Models(state, env)
-	if err != nil {
+	active, activeErr := w.config.Versions.Stored(state, env.Name, env.Base().Digest)
+	next, nextErr := w.config.Versions.Stored(state, env.Name, env.Operation.Digest)
+	if err := cmp.Or(activeErr, nextErr); err != nil {
 		return []string{"the checks cannot be read: " + err.Error()}
 	}
 	timeout := time.Duration(fsm.PolicyInForce(state, env.Name).StagingTimeout) * time.Millisecond
-	return w.checkChanges(ctx, active, next, state.Restrictions(env.Name), cmp.Or(timeout, time.Minute))
+	return w.checkChanges(ctx, active.Model, next.Model, state.Restrictions(env.Name), cmp.Or(timeout, time.Minute))
 }
 
 func (w *Watcher) checkChanges(ctx context.Context, active, next *catalog.Model, restrictions []string, timeout time.Duration) []string {

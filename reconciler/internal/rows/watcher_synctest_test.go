@@ -1,4 +1,4 @@
-package rowwatch
+package rows
 
 import (
 	"context"
