@@ -3,9 +3,11 @@ package rows
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/aspect"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
@@ -15,8 +17,7 @@ import (
 const baselineTimeout = time.Second
 
 // BeforeActivation runs the checks of the database layers that a deployment changes, within the policy's staging timeout.
-// It returns the failures that prevent the activation. A deployment that only narrows exposure is not checked, because it
-// can be as urgent as a rollback.
+// It returns the failures that prevent the activation.
 func (w *Watcher) BeforeActivation(ctx context.Context, state *fsm.State, env *fsm.Environment) []string {
 	active, activeErr := w.config.Versions.Stored(state, env.Name, env.Base().Digest)
 	next, nextErr := w.config.Versions.Stored(state, env.Name, env.Operation.Digest)
@@ -29,8 +30,11 @@ func (w *Watcher) BeforeActivation(ctx context.Context, state *fsm.State, env *f
 
 func (w *Watcher) checkChanges(ctx context.Context, active, next *catalog.Model, restrictions []string, timeout time.Duration) []string {
 	layers := databaseLayers(next)
-	if len(layers) == 0 || (active != nil && catalog.OnlyNarrows(active.Restricted(restrictions), next)) {
+	if len(layers) == 0 {
 		return nil
+	}
+	if active != nil {
+		active = active.Restricted(restrictions)
 	}
 	bound, release := compare.Bind(ctx, w.config.Registry, next, layers)
 	defer release()
@@ -39,7 +43,7 @@ func (w *Watcher) checkChanges(ctx context.Context, active, next *catalog.Model,
 	defer cancel()
 	var failures []string
 	for _, p := range catalog.ChangedLayers(active, next) {
-		if !p.NewSource.IsDatabase() {
+		if !p.NewSource.IsDatabase() || len(p.After.Checks) == 0 || onlyWithdraws(p, active, next) {
 			continue
 		}
 		for _, problem := range compare.CheckTable(ctx, bound[p.After.ID]) {
@@ -52,6 +56,28 @@ func (w *Watcher) checkChanges(ctx context.Context, active, next *catalog.Model,
 		w.takeEarlyBaselines(ctx, active, next, bound)
 	}
 	return failures
+}
+
+// onlyWithdraws reports whether a layer shows less than before, and its checks would say what they said before. Such a
+// change is not checked, because it can be as urgent as a rollback. The other layers of the commit do not matter.
+func onlyWithdraws(p catalog.DataPair, active, next *catalog.Model) bool {
+	changed := aspect.Changed(p.Before, p.After) | aspect.Changed(p.OldSource, p.NewSource)
+	if changed.Any(aspect.Origin | aspect.Geometry) {
+		return false
+	}
+	isNew := func(check catalog.Check) bool { return !p.Before.HasCheck(check) }
+	retyped := catalog.DiffColumns(p.Before.Properties, p.After.Properties).Retyped
+	if slices.ContainsFunc(p.After.Checks, isNew) || len(retyped) > 0 {
+		return false
+	}
+	return catalog.OnlyNarrows(withOneLayer(active, p.Before, p.OldSource), withOneLayer(next, p.After, p.NewSource))
+}
+
+func withOneLayer(model *catalog.Model, layer *catalog.Layer, source *catalog.DataSource) *catalog.Model {
+	reduced := *model
+	reduced.Services = []catalog.Service{{ID: layer.Service, Layers: []catalog.Layer{*layer}}}
+	reduced.DataSources = []catalog.DataSource{*source}
+	return &reduced
 }
 
 // takeEarlyBaselines reads the layers whose definition changes, so that a table which breaks right after the activation

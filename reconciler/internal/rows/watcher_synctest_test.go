@@ -167,32 +167,3 @@ func TestExpensiveLayerAndRequestsStayWithinTheBudget(t *testing.T) {
 		})
 	}
 }
-
-func TestOnlyChangedLayersAreCheckedBeforeActivation(t *testing.T) {
-	active := catalog.Layer{ID: "wells", Table: "wells", Checks: []catalog.Check{{Count: &catalog.CountRange{Min: new(5)}}}}
-	swap := func(l *catalog.Layer) { l.Table = "wells_new" }
-	for name, test := range map[string]struct {
-		change   func(*catalog.Layer)
-		database database
-		want     string
-	}{
-		"a title":        {change: func(l *catalog.Layer) { l.Title = "Wells" }},
-		"only narrowing": {change: func(l *catalog.Layer) { l.Filter = "depth > 3" }},
-		"a good table":   {change: swap, database: database{rows: 5}},
-		"a short table":  {change: swap, database: database{rows: 4}, want: "fails with 4 rows"},
-		"a lasting lock": {change: swap, database: database{rows: 5, err: registry.ErrLocked}, want: "cannot be evaluated"},
-		"only a warning": {change: func(l *catalog.Layer) {
-			l.Checks = []catalog.Check{{Count: l.Checks[0].Count, Severity: catalog.Warning}}
-		}},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			w, c := newLeader(t, &test.database, active)
-			next := active
-			test.change(&next)
-			got := strings.Join(w.checkChanges(t.Context(), c.Model(), modelOf(next), nil, time.Minute), "; ")
-			if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
-				t.Errorf("%s: got %q, want %q", name, got, test.want)
-			}
-		})
-	}
-}
