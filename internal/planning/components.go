@@ -23,31 +23,31 @@ func (v Version) Components() []fsm.Component {
 	}
 	settings := v.Model.Settings
 	settings.Sources, settings.Overridden, settings.Ogc.Private = nil, nil, false
-	list := []fsm.Component{{Name: fsm.SettingsComponent, Definition: digest(settings, v.Model.About)}}
+	list := []fsm.Component{{Name: fsm.SettingsComponent, Definition: Digest(settings, v.Model.About)}}
 	if len(v.Policy) > 0 {
-		list = append(list, fsm.Component{Name: "the policy", Definition: digest(string(v.Policy))})
+		list = append(list, fsm.Component{Name: "the policy", Definition: Digest(string(v.Policy))})
 	}
 	sources := make(map[string]catalog.DataSource, len(v.Model.DataSources))
 	for _, s := range v.Model.DataSources {
 		sources[s.ID] = s
 		if s.Data.SHA256 == "" { // each environment has a database of its own, which says nothing about the layers
-			list = append(list, fsm.Component{Name: fsm.SourcePrefix + strings.ToLower(s.ID), Definition: digest(s.Type, s.ConnectionString)})
+			list = append(list, fsm.Component{Name: fsm.SourcePrefix + strings.ToLower(s.ID), Definition: Digest(s.Type, s.ConnectionString)})
 		}
 	}
 	for _, service := range v.Model.Services {
 		for _, layer := range service.Layers {
 			source := sources[layer.DataSource]
 			if v.hasAccessComponent(&layer) { // apart from the layer, so that a private staging vouches for a public production
-				list = append(list, fsm.Component{Name: fsm.AccessPrefix + strings.ToLower(layer.ID), Definition: digest(true)})
+				list = append(list, fsm.Component{Name: fsm.AccessPrefix + strings.ToLower(layer.ID), Definition: Digest(true)})
 			}
 			layer.Field, layer.Private, layer.AccessFile = "", false, ""
 			if source.Data.SHA256 != "" {
 				layer.DataSource = ""
 			}
-			list = append(list, fsm.Component{Name: strings.ToLower(layer.ID), Definition: digest(layer, source.Type, source.Options), Data: dataDigest(source)})
+			list = append(list, fsm.Component{Name: strings.ToLower(layer.ID), Definition: Digest(layer, source.Type, source.Options), Data: dataDigest(source)})
 		}
 		service.Layers = nil
-		list = append(list, fsm.Component{Name: "service " + strings.ToLower(service.ID), Definition: digest(service)})
+		list = append(list, fsm.Component{Name: "service " + strings.ToLower(service.ID), Definition: Digest(service)})
 	}
 	slices.SortFunc(list, func(a, b fsm.Component) int { return cmp.Compare(a.Name, b.Name) })
 	return list
@@ -72,10 +72,11 @@ func dataDigest(source catalog.DataSource) string {
 	for i, file := range files {
 		hashes[i] = file.SHA256
 	}
-	return digest(hashes)
+	return Digest(hashes)
 }
 
-func digest(values ...any) string { return new(digester).digest(values...) }
+// Digest hashes parts of a model. It ignores positions in files, and fields that are zero.
+func Digest(values ...any) string { return new(digester).digest(values...) }
 
 // digester computes many digests with one buffer.
 type digester struct{ text []byte }

@@ -88,8 +88,8 @@ func (w *Watcher) takeEarlyBaselines(ctx context.Context, active, next *catalog.
 	before := definitionsOf(cmp.Or(active, &catalog.Model{}))
 	baselines := map[string]*observation{}
 	for id, definition := range definitionsOf(next) {
-		if before[id] != definition && ctx.Err() == nil {
-			baselines[id], _ = read(ctx, bound[id], definition, forBaseline)
+		if before[id].digest != definition.digest && ctx.Err() == nil {
+			baselines[id], _ = read(ctx, bound[id], definition.digest, forBaseline)
 		}
 	}
 	w.mu.Lock()
