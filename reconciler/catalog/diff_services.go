@@ -44,7 +44,11 @@ func (d *differ) layers(before, after *Model, gains *exposureDiff) {
 	d.plan.Removal.LayersBefore = before.LayerCount()
 	for layer := range after.layers() {
 		p := pair(old[fold(layer.ID)], layer)
-		exposure := append(gains.changes(p.Before, layer), public.hiddenChecks(p)...)
+		var table *TableData
+		if data := d.data[fold(layer.ID)]; data != nil {
+			table = data.Table
+		}
+		exposure := append(gains.changes(p.Before, layer), public.WithTable(table).hiddenChecks(p)...)
 		if p.Before == nil {
 			d.addedLayer(p, exposure)
 		} else {

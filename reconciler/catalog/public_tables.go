@@ -12,7 +12,11 @@ import (
 // run only over these, because its counts would reveal hidden values one question at a time.
 //
 // It fails closed: one public layer must show everything, under the same spelling of connection and table.
-type PublicTables struct{ layers map[tableKey][]*Layer }
+type PublicTables struct {
+	layers map[tableKey][]*Layer
+	// table is that of the layer in question. It is nil in a plan that is made without a database, and decides nothing.
+	table *TableData
+}
 
 // PublicTablesOf returns what is public in any of the models, which may be nil.
 func PublicTablesOf(models ...*Model) PublicTables {
@@ -29,12 +33,42 @@ func PublicTablesOf(models ...*Model) PublicTables {
 	return public
 }
 
+// WithTable returns p for questions about one layer, whose table was looked up. Only the table tells which column is
+// public as the feature id, and whether "geometry" is a hidden column.
+func (p PublicTables) WithTable(table *TableData) PublicTables {
+	p.table = table
+	return p
+}
+
+// anyLayer reports whether a test holds for some public layer that reads the same geometries as the given one. The
+// test sees the primary key as IDColumn, if that is known.
+func (p PublicTables) anyLayer(source *DataSource, layer *Layer, test func(public *Layer) bool) bool {
+	knowsPrimaryKey := p.table != nil && layer.IDColumn == ""
+	return slices.ContainsFunc(p.layers[tableKeyOf(source, layer)], func(declared *Layer) bool {
+		public := *declared
+		if public.IDColumn == "" && knowsPrimaryKey {
+			public.IDColumn = p.table.Key
+		}
+		return public.GeometryColumn == layer.GeometryColumn && test(&public)
+	})
+}
+
+// geometryAlias is what a check may call the geometry, whatever its column is called.
+const geometryAlias = "geometry"
+
+// hasGeometryAlias reports whether geometryAlias means the geometry of a layer. A column of that name takes precedence.
+func (p PublicTables) hasGeometryAlias(layer *Layer) bool {
+	if layer.listedType(geometryAlias) != "" {
+		return false
+	}
+	return p.table == nil || (p.table.Fits && !slices.Contains(p.table.Columns, geometryAlias))
+}
+
 // CoversLayer reports whether all that a layer shows, and all that its filter newly tests, is public.
 func (p PublicTables) CoversLayer(source *DataSource, layer *Layer) bool {
-	return slices.ContainsFunc(p.layers[tableKeyOf(source, layer)], func(public *Layer) bool {
+	return p.anyLayer(source, layer, func(public *Layer) bool {
 		showsUnlisted := len(layer.Properties) == 0 && len(public.Properties) > 0
-		return !showsUnlisted && public.GeometryColumn == layer.GeometryColumn &&
-			public.showsAll(propertyNames(layer.Properties)) && public.coversFilter(layer)
+		return !showsUnlisted && public.showsAll(propertyNames(layer.Properties)) && public.coversFilter(layer)
 	})
 }
 
@@ -59,12 +93,16 @@ func (l *Layer) coversFilter(other *Layer) bool {
 
 // CoversCheck reports whether all that a check of a layer reads is public. A check reads every row.
 func (p PublicTables) CoversCheck(source *DataSource, layer *Layer, check Check) bool {
-	columns := slices.Clone(check.Unique)
+	var columns []string
 	for _, term := range cqltext.Terms(check.Every) {
 		columns = append(columns, term.Properties...)
 	}
-	return slices.ContainsFunc(p.layers[tableKeyOf(source, layer)], func(public *Layer) bool {
-		return len(exposure.ParseRows(public.Filter)) == 0 && public.GeometryColumn == layer.GeometryColumn && public.showsAll(columns)
+	if p.hasGeometryAlias(layer) {
+		columns = slices.DeleteFunc(columns, func(column string) bool { return column == geometryAlias })
+	}
+	columns = append(columns, check.Unique...)
+	return p.anyLayer(source, layer, func(public *Layer) bool {
+		return len(exposure.ParseRows(public.Filter)) == 0 && public.showsAll(columns)
 	})
 }
 

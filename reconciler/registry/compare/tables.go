@@ -70,10 +70,10 @@ func (c *Comparer) addTables(ctx context.Context, before, after *catalog.Model, 
 			continue
 		}
 		if t.rows != nil && !t.data.SameData {
-			t.profile(ctx, budget, public, after)
+			t.profile(ctx, budget, public.WithTable(t.data.Table), after)
 		}
 		if t.rows != nil && !c.SkipChecks {
-			t.runChecks(ctx, budget, public)
+			t.runChecks(ctx, budget, public.WithTable(t.data.Table))
 		}
 		found = append(found, t.data)
 	}

@@ -298,3 +298,26 @@ UPDATE homes SET geom = ST_Translate(geom, 0, 200000) WHERE id = 7`)
 		}
 	}
 }
+
+func TestCheckOnGeometryOrPrimaryKeyRunsInThePlan(t *testing.T) {
+	d := newDatabase(t, postgres.ForTest(t), "aliases", homesSchema+"; UPDATE homes SET geom = NULL WHERE id <= 3")
+	p := newPlanner(t, d.connection(), homesLayer("homes", "homes", listsName))
+	planWith := func(condition string) catalog.Plan {
+		return p.plan(homesLayer("homes", "homes", listsName, `"checks": [{"every": "`+condition+`"}]`))
+	}
+	for _, condition := range []string{"geometry IS NOT NULL AND name <> ''", "geom IS NOT NULL", "id > 3"} {
+		plan := planWith(condition)
+		expectInPlan(t, plan, "fails in 3 of 1,000 rows")
+		if plan.Risk != catalog.RiskLow {
+			t.Errorf("%s: the risk is %v, for %q", condition, plan.Risk, plan.Risks)
+		}
+	}
+
+	d.run("ALTER TABLE homes RENAME phone TO geometry")
+	p = newPlanner(t, d.connection(), homesLayer("homes", "homes", listsName))
+	hidden := planWith("geometry IS NOT NULL")
+	expectInPlan(t, hidden, `"code":"layer-check-on-hidden-data","risk":"High"`)
+	if text := planText(t, hidden); strings.Contains(text, "fails") {
+		t.Errorf("a check on the hidden column geometry has run: %s", text)
+	}
+}

@@ -1,0 +1,73 @@
+package catalog
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestCheckOnGeometryOrFeatureIDIsNotHidden(t *testing.T) {
+	roads := &TableData{Fits: true, Key: "code", Columns: []string{"code", "lanes", "owner"}}
+	withGeometryColumn := &TableData{Fits: true, Key: "code", Columns: []string{"code", "lanes", "geometry"}}
+	const example = "geometry IS NOT NULL AND lanes > 0"
+	for name, test := range map[string]struct {
+		check Check
+		table *TableData
+		// idColumn is that of the layer before and after.
+		idColumn string
+		hidden   bool
+	}{
+		"the alias":                       {check: Check{Every: example}, table: roads},
+		"the alias, without a database":   {check: Check{Every: example}},
+		"the geometry column":             {check: Check{Every: "geom IS NOT NULL"}, table: roads},
+		"the primary key":                 {check: Check{Every: "code > 0"}, table: roads},
+		"a unique primary key":            {check: Check{Unique: []string{"code", "lanes"}}, table: roads},
+		"a hidden column":                 {check: Check{Every: "geometry IS NULL OR owner = 'x'"}, table: roads, hidden: true},
+		"a hidden column called geometry": {check: Check{Every: example}, table: withGeometryColumn, hidden: true},
+		"a table that was not read":       {check: Check{Every: example}, table: &TableData{}, hidden: true},
+		"unique has no alias":             {check: Check{Unique: []string{"geometry"}}, hidden: true},
+		"a key that is not known":         {check: Check{Every: "code > 0"}, hidden: true},
+		"a key that is not the feature id": {
+			check: Check{Every: "code > 0"}, idColumn: "lanes", hidden: true,
+			table: &TableData{Fits: true, Key: "lanes", Columns: roads.Columns},
+		},
+	} {
+		before, after := roadsModel(test.idColumn), roadsModel(test.idColumn, test.check)
+		var data []LayerData
+		if test.table != nil {
+			data = append(data, LayerData{Layer: &after.Services[0].Layers[0], Table: test.table})
+		}
+		plan := DiffWithData(before, after, data)
+		hidden := slices.ContainsFunc(plan.Reasons, func(r Reason) bool { return r.Code == "layer-check-on-hidden-data" })
+		if hidden != test.hidden || (plan.Risk == RiskHigh) != test.hidden {
+			t.Errorf("%s: the risk is %v, for %+v", name, plan.Risk, plan.Reasons)
+		}
+	}
+}
+
+// The key of a looked-up table is the idColumn that an unapproved layer asks for, if it has one.
+func TestUnapprovedIDColumnIsNotPublic(t *testing.T) {
+	next := roadsModel("owner")
+	public := PublicTablesOf(roadsModel("")).WithTable(&TableData{Fits: true, Key: "owner"})
+	if public.CoversCheck(&next.DataSources[0], &next.Services[0].Layers[0], Check{Every: "owner = 'x'"}) {
+		t.Error("a check on the new idColumn may run before its approval")
+	}
+}
+
+func TestPrimaryKeyIsHiddenWhileAnotherColumnIsTheFeatureID(t *testing.T) {
+	next := roadsModel("")
+	public := PublicTablesOf(roadsModel("lanes")).WithTable(&TableData{Fits: true, Key: "code"})
+	if public.CoversCheck(&next.DataSources[0], &next.Services[0].Layers[0], Check{Every: "code > 0"}) {
+		t.Error("a check on the primary key may run, although no public layer shows it")
+	}
+}
+
+// roadsModel has a public database layer that lists only the column lanes.
+func roadsModel(idColumn string, checks ...Check) *Model {
+	return &Model{
+		DataSources: []DataSource{{ID: "gis", Type: TypePostgreSQL, ConnectionString: "${DB}"}},
+		Services: []Service{{ID: "town", Layers: []Layer{{
+			ID: "roads", Service: "town", DataSource: "gis", Table: "roads", GeometryColumn: "geom", IDColumn: idColumn,
+			Properties: []Property{{Name: "lanes", Type: "integer"}}, Checks: checks,
+		}}}},
+	}
+}
