@@ -304,6 +304,17 @@ func (c *Cluster) Leader() *Node {
 	return leader
 }
 
+// TransferLeader makes a node the leader, as soon as that is possible.
+func (c *Cluster) TransferLeader(n *Node) {
+	c.t.Helper()
+	Eventually(c.t, StartWithin, func() error {
+		if r := c.CLI("cluster", "transfer-leader", n.ID); r.Code != 0 {
+			return fmt.Errorf("%s does not lead: %s", n.ID, r.Err)
+		}
+		return nil
+	})
+}
+
 // AwaitReady waits until every node serves what is active.
 func (c *Cluster) AwaitReady() {
 	c.t.Helper()

@@ -45,17 +45,6 @@ func write(c *harness.Cluster) *writer {
 	return w
 }
 
-// lead transfers the leadership to a node, as soon as that is possible.
-func lead(t *testing.T, c *harness.Cluster, n *harness.Node) {
-	t.Helper()
-	harness.Eventually(t, harness.StartWithin, func() error {
-		if r := c.CLI("cluster", "transfer-leader", n.ID); r.Code != 0 {
-			return fmt.Errorf("%s does not lead: %s", n.ID, r.Err)
-		}
-		return nil
-	})
-}
-
 // A cluster of a released build is upgraded node by node, and back, while a client writes (I3, I14). Each build leads
 // nodes of the other one.
 func TestUpgradeAndBack(t *testing.T) {
@@ -74,7 +63,7 @@ func upgradeAndBack(t *testing.T, old string) {
 			n.Start()
 			n.AwaitReady()
 			for _, next := range []*harness.Node{n, c.Others(n)[0]} {
-				lead(t, c, next)
+				c.TransferLeader(next)
 			}
 		}
 	}
@@ -105,7 +94,7 @@ func TestMixedClusterFailsOver(t *testing.T) {
 		n.AwaitReady()
 	}
 	for _, leader := range c.Nodes {
-		lead(t, c, leader)
+		c.TransferLeader(leader)
 		leader.Kill()
 		c.CLI("environment", "pause", "development", "--reason", "after "+leader.ID).Expect(t, 0)
 		c.CLI("environment", "resume", "development").Expect(t, 0)

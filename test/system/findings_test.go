@@ -1,0 +1,142 @@
+//go:build system
+
+package system
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/compat/released"
+	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/postgres"
+)
+
+const (
+	townSchema = citySchema + `
+CREATE TABLE hydrants (LIKE cities INCLUDING ALL); INSERT INTO hydrants TABLE cities;
+CREATE TABLE homes (LIKE cities INCLUDING ALL); INSERT INTO homes TABLE cities;
+GRANT SELECT ON hydrants, homes TO honua`
+	townMetadata = `{"services": [{"id": "town", "title": "Town", "layers": [
+ {"id": "cities", "title": "C", "datasource": "db", "table": "cities", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326,
+  "checks": [{"every": "name IS NOT NULL"}]},
+ {"id": "homes", "title": "H", "datasource": "db", "table": "homes", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326},
+ {"id": "hydrants", "title": "H", "datasource": "db", "table": "hydrants", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326}]}]}`
+)
+
+// watchedTown is a cluster with three database layers.
+type watchedTown struct {
+	*harness.Cluster
+
+	t      *testing.T
+	server *postgres.Server
+	// findings are those that must be open, as layer and code.
+	findings []string
+}
+
+func (w *watchedTown) sql(statement string) {
+	w.t.Helper()
+	must(w.t, w.server.Run(w.t.Context(), "postgres", statement))
+}
+
+func (w *watchedTown) commitPoolSize(size int) string {
+	w.t.Helper()
+	connection := fmt.Sprintf("%s;Maximum Pool Size=%d", w.server.Net("honua", "${DB_PASSWORD}", "postgres"), size)
+	w.Repo.Write("environments/development/metadata.json", townMetadata)
+	w.Repo.Write("environments/development/datasources.json",
+		`{"datasources": [{"id": "db", "type": "PostgreSQL", "connectionString": "`+connection+`"}]}`)
+	return w.Repo.Commit("Set the pool size")
+}
+
+func (w *watchedTown) awaitDeployed(commit string) {
+	w.t.Helper()
+	w.AwaitServed(development, commit)
+	w.AwaitSettled(development)
+}
+
+func (w *watchedTown) awaitFindings(step string) {
+	w.t.Helper()
+	slices.Sort(w.findings)
+	harness.Eventually(w.t, harness.DeployWithin, func() error {
+		e, err := w.Environment(development)
+		var open []string
+		for _, f := range e.GetRowFindings() {
+			open = append(open, f.GetLayer()+" "+f.GetCode())
+		}
+		slices.Sort(open)
+		if err != nil || !slices.Equal(open, w.findings) {
+			return fmt.Errorf("%s: the findings are %q, want %q (%v)", step, open, w.findings, err)
+		}
+		return nil
+	})
+}
+
+// wantFindingsKept adds a column and waits for its finding, which shows that the leader has read the tables again.
+func (w *watchedTown) wantFindingsKept(step string) {
+	w.t.Helper()
+	w.sql(fmt.Sprintf("ALTER TABLE homes ADD phone%d text", len(w.findings)))
+	w.findings = append(w.findings, "homes column_appeared")
+	w.awaitFindings(step)
+}
+
+func (w *watchedTown) upgrade(n *harness.Node) {
+	n.Stop()
+	n.Use(harness.Binary(w.t))
+	n.Start()
+	n.AwaitReady()
+}
+
+// Findings that 0.6.0 has raised stay open, and are not announced again, under leaders of both builds, in the new format,
+// and across changes of the pool size.
+func TestFindingsSurviveAnUpgradeAndANewPoolSize(t *testing.T) {
+	w := &watchedTown{t: t, server: postgres.ForTest(t)}
+	w.sql(townSchema)
+	t.Setenv("DB_PASSWORD", readerPassword)
+	w.Cluster = harness.Start(t, harness.Options{
+		Idle: true, Program: released.Binary(t, released.Sixth),
+		Policies: map[string]harness.Section{development: {"MinimumRiskLevelForApproval": "Critical"}},
+		Adjust: func(_ *harness.Node, settings harness.Section) {
+			settings["Registry"].(harness.Section)["DataCheckInterval"] = "00:00:01"
+		},
+	})
+	first := w.commitPoolSize(4)
+	for _, n := range w.Nodes {
+		n.Start()
+	}
+	w.awaitDeployed(first)
+	// A failed check needs no baseline. Once it is recorded, so are the baselines.
+	w.sql("UPDATE cities SET name = NULL")
+	w.findings = []string{"cities check_failed"}
+	w.awaitFindings("a failed check")
+	w.sql("UPDATE cities SET name = 'a city'; TRUNCATE hydrants")
+	w.findings = []string{"hydrants layer_empty"}
+	w.wantFindingsKept("0.6.0")
+	before := w.CLI("audit", "list", "--limit", "0").Expect(t, 0).Out
+
+	w.upgrade(w.Nodes[0])
+	w.TransferLeader(w.Nodes[0])
+	w.wantFindingsKept("an upgraded leader")
+	w.awaitDeployed(w.commitPoolSize(5))
+	w.wantFindingsKept("a new pool size in format 6")
+	w.TransferLeader(w.Nodes[1])
+	w.wantFindingsKept("a leader of 0.6.0 again")
+
+	w.upgrade(w.Nodes[1])
+	w.upgrade(w.Nodes[2])
+	w.AwaitHealthy()
+	w.CLI("cluster", "finish-upgrade").Expect(t, 0)
+	w.wantFindingsKept("format 7")
+	w.awaitDeployed(w.commitPoolSize(6))
+	w.TransferLeader(w.Others(w.Leader())[0])
+	w.wantFindingsKept("a new pool size and a new leader in format 7")
+
+	// Each notification about findings has an audit record.
+	after := w.CLI("audit", "list", "--limit", "0").Expect(t, 0).Out
+	for action, want := range map[string]int{"environment.data_cleared": 0, "environment.data_alert": 5} {
+		if got := strings.Count(after, action) - strings.Count(before, action); got != want {
+			t.Errorf("%d new records of %s, want %d:\n%s", got, action, want, after)
+		}
+	}
+	w.AwaitEqualStates()
+}
