@@ -18,7 +18,7 @@ const (
 	// MaxFeatures is the number of features above which a tile is generalised, however few bytes they take.
 	MaxFeatures = 16_000
 
-	// maxRetainedBytes limits the memory of the unmerged parts, and that of each election.
+	// maxRetainedBytes limits the memory of the unmerged parts, and that of each sampler.
 	maxRetainedBytes = 32 << 20
 	// firstThreshold is the smallest merge threshold. Smaller unmerged parts would not line up with the pixels around them.
 	firstThreshold = 4 * pixel
@@ -49,8 +49,8 @@ type Builder struct {
 	unmerged  partList
 	coverage  coverage
 	network   network
-	elections [typePolygon + 1]election // by geometry type
-	cellBits  int                       // a cell is 1<<cellBits units wide
+	samplers  [typePolygon + 1]sampler // by geometry type
+	cellBits  int                      // a cell is 1<<cellBits units wide
 
 	points     []orb.Point // scratch
 	paths      []orb.Ring  // scratch
@@ -89,8 +89,8 @@ func (b *Builder) Bytes(ctx context.Context) ([]byte, error) {
 			return tile, nil
 		}
 		representatives := 0
-		for kind := range b.elections {
-			representatives += len(b.elections[kind].winners)
+		for kind := range b.samplers {
+			representatives += len(b.samplers[kind].representatives)
 		}
 		if len(b.unmerged.parts) > representatives {
 			b.doubleThreshold()
@@ -140,12 +140,12 @@ func (b *Builder) doubleThreshold() {
 
 func (b *Builder) doubleCells() {
 	b.cellBits++
-	for kind := range b.elections {
-		b.elections[kind].regrid(b.cellBits)
+	for kind := range b.samplers {
+		b.samplers[kind].regrid(b.cellBits)
 	}
 }
 
-// merge adds a part to its raster, and makes its feature a candidate in the part's cell.
+// merge adds a part to its raster, and offers its feature as the representative of the part's cell.
 func (b *Builder) merge(p *part, f *feature) {
 	anchor := p.bound.Center()
 	weight := 1.0
@@ -158,13 +158,13 @@ func (b *Builder) merge(p *part, f *feature) {
 		from, to := line[len(line)/2-1], line[len(line)/2]
 		anchor = orb.Point{(from[0] + to[0]) / 2, (from[1] + to[1]) / 2}
 	}
-	e := &b.elections[p.kind]
-	if e.seats == nil {
-		e.regrid(b.cellBits)
+	s := &b.samplers[p.kind]
+	if s.cells == nil {
+		s.regrid(b.cellBits)
 	}
-	if rank, wins := e.contest(anchor, weight, f.key); wins {
-		e.elect(winner{feature: b.retained(f), anchor: anchor, rank: rank})
-		for len(e.winners) > maxRepresentatives || e.bytes > maxRetainedBytes {
+	if rank, chosen := s.sample(anchor, weight, f.key); chosen {
+		s.put(representative{feature: b.retained(f), anchor: anchor, rank: rank})
+		for len(s.representatives) > maxRepresentatives || s.bytes > maxRetainedBytes {
 			b.doubleCells()
 		}
 	}

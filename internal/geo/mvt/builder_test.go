@@ -230,7 +230,7 @@ func TestRetainedRecordsAreBounded(t *testing.T) {
 	})
 	for current = range uint64(200 * 200) {
 		b.Add(current, box(float64(current%200), float64(current/200), 1, 1))
-		if held := len(b.unmerged.parts) + len(b.elections[typePolygon].winners); held*recordBytes > maxRetainedBytes {
+		if held := len(b.unmerged.parts) + len(b.samplers[typePolygon].representatives); held*recordBytes > maxRetainedBytes {
 			t.Fatalf("%d records are retained", held)
 		}
 	}

@@ -4,10 +4,10 @@
 // generalised, never truncated:
 //
 //   - Small polygons and lines are merged into rasters of the tile's pixels (coverage.go, network.go).
-//   - Each cell of a grid elects one of its merged features as its representative (election.go), which is drawn with the
-//     raster's shape in that cell (patch.go, mesh.go). Of the points in a cell, only the representative is drawn.
+//   - A sampler chooses one of the merged features in each cell of a grid as its representative (sampler.go), which is
+//     drawn with the raster's shape in that cell (patch.go, mesh.go). Of the points in a cell, only that one is drawn.
 //   - The merge threshold or the cell doubles until the tile fits.
 //
 // The parts of a multi-geometry are merged separately, so that a layer looks the same whether or not it was dissolved. Rasters
-// hold integers and elections compare hashes, so the order in which a database returns its rows does not change a tile.
+// hold integers and samplers compare hashes, so the order in which a database returns its rows does not change a tile.
 package mvt

@@ -22,7 +22,7 @@ type draft struct {
 // shape is something to draw for a feature.
 type shape struct {
 	owner  *feature
-	index  int32 // of the unmerged part, or else of the patch, the block's first node, or the winning point
+	index  int32 // of the unmerged part, or else of the patch, the block's first node, or the point's representative
 	kind   uint8
 	merged bool
 }
@@ -33,7 +33,7 @@ func newDraft(b *Builder) *draft {
 		p := &b.unmerged.parts[i]
 		d.shapes = append(d.shapes, shape{owner: &p.owner, index: int32(i), kind: uint8(p.kind)})
 	}
-	points := b.elections[typePoint].winners
+	points := b.samplers[typePoint].representatives
 	for i := range points {
 		d.addMerged(typePoint, i, &points[i].feature)
 	}
@@ -59,8 +59,8 @@ func (d *draft) positionInFeature(s shape) int {
 	case !s.merged:
 		return int(s.index) - len(d.unmerged.parts)
 	case s.kind == typePoint:
-		e := &d.elections[typePoint]
-		return e.cells.indexOf(e.winners[s.index].anchor)
+		points := &d.samplers[typePoint]
+		return points.grid.indexOf(points.representatives[s.index].anchor)
 	}
 	return int(s.index)
 }
@@ -77,18 +77,18 @@ func (d *draft) addMesh(blocks grid) {
 		}
 	}
 	d.mesh = newMesh(&d.network, &unmerged, blocks)
-	representative := d.elections[typeLine].nearest()
+	nearest := d.samplers[typeLine].nearest()
 	for first := range d.mesh.blocks {
-		d.addMerged(typeLine, first, representative(d.mesh.squares.corner(first)))
+		d.addMerged(typeLine, first, nearest(d.mesh.squares.corner(first)))
 	}
 }
 
 func (d *draft) addPatches(blocks grid) {
-	e := &d.elections[typePolygon]
-	d.patchwork = newPatchwork(&d.coverage, blocks, len(e.winners))
-	representative := e.nearest()
+	polygons := &d.samplers[typePolygon]
+	d.patchwork = newPatchwork(&d.coverage, blocks, len(polygons.representatives))
+	nearest := polygons.nearest()
 	for i := range d.patchwork.patches {
-		d.addMerged(typePolygon, i, representative(d.patchwork.patches[i].corner))
+		d.addMerged(typePolygon, i, nearest(d.patchwork.patches[i].corner))
 	}
 }
 

@@ -19,7 +19,7 @@ func (d *draft) draw(shapes []shape) []byte {
 		case s.kind == typeLine:
 			d.mesh.draw(&d.pen, int(s.index))
 		default:
-			d.points = append(d.points, d.elections[typePoint].winners[s.index].anchor)
+			d.points = append(d.points, d.samplers[typePoint].representatives[s.index].anchor)
 		}
 	}
 	first := shapes[0]
