@@ -29,6 +29,10 @@ type codes struct {
 // signatures is a package that names no codes itself: others make them from its results.
 const signatures = "gitsync/internal/signature"
 
+// conditions is the package with the codes of /health/ready. Its other codes are those of `honua status`, which prints
+// a remedy with each entry, so the guide does not list them.
+const conditions = "internal/health"
+
 // codesOf returns the codes in packages. A package has to come after those whose constants and functions it uses.
 func codesOf(t *testing.T, folders ...string) map[string]string {
 	t.Helper()
@@ -66,7 +70,7 @@ func isCode(name string) bool {
 }
 
 // constantCode matches the names of constants that are codes, and have no type that says so.
-var constantCode = regexp.MustCompile(`^(Reason|stale)[A-Z]`)
+var constantCode = regexp.MustCompile(`^Reason[A-Z]`)
 
 // declaration notes constants, and functions that take a code.
 func (c *codes) declaration(n ast.Node) bool {
@@ -121,7 +125,12 @@ func (c *codes) use(file string, n ast.Node) bool {
 			c.note(file, n.Values...)
 		}
 	case *ast.KeyValueExpr:
-		if name := nameOf(n.Key); isCode(name) || name == "reason" {
+		name := nameOf(n.Key)
+		listed := isCode(name) || name == "reason"
+		if filepath.Dir(file) == filepath.Join("..", conditions) {
+			listed = name == "HTTPCode"
+		}
+		if listed {
 			c.note(file, n.Value)
 		}
 	case *ast.CompositeLit:
@@ -132,8 +141,8 @@ func (c *codes) use(file string, n ast.Node) bool {
 				}
 			}
 		}
-		// In these types, the code is the first field.
-		if len(n.Elts) > 0 && slices.Contains([]string{"failure", "notice"}, nameOf(n.Type)) {
+		// In this type, the code is the first field.
+		if len(n.Elts) > 0 && nameOf(n.Type) == "failure" {
 			c.note(file, n.Elts[0])
 		}
 	case *ast.FuncDecl:
@@ -217,7 +226,7 @@ const internalCodes = `
 // The troubleshooting guide explains every code that the program can show, and no others.
 func TestEveryCodeIsExplained(t *testing.T) {
 	guide := source(t, "../docs/operations/troubleshooting.md")
-	found := codesOf(t, signatures, "fsm", "gitsync/internal/failure", "reconciler/leader", "api/admin", "api/web")
+	found := codesOf(t, signatures, "fsm", "gitsync/internal/failure", "reconciler/leader", "api/admin", conditions)
 	for _, code := range slices.Sorted(maps.Keys(found)) {
 		if !strings.Contains(guide, "`"+code+"`") && !slices.Contains(strings.Fields(internalCodes), code) {
 			t.Errorf("docs/operations/troubleshooting.md says nothing about %s (%s)", code, found[code])

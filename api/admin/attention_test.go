@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -49,29 +49,29 @@ func TestFailedRollbackNeedsAttentionUntilSomethingSucceeds(t *testing.T) {
 	policy.RollbackRequiresApproval = true
 	a.startRollback()
 	a.node.Call(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: second, Reason: "false alarm"}}})
-	if got := a.entry(t, attention.CodeRollbackFailed); got != nil {
+	if got := a.entry(t, health.RollbackFailed.Code); got != nil {
 		t.Errorf("a cancelled rollback: %v", got)
 	}
 
 	policy.RollbackRequiresApproval = false
 	a.startRollback()
 	a.rejectStaging(second, "the table is gone")
-	got := a.entry(t, attention.CodeRollbackFailed)
+	got := a.entry(t, health.RollbackFailed.Code)
 	if got.GetDeploymentId() != second || !strings.Contains(got.GetMessage(), "the table is gone") || !strings.Contains(got.GetRemedy(), "--to "+first) {
 		t.Errorf("a failed rollback: %v", got)
 	}
 
 	a.rejectStaging(a.node.Create("development", "third"), "no title")
-	if got := a.entry(t, attention.CodeRollbackFailed); !strings.Contains(got.GetMessage(), "the table is gone") {
+	if got := a.entry(t, health.RollbackFailed.Code); !strings.Contains(got.GetMessage(), "the table is gone") {
 		t.Errorf("after a failed deployment: %v", got)
 	}
 
 	a.node.Deploy("fourth")
-	if got := a.entry(t, attention.CodeRollbackFailed); got != nil {
+	if got := a.entry(t, health.RollbackFailed.Code); got != nil {
 		t.Errorf("after a completed deployment: %v", got)
 	}
 	a.rejectStaging(a.node.Create("development", "fifth"), "no title")
-	if got := a.entry(t, attention.CodeRollbackFailed); got != nil {
+	if got := a.entry(t, health.RollbackFailed.Code); got != nil {
 		t.Errorf("after a later failure: %v", got)
 	}
 }
@@ -93,14 +93,14 @@ func TestResolvedRollbackFailureStaysResolved(t *testing.T) {
 	second := a.node.Deploy("second")
 	a.startRollback()
 	a.rejectStaging(second, "the table is gone")
-	if a.entry(t, attention.CodeRollbackFailed) == nil {
+	if a.entry(t, health.RollbackFailed.Code) == nil {
 		t.Fatal("the failed rollback is not reported")
 	}
 
 	a.node.Advance(time.Second)
 	a.node.Deploy("third")
 	a.rejectStaging(a.node.Create("development", "fourth"), "no title")
-	if got := a.entry(t, attention.CodeRollbackFailed); got != nil {
+	if got := a.entry(t, health.RollbackFailed.Code); got != nil {
 		t.Errorf("after a completed deployment and a later failure: %v", got)
 	}
 }
@@ -111,12 +111,12 @@ func TestLostRollbackTargetNeedsAttention(t *testing.T) {
 	first := a.commitData(t, "development", "first", "roads", "rivers")
 	a.deploy(first)
 	a.deploy(a.commitData(t, "development", "second", "lakes"))
-	if got := a.entry(t, attention.CodeRollbackTargetLost); got != nil {
+	if got := a.entry(t, health.RollbackTargetLost.Code); got != nil {
 		t.Errorf("with all files: %v", got)
 	}
 	for _, test := range []struct{ lose, want string }{{"roads", "roads.geojson"}, {"rivers", "and 1 more"}} {
 		a.state().DataFile(dataReference(test.lose).SHA256).Copies = nil
-		got := a.entry(t, attention.CodeRollbackTargetLost)
+		got := a.entry(t, health.RollbackTargetLost.Code)
 		if got.GetDeploymentId() != first || got.GetInformational() || !strings.Contains(got.GetMessage(), test.want) {
 			t.Errorf("without %s: %v", test.lose, got)
 		}
@@ -134,7 +134,7 @@ func TestWaitingRevertSuggestsARollback(t *testing.T) {
 		ids = append(ids, id)
 	}
 	a.node.Create("production", "third")
-	if got := a.entry(t, attention.CodeRollbackAvailable); got != nil {
+	if got := a.entry(t, health.RollbackAvailable.Code); got != nil {
 		t.Errorf("a new version waits: %v", got)
 	}
 
@@ -142,13 +142,13 @@ func TestWaitingRevertSuggestsARollback(t *testing.T) {
 		Environment: "production", ExpectedSequence: a.node.Environment("production").Sequence, IdStem: "production-20300101-000000",
 		Commit: admintest.Commit("revert"), Digest: a.state().Deployment(ids[0]).Digest, Branch: "main",
 	}}}).DeploymentID
-	got := a.entry(t, attention.CodeRollbackAvailable)
+	got := a.entry(t, health.RollbackAvailable.Code)
 	if got.GetDeploymentId() != revert || !got.GetInformational() || !strings.Contains(got.GetRemedy(), "rollback -e production --to "+ids[0]) {
 		t.Errorf("a revert waits: %v", got)
 	}
 
 	fsm.PolicyInForce(a.state(), "production").RollbackRequiresApproval = true
-	if got := a.entry(t, attention.CodeRollbackAvailable); got != nil {
+	if got := a.entry(t, health.RollbackAvailable.Code); got != nil {
 		t.Errorf("rollbacks need approval too: %v", got)
 	}
 }

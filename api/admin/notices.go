@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -17,7 +18,7 @@ import (
 
 // SettingsNotice is the prefix of the notice that a node's settings file differs from the cluster's settings. A restart with the
 // right file clears the notice, so it does not block a rolling restart. Do not change the text: released CLIs match it.
-const SettingsNotice = "its settings file differs from what is in force"
+const SettingsNotice = health.SettingsNotice
 
 // notices lists the problems of a member, each with the remedy.
 func (v serverView) notices() []string {
@@ -28,7 +29,7 @@ func (v serverView) notices() []string {
 	return append(findingTexts(problems), v.behind()...)
 }
 
-func findingTexts(findings []attention.Finding) []string {
+func findingTexts(findings []health.Finding) []string {
 	var texts []string
 	for _, f := range findings {
 		texts = append(texts, f.String())
@@ -37,56 +38,54 @@ func findingTexts(findings []attention.Finding) []string {
 }
 
 // problems lists what is wrong with the member itself. Unless it is reachable, it is unknown what it serves.
-func (v serverView) problems() (found []attention.Finding, reachable bool) {
-	report := func(code, message, remedy string) {
-		found = append(found, attention.Finding{Code: code, Message: message, Remedy: remedy})
-	}
+func (v serverView) problems() (found []health.Finding, reachable bool) {
+	report := func(f health.Finding) { found = append(found, f) }
 	if v.member.ID == v.status.NodeID && v.status.Halted != nil {
-		report(attention.CodeNodeHalted, fmt.Sprintf("halted, it applies nothing any more: %v", v.status.Halted), "see docs/operations/troubleshooting.md")
+		report(health.Halted.With(v.status.Halted))
 	}
 	if absence, absent := v.absence(); absent {
 		return append(found, absence), false
 	}
 	switch {
 	case v.asked && v.answer == nil:
-		report(attention.CodeNodeDown, fmt.Sprintf("did not answer %s within %s", v.status.NodeID, inspectionTime),
-			fmt.Sprintf("start it, or look at its log messages; %s has to be reachable", v.node.GRPCAddress))
+		report(health.Finding{
+			Code: health.NodeDown.Code, Message: fmt.Sprintf("did not answer %s within %s", v.status.NodeID, inspectionTime),
+			Remedy: fmt.Sprintf("start it, or look at its log messages; %s has to be reachable", v.node.GRPCAddress),
+		})
 	case !v.node.Available:
-		report(attention.CodeNodeProblem, fmt.Sprintf("unavailable since %s although it answers", v.since()),
-			fmt.Sprintf("look at its log messages, and check whether the leader reaches %s; until then it takes no part in deployments", v.member.RaftAddress))
+		report(health.Finding{
+			Code: health.NodeProblem.Code, Message: fmt.Sprintf("unavailable since %s although it answers", v.since()),
+			Remedy: "look at its log messages, and check whether the leader reaches " + v.member.RaftAddress +
+				"; until then it takes no part in deployments",
+		})
 	}
-	const equalize = "make the files equal and restart it"
 	keys, known := v.ownFile()
 	switch {
 	case v.followed() || (known && len(keys) == 0):
 	case known:
-		report(attention.CodeSettingsDiffer, SettingsNotice+" in "+quantity.List(keys, shownKeys), equalize)
+		report(health.SettingsDiffer.With(quantity.List(keys, shownKeys)))
 	default:
-		report(attention.CodeSettingsDiffer, SettingsNotice, equalize)
+		report(health.SettingsDiffer.With("one or more keys"))
 	}
 	if a := v.answer; a != nil && a.GetStateHashIndex() == v.state.Index() {
 		if own := v.state.Hash(); !bytes.Equal(a.GetStateHash(), own[:]) {
-			report(attention.CodeStateDiffers, fmt.Sprintf("its state differs from that of %s at index %d", v.status.NodeID, v.state.Index()),
-				"stop the one that differs from the others and wipe its data directory")
+			report(health.StateDiffers.With(v.status.NodeID, v.state.Index()))
 		}
 	}
-	return append(found, attention.FreeText(attention.CodeNodeProblem, v.differs)...), true
+	return append(found, attention.FreeText(health.NodeProblem, v.differs)...), true
 }
 
 // absence returns why the member takes no part in the cluster, and false if it may.
-func (v serverView) absence() (attention.Finding, bool) {
+func (v serverView) absence() (health.Finding, bool) {
 	incarnation := v.answer.GetIncarnation()
 	switch {
 	case v.aside != "":
-		return attention.Finding{
-			Code: attention.CodeNodeDisk, Message: "serves what it has, and takes no part in the cluster: " + string(v.aside),
-			Remedy: "make room, or repair the disk: the node then rejoins automatically",
-		}, true
+		return health.DiskNotWritable.With(string(v.aside)), true
 	case v.node == nil:
 		return v.neverSeen(), true
 	case incarnation != "" && incarnation != v.node.Incarnation:
-		return attention.Finding{
-			Code: attention.CodeNodeProblem, Message: "answers with another data directory than the one on record",
+		return health.Finding{
+			Code: health.NodeProblem.Code, Message: "answers with another data directory than the one on record",
 			Remedy: "it has nothing of the cluster until a leader admits it again",
 		}, true
 	case v.asked && v.answer == nil && !v.node.Available:
@@ -95,28 +94,29 @@ func (v serverView) absence() (attention.Finding, bool) {
 			remedy += "; if it never comes back: honua cluster remove " + v.member.ID
 		}
 		message := fmt.Sprintf("did not answer %s, and has been unavailable since %s", v.status.NodeID, v.since())
-		return attention.Finding{Code: attention.CodeNodeDown, Message: message, Remedy: remedy}, true
+		return health.Finding{Code: health.NodeDown.Code, Message: message, Remedy: remedy}, true
 	}
-	return attention.Finding{}, false
+	return health.Finding{}, false
 }
 
 func (v serverView) since() string { return time.UnixMilli(v.node.Since).UTC().Format(time.RFC3339) }
 
 // neverSeen describes a member without a record. Without a quorum no node can be removed, and a node that
 // started without a quorum has not read its log yet, so it knows no records.
-func (v serverView) neverSeen() attention.Finding {
+func (v serverView) neverSeen() health.Finding {
 	switch {
 	case v.status.HasQuorum:
-		return attention.Finding{
-			Code: attention.CodeNodeDown, Message: "is in the raft configuration but was never seen",
+		return health.Finding{
+			Code: health.NodeDown.Code, Message: "is in the raft configuration but was never seen",
 			Remedy: fmt.Sprintf("start it, or remove it with `honua cluster remove %s`", v.member.ID),
 		}
 	case v.member.ID == v.status.NodeID:
-		return attention.Finding{Code: attention.CodeNodeStarting, Message: "runs, and reads its Raft log when there is a leader"}
+		return health.Finding{Code: health.NodeStarting.Code, Message: "runs, and reads its Raft log when there is a leader"}
 	default:
-		return attention.Finding{
-			Code: attention.CodeNodeProblem, Message: fmt.Sprintf("is not known to %s, which reads its Raft log when there is a leader", v.status.NodeID),
-			Remedy: "start it, if it does not run",
+		return health.Finding{
+			Code:    health.NodeProblem.Code,
+			Message: fmt.Sprintf("is not known to %s, which reads its Raft log when there is a leader", v.status.NodeID),
+			Remedy:  "start it, if it does not run",
 		}
 	}
 }

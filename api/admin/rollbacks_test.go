@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/attention"
+	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/prototest"
@@ -60,11 +60,11 @@ func TestReexposedDataNeedsAttentionUntilTheNextActivation(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("first")
 	a.node.Environment("development").Active.Reexposed = "wells (rows)"
-	if got := a.entry(t, attention.CodeDataReexposed); !strings.HasSuffix(got.GetMessage(), "visible again: wells (rows)") {
+	if got := a.entry(t, health.DataReexposed.Code); !strings.HasSuffix(got.GetMessage(), "visible again: wells (rows)") {
 		t.Errorf("%v", got)
 	}
 	a.node.Deploy("second")
-	if got := a.entry(t, attention.CodeDataReexposed); got != nil {
+	if got := a.entry(t, health.DataReexposed.Code); got != nil {
 		t.Errorf("%v", got)
 	}
 }

@@ -43,8 +43,8 @@ func TestReadiness(t *testing.T) {
 		words string
 	}{
 		{"all is well", func(*testNode, *admintest.Node) {}, time.Second, 200, "", `"ready":true`},
-		{"no leader", func(n *testNode, _ *admintest.Node) { n.contact.LeaderID = "" }, time.Second, 200, "no-leader", "bring a majority"},
-		{"no quorum", func(n *testNode, _ *admintest.Node) { n.contact.HasQuorum = false }, time.Second, 200, "no-leader", "bring a majority"},
+		{"no leader", func(n *testNode, _ *admintest.Node) { n.contact.LeaderID = "" }, time.Second, 200, "no-leader", "until a majority of the voters"},
+		{"no quorum", func(n *testNode, _ *admintest.Node) { n.contact.HasQuorum = false }, time.Second, 200, "no-leader", "until a majority of the voters"},
 		{"no repository", func(n *testNode, c *admintest.Node) {
 			poll(c, "connection refused")
 			n.state = c.Store().State()
@@ -84,7 +84,7 @@ func TestReadiness(t *testing.T) {
 		{"a file that cannot be written", func(n *testNode, _ *admintest.Node) { n.contact.Unwritten = "write f: no space left on device" },
 			time.Second, 200, "", `"warnings":[{"code":"file-not-written","message":"a state or approval file cannot be written: write f: no space left on device"`},
 		{"another settings file", func(n *testNode, _ *admintest.Node) { n.contact.DifferingSettings = []string{"GitOps.DryRun"} },
-			time.Second, 200, "", `"warnings":[{"code":"settings-differ","message":"this node's settings file differs from the settings in effect in GitOps.DryRun"`},
+			time.Second, 200, "", `"warnings":[{"code":"settings-differ","message":"its settings file differs from what is in force in GitOps.DryRun"`},
 		{"a settings file that was overruled", func(n *testNode, _ *admintest.Node) {
 			n.contact.DifferingSettings, n.contact.Overruled = []string{"GitOps.DryRun"}, true
 		}, time.Second, 200, "", `"warnings":[{"code":"settings-overruled"`},
@@ -94,7 +94,11 @@ func TestReadiness(t *testing.T) {
 		{"paused and held", func(n *testNode, c *admintest.Node) {
 			c.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: "development", Reason: "census"}}})
 			n.state = c.Store().State()
-		}, time.Second, 200, "", `"waiting":[{"code":"paused","message":"environment development is paused by `},
+		}, time.Second, 200, "", `"waiting":[{"code":"paused","message":"environment development: paused by `},
+		{"all environments are paused", func(n *testNode, c *admintest.Node) {
+			c.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: "census"}}})
+			n.state = c.Store().State()
+		}, time.Second, 200, "", `"waiting":[{"code":"paused","message":"all environments are paused by `},
 		{"not built yet", func(n *testNode, _ *admintest.Node) { n.serving = nil }, time.Second, 503, "", "activation 1 is not served by this node yet"},
 		{"halted", func(n *testNode, _ *admintest.Node) { n.contact.Halted = errors.New("entry 7") }, time.Second, 503, "halted", "entry 7"},
 		{"a new cluster", func(n *testNode, _ *admintest.Node) {
@@ -120,6 +124,20 @@ func TestReadiness(t *testing.T) {
 				t.Errorf("live: %d", live.Code)
 			}
 		})
+	}
+}
+
+// The advice for a failed poll follows from its code, and so gives away a part of the reason.
+func TestHiddenPollErrorGetsGeneralAdvice(t *testing.T) {
+	failed := environmentView{name: "development", pollError: "no space", pollErrorCode: "mirror_storage"}
+	v := view{contact: leading(), environments: []environmentView{failed}}
+	if got := v.stale(failed, admintest.Epoch); len(got) != 1 || !strings.Contains(got[0].Remedy, "transfer-leader") {
+		t.Errorf("with reasons: %v", got)
+	}
+	v.hideReasons()
+	got := v.stale(v.environments[0], admintest.Epoch)
+	if len(got) != 1 || !strings.HasPrefix(got[0].Message, "the repository cannot be read: `honua status` says why") {
+		t.Errorf("without reasons: %v", got)
 	}
 }
 

@@ -1,9 +1,10 @@
 package web
 
 import (
-	"fmt"
 	"net/http"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/health"
 )
 
 // readyDocument is the answer of /health/ready. It says what is wrong and what to do.
@@ -47,11 +48,11 @@ func (h *Health) ready(w http.ResponseWriter, r *http.Request) {
 	document, stale := readiness(v, h.now())
 	if r.URL.Query().Get("for") == "rollout" && !v.connected() && !v.contact.CaughtUp && h.now().Sub(h.started) < rolloutPatience {
 		document.Ready, document.Status = false, unhealthy
-		document.Reasons = append(document.Reasons, notice{"no-leader-yet", "no leader has reached this node since it started", "wait; after a minute the node is ready without a leader"})
+		document.Reasons = append(document.Reasons, noticeOf(health.NoLeaderYet.With()))
 	}
 	if h.stopping.Load() {
 		document.Ready, document.Status = false, unhealthy
-		document.Reasons = append(document.Reasons, notice{"stopping", "this node is stopping", "send requests to the other nodes; it is ready again once it was started"})
+		document.Reasons = append(document.Reasons, noticeOf(health.Stopping.With()))
 	}
 	if stale != "" {
 		w.Header().Set(StaleHeader, stale)
@@ -96,9 +97,8 @@ func (v view) notReady() []notice {
 		return v.staleNode()
 	}
 	reasons := []notice{}
-	add := func(code, message, remedy string) { reasons = append(reasons, notice{code, message, remedy}) }
 	if v.contact.Halted != nil {
-		reasons = append(reasons, v.halted())
+		reasons = append(reasons, noticeOf(health.Halted.With(v.contact.Halted)))
 	}
 	serving := 0
 	for _, e := range v.environments {
@@ -106,25 +106,21 @@ func (v view) notReady() []notice {
 		case e.serves():
 			serving++
 		case e.active != nil:
-			add("not-serving", fmt.Sprintf("environment %s: activation %d is not served by this node yet", e.name, e.active.Index),
-				"wait until the node has built it; its log messages say why")
+			reasons = append(reasons, e.notice(health.NotServing.With(e.active.Index)))
 		}
 	}
 	if serving > 0 || len(reasons) > 0 {
 		return reasons
 	}
 	if waiting := v.staleNode(); len(waiting) > 0 {
-		return append(waiting, notice{"nothing-served", "this node serves nothing", "wait; the node serves as soon as it has learned what is active"})
+		return append(waiting, noticeOf(health.NothingServed.With()))
 	}
 	for _, e := range v.environments {
 		if e.pollError != "" {
-			add(staleGit, fmt.Sprintf("environment %s: the repository cannot be read: %s", e.name, e.pollError),
-				"check the repository, its credentials and the network; polling continues automatically")
+			reasons = append(reasons, e.notice(health.PollFailure(e.pollErrorCode, e.pollError)))
 		}
 	}
-	add("nothing-activated", "no configuration has been activated in this cluster yet",
-		"commit one to the watched branch; `honua deployment list` shows whether one failed or awaits approval")
-	return reasons
+	return append(reasons, noticeOf(health.NothingActivated.With()))
 }
 
 func readyOf(e environmentView, stale []notice) readyEnvironment {

@@ -1,10 +1,10 @@
 package web
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/health"
 )
 
 // maxReplicaLag is how long a read replica may be behind in its default environment and still be ready.
@@ -33,21 +33,13 @@ func (v view) replicaNotReady(now time.Time) []notice {
 			continue
 		}
 		if !v.condition(e).Ready(true) && v.lag(e, now) >= maxReplicaLag {
-			reasons = append(reasons, notice{
-				"replica-behind",
-				fmt.Sprintf("environment %s: this replica serves activation %d, and the newest is %d", e.name, e.served.Index, e.active.Index),
-				"wait until it has caught up; if it does not, check its CPU, disk and network, and its log messages",
-			})
+			reasons = append(reasons, e.notice(health.ReplicaBehind.With(e.served.Index, e.active.Index)))
 		}
 		switch {
 		case !replica.LayersChecked:
-			reasons = append(reasons, notice{"replica-unchecked", "environment " + e.name + ": this replica has not checked its layers yet", "wait a moment"})
+			reasons = append(reasons, e.notice(health.ReplicaUnchecked.With()))
 		case replica.MissingLayers > 0:
-			reasons = append(reasons, notice{
-				"replica-layers",
-				fmt.Sprintf("environment %s: this replica cannot serve %d of the layers that the voters serve", e.name, replica.MissingLayers),
-				"`honua status` names them; give this replica the same files, secrets and network access as the voters",
-			})
+			reasons = append(reasons, e.notice(health.ReplicaLayers.With(replica.MissingLayers)))
 		}
 	}
 	return reasons

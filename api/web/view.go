@@ -29,14 +29,17 @@ type environmentView struct {
 	// active is the content that every node has to serve. It is nil before the first activation.
 	active *fsm.Active
 	// behindSince is only meaningful while the node is behind.
-	behindSince time.Time
-	lastPoll    time.Time
-	nextPoll    time.Time
-	pollError   string
+	behindSince   time.Time
+	lastPoll      time.Time
+	nextPoll      time.Time
+	pollError     string
+	pollErrorCode string
 	// pause is the pause of the environment or of all environments, or nil. held is the reason why the newest commit is
 	// held, or "".
 	pause *fsm.Pause
 	held  string
+	// frozen means that pause is the one of all environments.
+	frozen bool
 }
 
 // look returns the present view of a node. An environment that the settings no
@@ -58,8 +61,9 @@ func look(n Node) view {
 		if !e.Retired || serving {
 			v.environments = append(v.environments, environmentView{
 				name: e.Name, served: s, active: e.Active, behindSince: behindSince(state, s),
-				lastPoll: moment(e.LastPoll), nextPoll: moment(e.NextPoll), pollError: pollFailure(e),
-				pause: cmp.Or(e.Pause, state.Meta().Freeze), held: heldFor(state, e),
+				lastPoll: moment(e.LastPoll), nextPoll: moment(e.NextPoll),
+				pollError: pollFailure(e), pollErrorCode: e.PollErrorCode,
+				pause: cmp.Or(e.Pause, state.Meta().Freeze), frozen: e.Pause == nil, held: heldFor(state, e),
 			})
 		}
 	}
@@ -80,6 +84,7 @@ func (v view) hideReasons() {
 		}
 		if e.pollError != "" {
 			e.pollError = hidden
+			e.pollErrorCode = "" // it selects the message
 		}
 		if e.held != "" {
 			e.held = hidden

@@ -1,7 +1,8 @@
 // Package attention computes what an operator should know about a cluster: one entry for each cause, with its remedy.
 //
-// Entries is a pure function of a Cluster. To add a kind of entry, declare its code in codes.go, write a rule, and list the
-// rule in Entries, nodeRules or environmentRules. The CLI and the console display any entry without knowing its code.
+// Entries is a pure function of a Cluster. To add a kind of entry, declare its condition in package health, write a
+// rule, and list the rule in Entries, nodeRules or environmentRules. Equal findings are merged into one entry. The CLI
+// and the console display any entry without knowing its code.
 package attention
 
 import (
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -26,27 +28,7 @@ type Cluster struct {
 	ShortTerms int
 }
 
-// Finding is the result of a rule for one node or environment. Equal findings are merged into one entry.
-type Finding struct {
-	Code    string
-	Message string
-	// Remedy is empty if there is nothing to do, or if Message is free text that includes the remedy.
-	Remedy string
-	// DeploymentID names the deployment that the finding is about, if there is one.
-	DeploymentID string
-	// Informational findings need no action, and do not affect the exit code of `honua status`.
-	Informational bool
-}
-
-// String returns the message followed by the remedy.
-func (f Finding) String() string {
-	if f.Remedy == "" {
-		return f.Message
-	}
-	return f.Message + "; " + f.Remedy
-}
-
-func (f Finding) entry(subject string) *pb.AttentionEntry {
+func newEntry(f health.Finding, subject string) *pb.AttentionEntry {
 	return &pb.AttentionEntry{
 		Code: f.Code, Subject: subject, Message: f.Message, Remedy: f.Remedy,
 		DeploymentId: f.DeploymentID, Informational: f.Informational,
@@ -74,21 +56,21 @@ func Entries(c Cluster) []*pb.AttentionEntry {
 func FromResponses(now time.Time, status *pb.GetStatusResponse, list *pb.ListEnvironmentsResponse, targets []*pb.Notification) Cluster {
 	c := Cluster{Now: now, Status: status, Freeze: list.GetFreeze(), Notifications: targets}
 	for _, server := range status.GetServers() {
-		c.Nodes = append(c.Nodes, Node{Server: server, Problems: FreeText(CodeNodeProblem, server.GetNotices())})
+		c.Nodes = append(c.Nodes, Node{Server: server, Problems: FreeText(health.NodeProblem, server.GetNotices())})
 	}
 	for _, e := range list.GetEnvironments() {
 		c.Environments = append(c.Environments, Environment{
-			Environment: e, PollErrorCode: pollUnknown, DataProblems: FreeText(CodeDataWarning, e.GetDataWarnings()),
+			Environment: e, PollErrorCode: pollUnknown, DataProblems: FreeText(health.DataWarning, e.GetDataWarnings()),
 		})
 	}
 	return c
 }
 
 // FreeText converts messages that include their remedy.
-func FreeText(code string, messages []string) []Finding {
-	var findings []Finding
+func FreeText(condition health.Condition, messages []string) []health.Finding {
+	var findings []health.Finding
 	for _, message := range messages {
-		findings = append(findings, Finding{Code: code, Message: message})
+		findings = append(findings, condition.With(message))
 	}
 	return findings
 }
@@ -111,7 +93,5 @@ func appendUnique(list []string, name string) []string {
 	}
 	return append(list, name)
 }
-
-func utc(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
 
 func short(commit string) string { return commit[:min(7, len(commit))] }

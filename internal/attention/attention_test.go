@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -51,7 +52,7 @@ func TestLeadership(t *testing.T) {
 	wantEntries(t, Cluster{Status: &pb.GetStatusResponse{LeaderId: "n1", Quorum: 2}, Nodes: []Node{healthy("n1")}}, `no_leader|.*until 2 voters`)
 
 	waiting := Cluster{Status: &pb.GetStatusResponse{NodeId: "n1", WaitsFor: "no space"}, Nodes: []Node{healthy("n1"), healthy("n2")}}
-	waiting.Nodes[1].Problems = []Finding{{Code: CodeNodeDisk}}
+	waiting.Nodes[1].Problems = []health.Finding{{Code: health.DiskNotWritable.Code}}
 	wantEntries(t, waiting, `node_waiting|n1|no space`, `node_disk|n2|`)
 	waiting.Nodes[0].Problems = waiting.Nodes[1].Problems
 	wantEntries(t, waiting, `node_disk|n1, n2|`)
@@ -105,7 +106,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 	c.Nodes = []Node{healthy("n4"), healthy("n3"), healthy("n2"), healthy("n1")}
 	n4, n3, n2, n1 := &c.Nodes[0], &c.Nodes[1], &c.Nodes[2], &c.Nodes[3]
 	n1.Warnings, n2.Warnings = []string{"the CA expires"}, []string{"the CA expires"}
-	n3.Problems = []Finding{{Code: CodeNodeDown, Message: "did not answer"}}
+	n3.Problems = []health.Finding{{Code: health.NodeDown.Code, Message: "did not answer"}}
 	for i := range 12 {
 		name := fmt.Sprint("e", i)
 		encoded := fmt.Sprintf(`layer roads: data source "db": %s; layer of%d: data source "gis": %[1]s; and 3 more`, refused, i)
@@ -166,7 +167,7 @@ func TestHoldOfTheSameFiles(t *testing.T) {
 		Name: "a", LatestCommit: "2222222222", LatestDigest: "d1",
 		Holds: []*pb.Hold{{Digest: "d0", Commit: "9999999999", Reason: "older"}, {Digest: "d1", Commit: "1111111111", Reason: "wrong title"}},
 	}}
-	wantEntries(t, running(e), `on_hold|a|.*2222222.*1111111.*wrong title.*sync a --lift-hold`)
+	wantEntries(t, running(e), `on_hold|a|.*2222222.*1111111.*wrong title.*sync a --lift-hold.*show a`)
 	e.LatestDigest = "d2"
 	wantEntries(t, running(e))
 }

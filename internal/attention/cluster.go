@@ -4,11 +4,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func clusterEntry(f Finding) []*pb.AttentionEntry { return []*pb.AttentionEntry{f.entry("cluster")} }
+func clusterEntry(f health.Finding) []*pb.AttentionEntry {
+	return []*pb.AttentionEntry{newEntry(f, "cluster")}
+}
 
 // leadership reports why the node that answers has no leader.
 func leadership(c Cluster) []*pb.AttentionEntry {
@@ -18,24 +22,16 @@ func leadership(c Cluster) []*pb.AttentionEntry {
 		if c.reportsDiskProblem(self) {
 			return nil // that entry has the same cause
 		}
-		return []*pb.AttentionEntry{nodeEntry(Finding{Code: CodeNodeWaiting, Message: status.GetWaitsFor()}, []string{self})}
+		return []*pb.AttentionEntry{nodeEntry(health.NodeWaiting.With(status.GetWaitsFor()), []string{self})}
 	case len(c.Nodes) == 0 && status.GetClusterId() != "":
-		return clusterEntry(Finding{
-			Code: CodeNodeStarting, Message: self + " is starting",
+		return clusterEntry(health.Finding{
+			Code: health.NodeStarting.Code, Message: self + " is starting",
 			Remedy: "ask again in a moment, or ask another node with --address",
 		})
 	case len(c.Nodes) == 0:
-		return clusterEntry(Finding{
-			Code: CodeNoCluster,
-			Message: "no cluster yet: a new one begins once as many nodes as their Cluster.BootstrapExpect says reach each other, " +
-				"an existing one admits " + self + " when its leader answers",
-			Remedy: "its log messages say what it waits for",
-		})
+		return clusterEntry(health.NoCluster.With(self))
 	case status.GetLeaderId() == "" || !status.GetHasQuorum():
-		return clusterEntry(Finding{
-			Code: CodeNoLeader, Message: "no leader, so nothing can be changed",
-			Remedy: fmt.Sprintf("start nodes until %d voters reach each other; if too many are lost for good, see docs/operations/disaster-recovery.md", status.GetQuorum()),
-		})
+		return clusterEntry(health.NoLeader.With(status.GetQuorum()))
 	}
 	return nil
 }
@@ -47,13 +43,9 @@ func unstableLeadership(c Cluster) []*pb.AttentionEntry {
 	if c.ShortTerms <= maxShortTerms {
 		return nil
 	}
-	return clusterEntry(Finding{
-		Code: CodeLeaderUnstable, Message: fmt.Sprintf("the last %d leaders each lasted less than five minutes", c.ShortTerms),
-		Remedy: "check the nodes' logs for crashes; on slow machines or networks, raise Cluster.RaftMultiplier",
-	})
+	return clusterEntry(health.LeaderUnstable.With(c.ShortTerms))
 }
 
-// twoVoters is informational, because every cluster that grows or replaces a machine has two voters for a while.
 func twoVoters(c Cluster) []*pb.AttentionEntry {
 	voters := 0
 	for _, n := range c.Nodes {
@@ -64,15 +56,13 @@ func twoVoters(c Cluster) []*pb.AttentionEntry {
 	if voters != 2 {
 		return nil
 	}
-	return clusterEntry(Finding{
-		Code: CodeTwoVoters, Message: "there are two voters, so nothing can be deployed if either fails",
-		Remedy: "add a third voter", Informational: true,
-	})
+	return clusterEntry(health.TwoVoters.With())
 }
 
 func (c Cluster) reportsDiskProblem(id string) bool {
+	isDisk := func(f health.Finding) bool { return f.Code == health.DiskNotWritable.Code }
 	return slices.ContainsFunc(c.Nodes, func(n Node) bool {
-		return n.GetId() == id && slices.ContainsFunc(n.Problems, func(f Finding) bool { return f.Code == CodeNodeDisk })
+		return n.GetId() == id && slices.ContainsFunc(n.Problems, isDisk)
 	})
 }
 
@@ -95,14 +85,14 @@ func unfinishedUpgrade(c Cluster) []*pb.AttentionEntry {
 		}
 	}
 	if len(outdated) > 0 {
-		return clusterEntry(Finding{
-			Code:    CodeUpgradeUnfinished,
+		return clusterEntry(health.Finding{
+			Code:    health.UpgradeUnfinished.Code,
 			Message: fmt.Sprintf("format %d is enabled; the features of format %d stay off until every node supports it", enabled, newest),
 			Remedy:  "upgrade " + strings.Join(outdated, ", "),
 		})
 	}
-	return clusterEntry(Finding{
-		Code:    CodeUpgradeUnfinished,
+	return clusterEntry(health.Finding{
+		Code:    health.UpgradeUnfinished.Code,
 		Message: fmt.Sprintf("format %d is enabled, and every node supports format %d", enabled, newest),
 		Remedy:  "honua cluster finish-upgrade enables it, or it is enabled automatically once all nodes have run for a day; until then each node can be downgraded",
 	})
@@ -112,18 +102,15 @@ func freeze(c Cluster) []*pb.AttentionEntry {
 	if c.Freeze == nil {
 		return nil
 	}
-	return clusterEntry(Finding{
-		Code: CodeFrozen, Message: "all environments are " + pauseText(c.Freeze),
-		Remedy: "to continue: honua environment resume --all",
-	})
+	return clusterEntry(health.Frozen.With(describePause(c.Freeze)))
 }
 
-func pauseText(p *pb.Pause) string {
-	text := fmt.Sprintf("paused by %s since %s: %s", p.GetActor(), utc(p.GetSince().AsTime()), p.GetReason())
+func describePause(p *pb.Pause) string {
+	var until time.Time
 	if p.GetUntil() != nil {
-		text += ", until " + utc(p.GetUntil().AsTime())
+		until = p.GetUntil().AsTime()
 	}
-	return text
+	return health.DescribePause(p.GetActor(), p.GetReason(), p.GetSince().AsTime(), until)
 }
 
 // notificationEntries reports the targets that do not get their messages.
@@ -131,7 +118,7 @@ func notificationEntries(c Cluster) []*pb.AttentionEntry {
 	var entries []*pb.AttentionEntry
 	for _, target := range c.Notifications {
 		name, refused := target.GetName(), target.GetSetAside()
-		f := Finding{Code: CodeNotification, Remedy: "to try it: honua notification test " + name}
+		f := health.Finding{Code: health.NotificationFailed.Code, Remedy: "to try it: honua notification test " + name}
 		switch {
 		case len(refused) > 0:
 			f.Message = name + " refused messages: " + refused[len(refused)-1].GetProblem()
@@ -139,11 +126,12 @@ func notificationEntries(c Cluster) []*pb.AttentionEntry {
 		case target.GetProblem() == "":
 			continue
 		case target.GetWaiting() > 0:
-			f.Message = fmt.Sprintf("messages for %s have waited since %s: %s", name, utc(target.GetWaitingSince().AsTime()), target.GetProblem())
+			since := health.UTC(target.GetWaitingSince().AsTime())
+			f.Message = fmt.Sprintf("messages for %s have waited since %s: %s", name, since, target.GetProblem())
 		default:
 			f.Message = fmt.Sprintf("the newest message for %s: %s", name, target.GetProblem())
 		}
-		entries = append(entries, f.entry(name))
+		entries = append(entries, newEntry(f, name))
 	}
 	return entries
 }

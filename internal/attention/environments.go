@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -16,7 +17,7 @@ type Environment struct {
 	// PollErrorCode classifies PollError.
 	PollErrorCode string
 	// DataProblems are the DataWarnings as fields.
-	DataProblems []Finding
+	DataProblems []health.Finding
 	// FailedRollback is the last rollback if it failed and nothing has succeeded since, or nil.
 	FailedRollback *FailedRollback
 	// RollbackTarget is the deployment to which a rollback would go without approval, or nil.
@@ -27,12 +28,12 @@ type Environment struct {
 }
 
 // environmentRule must return the same number of findings whatever the names of the environment and its deployment are.
-type environmentRule func(Environment) []Finding
+type environmentRule func(Environment) []health.Finding
 
 // environmentRules returns the rules for environments, the most urgent first.
 func environmentRules() []environmentRule {
 	return []environmentRule{
-		failedRollback, reexposedData, dataProblems, pollError, health, rowFindings, keptPrivate, unlistedChanges,
+		failedRollback, reexposedData, dataProblems, pollError, poorHealth, rowFindings, keptPrivate, unlistedChanges,
 		paused, failedDeployment, closedGates, onHold, waitingRevert, planning,
 	}
 }
@@ -41,11 +42,11 @@ func environmentRules() []environmentRule {
 // one commit or one unreadable repository can stop all of them.
 func environmentEntries(c Cluster) []*pb.AttentionEntry {
 	type group struct {
-		first        Finding
+		first        health.Finding
 		environments []string
 	}
-	var order []Finding
-	groups := map[Finding]*group{}
+	var order []health.Finding
+	groups := map[health.Finding]*group{}
 	explained := explainedByNodes(c.Nodes)
 	for _, e := range c.Environments {
 		e.explained = explained[e.GetName()]
@@ -74,8 +75,8 @@ func environmentEntries(c Cluster) []*pb.AttentionEntry {
 	return entries
 }
 
-func environmentEntry(f Finding, environments []string) *pb.AttentionEntry {
-	entry := f.entry(enumerate(environments, "environments"))
+func environmentEntry(f health.Finding, environments []string) *pb.AttentionEntry {
+	entry := newEntry(f, enumerate(environments, "environments"))
 	entry.Environments = environments
 	return entry
 }
@@ -93,8 +94,8 @@ func explainedByNodes(nodes []Node) map[string]bool {
 	return explained
 }
 
-func (e Environment) findings() []Finding {
-	var findings []Finding
+func (e Environment) findings() []health.Finding {
+	var findings []health.Finding
 	for _, rule := range environmentRules() {
 		findings = append(findings, rule(e)...)
 	}
@@ -114,105 +115,87 @@ func (e Environment) withPlaceholders() Environment {
 	return e
 }
 
-func dataProblems(e Environment) []Finding { return e.DataProblems }
+func dataProblems(e Environment) []health.Finding { return e.DataProblems }
 
 // pollUnknown stands for the code of a poll error that an earlier release does not return.
 const pollUnknown = "unknown"
 
-func pollError(e Environment) []Finding {
+func pollError(e Environment) []health.Finding {
 	cause := e.GetPollError()
 	if cause == "" {
 		return nil
 	}
-	const check = "on a node: honua config check --git FILE"
-	f := Finding{Code: CodePollFailed, Message: "the repository cannot be read: " + cause + "; nodes serve what they have and try again"}
-	switch e.PollErrorCode {
-	case "", "format_needed": // a poll counts as a success, without a code, if all its environments wait for a format
-		f.Code, f.Message = CodeUpgradeUnfinished, cause
-	case "mirror_storage":
-		f.Message = "the leader cannot store the commit: " + cause
-		f.Remedy = "free space on its disk, or run honua cluster transfer-leader"
-	case "import_failed":
-		f.Message = "the leader cannot import the commit, and keeps trying: " + cause
-		f.Remedy = "check its memory and disk space"
-	case "fetch_timeout", "fetch_memory", "transfer_too_large":
-		f.Remedy = "if the Git server is healthy, raise the limit in GitOps.Limits"
-	case "invalid_config", "tag_not_found":
-		f.Message = "nothing new is deployed: " + cause
-		f.Remedy = "to check the settings against the repository, " + check
-	default:
-		f.Remedy = "check it and its credentials, " + check
+	// A poll counts as a success, without a code, if all its environments wait for a format.
+	if e.PollErrorCode == "" || e.PollErrorCode == "format_needed" {
+		return []health.Finding{{Code: health.UpgradeUnfinished.Code, Message: cause}}
 	}
-	return []Finding{f}
+	return []health.Finding{health.PollFailure(e.PollErrorCode, cause)}
 }
 
-func health(e Environment) []Finding {
+func poorHealth(e Environment) []health.Finding {
 	cause := cmp.Or(e.GetHealthMessage(), "no node says why")
-	remedy := "to see what to correct: honua environment drift " + e.GetName()
 	switch {
 	case e.GetHealth() == pb.Health_HEALTH_UNHEALTHY:
-		return []Finding{{Code: CodeUnhealthy, Message: "Unhealthy: " + cause, Remedy: remedy}}
+		return []health.Finding{health.Unhealthy.With(cause, e.GetName())}
 	case e.GetHealth() == pb.Health_HEALTH_DEGRADED && !e.explained:
-		return []Finding{{Code: CodeDegraded, Message: "Degraded: " + cause, Remedy: remedy}}
+		return []health.Finding{health.Degraded.With(cause, e.GetName())}
 	}
 	return nil
 }
 
-func keptPrivate(e Environment) []Finding {
+func keptPrivate(e Environment) []health.Finding {
 	if len(e.GetKeptPrivate()) == 0 {
 		return nil
 	}
-	return []Finding{{
-		Code:    CodeKeptPrivate,
-		Message: "kept private, although the version that came back calls them public: " + strings.Join(e.GetKeptPrivate(), ", "),
-		Remedy:  `the next deployment decides: commit "access": "private" or "public"`,
-	}}
+	return []health.Finding{health.KeptPrivate.With(strings.Join(e.GetKeptPrivate(), ", "))}
 }
 
-func unlistedChanges(e Environment) []Finding {
+func unlistedChanges(e Environment) []health.Finding {
 	if e.GetFeedsNotice() == "" {
 		return nil
 	}
-	return []Finding{{Code: CodeUnlistedChanges, Message: e.GetFeedsNotice()}}
+	return []health.Finding{health.UnlistedChanges.With(e.GetFeedsNotice())}
 }
 
-func paused(e Environment) []Finding {
+func paused(e Environment) []health.Finding {
 	if e.GetPause() == nil {
 		return nil
 	}
-	return []Finding{{Code: CodePaused, Message: pauseText(e.GetPause()), Remedy: "to continue: honua environment resume " + e.GetName()}}
+	return []health.Finding{health.Paused.With(describePause(e.GetPause()), e.GetName())}
 }
 
-func failedDeployment(e Environment) []Finding {
+func failedDeployment(e Environment) []health.Finding {
 	d := e.GetCurrentDeployment()
 	if d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_FAILED {
 		return nil
 	}
-	f := Finding{
-		Code: CodeDeploymentFailed, DeploymentID: d.GetId(),
+	f := health.Finding{
+		Code: health.DeploymentFailed.Code, DeploymentID: d.GetId(),
 		Message: d.GetId() + " failed: " + d.GetErrorMessage(), Remedy: "details: honua deployment show " + d.GetId(),
 	}
 	if d.GetReasonCode() == "rollback_failed" {
-		f.Code = CodeRollbackFailed
+		f.Code = health.RollbackFailed.Code
 	}
 	if e.latestFailed() {
 		f.Message = fmt.Sprintf("the newest commit %s failed: %s", short(d.GetCommit()), d.GetErrorMessage())
 		f.Remedy = fmt.Sprintf("fix it with a new commit, or try it again: honua environment sync %s --lift-hold; %s", e.GetName(), f.Remedy)
 	}
-	return []Finding{f}
+	return []health.Finding{f}
 }
 
-func closedGates(e Environment) []Finding {
-	var findings []Finding
+func closedGates(e Environment) []health.Finding {
+	var findings []health.Finding
 	for _, d := range e.GetWaiting() {
 		if d.GetWaitingCode() == "gate_closed" {
-			findings = append(findings, Finding{Code: CodeGateClosed, DeploymentID: d.GetId(), Message: d.GetId() + " " + d.GetWaitingFor()})
+			f := health.GateClosed.With(d.GetId(), d.GetWaitingFor())
+			f.DeploymentID = d.GetId()
+			findings = append(findings, f)
 		}
 	}
 	return findings
 }
 
-func onHold(e Environment) []Finding {
+func onHold(e Environment) []health.Finding {
 	hold := e.holdOfLatest()
 	if hold == nil || e.latestFailed() {
 		return nil
@@ -221,11 +204,8 @@ func onHold(e Environment) []Finding {
 	if hold.GetCommit() != e.GetLatestCommit() {
 		because = ", because it has the same files as " + short(hold.GetCommit())
 	}
-	return []Finding{{
-		Code:    CodeOnHold,
-		Message: fmt.Sprintf("the newest commit %s is on hold%s (%s)", short(e.GetLatestCommit()), because, hold.GetReason()),
-		Remedy:  fmt.Sprintf("fix it with a new commit, or: honua environment sync %s --lift-hold", e.GetName()),
-	}}
+	commit := "the newest commit " + short(e.GetLatestCommit())
+	return []health.Finding{health.OnHold.With(commit, because, hold.GetReason(), e.GetName())}
 }
 
 // holdOfLatest returns the hold that keeps the newest commit back, or nil. A hold applies to a digest, and so also to later

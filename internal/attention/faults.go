@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -119,8 +120,8 @@ func (o *outage) entry() *pb.AttentionEntry {
 			where += " among others"
 		}
 	}
-	entry := environmentEntry(Finding{
-		Code: CodeDegraded, Message: fmt.Sprintf("Degraded on %s: %s", where, o.cause),
+	entry := environmentEntry(health.Finding{
+		Code: health.Degraded.Code, Message: fmt.Sprintf("Degraded on %s: %s", where, o.cause),
 		Remedy: o.kind.remedy() + "; details: honua environment drift " + o.environments[0],
 	}, o.environments)
 	entry.Nodes = o.nodes

@@ -3,6 +3,7 @@ package attention
 import (
 	"fmt"
 
+	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/internal/syntax/bytesize"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -38,9 +39,9 @@ func DescribePlanning(p *pb.Planning) string {
 	return text
 }
 
-func planning(e Environment) []Finding {
+func planning(e Environment) []health.Finding {
 	if e.GetPlanning() == nil {
 		return nil
 	}
-	return []Finding{{Code: CodePlanning, Message: DescribePlanning(e.GetPlanning()), Informational: true}}
+	return []health.Finding{health.Planning.With(DescribePlanning(e.GetPlanning()))}
 }

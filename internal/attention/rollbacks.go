@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -23,7 +24,7 @@ type RollbackTarget struct {
 	Digest       string
 }
 
-func failedRollback(e Environment) []Finding {
+func failedRollback(e Environment) []health.Finding {
 	r := e.FailedRollback
 	if r == nil {
 		return nil
@@ -32,37 +33,32 @@ func failedRollback(e Environment) []Finding {
 	if r.TargetID != "" {
 		retry += " --to " + r.TargetID
 	}
-	return []Finding{{
-		Code: CodeRollbackFailed, DeploymentID: r.DeploymentID,
-		Message: fmt.Sprintf("the rollback failed at %s, and %s is still served: %s", utc(r.At), r.DeploymentID, r.Cause),
-		Remedy:  "revert the commit in Git, or correct the cause and try again: " + retry + " --reason WHY",
+	return []health.Finding{{
+		Code: health.RollbackFailed.Code, DeploymentID: r.DeploymentID,
+		Message: fmt.Sprintf("the rollback failed at %s, and %s is still served: %s",
+			health.UTC(r.At), r.DeploymentID, r.Cause),
+		Remedy: "revert the commit in Git, or correct the cause and try again: " + retry + " --reason WHY",
 	}}
 }
 
-func reexposedData(e Environment) []Finding {
+func reexposedData(e Environment) []health.Finding {
 	if e.GetReexposed() == "" {
 		return nil
 	}
-	return []Finding{{
-		Code:    CodeDataReexposed,
-		Message: "an automatic rollback made withdrawn data visible again: " + e.GetReexposed(),
-		Remedy:  "commit the withdrawal without the change that failed, or correct the cause and retry the deployment",
-	}}
+	return []health.Finding{health.DataReexposed.With(e.GetReexposed())}
 }
 
 // waitingRevert points out that a rollback is quicker than a `git revert` that waits for approval.
-func waitingRevert(e Environment) []Finding {
+func waitingRevert(e Environment) []health.Finding {
 	target := e.RollbackTarget
 	if target == nil {
 		return nil
 	}
 	for _, d := range e.GetWaiting() {
 		if d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL && d.GetDigest() == target.Digest {
-			return []Finding{{
-				Code: CodeRollbackAvailable, DeploymentID: d.GetId(), Informational: true,
-				Message: fmt.Sprintf("commit %s restores the previous version, and is waiting for approval", short(d.GetCommit())),
-				Remedy:  fmt.Sprintf("a rollback needs none: honua deployment rollback -e %s --to %s --reason WHY", e.GetName(), target.DeploymentID),
-			}}
+			f := health.RollbackAvailable.With(short(d.GetCommit()), e.GetName(), target.DeploymentID)
+			f.DeploymentID = d.GetId()
+			return []health.Finding{f}
 		}
 	}
 	return nil

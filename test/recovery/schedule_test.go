@@ -150,7 +150,7 @@ func TestFailingBackupIsShown(t *testing.T) {
 	n := c.Nodes[0]
 	harness.Eventually(t, harness.StartWithin, func() error {
 		out := c.CLI("cluster", "status").Expect(t, 0).Out
-		if !strings.Contains(out, "! node1: its backups to "+blocked) || !strings.Contains(out, "there is none yet") {
+		if !strings.Contains(out, "! node1: the newest scheduled backup to "+blocked) || !strings.Contains(out, "there is none yet") {
 			return errors.New(out)
 		}
 		return nil

@@ -111,9 +111,6 @@ func NoticeOf(file string, leaf *x509.Certificate, now time.Time) string {
 	return ""
 }
 
-// NoticeRemedy is what to do after a Notice.
-const NoticeRemedy = "run honua tls renew and install the node's archive, or renew it with your own CA; nothing has to be restarted"
-
 // Unusable says why the files on disk were rejected, so that a restart would lose the ones in use. It is empty if the
 // files on disk are in use.
 func (s *Source) Unusable() string {
@@ -125,9 +122,6 @@ func (s *Source) Unusable() string {
 	}
 	return "the node could not restart with the certificate files on its disk (" + s.failed + ")"
 }
-
-// UnusableRemedy is what to do about Unusable files.
-const UnusableRemedy = "install a valid certificate together with its key, or restore the previous files; honua tls renew keeps the key"
 
 // Valid reports whether the certificate in use is valid now, or there is none.
 func (s *Source) Valid() bool {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
@@ -81,7 +82,7 @@ func (srv *Server) refused() string {
 	if srv.nodeFiles == nil || srv.nodeFiles.Valid() {
 		return ""
 	}
-	return srv.nodeFiles.Notice() + "; " + tlsfiles.NoticeRemedy
+	return health.CertificateExpires.With(srv.nodeFiles.Notice()).String()
 }
 
 // certificateInterval is how often the log has the notices of the certificates.
@@ -93,7 +94,7 @@ func (srv *Server) watchCertificates(ctx context.Context) error {
 		pause := certificateInterval
 		for _, opened := range srv.tls {
 			if notice := opened.source.Notice(); notice != "" {
-				srv.component("tls").WarnContext(ctx, notice, "remedy", tlsfiles.NoticeRemedy)
+				srv.component("tls").WarnContext(ctx, notice, "remedy", health.CertificateExpires.Remedy)
 			}
 			if left := time.Until(opened.source.NotAfter()); left > 0 {
 				pause = min(pause, left+time.Second)
