@@ -79,9 +79,9 @@ func (p *pipeline) flush() error {
 
 func (p *pipeline) Begin(schema reader.Schema) error { return cmp.Or(p.flush(), p.sink.Begin(schema)) }
 
-func (p *pipeline) Warn(message string) {
+func (p *pipeline) Warn(warning reader.Warning) {
 	if p.flush() == nil {
-		p.sink.Warn(message)
+		p.sink.Warn(warning)
 	}
 }
 

@@ -15,6 +15,9 @@ type Finding struct {
 	Warning bool   // it is shown, but does not prevent anything
 	// Redacted must be set if Message quotes values, ids or positions of features. It says the same without them.
 	Redacted string
+	// Topic and Count are those of a catalog.Problem. A warning about a data file needs a Topic, or it is always new.
+	Topic string `json:",omitempty"`
+	Count int    `json:",omitempty"`
 }
 
 // Codes of the problems that live checks find.
@@ -78,7 +81,7 @@ func ProblemAt(f Finding, definition *catalog.Layer, service, layer int) catalog
 		severity = catalog.Warning
 	}
 	return catalog.Problem{
-		Position: definition.Pos, Field: field, Code: f.Code, Severity: severity,
+		Position: definition.Pos, Field: field, Code: f.Code, Severity: severity, Topic: f.Topic, Count: f.Count,
 		Message: fmt.Sprintf("layer %q, data source %q: %s", definition.ID, definition.DataSource, ForLayer(f.Message, definition.ID)),
 	}
 }

@@ -4,7 +4,6 @@ package planning
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
@@ -21,7 +20,7 @@ type Version struct {
 	// PolicyFile is the policy file of the commit, with the entries of all environments. It is nil if it is not known.
 	PolicyFile *policy.Document
 	// Warnings are those about the configuration files.
-	Warnings []string
+	Warnings []catalog.Problem
 	// Exposures are the result of catalog.Model.Exposures. A plan has only those that the earlier version lacks.
 	Exposures []catalog.Problem
 	// Dialect is that of its bundle, if it has one.
@@ -92,33 +91,19 @@ func Promotion(r Request) (catalog.Plan, []catalog.Problem) {
 // complete adds the commits, the warnings, the columns of filters and the data to the difference of the configurations.
 func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catalog.Plan, []catalog.Problem) {
 	plan.FromCommit, plan.ToCommit = r.Before.Commit, r.After.Commit
-	for _, problem := range catalog.NewProblems(r.After.Exposures, r.Before.Exposures) { // first, because lists are truncated
-		plan.Warnings = append(plan.Warnings, problem.Error())
-	}
-	plan.Warnings = append(plan.Warnings, r.After.Warnings...)
+	addWarnings(&plan, catalog.NewProblems(r.After.Exposures, r.Before.Exposures), nil) // first, because lists are truncated
+	addWarnings(&plan, r.After.Warnings, r.Before.Warnings)
 	plan.Migrations = catalog.MigrationsWithData(r.Before.Model, r.After.Model, cql.PropertyNames, changes)
-	if r.Compare == nil {
-		separateWarnings(&plan, r.Before.Warnings)
-		return plan, nil
+	if r.Compare != nil {
+		policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes) // a commit cannot relax the policy for itself
+		r.applySignRules(changes)
+		plan.AddData(changes)
 	}
-	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes) // a commit cannot relax the policy for itself
-	r.applySignRules(changes)
-	plan.AddData(changes)
 	var errs []catalog.Problem
-	earlier := slices.Clone(r.Before.Warnings)
 	for _, change := range changes {
-		for _, problem := range change.EarlierProblems {
-			earlier = append(earlier, problem.Error())
-		}
-		for _, problem := range change.Problems {
-			if problem.Severity == catalog.Error {
-				errs = append(errs, problem)
-			} else {
-				plan.Warnings = append(plan.Warnings, problem.Error())
-			}
-		}
+		errs = append(errs, addDataWarnings(&plan, change)...)
 	}
-	separateWarnings(&plan, earlier)
+	plan.Warnings = append(plan.NewWarnings(), plan.ExistingWarnings...) // truncation should not drop the new ones
 	return plan, errs
 }
 

@@ -153,7 +153,7 @@ func TestRiskOfAPolicyChange(t *testing.T) {
 func TestPlansHaveOnlyNewExposuresAndErrors(t *testing.T) {
 	old, added := catalog.Problem{Message: "old", Severity: catalog.Warning}, catalog.Problem{Message: "new", Severity: catalog.Warning}
 	version := func(problems ...catalog.Problem) Version {
-		return Version{Model: &catalog.Model{Ineffective: problems}, Exposures: problems, Warnings: []string{"other"}}
+		return Version{Model: &catalog.Model{Ineffective: problems}, Exposures: problems, Warnings: []catalog.Problem{{Message: "other"}}}
 	}
 	plan, errs := Make(Request{Environment: "production", Before: version(old), After: version(old, added)})
 	if !slices.Equal(plan.Warnings, []string{"new", "other"}) || len(errs) != 1 || errs[0].Message != "new" {

@@ -1,55 +1,66 @@
 package planning
 
 import (
+	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// Indexes store their warnings as text, so text is all that two versions have in common. It decides only under which
-// heading a warning is shown, and one that is not recognized counts as new.
-var (
-	// warningPosition matches the numbers that change when lines are inserted above.
-	warningPosition = lazyregexp.New(`:\d+:\d+|\[\d+\]|\b(line|row|record) \d+`)
-	// warningCount matches the number of occurrences that a warning does not list.
-	warningCount = lazyregexp.New(` and (\d+) more| \((\d+) of them\)`)
-)
+// warningKind is what a warning has in common with the same warning of another version, in which lines, list items and
+// rows may have moved.
+type warningKind struct {
+	severity                 catalog.Severity
+	code, topic, file, field string
+}
 
-// separateWarnings sets the existing warnings of a plan, and moves them behind the new ones, because lists are truncated.
-func separateWarnings(plan *catalog.Plan, earlier []string) {
-	if len(plan.Warnings) == 0 {
-		return
-	}
-	growth := map[string]int{}
-	for _, warning := range earlier {
-		growth[topicOf(warning)] -= weightOf(warning)
-	}
-	for _, warning := range plan.Warnings {
-		growth[topicOf(warning)] += weightOf(warning)
-	}
-	for _, warning := range plan.Warnings {
-		if growth[topicOf(warning)] <= 0 {
-			plan.ExistingWarnings = append(plan.ExistingWarnings, warning)
+func kindOf(p catalog.Problem) warningKind {
+	return warningKind{severity: p.Severity, code: p.Code, topic: p.Topic, file: p.File, field: withoutIndexes(p.Field)}
+}
+
+// withoutIndexes turns the path layers[2].srid into layers[].srid.
+func withoutIndexes(path string) string {
+	parts := strings.Split(path, "[")
+	for i, part := range parts {
+		index, rest, _ := strings.Cut(part, "]")
+		if _, err := strconv.Atoi(index); err == nil {
+			parts[i] = "]" + rest
 		}
 	}
-	plan.Warnings = append(plan.NewWarnings(), plan.ExistingWarnings...)
+	return strings.Join(parts, "[")
 }
 
-// topicOf returns the first clause of a warning, without positions and counts.
-func topicOf(warning string) string {
-	first, _, _ := strings.Cut(warning, "; ")
-	return warningPosition().ReplaceAllString(warningCount().ReplaceAllString(first, ""), "")
-}
-
-// weightOf grows with the occurrences that a warning lists or counts.
-func weightOf(warning string) int {
-	weight := 1 + strings.Count(warning, "; ")
-	for _, match := range warningCount().FindAllStringSubmatch(warning, -1) {
-		count, _ := strconv.ParseInt(match[1]+match[2], 10, 32) // it saturates
-		weight += int(count)
+// addWarnings adds warnings to a plan. Those whose kind occurs no more often than among the earlier ones are existing
+// warnings too. A warning without a code is always new.
+func addWarnings(plan *catalog.Plan, warnings, earlier []catalog.Problem) {
+	growth := map[warningKind]int{}
+	for _, p := range earlier {
+		growth[kindOf(p)] -= max(1, p.Count)
 	}
-	return weight
+	for _, p := range warnings {
+		growth[kindOf(p)] += max(1, p.Count)
+	}
+	for _, p := range warnings {
+		plan.Warnings = append(plan.Warnings, p.Error())
+		if p.Code != "" && growth[kindOf(p)] <= 0 {
+			plan.ExistingWarnings = append(plan.ExistingWarnings, p.Error())
+		}
+	}
+}
+
+// addDataWarnings adds the warnings about the data of a layer, and returns its errors.
+func addDataWarnings(plan *catalog.Plan, change catalog.LayerData) (errs []catalog.Problem) {
+	var warnings []catalog.Problem
+	for _, p := range change.Problems {
+		if p.Severity == catalog.Error {
+			errs = append(errs, p)
+		} else {
+			warnings = append(warnings, p)
+		}
+	}
+	// Indexes of earlier builds have warnings without a topic. Those cannot be told apart, so they match nothing.
+	earlier := slices.DeleteFunc(slices.Clone(change.EarlierProblems), func(p catalog.Problem) bool { return p.Topic == "" })
+	addWarnings(plan, warnings, earlier)
+	return errs
 }

@@ -3,15 +3,70 @@ package planning
 import (
 	"slices"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-func TestConfigurationWarningStaysOldWhenItsLineMoves(t *testing.T) {
-	const moved, added = "a.yaml:9:5: layers[2].colour: is unknown", "b.yaml:3:5: layers[0].colour: is unknown"
-	plan, _ := Make(Request{
-		Before: Version{Warnings: []string{"a.yaml:3:5: layers[0].colour: is unknown"}},
-		After:  Version{Warnings: []string{moved, added}},
-	})
-	if !slices.Equal(plan.Warnings, []string{added, moved}) || !slices.Equal(plan.ExistingWarnings, []string{moved}) {
+func TestConfigurationWarningsAreComparedByCodeAndField(t *testing.T) {
+	unknown := func(file string, line int, field string) catalog.Problem {
+		return catalog.Problem{
+			Position: catalog.Position{File: file, Line: line, Column: 5}, Field: field,
+			Severity: catalog.Warning, Code: catalog.CodeUnknownProperty, Message: "is unknown",
+		}
+	}
+	earlier := unknown("a.yaml", 3, "layers[0].colour")
+	reworded := earlier
+	reworded.Message = "has no meaning; remove it"
+	otherCode := earlier
+	otherCode.Code = catalog.CodeNoEffect
+	uncoded := catalog.Problem{Message: "some text"}
+	quotedKey := unknown("a.yaml", 4, `layers[0]["my key"]`)
+
+	for name, test := range map[string]struct {
+		warnings []catalog.Problem
+		existing bool
+	}{
+		"it has moved":       {[]catalog.Problem{unknown("a.yaml", 9, "layers[12].colour")}, true},
+		"it is reworded":     {[]catalog.Problem{reworded}, true},
+		"it occurs twice":    {[]catalog.Problem{earlier, unknown("a.yaml", 9, "layers[1].colour")}, false},
+		"another file":       {[]catalog.Problem{unknown("b.yaml", 3, "layers[0].colour")}, false},
+		"another key":        {[]catalog.Problem{unknown("a.yaml", 3, "layers[0].shade")}, false},
+		"another quoted key": {[]catalog.Problem{unknown("a.yaml", 4, `layers[0]["our key"]`)}, false},
+		"another code":       {[]catalog.Problem{otherCode}, false},
+		"no code":            {[]catalog.Problem{uncoded}, false},
+	} {
+		plan, _ := Make(Request{
+			Before: Version{Warnings: []catalog.Problem{earlier, uncoded, quotedKey}},
+			After:  Version{Warnings: test.warnings},
+		})
+		if len(plan.Warnings) != len(test.warnings) || (len(plan.ExistingWarnings) > 0) != test.existing {
+			t.Errorf("%s: the warnings are %q, of which %q exist", name, plan.Warnings, plan.ExistingWarnings)
+		}
+	}
+}
+
+func TestDataWarningsAreComparedByLayerTopicAndCount(t *testing.T) {
+	layer := func(name, earlierTopic string, earlierCount int, topic string, count int) catalog.LayerData {
+		warning := func(topic string, count int) []catalog.Problem {
+			return []catalog.Problem{{Severity: catalog.Warning, Code: "source_data", Topic: topic, Count: count, Message: name}}
+		}
+		return catalog.LayerData{
+			Layer: &catalog.Layer{ID: name}, SameData: true,
+			EarlierProblems: warning(earlierTopic, earlierCount), Problems: warning(topic, count),
+		}
+	}
+	plan, _ := Make(Request{Compare: func(_, _ *catalog.Model) []catalog.LayerData {
+		return []catalog.LayerData{
+			layer("as many", "short_row", 3, "short_row", 3),
+			layer("fewer", "short_row", 9, "short_row", 1),
+			layer("more", "short_row", 3, "short_row", 4),
+			layer("another topic", "short_row", 3, "no_position", 1),
+			layer("after an old index", "", 0, "short_row", 1),
+			layer("two old indexes", "", 0, "", 0),
+		}
+	}})
+	want := []string{"more", "another topic", "after an old index", "two old indexes", "as many", "fewer"}
+	if !slices.Equal(plan.Warnings, want) || !slices.Equal(plan.ExistingWarnings, want[4:]) {
 		t.Errorf("the warnings are %q, of which %q exist", plan.Warnings, plan.ExistingWarnings)
 	}
 }

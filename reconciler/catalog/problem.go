@@ -24,6 +24,10 @@ type Problem struct {
 	Message  string // what is wrong and what would be right; never a connection string
 	Severity Severity
 	Code     string // one of the Code constants
+	// Topic distinguishes warnings with the same Code and Field, and Count is the number of occurrences that a warning
+	// stands for, where 0 means one. Plans compare them to find the warnings that are new or worse.
+	Topic string `json:",omitempty"`
+	Count int    `json:",omitempty"`
 }
 
 // Error prints `file:line:col: field: message`, without what is not known.

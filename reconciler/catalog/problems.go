@@ -74,7 +74,7 @@ func (p *problems) sorted() []Problem {
 	for severity, count := range p.counts {
 		if count > maxProblems {
 			p.list = append(p.list, Problem{
-				Severity: Severity(severity), Code: CodeMore,
+				Severity: Severity(severity), Code: CodeMore, Count: count - maxProblems,
 				Message: fmt.Sprintf("%d more problems of severity %s are not shown", count-maxProblems, Severity(severity)),
 			})
 		}

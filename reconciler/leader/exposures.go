@@ -33,8 +33,9 @@ func (w *BranchWatcher) exposures(state *fsm.State, before, after *catalog.Model
 
 // warnFirst prepends warnings, so that existing ones cannot cause them to be truncated at maxWarnings.
 func (c *Candidate) warnFirst(problems []catalog.Problem) {
-	others := c.Warnings
+	others := c.warnings
+	c.warnings = nil
 	c.Warnings = nil
 	c.warn(problems)
-	c.Warnings = append(c.Warnings, others...)
+	c.addWarnings(others...)
 }

@@ -70,14 +70,16 @@ func (x *Index) checkIDs(column string) []geo.Finding {
 	if column != "" {
 		place = strconv.Quote(column)
 	}
-	finding := geo.Finding{Field: "idColumn", Code: geo.CodeID, Warning: index.given}
+	finding := geo.Finding{Field: "idColumn", Code: geo.CodeID, Warning: index.given, Count: index.made}
 	want := "; expected an id in every feature"
 	if index.given {
 		want = fmt.Sprintf("; features without an id of their own get their place in the file instead (%d of them), and pages continue by offsets", index.made)
 	}
 	if index.missing > 0 {
+		finding.Topic = "missing_id " + column
 		finding.Message = fmt.Sprintf("%s has no string or number in %s%s", x.describeFeature(index.missing-1), place, want)
 	} else {
+		finding.Topic = "duplicate_id " + column
 		finding.Message = fmt.Sprintf("%s has the same %s as another feature%s", x.describeFeature(index.duplicate-1), place, want)
 	}
 	return []geo.Finding{finding}
@@ -97,18 +99,27 @@ func (x *Index) Misplaced() []geo.Finding {
 // Warnings returns what was wrong in the files, whichever layer reads them.
 func (x *Index) Warnings() []geo.Finding {
 	var findings []geo.Finding
-	add := func(code, heading string, n notes) {
+	add := func(topic, heading string, n notes) {
 		if n.Count > 0 {
-			findings = append(findings, geo.Finding{Code: code, Warning: true, Message: heading + n.String()})
+			findings = append(findings, geo.Finding{
+				Code: geo.CodeFeature, Warning: true, Topic: topic, Count: n.Count, Message: heading + n.String(),
+			})
 		}
 	}
-	add(geo.CodeFeature, "features are served without a part that is wrong: ", x.meta.Flaws)
-	add(geo.CodeFeature, "geometries were repaired: ", x.meta.Repairs)
-	for _, text := range x.meta.Remarks.First {
-		findings = append(findings, geo.Finding{Code: geo.CodeData, Warning: true, Message: text})
+	add("flawed", "features are served without a part that is wrong: ", x.meta.Flaws)
+	add("repaired", "geometries were repaired: ", x.meta.Repairs)
+	for i, text := range x.meta.Remarks.First {
+		finding := geo.Finding{Code: geo.CodeData, Warning: true, Message: text}
+		if i < len(x.meta.RemarkTopics) {
+			finding.Topic = x.meta.RemarkTopics[i].Topic
+			finding.Count = x.meta.RemarkTopics[i].Count
+		}
+		findings = append(findings, finding)
 	}
 	if more := x.meta.Remarks.Count - len(x.meta.Remarks.First); more > 0 {
-		findings[len(findings)-1].Message += fmt.Sprintf("; and %d more warnings", more)
+		last := &findings[len(findings)-1]
+		last.Message += fmt.Sprintf("; and %d more warnings", more)
+		last.Count = max(1, last.Count) + more
 	}
 	return findings
 }
@@ -128,6 +139,7 @@ func (x *Index) checkProperty(layer *catalog.Layer, index int) []geo.Finding {
 	case found == nil:
 		findings := finding("name", fmt.Sprintf("no feature has a property %q%s", p.Name, x.caseHint(p.Name)))
 		findings[0].Warning = x.meta.Schemaless && !dependsOn(layer, p.Name)
+		findings[0].Topic = "absent " + p.Name
 		return findings
 	}
 	values := *found

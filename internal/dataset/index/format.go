@@ -24,8 +24,8 @@ import (
 // Arrays are used where they lie, so they are aligned and in the byte order of the machine. On a machine with another
 // order the trailer does not fit, and the index is built again.
 
-// Version changes with the layout, and whenever the same input gives another index. Indexes of another version are built
-// again, for which the layers of a starting node have to wait.
+// Version changes with the layout, and whenever the same input gives another index, apart from optional metadata.
+// Indexes of another version are built again, for which the layers of a starting node have to wait.
 const Version = 1
 
 const (
@@ -64,6 +64,8 @@ type metadata struct {
 	Incomplete              bool
 	Positions               []geo.Finding // findings about coordinates that do not fit the CRS
 	Flaws, Repairs, Remarks notes
+	// RemarkTopics classifies each of Remarks.First. An index of an earlier build has none.
+	RemarkTopics []remarkTopic `json:",omitempty"`
 
 	// These are set from format.DialectDefects on.
 	Defects    *defectTable `json:",omitempty"`
@@ -71,6 +73,12 @@ type metadata struct {
 
 	Blocks, Levels        []span
 	IDs, Placeless, Items span
+}
+
+// remarkTopic has the fields of a geo.Finding with the same names.
+type remarkTopic struct {
+	Topic string
+	Count int
 }
 
 // origin is one of several files, with the first feature that comes from it.

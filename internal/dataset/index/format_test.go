@@ -3,9 +3,13 @@ package index
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"hash/crc32"
+	"slices"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 func TestIndexOfAnotherVersionOrWithAFlippedBit(t *testing.T) {
@@ -21,6 +25,26 @@ func TestIndexOfAnotherVersionOrWithAFlippedBit(t *testing.T) {
 		file[0] ^= test.flip
 		if _, err := readMetadata(bytes.NewReader(file), int64(len(file))); !errors.Is(err, test.want) {
 			t.Errorf("%+v: %v", test, err)
+		}
+	}
+}
+
+func TestStoredRemarksAreShownWithAndWithoutTopics(t *testing.T) {
+	const remarks = `"Remarks": {"First": ["line 3 and 4 more: no position"], "Count": 1}`
+	untyped := geo.Finding{Code: geo.CodeData, Warning: true, Message: "line 3 and 4 more: no position"}
+	typed := untyped
+	typed.Topic = "no_position"
+	typed.Count = 5
+	for stored, want := range map[string]geo.Finding{
+		`{` + remarks + `}`: untyped,
+		`{` + remarks + `, "RemarkTopics": [{"Topic": "no_position", "Count": 5}]}`: typed,
+	} {
+		var x Index
+		if err := json.Unmarshal([]byte(stored), &x.meta); err != nil {
+			t.Fatal(err)
+		}
+		if got := x.Warnings(); !slices.Equal(got, []geo.Finding{want}) {
+			t.Errorf("%s: got %+v, want %+v", stored, got, want)
 		}
 	}
 }

@@ -212,21 +212,26 @@ func (s *system) auditFindings(rules projection.Rules) []geo.Finding {
 		return []geo.Finding{{Field: "srid", Code: geo.CodeSRID, Message: s.file + message}}
 	}
 	a, findings := s.audit, s.findings(true)
-	warn := func(format string, args ...any) {
-		findings = append(findings, geo.Finding{Field: "srid", Code: geo.CodeSRID, Warning: true, Message: s.file + fmt.Sprintf(format, args...)})
+	warn := func(topic string, count int, format string, args ...any) {
+		findings = append(findings, geo.Finding{
+			Field: "srid", Code: geo.CodeSRID, Warning: true, Topic: s.file + topic, Count: count,
+			Message: s.file + fmt.Sprintf(format, args...),
+		})
 	}
 	if len(findings) > 0 && findings[0].Warning && s.degrees == s.read {
 		findings[0].Message += "; if they are, " + s.assignAdvice(geo.WGS84)
 	}
 	if a.warning != "" {
-		warn("%s", a.warning)
+		warn("unknown_crs "+s.name, 0, "%s", a.warning)
 	}
 	if a.bordering > 0 {
-		warn("%d of %d features lie just outside the area for which the transformation of the datum %q is defined, so their positions may be less accurate",
+		warn("outside_area", a.bordering,
+			"%d of %d features lie just outside the area for which the transformation of the datum %q is defined, so their positions may be less accurate",
 			a.bordering, s.placed, s.known.Datum())
 	}
 	if a.accuracy > promisedAccuracy {
-		warn("without a grid, the datum %q is transformed with an accuracy of only %g m; for a better one, install PROJ's grids, %s",
+		warn("low_accuracy "+s.known.Datum(), 0,
+			"without a grid, the datum %q is transformed with an accuracy of only %g m; for a better one, install PROJ's grids, %s",
 			s.known.Datum(), a.accuracy, s.convertAdvice())
 	}
 	return findings

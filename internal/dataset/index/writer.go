@@ -111,12 +111,18 @@ func (w *Writer) Begin(schema reader.Schema) error {
 }
 
 // Warn implements reader.Sink.
-func (w *Writer) Warn(message string) { w.remark(w.inFile(message)) }
+func (w *Writer) Warn(warning reader.Warning) {
+	topic := remarkTopic{Topic: w.inFile(warning.Code + " " + warning.Column), Count: warning.Count}
+	w.remark(topic, w.inFile(warning.Message))
+}
 
 // Incomplete implements reader.Sink.
 func (w *Writer) Incomplete() {
 	if !w.meta.Incomplete {
-		w.Warn("the export says that it is incomplete: its server returned only a part of the features")
+		w.Warn(reader.Warning{
+			Code:    "incomplete",
+			Message: "the export says that it is incomplete: its server returned only a part of the features",
+		})
 	}
 	w.meta.Incomplete = true
 }
@@ -128,11 +134,12 @@ func (w *Writer) inFile(message string) string {
 	return message
 }
 
-func (w *Writer) remark(message string) {
+func (w *Writer) remark(topic remarkTopic, message string) {
 	const shown = 10
 	w.meta.Remarks.Count++
 	if w.meta.Remarks.Count <= shown {
 		w.meta.Remarks.First = append(w.meta.Remarks.First, message)
+		w.meta.RemarkTopics = append(w.meta.RemarkTopics, topic)
 	}
 }
 
@@ -264,7 +271,7 @@ func (w *Writer) Close() error {
 	if slices.ContainsFunc(m.Positions, func(f geo.Finding) bool { return !f.Warning }) && w.repairs {
 		m.Flaws = notes{} // they follow from the error, and nothing is served
 	} else if m.Extent == nil && m.Count > 0 && w.repairs {
-		w.remark("no feature has a geometry, so maps of the layer are empty")
+		w.remark(remarkTopic{Topic: "no_geometries"}, "no feature has a geometry, so maps of the layer are empty")
 	}
 	w.endBlock()
 	slices.Sort(w.ids.keys)

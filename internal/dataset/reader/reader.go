@@ -66,12 +66,24 @@ type Sink interface {
 	Begin(Schema) error
 	// Add takes the next feature, and keeps none of its memory. It fails when the context of the import has ended.
 	Add(*Feature) error
-	// Warn reports something about the whole file. Plans store the message, so it holds no value of a feature.
-	Warn(message string)
+	// Warn reports something about the whole file.
+	Warn(Warning)
 	// Incomplete reports that the file says that it lacks features.
 	Incomplete()
 	// Skip reports a line that is left out, although it may be a damaged row.
 	Skip(line int)
+}
+
+// Warning is something about a whole file that deserves a look.
+type Warning struct {
+	// Code identifies the kind of warning. Indexes store it, so it outlives a release.
+	Code string
+	// Column is the column that the warning is about, if there is one.
+	Column string
+	// Count is the number of rows that it is about, if it counts them.
+	Count int
+	// Message holds no value of a feature, because plans store it.
+	Message string
 }
 
 // Schema describes the features of a file.

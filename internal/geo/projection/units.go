@@ -17,9 +17,12 @@ func CheckUnits(srid int, system *System, read, degrees int, example string) []g
 	switch {
 	case (inDegrees || geo.IsInDegrees(srid)) && degrees < read:
 		finding.Warning = 2*(read-degrees) <= read // the others are served
+		finding.Topic = "not_degrees"
+		finding.Count = read - degrees
 		rest = fmt.Sprintf("; expected longitude and latitude (%d of %d features that were read are elsewhere)", read-degrees, read)
 	case system != nil && !geographic && degrees == read && read > 0:
 		finding.Warning = true
+		finding.Topic = "looks_like_degrees"
 		rest = fmt.Sprintf(", and only such positions; EPSG:%d has metres or feet, but these look like degrees", srid)
 	default:
 		return nil

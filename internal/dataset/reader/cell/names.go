@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -22,7 +23,7 @@ func Name(written string) string {
 
 // Names returns a name for each column that a layer can list. A column without one is called by its number, as GDAL does.
 // A name that is repeated, in any case, gets a number too.
-func Names(written []string, warn func(string)) ([]string, error) {
+func Names(written []string, warn func(reader.Warning)) ([]string, error) {
 	if len(written) > MaxColumns {
 		return nil, fmt.Errorf("it has %d columns; the limit is %d", len(written), MaxColumns)
 	}
@@ -43,7 +44,10 @@ func Names(written []string, warn func(string)) ([]string, error) {
 				names[i] = name + "_" + strconv.Itoa(repeats[folded]+1)
 			}
 			owner[strings.ToLower(names[i])] = i + 1
-			warn(fmt.Sprintf("two columns are called %.64q; the later one is read as %.70q", name, names[i]))
+			warn(reader.Warning{
+				Code: "duplicate_column", Column: names[i],
+				Message: fmt.Sprintf("two columns are called %.64q; the later one is read as %.70q", name, names[i]),
+			})
 		}
 		if !catalog.ValidColumn(names[i]) {
 			return nil, fmt.Errorf("the name of column %d is longer than 256 bytes", i+1)

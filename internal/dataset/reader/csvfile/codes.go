@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 )
 
@@ -49,12 +50,16 @@ func (t *table) protectCodes(ctx context.Context, properties []*column) error {
 func isNumeric(kind string) bool { return kind == "integer" || kind == "number" }
 
 // textWarning says why a column that looks numeric is a string.
-func textWarning(line int, name string, strict bool) string {
+func textWarning(line int, name string, strict bool) reader.Warning {
 	advice := "give it the type integer or number in properties"
 	if strict {
 		advice = "export them without separators of thousands, or declare its type in a .csvt file"
 	}
-	return fmt.Sprintf("line %d: column %q is read as text, because the separators between its digits can mean several things; if it has numbers, %s", line, name, advice)
+	return reader.Warning{
+		Code: "read_as_text", Column: name,
+		Message: fmt.Sprintf("line %d: column %q is read as text, because the separators between its digits can mean "+
+			"several things; if it has numbers, %s", line, name, advice),
+	}
 }
 
 // misfit returns the error for a value that does not have the stated type of its column.

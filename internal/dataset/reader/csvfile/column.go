@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 )
 
@@ -88,7 +89,7 @@ func (c *column) observe(text []byte, line int) {
 
 // decide sets the type and the decimal mark. fileMark is that of the file, or 0 if it does not show. What may be no number stays
 // text, which loses nothing: "101,102" can be two bus routes.
-func (c *column) decide(fileMark, delimiter byte, strict bool, warn func(string)) error {
+func (c *column) decide(fileMark, delimiter byte, strict bool, warn func(reader.Warning)) error {
 	chosen := c.point
 	c.mark = '.'
 	fileSaysComma := c.point.fits() && c.comma.fits() && fileMark == ','

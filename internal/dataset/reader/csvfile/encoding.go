@@ -8,6 +8,7 @@ import (
 	"io"
 	"unicode/utf8"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
@@ -32,7 +33,10 @@ func (t *table) findEncoding() error {
 		declared, t.offset = charset.UTF16BE, 2
 	case t.in.StrictImport() && isUTF16(declared) && !bytes.Contains(start, []byte{0}): // delimiters and digits would have zeros
 		declared = ""
-		t.out.Warn("the text is not UTF-16, as encoding says; its encoding is detected")
+		t.out.Warn(reader.Warning{
+			Code:    "not_utf16",
+			Message: "the text is not UTF-16, as encoding says; its encoding is detected",
+		})
 	case declared == "" && bytes.Count(start, []byte{0}) > n/4:
 		declared = []string{charset.UTF16BE, charset.UTF16LE}[bytes.IndexByte(start, 0)%2]
 	}
@@ -46,7 +50,7 @@ func (t *table) findEncoding() error {
 		return fmt.Errorf("line %d is not UTF-8; %s", line, charset.Hint)
 	}
 	if warning != "" {
-		t.out.Warn(warning)
+		t.out.Warn(reader.Warning{Code: "encoding_guessed", Message: warning})
 	}
 	t.charset = chosen
 	guessed := declared == "" && chosen.Name != charset.UTF8

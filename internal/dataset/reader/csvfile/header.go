@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
@@ -54,7 +55,10 @@ func (t *table) findHeader() error {
 		return cmp.Or(failure, errors.New("it is empty"))
 	}
 	if t.above > 0 {
-		t.out.Warn(fmt.Sprintf("the names of the columns are in line %d; what stands above it is left out", t.line))
+		t.out.Warn(reader.Warning{
+			Code:    "preamble",
+			Message: fmt.Sprintf("the names of the columns are in line %d; what stands above it is left out", t.line),
+		})
 	}
 	if t.in.Delimiter == "" {
 		t.detected["delimiter"] = string(t.delimiter)

@@ -48,7 +48,10 @@ func (t *table) findLocation(names, declared []string) error {
 		if t.rank(found[0]) == t.rank(found[1]) {
 			return fmt.Errorf("line %d: the geometry can be in %s, or in %s; %s", t.line, first, second, options)
 		}
-		t.out.Warn(fmt.Sprintf("the geometry is read from %s, not from %s; to choose, %s", first, second, options))
+		t.out.Warn(reader.Warning{
+			Code: "several_geometries", Column: first,
+			Message: fmt.Sprintf("the geometry is read from %s, not from %s; to choose, %s", first, second, options),
+		})
 	}
 	t.at = found[0]
 	if t.at.pair {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
@@ -94,8 +95,16 @@ func (t *table) explainPair(name string) {
 	switch {
 	case named:
 	case eastFirst:
-		t.out.Warn("column " + cell.List([]string{name}) + " is read as easting and northing; if the northing comes first, rename it to northing_easting")
+		t.out.Warn(reader.Warning{
+			Code: "easting_first", Column: name,
+			Message: "column " + cell.List([]string{name}) +
+				" is read as easting and northing; if the northing comes first, rename it to northing_easting",
+		})
 	default:
-		t.out.Warn("column " + cell.List([]string{name}) + " is read as latitude and longitude; if the longitude comes first, rename it to lon_lat")
+		t.out.Warn(reader.Warning{
+			Code: "latitude_first", Column: name,
+			Message: "column " + cell.List([]string{name}) +
+				" is read as latitude and longitude; if the longitude comes first, rename it to lon_lat",
+		})
 	}
 }

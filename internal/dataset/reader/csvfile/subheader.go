@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
@@ -34,7 +35,10 @@ func (t *table) skipSubheaders() {
 	}
 	for i := 0; i < min(len(rows), maxSubheaders) && t.isSubheader(rows[i], rows[i+1:]); i++ {
 		t.headerEnd = lines[i]
-		t.out.Warn(fmt.Sprintf("line %d is left out, because it has units or tags, and is no feature", lines[i]))
+		t.out.Warn(reader.Warning{
+			Code:    "subheader",
+			Message: fmt.Sprintf("line %d is left out, because it has units or tags, and is no feature", lines[i]),
+		})
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
@@ -69,13 +70,13 @@ func (t *table) survey(ctx context.Context) error {
 	case 2*s.outside.count > s.located.count:
 		return fmt.Errorf("line %d: the numbers in %s are not degrees; set srid (--srid) to the EPSG code of their CRS", s.outside.line, t.at.describe(t.names))
 	}
-	t.warn(odd.notes, "left out, because there is only one cell, as in a note")
-	t.warn(total, "the last row looks like a sum, and is served as a feature; delete it if it is none")
-	t.warn(odd.short, "fewer cells than columns; the last columns have no value")
+	t.warn("note_row", odd.notes, "left out, because there is only one cell, as in a note")
+	t.warn("total_row", total, "the last row looks like a sum, and is served as a feature; delete it if it is none")
+	t.warn("short_row", odd.short, "fewer cells than columns; the last columns have no value")
 	if t.in.Dialect >= format.DialectDefects {
-		t.warn(odd.long, "more cells than columns; the values may be in the wrong columns")
+		t.warn("long_row", odd.long, "more cells than columns; the values may be in the wrong columns")
 	}
-	t.warn(s.missing, "no position; served without a geometry")
+	t.warn("no_position", s.missing, "no position; served without a geometry")
 	return t.findMark(s.commas)
 }
 
@@ -88,9 +89,9 @@ func isTotal(first []byte) bool {
 	return false
 }
 
-func (t *table) warn(rows tally, what string) {
+func (t *table) warn(code string, rows tally, what string) {
 	if rows.count > 0 {
-		t.out.Warn(rows.String() + ": " + what)
+		t.out.Warn(reader.Warning{Code: code, Count: rows.count, Message: rows.String() + ": " + what})
 	}
 }
 

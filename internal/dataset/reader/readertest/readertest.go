@@ -93,20 +93,20 @@ func (r *Result) Add(f *reader.Feature) error {
 	}
 	r.IDs, r.Properties, r.Geometries = append(r.IDs, string(f.ID)), append(r.Properties, string(f.Properties)), append(r.Geometries, geometry)
 	for _, flaw := range f.Flaws {
-		r.Warn(fmt.Sprintf("line %d: %s", f.Line, flaw))
+		r.Warn(reader.Warning{Message: fmt.Sprintf("line %d: %s", f.Line, flaw)})
 	}
 	return nil
 }
 
 // Warn implements reader.Sink.
-func (r *Result) Warn(message string) {
+func (r *Result) Warn(warning reader.Warning) {
 	if len(r.Warnings) < 4096 {
-		r.Warnings += message + "\n"
+		r.Warnings += warning.Message + "\n"
 	}
 }
 
 // Incomplete implements reader.Sink.
-func (r *Result) Incomplete() { r.Warn("incomplete") }
+func (r *Result) Incomplete() { r.Warn(reader.Warning{Message: "incomplete"}) }
 
 // Skip implements reader.Sink. Readers also warn of such lines.
 func (*Result) Skip(int) {}

@@ -68,7 +68,7 @@ func findDeclaration(p parts, language byte) (declaration, error) {
 
 // checkDeclaration replaces declaredEncoding from format.DialectStrictImport on. Unless the text is UTF-8, a code page that the
 // file declares is used or refused. The option is often a guess from an earlier export, so it does not override a .cpg.
-func (s *textSurvey) checkDeclaration(p parts, in reader.Input, language byte, warn func(string)) (string, error) {
+func (s *textSurvey) checkDeclaration(p parts, in reader.Input, language byte, warn func(reader.Warning)) (string, error) {
 	declared, err := findDeclaration(p, language)
 	own, known := charset.Lookup(declared.page)
 	option, _ := charset.Lookup(in.Encoding)
@@ -88,7 +88,11 @@ func (s *textSurvey) checkDeclaration(p parts, in reader.Input, language byte, w
 		return "", fmt.Errorf("the .cpg declares %s, but encoding is %s; if the .cpg is right, leave encoding out, or run %s; otherwise correct the .cpg",
 			own.Name, option.Name, reader.UpdateCommand)
 	default: // programs often leave a default there
-		warn(fmt.Sprintf("%s declares %s, but the text is read as %s, as encoding says; leave it out if letters look wrong", declared.place, own.Name, option.Name))
+		warn(reader.Warning{
+			Code: "encoding_overruled",
+			Message: fmt.Sprintf("%s declares %s, but the text is read as %s, as encoding says; leave it out if letters look wrong",
+				declared.place, own.Name, option.Name),
+		})
 	}
 	return in.Encoding, nil
 }
@@ -121,7 +125,7 @@ func (s *textSurvey) add(text []byte, width int, row int64) {
 // isUTF8 reports whether all texts are UTF-8, which includes ASCII.
 func (s *textSurvey) isUTF8() bool { return s.whole.IsUTF8() || (!s.invalid && s.multibyte) }
 
-func (s *textSurvey) decoder(declared string, strict bool, warn func(string)) (*decoder, error) {
+func (s *textSurvey) decoder(declared string, strict bool, warn func(reader.Warning)) (*decoder, error) {
 	named, _ := charset.Lookup(declared)
 	undeclaredUTF8 := declared == "" && s.multibyte
 	if !s.invalid && (named.Name == charset.UTF8 || undeclaredUTF8) {
@@ -136,7 +140,7 @@ func (s *textSurvey) decoder(declared string, strict bool, warn func(string)) (*
 		return nil, notEncodedAs("UTF-8", s.invalidRow)
 	}
 	if warning != "" {
-		warn(warning)
+		warn(reader.Warning{Code: "encoding_guessed", Message: warning})
 	}
 	return &decoder{name: chosen.Name, transformer: chosen.NewDecoder()}, nil
 }

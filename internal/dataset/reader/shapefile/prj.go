@@ -19,7 +19,7 @@ import (
 const setSRID = "set srid (--srid) to the EPSG code of its CRS"
 
 // findSystem returns the reference system of a file whose shapes are within bound.
-func findSystem(p parts, bound orb.Bound, options reader.Options, warn func(string)) (reader.System, error) {
+func findSystem(p parts, bound orb.Bound, options reader.Options, warn func(reader.Warning)) (reader.System, error) {
 	srid := options.SRID
 	definition, err := p.text(".prj")
 	if err != nil {
@@ -32,7 +32,10 @@ func findSystem(p parts, bound orb.Bound, options reader.Options, warn func(stri
 		case !isDegrees(bound.Min[0], bound.Max[0], 360) || !isDegrees(bound.Min[1], bound.Max[1], 90.001):
 			return reader.System{}, errors.New("it has no .prj, and its coordinates are not degrees; " + setSRID)
 		default:
-			warn("it has no .prj, and is read as longitudes and latitudes (EPSG:4326); if that is wrong, " + setSRID)
+			warn(reader.Warning{
+				Code:    "no_crs",
+				Message: "it has no .prj, and is read as longitudes and latitudes (EPSG:4326); if that is wrong, " + setSRID,
+			})
 		}
 		return reader.System{}, nil
 	}

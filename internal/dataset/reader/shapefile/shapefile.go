@@ -30,7 +30,10 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 	}
 	var rows *table
 	if _, found := parts[".dbf"]; !found {
-		out.Warn("there is no .dbf beside the .shp, so the features have no properties")
+		out.Warn(reader.Warning{
+			Code:    "no_dbf",
+			Message: "there is no .dbf beside the .shp, so the features have no properties",
+		})
 	} else {
 		rows, err = describeTable(ctx, parts, in, &schema, out.Warn)
 		if err != nil {

@@ -246,9 +246,7 @@ func readRevision(ctx context.Context, s *cli.Session, local *checkout.Checkout,
 	if reading.Policy != nil {
 		found.PolicyFile, _ = policy.Parse(policy.File, reading.Policy) // its problems were reported above
 	}
-	for _, problem := range problems { // only warnings are left here
-		found.Warnings = append(found.Warnings, problem.Error())
-	}
+	found.Warnings = problems // only warnings are left here
 	return found, nil
 }
 
