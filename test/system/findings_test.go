@@ -20,7 +20,10 @@ CREATE TABLE homes (LIKE cities INCLUDING ALL); INSERT INTO homes TABLE cities;
 GRANT SELECT ON hydrants, homes TO honua`
 	townMetadata = `{"services": [{"id": "town", "title": "Town", "layers": [
  {"id": "cities", "title": "C", "datasource": "db", "table": "cities", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326,
-  "checks": [{"every": "name IS NOT NULL"}]},
+  "checks": [
+   {"count": {"max": 2}, "severity": "warning"}, {"count": {"max": 3}, "severity": "warning"},
+   {"count": {"max": 4}, "severity": "warning"}, {"count": {"max": 5}, "severity": "warning"},
+   {"count": {"max": 6}, "severity": "warning"}, {"count": {"max": 7}, "severity": "warning"}]},
  {"id": "homes", "title": "H", "datasource": "db", "table": "homes", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326},
  {"id": "hydrants", "title": "H", "datasource": "db", "table": "hydrants", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326}]}]}`
 )
@@ -72,12 +75,27 @@ func (w *watchedTown) awaitFindings(step string) {
 	})
 }
 
-// wantFindingsKept adds a column and waits for its finding, which shows that the leader has read the tables again.
+// wantFindingsKept adds a city, which fails one more check. That finding shows that the leader has visited all layers.
 func (w *watchedTown) wantFindingsKept(step string) {
 	w.t.Helper()
-	w.sql(fmt.Sprintf("ALTER TABLE homes ADD phone%d text", len(w.findings)))
-	w.findings = append(w.findings, "homes column_appeared")
+	w.sql("INSERT INTO cities (geom) VALUES ('SRID=4326;POINT(1 2)')")
+	w.findings = append(w.findings, "cities check_failed")
 	w.awaitFindings(step)
+}
+
+// awaitColumn waits until every node serves a column of homes. A node caches the columns of a table for up to 30
+// seconds, so a new leader might otherwise know fewer than its predecessor.
+func (w *watchedTown) awaitColumn(name string) {
+	w.t.Helper()
+	for _, n := range w.Nodes {
+		harness.Eventually(w.t, harness.DeployWithin, func() error {
+			r, err := n.Get(w.t.Context(), "/ogc/collections/homes/items")
+			if err == nil && !strings.Contains(string(r.Body), name) {
+				err = fmt.Errorf("%s does not serve the column %s: %s", n.ID, name, r.Body)
+			}
+			return err
+		})
+	}
 }
 
 func (w *watchedTown) upgrade(n *harness.Node) {
@@ -105,13 +123,11 @@ func TestFindingsSurviveAnUpgradeAndANewPoolSize(t *testing.T) {
 		n.Start()
 	}
 	w.awaitDeployed(first)
-	// A failed check needs no baseline. Once it is recorded, so are the baselines.
-	w.sql("UPDATE cities SET name = NULL")
-	w.findings = []string{"cities check_failed"}
-	w.awaitFindings("a failed check")
-	w.sql("UPDATE cities SET name = 'a city'; TRUNCATE hydrants")
-	w.findings = []string{"hydrants layer_empty"}
-	w.wantFindingsKept("0.6.0")
+	w.wantFindingsKept("the baselines")
+	w.sql("TRUNCATE hydrants; ALTER TABLE homes ADD phone text")
+	w.findings = append(w.findings, "hydrants layer_empty", "homes column_appeared")
+	w.awaitFindings("0.6.0")
+	w.awaitColumn("phone")
 	before := w.CLI("audit", "list", "--limit", "0").Expect(t, 0).Out
 
 	w.upgrade(w.Nodes[0])
