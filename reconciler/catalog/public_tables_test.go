@@ -71,3 +71,12 @@ func roadsModel(idColumn string, checks ...Check) *Model {
 		}}}},
 	}
 }
+
+func TestListedPropertyCalledGeometryIsNoAlias(t *testing.T) {
+	next := roadsModel("")
+	layer := &next.Services[0].Layers[0]
+	layer.Properties = append(layer.Properties, Property{Name: "geometry", Type: "string"})
+	if PublicTablesOf(roadsModel("")).CoversCheck(&next.DataSources[0], layer, Check{Every: "geometry = 'x'"}) {
+		t.Error("a check on a column that only the unapproved layer lists may run")
+	}
+}

@@ -42,7 +42,7 @@ func Digest(connection string) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(significant, ";"))))
 }
 
-// DigestWithoutHosts is Digest for a database that may have moved to other hosts.
+// DigestWithoutHosts is like Digest, but ignores hosts and ports, so it stays the same when a database moves.
 func DigestWithoutHosts(connection string) string { return Digest(withoutHosts(connection)) }
 
 var (

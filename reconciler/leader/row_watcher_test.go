@@ -1,0 +1,26 @@
+package leader
+
+import (
+	"errors"
+	"log/slog"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/reconciler/internal/rows"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+func TestRowWatcherNeedsARegistry(t *testing.T) {
+	l := &Leader{config: Config{
+		Store: new(fsm.Store), Proposer: struct{ rows.Proposer }{}, Comparer: new(compare.Comparer),
+		Logger: slog.New(slog.DiscardHandler),
+	}}
+	if err := l.openRowWatcher(); !errors.Is(err, ErrConfig) {
+		t.Errorf("without a registry: %v", err)
+	}
+	l.config.Comparer.Registry = new(registry.Registry)
+	if err := l.openRowWatcher(); err != nil || l.config.CheckRows == nil {
+		t.Errorf("with a registry, deployments are not checked: %v", err)
+	}
+}
