@@ -96,7 +96,9 @@ func refreshLogin(c *pgx.ConnConfig, spec registry.Spec) {
 	if err != nil {
 		return
 	}
-	now := config.ConnConfig
-	c.Host, c.Port, c.Fallbacks, c.Database = now.Host, now.Port, now.Fallbacks, now.Database
-	c.User, c.Password, c.TLSConfig = now.User, now.Password, now.TLSConfig
+	// The whole configuration is replaced, because pgx ties a client certificate to it. Only the session's settings stay,
+	// which open has adapted to the server.
+	settings := c.RuntimeParams
+	c.Config = config.ConnConfig.Config
+	c.RuntimeParams = settings
 }
