@@ -18,23 +18,26 @@ const maxTextReasons = 10
 
 // WriteText prints a plan for people, beginning with its risk and the main reasons. The section "Breaking" is there only if
 // something is.
-func WriteText(w io.Writer, p Plan) error {
-	return writeText(w, p.LimitReasons(maxTextReasons), itemText, changeText)
-}
+func WriteText(w io.Writer, p Plan) error { return TextFormat{}.Write(w, p) }
 
 // WriteWideText is WriteText with all reasons, all changed columns, and the place of each change as file:line:column.
-func WriteWideText(w io.Writer, p Plan) error {
-	return writeText(w, p, func(i Item) string {
-		if i.ID == i.File {
-			return itemText(i)
-		}
-		return fmt.Sprintf("%s: %s (%s)", i.Kind, printable(i.ID), printable(i.Position().String())) + dataText(i, true)
-	}, func(c Change) string {
-		return fieldsText(c) + " " + printable(c.Position().String()) + dataText(c.Item, true)
-	})
+func WriteWideText(w io.Writer, p Plan) error { return TextFormat{Wide: true}.Write(w, p) }
+
+// TextFormat selects a variant of a plan's text. The zero value is that of WriteText.
+type TextFormat struct {
+	// Wide is the text of WriteWideText.
+	Wide bool
+	// OmitEmpty leaves out the sections that would only say "None".
+	OmitEmpty bool
 }
 
-func writeText(w io.Writer, p Plan, item func(Item) string, change func(Change) string) error {
+// Write prints a plan.
+func (f TextFormat) Write(w io.Writer, p Plan) error {
+	item, change := wideItemText, wideChangeText
+	if !f.Wide {
+		p = p.LimitReasons(maxTextReasons)
+		item, change = itemText, changeText
+	}
 	out := &bytes.Buffer{}
 	if p.ConfigurationOf != "" {
 		fmt.Fprintf(out, "Deployment Plan for %s with the configuration of %s\n", printable(p.Environment), printable(p.ConfigurationOf))
@@ -44,13 +47,16 @@ func writeText(w io.Writer, p Plan, item func(Item) string, change func(Change) 
 		fmt.Fprintf(out, "Commit: %s -> %s\n", shortCommit(p.FromCommit), p.target())
 	}
 	writeVerdict(out, p)
-	section(out, "Added", len(p.Added), func(i int) string { return item(p.Added[i]) })
-	section(out, "Modified", len(p.Modified), func(i int) string { return change(p.Modified[i]) })
-	section(out, "Removed", len(p.Removed), func(i int) string { return item(p.Removed[i]) })
+	if f.OmitEmpty && p.Empty() {
+		fmt.Fprint(out, "\nNo changes.\n")
+	}
+	f.section(out, "Added", len(p.Added), func(i int) string { return item(p.Added[i]) })
+	f.section(out, "Modified", len(p.Modified), func(i int) string { return change(p.Modified[i]) })
+	f.section(out, "Removed", len(p.Removed), func(i int) string { return item(p.Removed[i]) })
 	if len(p.Breaking) > 0 {
 		section(out, "Breaking", len(p.Breaking), func(i int) string { return breakingText(p.Breaking[i]) })
 	}
-	section(out, "Migrations", len(p.Migrations), func(i int) string { return printable(p.Migrations[i]) })
+	f.section(out, "Migrations", len(p.Migrations), func(i int) string { return printable(p.Migrations[i]) })
 	warningSection(out, "Warnings", p.NewWarnings())
 	warningSection(out, "Existing Warnings", p.ExistingWarnings)
 	fmt.Fprintf(out, "\nEstimated Duration: %s\n", durationText(p.EstimatedDurationSeconds))
@@ -80,6 +86,12 @@ func warningSection(w *bytes.Buffer, title string, warnings []string) {
 	}
 }
 
+func (f TextFormat) section(w *bytes.Buffer, title string, count int, line func(int) string) {
+	if count > 0 || !f.OmitEmpty {
+		section(w, title, count, line)
+	}
+}
+
 func section(w *bytes.Buffer, title string, count int, line func(int) string) {
 	fmt.Fprintf(w, "\n%s:\n", title)
 	for i := range count {
@@ -95,6 +107,17 @@ func itemText(i Item) string {
 		return fmt.Sprintf("%s: %s", i.Kind, printable(i.ID))
 	}
 	return fmt.Sprintf("%s: %s (%s)", i.Kind, printable(i.ID), printable(i.File)) + dataText(i, false)
+}
+
+func wideItemText(i Item) string {
+	if i.ID == i.File {
+		return itemText(i)
+	}
+	return fmt.Sprintf("%s: %s (%s)", i.Kind, printable(i.ID), printable(i.Position().String())) + dataText(i, true)
+}
+
+func wideChangeText(c Change) string {
+	return fieldsText(c) + " " + printable(c.Position().String()) + dataText(c.Item, true)
 }
 
 // Summary says in words how columns, features or values change. It is empty if the item says nothing about them.

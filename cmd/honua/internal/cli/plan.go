@@ -16,12 +16,17 @@ func (s *Session) PrintPlan(plan catalog.Plan, exitCode bool) error {
 	case FormatMarkdown:
 		err = catalog.WriteMarkdown(s.Out, plan)
 	case formatWide:
-		err = catalog.WriteWideText(s.Out, plan)
+		err = s.WritePlan(s.Out, plan)
 	default:
-		err = s.Print(plan, func(w io.Writer) error { return catalog.WriteText(w, plan) })
+		err = s.Print(plan, func(w io.Writer) error { return s.WritePlan(w, plan) })
 	}
 	if err == nil && exitCode && !plan.Empty() {
 		return ErrPending
 	}
 	return err
+}
+
+// WritePlan writes the text of a plan to Out or Err. A terminal gets no empty sections; scripts may rely on them.
+func (s *Session) WritePlan(w io.Writer, plan catalog.Plan) error {
+	return catalog.TextFormat{Wide: s.Flags.Output == formatWide, OmitEmpty: isTerminal(w)}.Write(w, plan)
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func newDeploymentApproveCommand(s *cli.Session) *cobra.Command {
@@ -83,7 +82,7 @@ func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice
 	if err != nil {
 		return err
 	}
-	if err := catalog.WriteText(s.Err, view.NewPlan(answer.GetPlan())); err != nil {
+	if err := s.WritePlan(s.Err, view.NewPlan(answer.GetPlan())); err != nil {
 		return err
 	}
 	cli.Newline(s.Err)

@@ -16,7 +16,6 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func newDeploymentRollbackCommand(s *cli.Session) *cobra.Command {
@@ -123,7 +122,7 @@ func showRollbackPlan(ctx context.Context, s *cli.Session, request *pb.RollbackD
 	if err != nil {
 		return "" // the rollback says what is wrong
 	}
-	_ = catalog.WriteText(s.Err, view.NewPlan(answer.GetPlan()))
+	_ = s.WritePlan(s.Err, view.NewPlan(answer.GetPlan()))
 	return answer.GetReplaces().GetDeploymentId()
 }
 
