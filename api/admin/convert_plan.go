@@ -123,7 +123,7 @@ func dataMessage(c *catalog.DataChange) *pb.DataChange {
 		Edited: uint64(edited), Renumbered: uint64(c.Renumbered), Rounded: uint64(c.Rounded), LostGeometry: uint64(c.LostGeometry),
 		Columns: columnsMessage(c.Columns), MatchedBy: c.MatchedBy,
 		Displaced: uint64(c.Displaced), Distance: c.Distance, Replaced: uint64(c.Replaced), Incomplete: c.Incomplete,
-		MedianMove: c.MedianMove, LargestMove: c.LargestMove, Revealed: uint64(c.Revealed), Signs: signMessages(c.Signs),
+		Reshaped: uint64(c.Reshaped), MedianMove: c.MedianMove, LargestMove: c.LargestMove, Revealed: uint64(c.Revealed), Signs: signMessages(c.Signs),
 		StableIdColumn: c.StableIDColumn, StableIdGaps: uint64(c.StableIDGaps),
 		ProfiledAt: timestamp(profiledAt), WholeTable: c.WholeTable, Estimated: c.Estimated,
 	}

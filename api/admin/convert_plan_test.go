@@ -19,7 +19,7 @@ func TestPlanMessageIsWhole(t *testing.T) {
 		Added: 1, Removed: 2, Moved: 3, Changed: 4, Edited: 5, Renumbered: 6, Rounded: 7, LostGeometry: 8, Displaced: 9, Replaced: 10, Distance: 11,
 		Before: new(12), After: new(13), Compared: true, Incomplete: true, Reason: "why", MatchedBy: catalog.MatchedByID, Risk: catalog.RiskHigh,
 		ExtentBefore: []float64{1, 2, 3, 4}, ExtentAfter: []float64{2, 3, 4, 5},
-		MedianMove: 14, LargestMove: 15, Revealed: 16, StableIDColumn: "ref", StableIDGaps: 17, Signs: []catalog.Sign{{Code: "outliers", Message: "far", Status: "raised"}},
+		Reshaped: 18, MedianMove: 14, LargestMove: 15, Revealed: 16, StableIDColumn: "ref", StableIDGaps: 17, Signs: []catalog.Sign{{Code: "outliers", Message: "far", Status: "raised"}},
 		Columns: &catalog.ColumnChanges{
 			Added: []string{"phone"}, Removed: []string{"fax"}, Emptied: []string{"use"}, Unpublished: []string{"owner"}, Changed: map[string]int{"name": 2, "zip": 3},
 			Renamed: []catalog.RenamedColumn{{From: "depth", To: "DEPTH"}}, Retyped: []catalog.RetypedColumn{{Name: "zip", From: "string", To: "integer"}},
@@ -59,7 +59,7 @@ func TestPlanMessageIsWhole(t *testing.T) {
 			Added: 1, Removed: 2, Moved: 3, Changed: 4, Edited: 5, Renumbered: 6, Rounded: 7, LostGeometry: 8, Displaced: 9, Replaced: 10, Distance: 11,
 			Before: new(uint64(12)), After: new(uint64(13)), Compared: true, Incomplete: true, Reason: "why", MatchedBy: "id", Risk: pb.RiskLevel_RISK_LEVEL_HIGH,
 			ExtentBefore: []float64{1, 2, 3, 4}, ExtentAfter: []float64{2, 3, 4, 5}, Summary: data.String(),
-			MedianMove: 14, LargestMove: 15, Revealed: 16, StableIdColumn: "ref", StableIdGaps: 17, Signs: []*pb.ExportSign{{Code: "outliers", Message: "far", Status: "raised"}},
+			Reshaped: 18, MedianMove: 14, LargestMove: 15, Revealed: 16, StableIdColumn: "ref", StableIdGaps: 17, Signs: []*pb.ExportSign{{Code: "outliers", Message: "far", Status: "raised"}},
 			Columns: &pb.ColumnChanges{
 				Added: []string{"phone"}, Removed: []string{"fax"}, Emptied: []string{"use"}, Unpublished: []string{"owner"}, Changed: map[string]uint64{"name": 2, "zip": 3},
 				Renamed: []*pb.ColumnChanges_Renamed{{From: "depth", To: "DEPTH"}}, Retyped: []*pb.ColumnChanges_Retyped{{Name: "zip", From: "string", To: "integer"}},

@@ -47,10 +47,15 @@ func hideGateReason(m *pb.Deployment, state *fsm.State, hidden func(string) bool
 		return
 	}
 	words := "waits for " + other + "; people with a role there see why"
+	shareable := false
 	if d := state.Deployment(m.GetId()); d != nil && d.State.Waiting() && !state.Passage(d, state.Now()).Open {
 		if w := gateOf(state, d); w.shareable {
 			words = w.words
+			shareable = true
 		}
+	}
+	if !shareable && m.GetGate() != nil {
+		m.Gate.TrialEndsAt = nil // it tells whether the other environment is healthy
 	}
 	if m.GetGate().GetWaitingFor() != "" {
 		m.Gate.WaitingFor = words

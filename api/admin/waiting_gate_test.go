@@ -180,7 +180,7 @@ func TestWhyAGateWithEvidenceIsClosed(t *testing.T) {
 		{"time is left", func(*fsm.Deployment, *fsm.Environment, *fsm.Environment) {}, "gate", "waits for development: healthy for 0 of 2 hours"},
 		{"replaced", func(d *fsm.Deployment, _, _ *fsm.Environment) {
 			d.Evidence.Replaced = []fsm.Replacement{{Name: "roads"}}
-		}, closed, "which replaced roads before the time was over"},
+		}, closed, "where roads changed again during the trial"},
 		{"rejected", func(d *fsm.Deployment, _, _ *fsm.Environment) { d.Evidence.Rejected = []string{"roads"} }, closed, "which refused or rolled back this version of roads"},
 	} {
 		g := gated{admintest.New(t)}
@@ -195,5 +195,33 @@ func TestWhyAGateWithEvidenceIsClosed(t *testing.T) {
 		if w := gateOf(state, d); w.code != test.code || !strings.Contains(w.words, test.words) || (test.code == "gate" && w.until != state.Now()+2*time.Hour.Milliseconds()) {
 			t.Errorf("%s: %+v", test.name, w)
 		}
+	}
+}
+
+// The end of a trial is shown to those without a role in the other environment only where the words say as much.
+func TestGateStatusHasTheTrial(t *testing.T) {
+	g := gated{admintest.New(t)}
+	g.Raise(fsm.FourthFormat)
+	g.Gate("main", 2*time.Hour)
+	id := g.Push("new")
+	g.serve()
+	state := g.Store().State()
+	d := state.Deployment(id)
+	status := func(hidden bool) *pb.GateStatus {
+		m := &pb.Deployment{Id: id}
+		addDecision(m, state, d)
+		hideGateReason(m, state, func(string) bool { return hidden })
+		return m.GetGate()
+	}
+	d.Evidence = &fsm.Evidence{Since: state.Now()}
+	end := time.UnixMilli(state.Now()).Add(2 * time.Hour)
+	if got := status(true); got.GetWaitingCode() != "gate" || got.GetTrialSeconds() != 7200 || !got.GetTrialEndsAt().AsTime().Equal(end) {
+		t.Errorf("during the trial: %v", got)
+	}
+
+	d.Gate().HealthyFor = 0
+	state.Environment("development").AilingSince = state.Now()
+	if status(false).GetTrialEndsAt() == nil || status(true).GetTrialEndsAt() != nil {
+		t.Errorf("while development ails, its viewers get %v, and others %v", status(false), status(true))
 	}
 }

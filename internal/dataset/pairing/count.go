@@ -87,6 +87,9 @@ func (r *Result) countMove(t *tally, i, j int32, differing []int) {
 		return
 	}
 	move := float32(distance(a.bound().Center(), b.bound().Center()))
+	if len(b.positions) > 1 && reshaped(a, b) {
+		c.Reshaped++
+	}
 	t.located++
 	t.moves = append(t.moves, move)
 	if a.near(b) {

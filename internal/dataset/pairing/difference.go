@@ -83,8 +83,7 @@ func Measure(before, after []byte) *Movement {
 		return nil
 	}
 	from, to := a.bound().Center(), b.bound().Center()
-	m := &Movement{Distance: distance(from, to)}
-	m.Reshaped = within(from, to, tolerance) || !a.congruent(&b, orb.Point{to[0] - from[0], to[1] - from[1]}, 2*tolerance)
+	m := &Movement{Distance: distance(from, to), Reshaped: reshaped(&a, &b)}
 	oldArea, oldLength := a.size()
 	area, length := b.size()
 	switch {
@@ -95,6 +94,12 @@ func Measure(before, after []byte) *Movement {
 		m.Lengths = []float64{oldLength, length}
 	}
 	return m
+}
+
+// reshaped reports whether two geometries that differ do so by more than a shift.
+func reshaped(a, b *shape) bool {
+	from, to := a.bound().Center(), b.bound().Center()
+	return within(from, to, tolerance) || !a.congruent(b, orb.Point{to[0] - from[0], to[1] - from[1]}, 2*tolerance)
 }
 
 var (

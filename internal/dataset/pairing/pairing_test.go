@@ -351,6 +351,25 @@ func TestMeasure(t *testing.T) {
 	}
 }
 
+func TestReshapedFeaturesAreCounted(t *testing.T) {
+	const line = `{"type":"LineString","coordinates":[[0,0],[1,0],[2,0]]}`
+	side := func(geometry string) Side {
+		return Side{Table: &table{rows: [][3][]byte{{[]byte("1"), []byte(geometry), []byte("{}")}}}, Rows: []int32{0}, HasIDs: true}
+	}
+	for name, test := range map[string]struct {
+		before, after string
+		reshaped      int
+	}{
+		"a bend":         {line, `{"type":"LineString","coordinates":[[0,0],[1,1],[2,0]]}`, 1},
+		"a shift":        {line, `{"type":"LineString","coordinates":[[0,1],[1,1],[2,1]]}`, 0},
+		"a raised point": {`{"type":"Point","coordinates":[0,0,1]}`, `{"type":"Point","coordinates":[0,0,9]}`, 0},
+	} {
+		if c := mustCompare(t, side(test.before), side(test.after)).Change; c.Moved != 1 || c.Reshaped != test.reshaped {
+			t.Errorf("%s: %d moved, %d reshaped", name, c.Moved, c.Reshaped)
+		}
+	}
+}
+
 func TestNameColumn(t *testing.T) {
 	var hydrants []feature
 	for id := range 10 {

@@ -710,7 +710,9 @@ type Deployment struct {
 	// Why earlier approvals do not count any more.
 	AskedAgain string `protobuf:"bytes,45,opt,name=asked_again,json=askedAgain,proto3" json:"asked_again,omitempty"`
 	// Absent unless it waits and its policy names another environment.
-	Gate          *GateStatus `protobuf:"bytes,46,opt,name=gate,proto3" json:"gate,omitempty"`
+	Gate *GateStatus `protobuf:"bytes,46,opt,name=gate,proto3" json:"gate,omitempty"`
+	// An admin let it start regardless of approvals, window, gate and pause.
+	Overridden    bool `protobuf:"varint,50,opt,name=overridden,proto3" json:"overridden,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1067,6 +1069,13 @@ func (x *Deployment) GetGate() *GateStatus {
 	return nil
 }
 
+func (x *Deployment) GetOverridden() bool {
+	if x != nil {
+		return x.Overridden
+	}
+	return false
+}
+
 // GateStatus says what the environment at a gate has made of the changes of a deployment. The lists name layers and other
 // parts of the configuration, 100 at most.
 type GateStatus struct {
@@ -1083,7 +1092,13 @@ type GateStatus struct {
 	// What it waits for there, in words; empty if the gate is open.
 	WaitingFor string `protobuf:"bytes,7,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
 	// What an approver has to know of all this, in words.
-	Warnings      []string `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []string `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The kind of wait, as in Deployment.waiting_code: gate or gate_closed; empty if the gate is open.
+	WaitingCode string `protobuf:"bytes,9,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`
+	// For how long the other environment has to serve the changes and stay healthy.
+	TrialSeconds uint64 `protobuf:"varint,10,opt,name=trial_seconds,json=trialSeconds,proto3" json:"trial_seconds,omitempty"`
+	// When that time is over; absent unless the trial is running.
+	TrialEndsAt   *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=trial_ends_at,json=trialEndsAt,proto3" json:"trial_ends_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1170,6 +1185,27 @@ func (x *GateStatus) GetWaitingFor() string {
 func (x *GateStatus) GetWarnings() []string {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *GateStatus) GetWaitingCode() string {
+	if x != nil {
+		return x.WaitingCode
+	}
+	return ""
+}
+
+func (x *GateStatus) GetTrialSeconds() uint64 {
+	if x != nil {
+		return x.TrialSeconds
+	}
+	return 0
+}
+
+func (x *GateStatus) GetTrialEndsAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.TrialEndsAt
 	}
 	return nil
 }
@@ -2841,7 +2877,9 @@ type DataChange struct {
 	// They ignore the layer's filter.
 	WholeTable bool `protobuf:"varint,30,opt,name=whole_table,json=wholeTable,proto3" json:"whole_table,omitempty"`
 	// One of them is the database's estimate.
-	Estimated     bool `protobuf:"varint,31,opt,name=estimated,proto3" json:"estimated,omitempty"`
+	Estimated bool `protobuf:"varint,31,opt,name=estimated,proto3" json:"estimated,omitempty"`
+	// Those of moved whose line or polygon gets another shape.
+	Reshaped      uint64 `protobuf:"varint,50,opt,name=reshaped,proto3" json:"reshaped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3091,6 +3129,13 @@ func (x *DataChange) GetEstimated() bool {
 		return x.Estimated
 	}
 	return false
+}
+
+func (x *DataChange) GetReshaped() uint64 {
+	if x != nil {
+		return x.Reshaped
+	}
+	return 0
 }
 
 // ExportSign is evidence that an export is broken.
@@ -4149,7 +4194,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x04data\x18\t \x01(\v2\x1d.honua.gitops.v1.DataProgressR\x04data\x12\x1c\n" +
 	"\tabstained\x18\n" +
 	" \x01(\bR\tabstained\x12\x18\n" +
-	"\alagging\x18\v \x01(\bR\alagging\"\x97\x0f\n" +
+	"\alagging\x18\v \x01(\bR\alagging\"\xb7\x0f\n" +
 	"\n" +
 	"Deployment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -4206,7 +4251,10 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"plan_stale\x18, \x01(\bR\tplanStale\x12\x1f\n" +
 	"\vasked_again\x18- \x01(\tR\n" +
 	"askedAgain\x12/\n" +
-	"\x04gate\x18. \x01(\v2\x1b.honua.gitops.v1.GateStatusR\x04gate\"\xf4\x01\n" +
+	"\x04gate\x18. \x01(\v2\x1b.honua.gitops.v1.GateStatusR\x04gate\x12\x1e\n" +
+	"\n" +
+	"overridden\x182 \x01(\bR\n" +
+	"overridden\"\xfc\x02\n" +
 	"\n" +
 	"GateStatus\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
@@ -4218,7 +4266,11 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"replacedBy\x12\x1f\n" +
 	"\vwaiting_for\x18\a \x01(\tR\n" +
 	"waitingFor\x12\x1a\n" +
-	"\bwarnings\x18\b \x03(\tR\bwarnings\"\x88\x01\n" +
+	"\bwarnings\x18\b \x03(\tR\bwarnings\x12!\n" +
+	"\fwaiting_code\x18\t \x01(\tR\vwaitingCode\x12#\n" +
+	"\rtrial_seconds\x18\n" +
+	" \x01(\x04R\ftrialSeconds\x12>\n" +
+	"\rtrial_ends_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\vtrialEndsAt\"\x88\x01\n" +
 	"\fContribution\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
@@ -4380,7 +4432,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x1a:\n" +
 	"\fChangedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xa4\b\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xc0\b\n" +
 	"\n" +
 	"DataChange\x12\x14\n" +
 	"\x05added\x18\x01 \x01(\x04R\x05added\x12\x18\n" +
@@ -4422,7 +4474,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"profiledAt\x12\x1f\n" +
 	"\vwhole_table\x18\x1e \x01(\bR\n" +
 	"wholeTable\x12\x1c\n" +
-	"\testimated\x18\x1f \x01(\bR\testimatedB\t\n" +
+	"\testimated\x18\x1f \x01(\bR\testimated\x12\x1a\n" +
+	"\breshaped\x182 \x01(\x04R\breshapedB\t\n" +
 	"\a_beforeB\b\n" +
 	"\x06_after\"f\n" +
 	"\n" +
@@ -4632,55 +4685,56 @@ var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	12, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	11, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	10, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	40, // 22: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	40, // 23: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	40, // 24: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	40, // 25: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	9,  // 26: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
-	2,  // 27: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
-	3,  // 28: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	40, // 29: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
-	15, // 30: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
-	14, // 31: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	21, // 32: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	19, // 33: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	20, // 34: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
-	9,  // 35: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	33, // 36: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
-	18, // 37: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
-	17, // 38: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
-	34, // 39: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
-	35, // 40: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
-	40, // 41: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
-	1,  // 42: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	7,  // 43: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	40, // 44: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	40, // 45: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	40, // 46: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	26, // 47: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	24, // 48: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	37, // 49: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	38, // 50: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	39, // 51: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 52: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	25, // 53: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	27, // 54: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	40, // 55: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
-	4,  // 56: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	23, // 57: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	23, // 58: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	23, // 59: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	29, // 60: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	4,  // 61: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	40, // 62: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	32, // 63: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	40, // 64: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
-	35, // 65: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
-	66, // [66:66] is the sub-list for method output_type
-	66, // [66:66] is the sub-list for method input_type
-	66, // [66:66] is the sub-list for extension type_name
-	66, // [66:66] is the sub-list for extension extendee
-	0,  // [0:66] is the sub-list for field type_name
+	40, // 22: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
+	40, // 23: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	40, // 24: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	40, // 25: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	40, // 26: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	9,  // 27: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
+	2,  // 28: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
+	3,  // 29: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
+	40, // 30: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	15, // 31: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
+	14, // 32: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
+	21, // 33: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	19, // 34: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	20, // 35: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	9,  // 36: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
+	33, // 37: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	18, // 38: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
+	17, // 39: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
+	34, // 40: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
+	35, // 41: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
+	40, // 42: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	1,  // 43: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	7,  // 44: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	40, // 45: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	40, // 46: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	40, // 47: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	26, // 48: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	24, // 49: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	37, // 50: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	38, // 51: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	39, // 52: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 53: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	25, // 54: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	27, // 55: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	40, // 56: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
+	4,  // 57: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	23, // 58: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	23, // 59: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	23, // 60: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	29, // 61: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	4,  // 62: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	40, // 63: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	32, // 64: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	40, // 65: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
+	35, // 66: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
+	67, // [67:67] is the sub-list for method output_type
+	67, // [67:67] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
