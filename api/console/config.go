@@ -50,6 +50,9 @@ type Config struct {
 	PreviewRole admin.Role
 	// BaseMap is the background of the maps. The zero value means none.
 	BaseMap BaseMap
+	// StreetsURL is the URL template of OpenStreetMap's tiles, which maps without a BaseMap load once a user asks for them.
+	// Empty: maps do not offer them.
+	StreetsURL string
 	// Hosts are the names, besides localhost and IP addresses, under which browsers may open the console. Requests with
 	// other names are refused, because a foreign web site could make its own name resolve to this node.
 	Hosts []string

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -27,7 +28,7 @@ func New(config Config) (*Handler, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}
-	h := &Handler{comparing: make(chan struct{}, 1), config: config, policy: contentPolicy(config.BaseMap.URL), hosts: map[string]bool{}}
+	h := &Handler{comparing: make(chan struct{}, 1), config: config, policy: contentPolicy(cmp.Or(config.BaseMap.URL, config.StreetsURL)), hosts: map[string]bool{}}
 	for _, name := range config.Hosts {
 		h.hosts[strings.ToLower(name)] = true
 	}
@@ -101,7 +102,7 @@ func (h *Handler) Home(w http.ResponseWriter, r *http.Request) {
 }
 
 // contentPolicy returns the Content-Security-Policy: pages may load files of this node, and images from the host of the
-// configured base map.
+// base map or the streets.
 func contentPolicy(tiles string) string {
 	images := "img-src 'self' data: blob:"
 	if u, err := url.Parse(strings.ReplaceAll(tiles, "{s}", "*")); err == nil && u.Host != "" {

@@ -73,8 +73,8 @@ func TestPageOfALayer(t *testing.T) {
 	b.activate("digest-2", model)
 	page := b.get("/ogc/collections/towns?f=html")
 	page.shows(t, "100 features", "71.160° W to 71.067° W<br>42.354° N to 42.403° N", "WGS 84", `href="https://example.org/cc0">CC0`,
-		"<code>founded</code></dt><dd>date", "Download as CSV", "<details><summary>MapLibre")
-	b.get("/ogc/collections/odd%20id%2F%C3%A4?f=html").shows(t, `data-map="/ogc/collections/odd%20id%2F%C3%A4"`, "<code>size</code></dt><dd>integer", "Points")
+		"<code>founded</code></td><td>date", "Download as CSV", "<details><summary>MapLibre")
+	b.get("/ogc/collections/odd%20id%2F%C3%A4?f=html").shows(t, `data-map="/ogc/collections/odd%20id%2F%C3%A4"`, "<code>size</code></td><td>integer", "Points")
 	if broken := b.get("/ogc/collections/gone?f=html"); broken.StatusCode != http.StatusOK || !strings.Contains(string(broken.body), "<dd data-count></dd>") {
 		t.Errorf("a layer whose file is missing: %s\n%s", broken.Status, broken.body)
 	}

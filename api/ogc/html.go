@@ -31,6 +31,9 @@ type Pages struct {
 	// BaseMap is the URL template of raster tiles with {z}, {x} and {y}, and Attribution the text that names their
 	// source. Empty: no base map.
 	BaseMap, Attribution string
+	// StreetsURL is the URL template of OpenStreetMap's tiles, which maps without a BaseMap load once a visitor asks for
+	// them. Empty: maps do not offer them.
+	StreetsURL string
 	// SignIn is the path of a page at which people sign in, and that leads to its parameter next. Empty: browsers ask for a token.
 	SignIn string
 }
@@ -121,6 +124,7 @@ type pageData struct {
 	// Layer is the title of the collection.
 	Layer                        string
 	Assets, BaseMap, Attribution string
+	StreetsURL                   string
 	// Catalog is the title of all services. Terms are those of the layer, or on the landing page those of the catalog.
 	Catalog string
 	Terms   catalog.Terms
@@ -149,6 +153,8 @@ type pageData struct {
 	All any
 	// Filter is the query string with only those parameters of the request that select features, for the map.
 	Filter string
+	// PageSizes link to the first page with each number of rows.
+	PageSizes []pageSize
 	// Downloads are the files with the selected features.
 	Downloads []crumb
 	// Usages are ways to use the layer in programs. WebClosed means that pages of other sites cannot read it.
@@ -170,6 +176,13 @@ type column struct {
 	Path string
 	// Sorted is the value of the attribute aria-sort: ascending, descending or empty.
 	Sorted string
+}
+
+// pageSize is a choice of the number of rows in the table of features.
+type pageSize struct {
+	Rows    int
+	Path    string
+	Current bool
 }
 
 type crumb struct{ Title, Path string }
@@ -197,7 +210,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		Form: data.Form, Chips: chips(r.URL.Query()), Others: h.others(prefix, at.environment), WebClosed: !about.web, Catalog: about.catalog, Terms: about.terms,
 		Route: at.route, Environment: at.environment, Collection: at.collection, Layer: cmp.Or(x.title, at.collection),
 		Home: prefix + h.config.Mount + at.prefix, Inner: h.config.Mount + at.prefix,
-		Assets: prefix + h.config.Pages.Assets, BaseMap: h.config.Pages.BaseMap, Attribution: h.config.Pages.Attribution,
+		Assets: prefix + h.config.Pages.Assets, BaseMap: h.config.Pages.BaseMap, Attribution: h.config.Pages.Attribution, StreetsURL: h.config.Pages.StreetsURL,
 		Cards: x.cards, Search: r.URL.Query().Get(searchParameter), Properties: about.properties, Description: cmp.Or(about.description, defaultDescription),
 		Status: answer.status, Self: prefix + withFormat(r.URL, "json"), Filter: filterOf(r.URL.Query()),
 	}
@@ -282,10 +295,10 @@ func (h *Handler) asProgram(r *http.Request) *http.Request {
 }
 
 // pagePolicy returns the Content-Security-Policy of a page: it may load files of this node, and images from the host of
-// the configured base map.
+// the base map or the streets.
 func (h *Handler) pagePolicy() string {
 	images := "img-src 'self' data:"
-	if u, err := url.Parse(h.config.Pages.BaseMap); err == nil && u.Host != "" {
+	if u, err := url.Parse(cmp.Or(h.config.Pages.BaseMap, h.config.Pages.StreetsURL)); err == nil && u.Host != "" {
 		images += " " + u.Scheme + "://" + u.Host
 	}
 	return "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; " + images + "; form-action 'self'; frame-ancestors 'self'; base-uri 'none'"
@@ -357,6 +370,7 @@ func (d *pageData) complete(query url.Values, properties []catalog.Property) {
 			d.Form.Kept = append(d.Form.Kept, field{name, query.Get(name)})
 		}
 	}
+	d.PageSizes = pageSizes(query, cellText(d.Document["numberReturned"]))
 	selected := selecting(query)
 	if sorted := query.Get(sortParameter); sorted != "" {
 		selected.Set(sortParameter, sorted)
@@ -477,13 +491,32 @@ func (d *pageData) column(name string, query url.Values) column {
 	case "-" + name:
 		c.Sorted = "descending"
 	}
-	asked := maps.Clone(query)
+	asked := firstPage(query)
 	asked.Set(sortParameter, by)
-	asked.Del(cursorParameter)
-	asked.Del(pageVersionParameter)
-	asked.Del("offset")
 	c.Path = "?" + asked.Encode()
 	return c
+}
+
+// pageSizes returns links that keep the conditions and the order of a page, and start again at its first row.
+func pageSizes(query url.Values, returned string) []pageSize {
+	current := cmp.Or(query.Get("limit"), returned) // a full page without a limit has the environment's default
+	var sizes []pageSize
+	for _, rows := range []int{10, 50, maxPageRows} {
+		limit := strconv.Itoa(rows)
+		asked := firstPage(query)
+		asked.Set("limit", limit)
+		sizes = append(sizes, pageSize{Rows: rows, Path: "?" + asked.Encode(), Current: current == limit})
+	}
+	return sizes
+}
+
+// firstPage returns a copy of a query without its position in the list.
+func firstPage(query url.Values) url.Values {
+	first := maps.Clone(query)
+	first.Del(cursorParameter)
+	first.Del(pageVersionParameter)
+	first.Del("offset")
+	return first
 }
 
 // propertyNames returns the names of all properties of a document's features, or of the one feature that it is: first those

@@ -49,7 +49,7 @@ func TestLoadFullFile(t *testing.T) {
 			TLS: TLS{CAFile: "/etc/honua/ca.pem", CertFile: "/etc/honua/node.pem", KeyFile: "/etc/honua/node.key"},
 		},
 		API:      API{GRPCAddress: ":7700", HTTPAddress: ":8080", MetricsAddress: ":8080"},
-		UI:       UI{Preview: "approvers"},
+		UI:       UI{Preview: "approvers", Streets: Streets{Enabled: true, URL: OpenStreetMapTiles}},
 		Auth:     Auth{ReadersWithoutLeader: 24 * time.Hour, OIDC: OIDC{IdentityClaim: "email", GroupsClaim: "groups"}},
 		Backup:   Backup{Directory: "/var/honua/backups", Interval: 6 * time.Hour, Keep: 7},
 		Registry: Registry{DataDirectory: "/var/honua/cluster/data", ProbeInterval: 10 * time.Second, DataCheckInterval: 5 * time.Minute},

@@ -16,10 +16,39 @@ type UI struct {
 	// Preview says who may see layers that are not active yet: off, approvers or viewers.
 	Preview string
 	BaseMap BaseMap
+	Streets Streets
 }
 
 // BaseMap names raster tiles for the background of maps.
 type BaseMap struct{ URL, Attribution string }
+
+// Streets is the switch with which visitors load OpenStreetMap's tiles, if there is no base map.
+type Streets struct {
+	Enabled bool
+	URL     string
+}
+
+// OpenStreetMapTiles is the URL template that OpenStreetMap's tile usage policy prescribes.
+const OpenStreetMapTiles = "https://tile.openstreetmap.org/{z}/{x}/{y}.png"
+
+// StreetsURL returns the URL template of the tiles that maps offer, or "" if they have no switch.
+func (u *UI) StreetsURL() string {
+	if !u.Streets.Enabled || u.BaseMap.URL != "" {
+		return ""
+	}
+	return u.Streets.URL
+}
+
+// IsTileURL reports whether a text is an HTTP URL with the placeholders {z}, {x} and {y}.
+func IsTileURL(text string) bool {
+	parsed, err := url.Parse(text)
+	isWeb := err == nil && parsed.Host != "" && (parsed.Scheme == "http" || parsed.Scheme == "https")
+	return isWeb && hasTilePlaceholders(text)
+}
+
+func hasTilePlaceholders(text string) bool {
+	return strings.Contains(text, "{z}") && strings.Contains(text, "{x}") && strings.Contains(text, "{y}")
+}
 
 func (u *UI) describe(t *table) {
 	optional(t, "Enabled", flag(), &u.Enabled, "Serve the web console at /ui/. Default: true if Ui.Address is set or Api.HttpAddress is a loopback address; "+
@@ -31,8 +60,13 @@ func (u *UI) describe(t *table) {
 		"Who may look at the layers of a deployment that waits, before they are active. Data sources that nothing uses yet stay closed until an approver opens them.")
 	t.section("BaseMap", func(t *table) {
 		one(t, "Url", plain(), &u.BaseMap.URL, derived("none"),
-			"URL template of raster tiles in Web Mercator for the background of maps, with {z}, {x} and {y}. Without it, browsers load nothing from elsewhere.")
+			"URL template of raster tiles in Web Mercator for the background of maps, with {z}, {x} and {y}.")
 		one(t, "Attribution", plain(), &u.BaseMap.Attribution, derived("none"), "The credit for the tiles that maps show.")
+	})
+	t.section("Streets", func(t *table) {
+		one(t, "Enabled", flag(), &u.Streets.Enabled, defaultsTo("true"),
+			"Without Ui.BaseMap.Url, give maps a switch that loads OpenStreetMap's tiles. Browsers contact no other server until a visitor turns it on.")
+		one(t, "Url", plain(), &u.Streets.URL, defaultsTo(OpenStreetMapTiles), "URL template of the server from which that switch loads OpenStreetMap's tiles.")
 	})
 }
 
@@ -71,8 +105,11 @@ func (c *Config) checkUI() (problems Problems) {
 	if c.UI.PublicURL != "" && !valid {
 		problems = append(problems, c.problem("Ui.PublicUrl", `%q is not a URL; write https://honua.example.org`, c.UI.PublicURL))
 	}
-	if tiles := c.UI.BaseMap.URL; tiles != "" && !(strings.Contains(tiles, "{z}") && strings.Contains(tiles, "{x}") && strings.Contains(tiles, "{y}")) {
+	if tiles := c.UI.BaseMap.URL; tiles != "" && !hasTilePlaceholders(tiles) {
 		problems = append(problems, c.problem("Ui.BaseMap.Url", `%q has no {z}, {x} and {y}; write https://tiles.example.org/{z}/{x}/{y}.png`, tiles))
+	}
+	if c.UI.Streets.Enabled && !IsTileURL(c.UI.Streets.URL) {
+		problems = append(problems, c.problem("Ui.Streets.Url", `%q is not a tile URL; write https://tiles.example.org/{z}/{x}/{y}.png`, c.UI.Streets.URL))
 	}
 	if !c.ConsoleEnabled() || loopback(c.ConsoleAddress()) || c.Cluster.Insecure {
 		return problems

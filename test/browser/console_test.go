@@ -194,10 +194,6 @@ func TestKeyboardIsEnough(t *testing.T) {
 			p.shows("Rejected.")
 			enter("Retry")
 			p.shows("This deployment waits for approval")
-			enter("Cancel deployment")
-			p.shows("production keeps serving its current version")
-			because("not today")
-			p.shows("Cancelled.")
 		}
 	}
 	enter("Approve")
@@ -206,6 +202,12 @@ func TestKeyboardIsEnough(t *testing.T) {
 	enter("Pause")
 	because("the census")
 	p.shows("Paused by")
+	c.Repo.AddLayer("production", "canals")
+	c.CLI("deployment", "approve", waiting(t, c)).Expect(t, 0)
+	enter("Cancel deployment")
+	p.shows("production keeps serving its current version")
+	because("not today")
+	p.shows("Cancelled.")
 	enter("Resume")
 	p.shows("New commits are deployed again.")
 	enter("Sync now")
@@ -220,13 +222,19 @@ func TestKeyboardIsEnough(t *testing.T) {
 func (p *page) tabTo(text string) {
 	p.t.Helper()
 	p.await(fmt.Sprintf("%q to go to", text), `[...document.querySelectorAll('a, button')].some(e => e.textContent.trim() === `+quote(text)+` && !e.disabled)`)
+	p.tabUntil(quote(text), "document.activeElement?.textContent.trim() === "+quote(text))
+}
+
+// tabUntil presses the tab key until a JavaScript expression is true.
+func (p *page) tabUntil(what, expression string) {
+	p.t.Helper()
 	for range 120 {
 		p.do(chromedp.KeyEvent(kb.Tab))
-		if evaluate[string](p, "document.activeElement?.textContent.trim() || ''") == text {
+		if evaluate[bool](p, expression) {
 			return
 		}
 	}
-	p.t.Fatalf("the keyboard does not reach %q", text)
+	p.t.Fatalf("the keyboard does not reach %s", what)
 }
 
 // Every control has a name, and the contrast of every text is high enough, in light and in dark mode.

@@ -3,11 +3,14 @@
 package browser
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"github.com/honua-io/honua-gitops/test/harness"
 )
@@ -144,5 +147,93 @@ func TestThreeFeaturesChange(t *testing.T) {
 	for _, node := range c.Nodes {
 		p.open(address(node) + "/ui/layers/production/wells")
 		p.shows("Dry well")
+	}
+}
+
+// road returns a line of 76 km. Its middle vertex lies north of the others by some degrees.
+func road(north float64) string {
+	return wells(fmt.Sprintf(`{"type":"Feature","id":1,"properties":{"name":"High Road","population":0},"geometry":{"type":"LineString",
+		"coordinates":[[7,47],[7.2,47],[7.201,%f],[7.202,47],[8,47]]}}`, 47+north))
+}
+
+func TestNextZoomsToTheReshapedPart(t *testing.T) {
+	c := startApproved(t, 1)
+	c.Repo.Write("environments/production/datasources.json", `{"datasources":[{"id":"roads","type":"GeoJSON","path":"roads.geojson"}]}`)
+	c.Repo.Write("environments/production/metadata.json", `{"services":[{"id":"gis","title":"GIS","layers":[{"id":"roads","title":"Roads","datasource":"roads"}]}]}`)
+	c.Repo.Write("environments/production/roads.geojson", road(0))
+	first := c.Repo.Commit("Add the roads")
+	c.CLI("deployment", "approve", waiting(t, c)).Expect(t, 0)
+	c.AwaitServed("production", first)
+	c.Repo.Write("environments/production/roads.geojson", road(0.0005))
+	c.Repo.Commit("Add a bend")
+
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
+	p.shows("Features: 1 reshaped, of 4")
+	p.await("the whole road", `/ km$/.test(document.querySelector('.map-scale')?.textContent) && /^reshaped\s+High Road/.test(document.querySelector('.changed tbody tr')?.innerText)`)
+	if strings.Contains(p.text(), "moved") {
+		t.Errorf("the road is called moved:\n%s", p.text())
+	}
+	p.tabTo("Next")
+	p.do(chromedp.KeyEvent(kb.Enter))
+	p.await("the bend, close up and highlighted", `(() => {
+		const canvas = document.querySelector('#map-changes canvas');
+		const pixels = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data;
+		let pink = 0;
+		for (let i = 0; i < pixels.length; i += 4) pink += ['192,24,140', '255,122,212'].includes(pixels.slice(i, i + 3).join());
+		return pink > 500 && /^[1-5]0 m$/.test(document.querySelector('.map-scale').textContent);
+	})()`)
+}
+
+func TestChangedPartsOfAGeometry(t *testing.T) {
+	c := harness.Start(t, harness.Options{Nodes: 1})
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ogc/conformance")
+	evaluate[any](p, "void import('/ui/static/reshape.js').then((module) => Object.assign(window, module))")
+	p.await("the module", "window.changedParts")
+	const square = "[[0,0],[4,0],[4,4],[0,4],[0,0]]"
+	for name, test := range map[string]struct{ after, want string }{
+		"reversed, from another corner": {"[[[4,4],[4,0],[0,0],[0,4],[4,4]]]", "[[],[]]"},
+		"rounded":                       {"[[[0,0],[4.000000002,0],[4,4],[0,4],[0,0]]]", "[[],[]]"},
+		"one corner":                    {"[[[0,0],[4,0],[5,5],[0,4],[0,0]]]", "[[[[4,0],[4,4],[0,4]]],[[[4,0],[5,5],[0,4]]]]"},
+		"a new hole":                    {"[" + square + ",[[1,1],[2,1],[1,2],[1,1]]]", "[[],[[[1,1],[2,1],[1,2],[1,1]]]]"},
+	} {
+		got := evaluate[string](p, fmt.Sprintf(`(() => {
+			const { removed, added } = changedParts([{ rings: [%s] }], [{ rings: %s }]);
+			return JSON.stringify([removed, added].map((parts) => parts.map(({ rings }) => rings[0])));
+		})()`, square, test.after))
+		if got != test.want {
+			t.Errorf("%s: removed and added are %s, want %s", name, got, test.want)
+		}
+	}
+}
+
+// The evidence can be shown from plain data, on a page that loads nothing.
+func TestEvidenceNeedsNoRequest(t *testing.T) {
+	c := harness.Start(t, harness.Options{Nodes: 1})
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ogc/conformance")
+	evaluate[any](p, `void Promise.all(['dom', 'views/review', 'views/verdict', 'views/differences'].map((name) => import('/ui/static/' + name + '.js'))).then((modules) => {
+		const { show, review, riskReasons, Differences } = Object.assign({}, ...modules);
+		window.requested = [];
+		window.fetch = (url) => { requested.push(String(url)); return new Promise(() => {}); };
+		const redraw = () => {
+			const reasons = riskReasons({ risk: 'RISK_LEVEL_HIGH', reasons: [{ code: 'outliers', risk: 'RISK_LEVEL_HIGH', message: 'a well is far away' }] });
+			show(document.querySelector('main'), review({ reasons, map: differences.draw() }));
+			differences.open();
+		};
+		const changes = { ...`+differences+`, columns: { depth: 1 } };
+		const differences = new Differences({ changes, layer: { features: changes.features.map(({ geometry }) => ({ geometry })) }, redraw, background: { outlines: { unit: 1, coast: [], border: [] } } });
+		redraw();
+	})`)
+	p.shows("a well is far away")
+	p.await("four features", "document.querySelector('#map-changes').dataset.features === '4' && document.querySelectorAll('.changed tbody tr').length === 4")
+	p.choose("Column", "depth")
+	p.await("one feature", "document.querySelector('#map-changes').dataset.features === '1'")
+	if requested := evaluate[[]string](p, "requested"); len(requested) > 0 {
+		t.Errorf("the page requested %q", requested)
+	}
+	if evaluate[bool](p, `performance.getEntriesByType('resource').some((r) => /\/(api|live)\.js$/.test(r.name))`) {
+		t.Error("the evidence imports the modules that talk to a cluster")
 	}
 }

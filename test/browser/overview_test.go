@@ -40,9 +40,10 @@ func TestOverviewDrawsThePipeline(t *testing.T) {
 	p.showsSteps(
 		"^Repository.*"+commit+" main",
 		"^staging.*Healthy.*"+commit,
-		"^Gate.*"+commit+" waits for staging: healthy for 0 of 24 hours",
+		"^Gate.*"+commit+".*In trial.*The trial ends in 23 hours",
 		"^production.*Nothing is deployed.*"+commit+".*0 of 1 approvals",
 	)
+	p.await("a bar at its start", "document.querySelector('.gate progress').position === 0")
 	p.await("fifty environments", "document.querySelectorAll('.pipeline .card').length === 50")
 	const boxes = steps + ".slice(0, 4).map((e) => e.getBoundingClientRect())"
 	p.await("one row", boxes+".every((box, i, all) => !i || (box.left > all[i-1].right && box.top === all[0].top))")
@@ -56,6 +57,21 @@ func TestOverviewDrawsThePipeline(t *testing.T) {
 
 	c.CLI("deployment", "approve", waiting(t, c), "--override", "--reason", "launch").Expect(t, 0)
 	p.showsSteps("^Repository", "^staging", "No change is waiting.*After staging, healthy for 24 hours", "^production.*Healthy")
+}
+
+// A correction in staging closes the gate for the earlier commit. The page has one name for that state, and explains it once.
+func TestClosedGateIsExplainedOnce(t *testing.T) {
+	gate := harness.Section{"RequiresApproval": false, "MinimumRiskLevelForApproval": "Critical", "After": harness.Section{"Environment": "staging", "HealthyFor": "24:00:00"}}
+	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{"production", "staging"}, Policies: map[string]harness.Section{"production": gate}, Unready: true})
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/")
+	p.shows("In trial")
+	c.Repo.SetTitle("staging", "Corrected")
+	p.shows("Gate closed")
+	p.showsSteps("^Repository", "^staging", "^Gate.*Closed", "^production.*at the gate")
+	if n := strings.Count(p.text(), "changed again during the trial"); n != 1 {
+		t.Errorf("the explanation appears %d times:\n%s", n, p.text())
+	}
 }
 
 func TestDecisionsKeepTheCommentAndTheFocus(t *testing.T) {

@@ -24,9 +24,10 @@ var chromium context.Context
 func TestMain(m *testing.M) { os.Exit(withChromium(m)) }
 
 // withChromium runs the tests beside a Chromium without a window, and returns their exit code. It accepts any
-// certificate, because the tests make their own.
+// certificate, because the tests make their own. It reaches only loopback, so that no test can load OpenStreetMap's tiles.
 func withChromium(m *testing.M) int {
 	allocator, end := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE localhost"), chromedp.Flag("no-proxy-server", true),
 		chromedp.NoSandbox, chromedp.DisableGPU, chromedp.IgnoreCertErrors, chromedp.WSURLReadTimeout(patience))...)
 	defer end()
 	chromium, end = chromedp.NewContext(allocator)

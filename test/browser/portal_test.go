@@ -12,6 +12,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
@@ -57,10 +60,30 @@ func TestBaseMapGetsOnlyTheOrigin(t *testing.T) {
 	p := openBrowser(t)
 	p.open(address(c.Nodes[0]) + "/ogc/collections/cities")
 	p.shows("Mock tiles")
+	p.await("no switch for streets", "!"+streetsSwitch)
 	harness.Eventually(t, patience, func() error {
 		if got := referer.Load(); got != address(c.Nodes[0])+"/" {
 			return fmt.Errorf("the tile server got the Referer %q", got)
 		}
 		return nil
 	})
+}
+
+func TestPortalHasAColumnTableAndPageSizes(t *testing.T) {
+	c := startApproved(t, 1)
+	commit := commitHydrants(c, hydrants(0, "500"))
+	c.CLI("deployment", "approve", waiting(t, c)).Expect(t, 0)
+	c.AwaitServed("production", commit)
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ogc/collections/hydrants")
+	p.await("a row for each column", `[...document.querySelectorAll('.columns tr')].some((row) => /^flow\s+integer$/.test(row.innerText))`)
+
+	p.open(address(c.Nodes[0]) + "/ogc/collections/hydrants/items?sortby=-name&flow=500")
+	p.press("Next")
+	p.await("the second page", "document.querySelector('[rel=prev]')")
+	p.tabTo("50")
+	p.do(chromedp.KeyEvent(kb.Enter))
+	p.await("the first fifty rows, in the same order and with the same filter", `document.querySelectorAll('tbody tr').length === 50
+		&& document.querySelector('tbody tr').innerText.includes('Hydrant 99') && document.querySelector('.chips').innerText.includes('flow = 500')
+		&& document.querySelector('.page-sizes [aria-current]').innerText === '50'`)
 }

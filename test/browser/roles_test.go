@@ -122,11 +122,10 @@ func TestThreePeopleDoTheirWork(t *testing.T) {
 	p.do(chromedp.EmulateViewport(360, 780))
 	publish("Publish the trees", 0, 0)
 	p.shows("Features: 20,000 added")
-	p.await("the button on the first screen, and nothing beside it", `(() => {
-		const approve = [...document.querySelectorAll('button')].find((e) => e.textContent === 'Approve').getBoundingClientRect();
-		return scrollY === 0 && approve.top > 0 && approve.bottom < innerHeight && document.documentElement.scrollWidth <= 360;
-	})()`)
+	p.await("the map on the first screen, and nothing beside it", `document.querySelector('#map-after')?.getBoundingClientRect().bottom < innerHeight
+		&& scrollY === 0 && document.documentElement.scrollWidth <= 360`)
 	p.press("Approve")
+	p.press("Approve anyway")
 	p.shows("This is what production serves.")
 
 	p.do(chromedp.EmulateViewport(1400, 900))

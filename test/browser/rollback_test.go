@@ -112,9 +112,54 @@ func TestRollbackDialogUndoesWhatItDisplayed(t *testing.T) {
 
 	c.CLI("deployment", "rollback", "-e", "development", "--reason", "someone else was first").Expect(t, 0)
 	p.shows("A rollback retained it")
-	p.await("the retained value", `/minimumApprovers\s+7/.test(document.body.innerText)`)
+	p.await("the retained value", `document.querySelector('.policy').innerText.includes('It takes 7 approvers.')`)
 	p.fill("Your name", "grace")
 	p.fill("Reason", "too many layers")
 	evaluate[bool](p, "document.querySelector('dialog button.primary').click(); true")
 	p.shows("nothing was rolled back")
+}
+
+// Every rule of a policy has a sentence, and the approval of a rollback shows the rollback's plan first.
+func TestPolicyInWordsAndApprovedRollback(t *testing.T) {
+	c := startApproved(t, 1)
+	c.Repo.Write(".gitops/deployment-policy.yaml", `environments:
+  production:
+    rollbackRequiresApproval: true
+    allowedDays: [Monday, Friday]
+    allowedHours: {start: "09:00", end: "16:00"}
+    timeZone: Europe/Berlin
+    blackouts: [{from: "2999-12-24", to: "2999-12-26", reason: Christmas}]
+    removedFeaturesRisk: {share: 0.07, risk: Critical}
+`)
+	deploy := func(commit string) string {
+		id := waiting(t, c)
+		c.CLI("deployment", "approve", id, "--override", "--reason", "outside the window").Expect(t, 0)
+		c.AwaitServed("production", commit)
+		return id
+	}
+	strict := c.Repo.Commit("Add a policy")
+	deploy(strict)
+	id := deploy(c.Repo.AddLayer("production", "faults"))
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/environments/production")
+	for _, sentence := range []string{
+		"Every deployment needs approval.", "not approved within 24 hours.", "only on Monday, Friday (Europe/Berlin).", "between 09:00 and 16:00",
+		"your time: Christmas.", "more than 7% of a layer's features has a risk of at least Critical.", "A manual rollback needs approval.",
+	} {
+		p.shows(sentence)
+	}
+	p.shows("approved by override")
+	if strings.Contains(p.text(), "Other rules") {
+		t.Errorf("a rule has no sentence:\n%s", p.text())
+	}
+
+	p.open(address(c.Nodes[0]) + "/ui/deployments/" + id)
+	p.press("Roll back")
+	p.fill("Your name", "grace")
+	p.fill("Reason", "faulty")
+	p.press("Roll back")
+	p.press("Approve")
+	p.await("the plan of the rollback", "/Removed.*faults/s.test(document.querySelector('dialog .changes')?.innerText)")
+	p.press("Approve the rollback")
+	c.AwaitServed("production", strict)
 }

@@ -4,9 +4,11 @@ package browser
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"github.com/honua-io/honua-gitops/test/harness"
 )
@@ -30,8 +32,8 @@ func commitHydrants(c *harness.Cluster, content string) string {
 	return c.Repo.Commit("Export the hydrants")
 }
 
-// An approver reads what changes, and why that is risky, before reaching the buttons, on any screen.
-func TestVerdictComesFirst(t *testing.T) {
+// An approver sees why a change is risky, and its map, before reaching the buttons, on any screen.
+func TestEvidenceComesFirst(t *testing.T) {
 	c := startApproved(t, 1)
 	first := commitHydrants(c, hydrants(0, "500"))
 	c.CLI("deployment", "approve", waiting(t, c)).Expect(t, 0)
@@ -42,13 +44,15 @@ func TestVerdictComesFirst(t *testing.T) {
 	for _, width := range []int64{390, 1400} {
 		p.do(chromedp.EmulateViewport(width, 844))
 		p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
-		p.await("the change and the reason, above the button, on the first screen", `(() => {
-			const verdict = document.querySelector('.verdict');
-			const approve = [...document.querySelectorAll('button')].find((e) => e.textContent === 'Approve')?.getBoundingClientRect();
-			return approve && verdict?.innerText.includes('150 moved (median 220 m), of 150')
-				&& verdict.innerText.includes('150 of 150 features move, by a median of 220 m (most-moved)')
-				&& verdict.getBoundingClientRect().bottom <= approve.top && approve.bottom <= innerHeight;
+		p.await("the reason and the whole map on the first screen, and the button after them", `(() => {
+			const [reasons, map, approve] = ['.review-reasons', '#map-changes[data-features]', '[data-key=Approve]'].map((e) => document.querySelector(e));
+			return approve && map && reasons.innerText.includes('150 of 150 features move, by a median of 220 m (most-moved)')
+				&& [reasons, map].every((e) => e.getBoundingClientRect().bottom <= innerHeight && e.compareDocumentPosition(approve) & Node.DOCUMENT_POSITION_FOLLOWING)
+				&& !approve.matches('.primary');
 		})()`)
+		if n := strings.Count(p.text(), "150 moved (median 220 m), of 150"); n != 1 {
+			t.Errorf("at %d pixels, the summary appears %d times", width, n)
+		}
 	}
 	p.shows("Dashed: old place")
 	p.press("Hydrant 0")
@@ -56,8 +60,11 @@ func TestVerdictComesFirst(t *testing.T) {
 		const text = document.querySelector('#map-changes .map-card:not([hidden])')?.innerText ?? '';
 		return text.includes('Moved by 223 m') && text.includes('500 → 750') && !text.includes('g-0');
 	})()`)
-	p.press("Cancel deployment")
-	p.shows("production keeps serving its current version")
+	if strings.Contains(p.text(), "Cancel deployment") {
+		t.Error("an approver is offered both Reject and Cancel")
+	}
+	p.press("Reject")
+	p.shows("Nothing changes in production. These files are not deployed again")
 
 	failed := commitHydrants(c, hydrants(0, "0"))
 	var id string
@@ -95,4 +102,65 @@ func TestReasonLeadsToItsRows(t *testing.T) {
 	}
 	p.press("Show all changes")
 	p.shows("500 → 750")
+}
+
+// A High plan is published only after a confirmation that repeats its reasons, from whichever page. The page that results
+// offers the way back. All of it works with the keyboard.
+func TestHighRiskTakesAConfirmation(t *testing.T) {
+	c := startApproved(t, 1)
+	first := commitHydrants(c, hydrants(0, "500"))
+	c.CLI("deployment", "approve", waiting(t, c), "--approver", "ken").Expect(t, 0)
+	c.AwaitServed("production", first)
+	shifted := commitHydrants(c, hydrants(0.002, "500"))
+	id := waiting(t, c)
+
+	p := openBrowser(t)
+	const confirmation = `document.querySelector('dialog')?.innerText.includes('150 of 150 features move, by a median of 220 m')`
+	for _, page := range []struct{ path, button string }{{"commits/" + shifted, "Approve in 1 environment"}, {"deployments/" + id, "Approve"}} {
+		p.open(address(c.Nodes[0]) + "/ui/" + page.path)
+		p.shows("Hydrant 0")
+		p.tabTo(page.button)
+		p.do(chromedp.KeyEvent(kb.Enter))
+		p.await("the reason in a confirmation", confirmation)
+		p.do(chromedp.KeyEvent(kb.Enter)) // a repeated key goes back
+		p.await("no dialog", "!document.querySelector('dialog')")
+		if evaluate[bool](p, "Boolean(document.querySelector('button[aria-busy], .message'))") || waiting(t, c) != id {
+			t.Fatalf("%s approved without the confirmation", page.path)
+		}
+	}
+	p.fill("Your name", "grace")
+	p.press("Approve")
+	p.tabTo("Approve anyway")
+	p.do(chromedp.KeyEvent(kb.Enter))
+	c.AwaitServed("production", shifted)
+	p.shows("This is what production serves.")
+
+	history := p.tab()
+	history.open(address(c.Nodes[0]) + "/ui/deployments")
+	history.await("the risk, the approvers and what is live", `(() => {
+		const [newest, earlier] = [...document.querySelectorAll('tbody tr')].map((row) => row.innerText);
+		return /Live.*High risk.*grace/s.test(newest) && earlier.includes('ken') && !earlier.includes('Live');
+	})()`)
+
+	history.open(address(c.Nodes[0]) + "/ui/deployments/" + id)
+	history.tabTo("Roll back")
+	history.do(chromedp.KeyEvent(kb.Enter))
+	history.fill("Reason", "they did not move")
+	history.press("Roll back")
+	c.AwaitServed("production", first)
+}
+
+// The plan's sentence stops at a hundred columns. The page lists all of them, with values.
+func TestNewLayerListsEveryColumn(t *testing.T) {
+	c := startApproved(t, 1)
+	header, row := "flow,lat,lon", "1,47,7"
+	for i := range 120 {
+		header += fmt.Sprintf(",column_%03d", i)
+		row += fmt.Sprintf(",value %d", i)
+	}
+	commitHydrants(c, header+"\n"+row+"\n")
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/deployments/" + waiting(t, c))
+	p.await("every column", `[...document.querySelectorAll('.published tr')].filter((row) => /^column_\d+\s+value \d+$/.test(row.innerText)).length === 120`)
+	p.await("the plan's line, uncut", "document.querySelector('.changes').innerText.includes('column_090')")
 }

@@ -2,7 +2,8 @@
 // The map of the features that change. They have to be found in a whole city, and to be understood in one street.
 
 import { h } from './dom.js';
-import { HonuaMap, around, boxOf, boxesOf, lines, prepare, written } from './map.js';
+import { HonuaMap, around, boxOf, boxesOf, lines, prepare, sum, written } from './map.js';
+import { changedParts } from './reshape.js';
 
 /**
  * @typedef {'added' | 'removed' | 'moved' | 'changed'} Kind
@@ -12,12 +13,54 @@ import { HonuaMap, around, boxOf, boxesOf, lines, prepare, written } from './map
  * @typedef {{ name: string, columns: string[], movement: string }} Caption
  * @typedef {{ kind: string, rings: number[][][] }} Shape
  * @typedef {Partial<Difference> & { shapes: Shape[], was?: Shape[], cut?: boolean, square?: number[][] }} Drawn
+ * @typedef {{ features: Difference[], numbers?: Record<string, number>, all?: Record<string, number>, note?: string }} Changes
+ * @typedef {object} Layer
+ * @property {(bbox: string, signal?: AbortSignal) => Promise<Changes>} [changes] returns the differences in a box, or for '' everywhere
+ * @property {Changes} [whole] all features, so that nothing has to be read
+ * @property {Record<string, number>} [numbers]
  */
 
 const TINY = 24; // pixels below which a line or an area gets the sign of a point
 const STREET = 17; // the zoom at which a point has its neighbours around it
 
+/**
+ * Reports whether a line or a polygon gets another shape, rather than another place.
+ * @param {Partial<Difference>} feature
+ */
+export const isReshaped = ({ movement, geometry }) => Boolean(movement?.reshaped) && /** @type {{ type?: string }} */ (geometry)?.type !== 'Point';
+
+/** @type {WeakMap<Movement, ReturnType<typeof changedParts>>} */
+const partsCache = new WeakMap();
+
+/**
+ * Returns the changed parts of a reshaped feature. It returns nothing for others, and if no segment differs, as in a reversed line.
+ * @param {Drawn} feature
+ */
+function partsOf(feature) {
+  const { movement, was, shapes } = feature;
+  if (!movement || !was || !isReshaped(feature)) return null;
+  const parts = partsCache.get(movement) ?? changedParts(was, shapes);
+  partsCache.set(movement, parts);
+  return parts.added.length + parts.removed.length > 0 ? parts : null;
+}
+
 export class ChangeMap extends HonuaMap {
+  /**
+   * fetch gets the differences from the layer's own function, and the surroundings as any map does.
+   * @param {Layer} layer
+   * @param {string} box a parameter for a query, or ''
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<any>}
+   */
+  async fetch(layer, box, signal) {
+    if (layer.whole || !layer.changes) return super.fetch(layer, box, signal);
+    const page = await layer.changes(new URLSearchParams(box).get('bbox') ?? '', signal);
+    if (!box) layer.numbers = page.numbers;
+    page.all = layer.numbers || page.numbers;
+    if (!box && !page.note && page.features.length === sum(page.numbers)) layer.whole = page;
+    return page;
+  }
+
   /**
    * show leaves room for the neighbours, and goes closer only where there is something to see, such as a short move.
    * @param {number[]} box
@@ -29,15 +72,17 @@ export class ChangeMap extends HonuaMap {
   }
 
   /**
-   * go shows a feature, both where it was and where it will be.
+   * go shows a feature, both where it was and where it will be. Of a reshaped one, it shows the changed part.
    * @param {Difference} feature
    */
   go(feature) {
-    const box = around(boxesOf([feature]));
     this.chosen = prepare(feature);
+    const parts = partsOf(this.chosen);
+    const box = around(boxesOf([parts ? { shapes: parts.added, was: parts.removed } : feature]));
     this.card.hidden = false;
     this.describe({ feature, layer: this.layers[0] });
     if (box) this.show(box);
+    if (box && this.card.offsetWidth > this.width / 2) this.center[1] += this.card.offsetHeight / 2 / this.scale; // the card covers the middle of a narrow map
     this.moved();
   }
 
@@ -53,7 +98,8 @@ export class ChangeMap extends HonuaMap {
       return;
     }
     const only = (/** @type {Record<string, unknown>} */ all) => Object.fromEntries(columns.map((column) => [column, all[column]]));
-    const changed = { ...feature, id: name, properties: only(values), before: { properties: only(feature.before.properties ?? {}) } };
+    const change = isReshaped(feature) ? 'reshaped' : feature.change;
+    const changed = { ...feature, change, id: name, properties: only(values), before: { properties: only(feature.before.properties ?? {}) } };
     super.describe({ feature: changed, layer: {} }, movement && `${movement[0].toUpperCase()}${movement.slice(1)}${columns.length ? '.' : ', with the same values.'}`);
     const others = Object.keys(values).filter((column) => !columns.includes(column));
     if (!others.length) return;
@@ -78,6 +124,12 @@ export class ChangeMap extends HonuaMap {
     const chosen = feature === this.chosen;
     const few = !this.many?.has(feature.change);
     const crowded = !few && !chosen && this.zoom < 16;
+    const parts = !crowded && partsOf(feature);
+    if (parts) {
+      super.drawFeature(g, { ...feature, was: null }, copy, colour, 'transparent');
+      this.drawParts(g, parts, copy, chosen || !this.chosen);
+      return;
+    }
     if (crowded && feature.was?.length) this.drawTrail(g, feature.was, shapes, copy);
     if (chosen) this.trace(g, shapes, copy, this.colour('--map-chosen'), 0.25, 12);
     else if (few && feature.change === 'added') this.trace(g, shapes, copy, colour, 0.3, 7); // the parts of a split line lie below it
@@ -88,6 +140,27 @@ export class ChangeMap extends HonuaMap {
     if (shapes[0].kind !== 'point' && Math.max(right - left, bottom - top) * this.scale < TINY) {
       super.drawFeature(g, { change: feature.change, shapes: [{ kind: 'point', rings: [[[(left + right) / 2, (top + bottom) / 2]]] }] }, copy, colour, fill);
     }
+  }
+
+  /**
+   * drawParts highlights the new course of a reshaped feature, and dashes the old one. A circle marks a part that is too small to see.
+   * @param {CanvasRenderingContext2D} g
+   * @param {ReturnType<typeof changedParts>} parts
+   * @param {number} copy
+   * @param {boolean} prominent is false for the neighbours of the chosen feature
+   */
+  drawParts(g, { added, removed }, copy, prominent) {
+    const highlight = this.colour('--map-reshaped');
+    if (prominent) this.trace(g, [...added, ...removed], copy, highlight, 0.18, 12);
+    this.trace(g, added, copy, highlight, 1, prominent ? 3.5 : 1.5);
+    this.drawMove(g, { was: removed, shapes: [] }, (/** @type {number[]} */ [x, y]) => this.screen([x + copy, y]), this.colour('--text'));
+    const [left, top, right, bottom] = boxOf([...added, ...removed].flatMap(({ rings }) => rings[0]));
+    if (!prominent || Math.max(right - left, bottom - top) * this.scale >= TINY) return;
+    const [x, y] = this.screen([(left + right) / 2 + copy, (top + bottom) / 2]);
+    Object.assign(g, { strokeStyle: highlight, lineWidth: 2 });
+    g.beginPath();
+    g.arc(x, y, TINY * 0.7, 0, 7);
+    g.stroke();
   }
 
   /**

@@ -15,7 +15,7 @@ const shown = new WeakMap();
  */
 export function addCredit(credits, collection) {
   const attribution = (collection.attribution || '').replace(/&lt;/g, '<').replace(/&gt;/g, '>'); // the document has it as HTML
-  const all = shown.get(credits) || new Set([credits.textContent || '']);
+  const all = shown.get(credits) || new Set();
   shown.set(credits, all.add([attribution, collection.license].filter(Boolean).join(', ')));
   credits.textContent = [...all].filter(Boolean).join(' · ');
   return collection;

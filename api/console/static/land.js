@@ -8,9 +8,10 @@ export const credit = 'Natural Earth';
 
 let reading;
 
-// land returns { coast, border }, two paths in world coordinates. They are read once, when the first map is drawn.
-export function land() {
-  reading ??= fetch(new URL('land.json', import.meta.url)).then((response) => response.json()).then(({ unit, coast, border }) => ({
+// land returns { coast, border }, two paths in world coordinates. They are read once, when the first map is drawn, unless
+// the page has the content of land.json.
+export function land(content) {
+  reading ??= Promise.resolve(content ?? fetch(new URL('land.json', import.meta.url)).then((response) => response.json())).then(({ unit, coast, border }) => ({
     coast: outline(coast, unit, true), border: outline(border, unit, false),
   }));
   reading.catch(() => { reading = undefined; }); // the next map tries again

@@ -6,6 +6,7 @@ import { classes } from './classes.js';
 import { addCredit } from './credits.js';
 import { credit, land } from './land.js';
 import { project, unproject, withoutPoles } from './mercator.js';
+import { StreetsSwitch, streetsCredit } from './streets.js';
 import { number } from './text.js';
 import { decode, evened, squares } from './tiles.js';
 import { versionParameter } from './version.js';
@@ -17,10 +18,10 @@ const LAND = 8.5; // greatest zoom at which the outline of land is exact enough
 const KEYS = { ArrowLeft: [-80, 0], ArrowRight: [80, 0], ArrowUp: [0, -80], ArrowDown: [0, 80] };
 
 export class HonuaMap {
-  // layer is { url, title }: the path of a collection, as the node knows it; changes is the path of a map of differences
-  // instead.
-  // baseMap is { url, attribution } or nothing.
-  constructor(root, { layers = [], context = [], baseMap, label = 'Map', filter, request = fetch.bind(window) } = {}) {
+  // layer is { url, title }: the path of a collection, as the node knows it; for its changes, see ChangeMap.
+  // baseMap is { url, attribution } or nothing. Without it, streets is the URL template of tiles that a switch offers.
+  // outlines is the content of land.json, for a page that cannot load it.
+  constructor(root, { layers = [], context = [], baseMap, streets, outlines, label = 'Map', filter, request = fetch.bind(window) } = {}) {
     this.request = request;
     this.root = root;
     this.layers = layers.map((layer) => ({ features: [], ...layer }));
@@ -55,11 +56,15 @@ export class HonuaMap {
       controls.append(button);
     }
     this.attribution = element('span', { class: 'map-attribution' });
-    this.attribution.textContent = baseMap?.url ? baseMap.attribution || '' : credit;
-    this.foot.append(this.bar, this.place, this.attribution);
+    this.source = element('span', {}); // of the background
+    this.terms = element('span', {}); // of the layers
+    this.attribution.append(this.source, this.terms);
+    this.streets = streets && !baseMap?.url ? new StreetsSwitch(streets, () => { this.creditSource(); this.draw(); }) : null;
+    this.creditSource();
+    this.foot.append(this.bar, this.place, this.streets?.element ?? '', this.attribution);
     if (!baseMap?.url) {
       controls.append(this.borders());
-      land().then((paths) => { this.land = paths; this.draw(); }, () => {}); // without it, the grid is left
+      land(outlines).then((paths) => { this.land = paths; this.draw(); }, () => {}); // without it, the grid is left
     }
     root.append(this.canvas, this.foot, controls, this.note, this.hint, this.card);
     this.listen();
@@ -70,6 +75,13 @@ export class HonuaMap {
     this.scheme.addEventListener('change', this.recolour);
     this.resize();
     this.fit();
+  }
+
+  creditSource() {
+    if (this.baseMap?.url) this.source.textContent = this.baseMap.attribution || '';
+    else if (!this.streets?.on) this.source.textContent = credit;
+    else if (this.streetsFailed) this.source.replaceChildren('Some tiles did not load. ', streetsCredit());
+    else this.source.replaceChildren(streetsCredit());
   }
 
   // borders returns the button that shows and hides borders, on all maps from now on.
@@ -107,6 +119,7 @@ export class HonuaMap {
     clearTimeout(this.wait);
     this.size.disconnect();
     this.scheme.removeEventListener('change', this.recolour);
+    this.streets?.close();
     this.aborted = true;
     this.all().forEach((layer) => layer.abort?.abort());
   }
@@ -263,8 +276,8 @@ export class HonuaMap {
   async fit() {
     let placeless = 0;
     const boxes = await Promise.all(this.layers.map(async (layer) => {
-      if (!layer.feature) layer.extent ??= await this.request(outside(layer.url), { headers: { Accept: 'application/json' } })
-        .then((r) => (r.ok ? r.json() : {})).then((c) => addCredit(this.attribution, c).extent?.spatial?.bbox?.[0]).catch(() => null);
+      if (!layer.feature && layer.url) layer.extent ??= await this.request(outside(layer.url), { headers: { Accept: 'application/json' } })
+        .then((r) => (r.ok ? r.json() : {})).then((c) => addCredit(this.terms, c).extent?.spatial?.bbox?.[0]).catch(() => null);
       const extent = layer.extent?.length === 6 ? [layer.extent[0], layer.extent[1], layer.extent[3], layer.extent[4]] : layer.extent;
       if (extent && extent[2] - extent[0] < 350 && !layer.changes) return [extent];
       const page = await this.fetch(layer, '').then((all) => (!layer.changes && all.features?.length >= LIMIT ? this.tilesOf(layer, [0, 0], [0.99, 0.99], TILE) : all)).catch(() => null);
@@ -300,8 +313,10 @@ export class HonuaMap {
     const [a, b] = [project([west, north]), project([east < west ? east + 360 : east, south])];
     this.center = [(a[0] + b[0]) / 2, (a[1] + b[1]) / 2];
     const room = 0.86;
-    const fitting = Math.min(this.width * room / Math.max(b[0] - a[0], 1e-7), (this.height - 70) / Math.max(b[1] - a[1], 1e-7)); // notes are above and below
+    const foot = Math.max(24, this.foot.offsetHeight); // it has two lines on a narrow map
+    const fitting = Math.min(this.width * room / Math.max(b[0] - a[0], 1e-7), (this.height - 46 - foot) / Math.max(b[1] - a[1], 1e-7)); // notes are above and below
     this.zoom = clamp(Math.log2(fitting / TILE), 0, closest);
+    this.center[1] += (foot - 24) / 2 / this.scale;
     this.draw();
   }
 
@@ -347,7 +362,7 @@ export class HonuaMap {
 
   async fetch(layer, box, signal) {
     if (layer.whole) return layer.whole;
-    if (!layer.changes && !layer.feature) layer.version ??= await versionParameter(layer.url, (url) => this.request(outside(url)));
+    if (!layer.feature) layer.version ??= await versionParameter(layer.url, (url) => this.request(outside(url)));
     if (layer.crowded && box) {
       const matched = await this.count(layer, box, signal);
       if (matched > LIMIT) return this.tilesOf(layer, this.world([0, 0]), this.world([this.width, this.height]), this.scale, signal, matched);
@@ -356,7 +371,7 @@ export class HonuaMap {
     const one = layer.feature && `${layer.url}/items/${encodeURIComponent(layer.feature)}?f=json`;
     // Of other features, only the values that give them their colour are read, unless they have no ids to read the others later.
     const drawn = layer.nameless ? '' : `&properties=${encodeURIComponent(layer !== this.under && this.by || '')}`;
-    const several = layer.changes ? layer.changes + box : `${layer.url}/items?f=json&limit=${LIMIT}${drawn}${this.selection(layer, box)}`;
+    const several = `${layer.url}/items?f=json&limit=${LIMIT}${drawn}${this.selection(layer, box)}`;
     const response = await this.request(outside(one || several), { signal });
     if (response.status === 400 && layer.version) { // during an upgrade, nodes of 0.5 refuse it
       layer.version = '';
@@ -366,16 +381,11 @@ export class HonuaMap {
     if (!body) throw Object.assign(new Error('The node did not answer with features.'), { status: response.ok ? 404 : response.status });
     if (one && response.ok) return { features: [body], numberMatched: 1 };
     if (!response.ok) throw Object.assign(new Error(body.detail || body.title || body.message || `HTTP status ${response.status}`), { status: response.status });
-    if (layer.changes) {
-      if (!box) layer.numbers = body.numbers;
-      body.all = layer.numbers || body.numbers;
-      if (!box && !body.note && body.features.length === sum(body.numbers)) layer.whole = body; // these are all differences, so they need not be read again
-    }
-    if (!layer.changes && !layer.nameless && body.features?.some((f) => f.id === undefined)) {
+    if (!layer.nameless && body.features?.some((f) => f.id === undefined)) {
       layer.nameless = true;
       return this.fetch(layer, box, signal);
     }
-    if (box && !layer.changes && body.numberMatched > LIMIT) {
+    if (box && body.numberMatched > LIMIT) {
       layer.crowded = true;
       layer.numbered = body.features.every((f) => Number.isSafeInteger(Number(f.id)));
       return this.tilesOf(layer, this.world([0, 0]), this.world([this.width, this.height]), this.scale, signal, body.numberMatched);
@@ -449,8 +459,9 @@ export class HonuaMap {
     g.setTransform(this.ratio, 0, 0, this.ratio, 0, 0);
     g.fillStyle = colour('--map-ground');
     g.fillRect(0, 0, this.width, this.height);
-    if (this.baseMap?.url) this.drawTiles(g);
+    if (this.baseMap?.url) this.drawTiles(g, this.baseMap.url);
     else this.drawGround(g, colour);
+    if (this.streets?.on) this.drawTiles(g, this.streets.url, colour('--map-veil'));
     this.measure();
     g.lineJoin = g.lineCap = 'round';
     // Each feature is drawn in every copy of the world that is visible.
@@ -559,7 +570,7 @@ export class HonuaMap {
     this.drawGrid(g, colour('--map-grid'), colour('--text-soft'));
     if (!this.land || this.zoom <= LAND || this.width < 300) return;
     const size = this.width > 480 ? 1 : 0.6;
-    const box = [10, this.height - 34 - 80 * size, 116 * size, 80 * size];
+    const box = [10, this.height - 10 - this.foot.offsetHeight - 80 * size, 116 * size, 80 * size];
     g.save();
     g.beginPath();
     g.rect(...box);
@@ -626,7 +637,8 @@ export class HonuaMap {
     }
   }
 
-  drawTiles(g) {
+  // drawTiles loads only the visible tiles. veil is a colour over them, so that the features stand out.
+  drawTiles(g, template, veil) {
     const z = clamp(Math.round(this.zoom), 0, 19);
     const n = 2 ** z;
     const size = this.scale / n;
@@ -634,21 +646,26 @@ export class HonuaMap {
     const [right, bottom] = this.world([this.width, this.height]).map((v) => Math.floor(v * n));
     for (let y = Math.max(0, top); y <= Math.min(n - 1, bottom); y++) {
       for (let x = left; x <= right; x++) {
-        const image = this.tile(z, ((x % n) + n) % n, y);
+        const image = this.tile(template, z, ((x % n) + n) % n, y);
         if (!image.complete || !image.naturalWidth) continue;
         const [px, py] = this.screen([x / n, y / n]);
-        g.drawImage(image, px, py, size + 0.5, size + 0.5);
+        const place = [Math.round(px), Math.round(py), Math.ceil(size), Math.ceil(size)];
+        g.drawImage(image, ...place);
+        if (!veil) continue;
+        g.fillStyle = veil;
+        g.fillRect(...place);
       }
     }
   }
 
-  tile(z, x, y) {
-    const url = this.baseMap.url.replace('{z}', z).replace('{x}', x).replace('{y}', y);
+  tile(template, z, x, y) {
+    const url = template.replace('{z}', z).replace('{x}', x).replace('{y}', y);
     let image = this.tiles.get(url);
     if (!image) {
       image = new Image();
       image.referrerPolicy = 'strict-origin'; // tile servers such as OpenStreetMap's refuse requests without a Referer
       image.onload = () => this.draw();
+      image.onerror = () => { this.streetsFailed = true; this.creditSource(); };
       image.src = url;
       this.tiles.set(url, image);
       if (this.tiles.size > 300) this.tiles.delete(this.tiles.keys().next().value);
@@ -823,7 +840,7 @@ export function boxOf(positions) {
   return box;
 }
 
-const sum = (numbers) => Object.values(numbers || {}).reduce((total, n) => total + n, 0);
+export const sum = (numbers) => Object.values(numbers || {}).reduce((total, n) => total + n, 0);
 
 // boxesOf returns the boxes of all parts of features, because a part does not cross 180 degrees.
 export function boxesOf(features) {

@@ -4,8 +4,8 @@ import { HonuaMap } from './map.js';
 import './portal.js';
 
 for (const root of document.querySelectorAll('[data-map]')) {
-  const { map: url, title, filter, tiles, attribution, feature } = root.dataset;
-  new HonuaMap(root, { layers: [{ url, title, feature }], filter, label: title, baseMap: tiles ? { url: tiles, attribution } : undefined });
+  const { map: url, title, filter, tiles, streets, attribution, feature } = root.dataset;
+  new HonuaMap(root, { layers: [{ url, title, feature }], filter, label: title, streets, baseMap: tiles ? { url: tiles, attribution } : undefined });
 }
 
 for (const address of document.querySelectorAll('[data-address]')) address.textContent = location.origin + address.dataset.address;

@@ -1,21 +1,13 @@
 // Elements that several pages use.
 
-import { h, show } from './dom.js';
+import { h } from './dom.js';
 import { Refused, change as send } from './api.js';
+import { badge, riskBadge } from './badges.js';
+import { ask } from './dialog.js';
 import { live, may, stands } from './live.js';
-import { ago, healthOf, inWords, moment, number, short, stateOf, word } from './text.js';
+import { ago, healthOf, moment, number, short, stateOf, word } from './text.js';
 
-const tones = {
-  Healthy: 'good', Completed: 'good', Synced: 'good',
-  Pending: 'wait', AwaitingApproval: 'wait', Applying: 'busy', Progressing: 'busy', Syncing: 'busy', OutOfSync: 'wait',
-  Degraded: 'warn', RolledBack: 'warn', High: 'warn', Medium: 'wait', Low: 'good',
-  Failed: 'bad', Unhealthy: 'bad', Critical: 'bad',
-};
-
-// badge shows a word with a mark. Not only the colour but also the shape of the mark shows whether it is good or bad.
-export const badge = (text, tone = tones[text] || 'none') => text && h('span.badge', { class: `tone-${tone}`, title: inWords(text) !== text && text }, inWords(text));
-
-export const riskBadge = (risk) => risk && badge(`${risk} risk`, { High: 'warn', Medium: 'wait', Low: 'good', Critical: 'bad' }[risk]);
+export { ask, badge, riskBadge };
 
 export const stateBadge = (d) => badge(stateOf(d));
 export const healthBadge = (x) => badge(healthOf(x));
@@ -127,15 +119,16 @@ function explain(error) {
 
 // action returns a button for a change. Without the role there is no button; without a leader it is disabled and says
 // why. With reason, the person must first enter a text. fields returns what else is asked for. request returns the body
-// of the request.
-export function action({ label, name, role, environment, service, method, request, done, reason, kind = '', confirm, fields = () => [], title: heading = label, submit, opened }) {
+// of the request. confirmed is a confirmation of the caller's own, which resolves to whether to go on.
+export function action({ label, name, role, environment, service, method, request, done, reason, kind = '', confirm, fields = () => [], title: heading = label, submit, opened, evidence, confirmed }) {
   if (role && !may(role, environment)) return null;
   const able = stands();
   const begin = async (event) => {
     if (event.detail > 1) return; // ignore the second click of a double click: another button may be there by now
     const button = event.currentTarget;
+    if (confirmed && !await confirmed()) return;
     const asked = [...fields(), ...(reason || confirm ? nameField() : [])];
-    const answers = reason || confirm || asked.length ? await ask({ label: heading, submit, reason, confirm, fields: asked, opened }) : {};
+    const answers = reason || confirm || asked.length ? await ask({ label: heading, submit, reason, confirm, evidence, fields: asked, opened }) : {};
     if (!answers) return;
     if (answers.actor) localStorage.setItem('actor', answers.actor.trim());
     await perform({ button, label: heading, service, method, request: request(answers), done });
@@ -180,35 +173,6 @@ function actor(method) {
   const name = localStorage.getItem('actor') || '';
   if (!name) return {};
   return /^(Approve|Reject)/.test(method) ? { approver: name } : { actor: name };
-}
-
-// ask opens a dialog and returns what was entered, or null.
-export function ask({ label, submit = label, reason, confirm, fields = [], opened }) {
-  const place = document.getElementById('dialog');
-  return new Promise((settle) => {
-    const form = h('form', { method: 'dialog' },
-      h('h2', label),
-      confirm && h('p', confirm),
-      fields.map((f) => h('label', f.label, f.hint && h('small', f.hint), f.options
-        ? h('select', { name: f.name }, f.options.map((o) => h('option', { value: o.value, selected: o.value === f.value }, o.label)))
-        : h('input', { name: f.name, type: f.type || 'text', required: f.required, maxlength: f.type ? undefined : 64, autocomplete: 'off' }))),
-      reason && h('label', 'Reason', h('textarea', { name: 'reason', rows: '2', required: reason === 'required', maxlength: '1000' })),
-      h('div.buttons',
-        h('button.quiet', { type: 'button', onclick: () => dialog.close('') }, 'Back'),
-        h('button.primary', { value: 'yes' }, submit)));
-    const dialog = h('dialog', { 'aria-label': label }, form);
-    dialog.onclose = () => {
-      const answers = dialog.returnValue === 'yes' ? Object.fromEntries(new FormData(form)) : null;
-      dialog.remove();
-      settle(answers);
-    };
-    show(place);
-    place.append(dialog);
-    dialog.showModal();
-    opened?.(form);
-    // The text comes first: letters that are typed into a list choose another entry.
-    (form.querySelector('textarea') || form.querySelector('input') || form.querySelector('select'))?.focus();
-  });
 }
 
 // paused says who paused an environment, why and until when.

@@ -72,3 +72,9 @@ export function duration(from, to) {
   if (ms < 120000) return `${(ms / 1000).toFixed(1)} s`;
   return count(Math.round(ms / 60000), 'minute');
 }
+
+// durationText writes a duration of a policy, HH:MM:SS, in words.
+export function durationText(text) {
+  const names = ['hour', 'minute', 'second'];
+  return text.split(':').flatMap((part, i) => (Number(part) ? count(Number(part), names[i]) : [])).join(' ');
+}

@@ -4,12 +4,13 @@ import { h } from '../dom.js';
 import { call } from '../api.js';
 import { live, may, stands } from '../live.js';
 import { ask, commit, change, failed, learn, loaded, riskBadge, section, stateBadge, title } from '../parts.js';
-import { approved, copyComment, remarked, remarks, seen } from './deployment.js';
+import { confirmApproval } from './confirmation.js';
+import { approved, copyComment, rejection, remarked, remarks, seen } from './deployment.js';
 import { planKey } from './gate.js';
 import { Maps } from './maps.js';
 import { risks } from './overview.js';
 import { changesOf, sameChanges, summary, warningsOf, whatChanges } from './plan.js';
-import { riskReasons } from './verdict.js';
+import { isSerious, riskReasons } from './verdict.js';
 import { count, riskOf, short, stateOf } from '../text.js';
 
 export function page([id], redraw) {
@@ -31,7 +32,7 @@ export function page([id], redraw) {
       const plans = read(key, () => Promise.all(planned.map((d) => call('DeploymentService', 'PlanDeployment', { id: d.id, includeFiles: true }).then(learn))), redraw);
       const waiting = all.filter((d) => stateOf(d) === 'AwaitingApproval');
       const mine = waiting.filter((d) => may('approver', d.environment))
-        .flatMap((d) => (plans.value || []).filter((shown) => shown.deployment.id === d.id).map((shown) => ({ ...d, planId: shown.deployment.planId })));
+        .flatMap((d) => (plans.value || []).filter((shown) => shown.deployment.id === d.id).map((shown) => ({ ...d, planId: shown.deployment.planId, plan: shown.plan })));
       const chosen = mine.filter((d) => !leftOut.has(d.id));
       const tick = (d) => all.length > 1 && mine.some((one) => one.id === d.id) && h('input', {
         type: 'checkbox', checked: !leftOut.has(d.id), 'aria-label': `Decide for ${d.environment}`, onchange: () => { if (!leftOut.delete(d.id)) leftOut.add(d.id); redraw(); },
@@ -53,29 +54,31 @@ export function page([id], redraw) {
       };
       return [
         h('div.top', { 'data-key': 'top' }, h('div.heading', h('h1', title(planned[0] || all[0]))), h('p.soft', commit(id), all[0].author && ` by ${all[0].author}`, `, in ${count(all.length, 'environment')}.`)),
-        h('section.gates', { 'data-key': 'gates', class: waiting.length ? 'tone-wait' : 'tone-good', 'aria-label': 'Progress' },
-          h('p.gate-title', { role: 'status' }, waiting.length ? `Awaiting approval in ${count(waiting.length, 'environment')}.` : 'No deployment of this commit is awaiting approval.'),
-          h('ul.states', all.map((d) => h('li', { 'data-key': d.id }, tick(d), ' ', h('a', { href: `/ui/deployments/${encodeURIComponent(d.id)}` }, d.environment), ' ', stateBadge(d), ' ', riskBadge(riskOf(d.risk)), results?.get(d.id) && h('small', ` ${results.get(d.id)}`)))),
-          mine.length > 0 && plans.value && [remarks(), h('div.buttons', { 'data-key': 'buttons' },
-            h('button.primary', { type: 'button', disabled, onclick: (event) => approveAll(event.currentTarget, chosen) }, `Approve in ${count(chosen.length, 'environment')}`),
-            h('button', { type: 'button', disabled, onclick: (event) => rejectAll(event.currentTarget, chosen) }, 'Reject'))],
-          warningsOf(plans.value || [])),
         plans.error && failed(plans.error),
         !plans.value && !plans.error && h('p.soft', 'Reading the plans …'),
         groups.map(({ answers }) => section(answers.map((a) => a.deployment.environment).join(', '),
           answers.length > 1 && h('p.soft', `The same changes in ${count(answers.length, 'environment')}${summary(answers[0], 1) ? '' : ': none'}.`),
-          riskReasons(answers[0].plan, live.session?.preview && showRows(answers[0])), whatChanges(answers[0], { map: mapOf(answers) }))),
+          whatChanges(answers[0], { map: mapOf(answers), reasons: riskReasons(answers[0].plan, live.session?.preview && showRows(answers[0])) }))),
+        warningsOf(plans.value || []),
+        h('section.gates', { 'data-key': 'gates', class: waiting.length ? 'tone-wait' : 'tone-good', 'aria-label': 'Progress' },
+          h('p.gate-title', { role: 'status' }, waiting.length ? `Awaiting approval in ${count(waiting.length, 'environment')}.` : 'No deployment of this commit is awaiting approval.'),
+          h('ul.states', all.map((d) => h('li', { 'data-key': d.id }, tick(d), ' ', h('a', { href: `/ui/deployments/${encodeURIComponent(d.id)}` }, d.environment), ' ', stateBadge(d), ' ', riskBadge(riskOf(d.risk)), results?.get(d.id) && h('small', ` ${results.get(d.id)}`)))),
+          mine.length > 0 && plans.value && [remarks(), h('div.buttons', { 'data-key': 'buttons' },
+            h('button', { class: !chosen.some((d) => isSerious(d.risk)) && 'primary', type: 'button', disabled, onclick: (event) => approveAll(event.currentTarget, chosen) }, `Approve in ${count(chosen.length, 'environment')}`),
+            h('button', { type: 'button', disabled, onclick: (event) => rejectAll(event.currentTarget, chosen) }, 'Reject'))]),
       ];
     },
   };
 
-  function approveAll(button, list) {
+  async function approveAll(button, list) {
+    if (button.busy || !await confirmApproval(list.map((d) => ({ name: d.environment, plan: d.plan })))) return;
     const note = remarked();
-    return decideAll(button, list, (d) => change('ApproveDeployment', { ...seen(d), ...note }).then((answer) => approved(d, answer.deployment)));
+    await decideAll(button, list, (d) => change('ApproveDeployment', { ...seen(d), ...note }).then((answer) => approved(d, answer.deployment)));
   }
 
   async function rejectAll(button, list) {
-    const answers = await ask({ label: `Reject for ${list.map((d) => d.environment).join(', ')}`, submit: 'Reject', reason: 'required', opened: copyComment });
+    const names = list.map((d) => d.environment).join(', ');
+    const answers = await ask({ label: `Reject for ${names}`, confirm: rejection(names), submit: 'Reject', reason: 'required', opened: copyComment });
     if (answers) await decideAll(button, list, (d) => change('RejectDeployment', { id: d.id, reason: answers.reason }).then(() => 'Rejected.'));
   }
 

@@ -61,7 +61,7 @@ export function page([name], redraw) {
       return [
         head,
         h('div.pair', { 'data-key': 'pair' }, list('From', 'from', from), list('To', 'to', to)),
-        answer.error ? failed({ message: answer.error.message }) : answer.loading ? h('p.soft', 'Comparing …') : from === to ? h('p.empty', 'This is the same version.') : whatChanges(answer.value, { heading: 'Differences', map, others: [riskReasons(answer.value.plan), warningsOf([answer.value])] }),
+        answer.error ? failed({ message: answer.error.message }) : answer.loading ? h('p.soft', 'Comparing …') : from === to ? h('p.empty', 'This is the same version.') : whatChanges(answer.value, { heading: 'Differences', map, reasons: riskReasons(answer.value.plan), others: warningsOf([answer.value]) }),
       ];
     },
   };

@@ -6,11 +6,14 @@ import { action, badge, cause, commit, facts, failed, learn, loaded, newest, pau
 import { begins, cancel, earlier, entry, scheduled, stopped } from '../scheduled.js';
 import { found, gated, given, needsCommit } from '../standing.js';
 import { told } from './audit.js';
+import { confirmApproval } from './confirmation.js';
+import { rollBack } from './environment.js';
 import { beforeApproval, planKey } from './gate.js';
 import { Maps } from './maps.js';
 import { nextDecision } from './overview.js';
 import { warningsOf, whatChanges } from './plan.js';
-import { verdict } from './verdict.js';
+import { confirmRollback } from './rollback.js';
+import { isSerious, riskReasons, seriousReasons } from './verdict.js';
 import { by, duration, phaseOf, riskOf, short, stateOf } from '../text.js';
 
 // Why an approval is needed, by the code of the record.
@@ -20,14 +23,16 @@ const reasons = {
   force_push: 'The history of the branch was rewritten, and the deployed commit is not part of it any more: this needs an approval.',
   after_rollback: 'The environment was rolled back before: this needs an approval.',
   corrected: 'A newer commit withholds something that this one would publish. Better approve the newer commit.',
-  after_replaced: 'The environment that it waited for replaced this change before the time was over. Better wait for the newer commit.',
+  after_replaced: 'The environment that it waited for changed the same layers again during the trial. Better wait for the newer commit.',
   rollback: 'The policy of this environment asks for an approval of rollbacks.',
 };
 
 export function page([id], redraw) {
   const read = loaded();
   const readAudit = loaded();
+  const readActivations = loaded();
   const maps = new Maps(redraw);
+  let deciding = false; // a decision follows its evidence, and keeps its place afterwards; an earlier outcome comes first
   let news = 0; // how many events this deployment had since the page was opened
   const heard = ({ detail }) => { if (detail.deployment?.id === id) news++; };
   addEventListener('deployment', heard);
@@ -52,11 +57,22 @@ export function page([id], redraw) {
       const active = live.environments.get(now.environment);
       const before = earlier(now);
       const map = maps.draw(now, first.value);
+      const served = active?.activeDeploymentId === id && stateOf(now) === 'Completed' && !gated(now);
+      const activations = served && readActivations(active.activationIndex, () => call('EnvironmentService', 'ListActivations', { environment: now.environment, pageSize: 50 }), redraw);
+      const undo = served && !activations.loading && rollBack(active, activations.value?.activations || [], live.deployments, { label: 'Roll back' });
+      const plan = now.risk && first.value?.plan;
+      const decision = progress({ ...now, planId: first.value?.deployment?.planId }, plan, undo); // an approval names the plan that is shown
+      const warnings = warningsOf([first.value]);
+      deciding ||= ['AwaitingApproval', 'Pending'].includes(stateOf(now));
       return [
         head(now, first.value),
-        progress({ ...now, planId: first.value?.deployment?.planId }, first.value, maps), // an approval names the plan that is shown
+        (!plan || !deciding) && decision,
+        plan ? whatChanges(first.value, {
+          active: active && first.value.replaces?.digest === active.activeDigest, map, decision: deciding && decision, others: [warnings, promotions(now)],
+          reasons: riskReasons(plan, maps.shown && !maps.held ? maps.showRows.bind(maps) : undefined),
+        }) : [warnings, map],
         before.length > 0 && section(before.some(stopped) ? 'Pending before this one' : 'Starts automatically before this one', before.map(entry)),
-        first.value?.plan && now.risk ? whatChanges(first.value, { active: active && first.value.replaces?.digest === active.activeDigest, map, others: promotions(now) }) : map,
+        nodes(now),
         details(now),
         section('Audit', table(['Time', 'Who', 'What', 'Reason'], records.map((r) => [stamp(r.at), by(r.actor), h('code', r.action), told(r)]),
           audit.value ? 'The audit records of this period are no longer retained.' : 'Reading …', { kind: 'log' })),
@@ -104,12 +120,11 @@ function sentence(d) {
 }
 
 // progress is the same box in all states, so that buttons do not move while somebody wants to press them.
-function progress(d, answer, maps) {
+function progress(d, plan, undo) {
   const approvals = d.approvals || [];
   const asked = stateOf(d) === 'AwaitingApproval' || gated(d);
   const why = asked ? d.approvalReasons || [] : [];
   return h('section.gates', { 'data-key': 'progress', class: `tone-${tones[stateOf(d)] || 'none'}`, 'aria-label': 'Progress', tabindex: '-1' },
-    answer?.plan && d.risk && verdict(answer, maps.shown && !maps.held ? maps.showRows.bind(maps) : undefined),
     h('p.gate-title', { role: 'status' }, sentence(d)),
     why.length > 0 && h('p.soft', { 'data-key': 'reasons' }, why.filter((reason) => reason !== 'risk' || !why.includes('requires_approval')).map((reason) => reasons[reason] || reason).join(' '),
       stateOf(d) === 'AwaitingApproval' && d.approvalExpiresAt && [' Without it, the deployment fails ', when(d.approvalExpiresAt), '.']),
@@ -118,10 +133,8 @@ function progress(d, answer, maps) {
       asked && 'Somebody else has to approve, too.'),
     scheduled(d) && h('p.soft', { 'data-key': 'begins' }, begins(d)),
     beforeApproval(d),
-    buttons(d, asked),
-    problems(d),
-    warningsOf([answer]),
-    nodes(d));
+    buttons(d, asked, plan, undo),
+    problems(d));
 }
 
 // promotions links to the comparisons with the other environments of the branch at this commit.
@@ -142,6 +155,9 @@ export function approved(before, after) {
   const again = (after.approvals || []).length === (before.approvals || []).length;
   return `${again ? 'You have approved this already' : 'Your approval counts'}: ${given(after)} given for ${after.environment}. Somebody else has to approve, too.`;
 }
+
+// rejection says what a rejection does.
+export const rejection = (environments) => `Nothing changes in ${environments}. These files are not deployed again unless somebody retries it. Later commits with other files are deployed as usual.`;
 
 // remarks are the fields beside the button Approve.
 export function remarks() {
@@ -170,28 +186,31 @@ function successor(d) {
   return next;
 }
 
-function buttons(d, asked) {
+function buttons(d, asked, plan, undo) {
   const state = stateOf(d);
   const newer = state === 'Superseded' && successor(d);
   const common = { environment: d.environment, service: 'DeploymentService' };
   const next = nextDecision(d.id);
+  const shown = { ...plan, risk: isSerious(d.risk) && !isSerious(plan?.risk) ? d.risk : plan?.risk || d.risk }; // the plan may be missing, or out of date
   const approve = asked && action({
-    ...common, label: 'Approve', role: 'approver', kind: 'primary', method: 'ApproveDeployment', request: () => ({ ...seen(d), ...remarked() }),
+    confirmed: () => (gated(d) ? confirmRollback(live.environments.get(d.environment)) : confirmApproval([{ name: d.environment, plan: shown }])),
+    ...common, label: 'Approve', role: 'approver', kind: isSerious(shown.risk) ? '' : 'primary', method: 'ApproveDeployment', request: () => ({ ...seen(d), ...remarked() }),
     done: (answer) => approved(d, answer.deployment),
   });
   const all = [
     approve,
-    asked && action({ ...common, label: 'Reject', title: `Reject for ${d.environment}`, submit: 'Reject', opened: copyComment, role: 'approver', reason: 'required', method: 'RejectDeployment', request: ({ reason }) => ({ id: d.id, reason }), done: gated(d) ? 'Rejected. Everything stays as it is.' : 'Rejected. These files are not deployed again unless somebody retries it.' }),
+    asked && action({ ...common, label: 'Reject', title: `Reject for ${d.environment}`, submit: 'Reject', confirm: gated(d) ? `The rollback does not take place, and ${d.environment} keeps serving its current version.` : rejection(d.environment), opened: copyComment, role: 'approver', reason: 'required', method: 'RejectDeployment', request: ({ reason }) => ({ id: d.id, reason }), done: gated(d) ? 'Rejected. Everything stays as it is.' : 'Rejected. These files are not deployed again unless somebody retries it.' }),
     ['Failed', 'RolledBack'].includes(state) && !d.imported && !needsCommit(d) && action({ ...common, label: 'Retry', role: 'deployer', method: 'RetryDeployment', request: () => ({ id: d.id }), done: 'The deployment is retried.' }),
     state === 'Pending' && d.waitingCode && d.waitingCode !== 'turn' && action({
       ...common, label: 'Start now', role: 'admin', reason: 'required', method: 'ApproveDeployment', confirm: 'This overrides missing approvals, a gate, the deployment window and a pause. The audit log records your name and the reason.',
-      request: ({ reason }) => ({ ...seen(d), override: true, reason }), done: 'The deployment starts now.',
+      evidence: isSerious(shown.risk) && seriousReasons(shown), request: ({ reason }) => ({ ...seen(d), override: true, reason }), done: 'The deployment starts now.',
     }),
     newer && h('a.button.primary', { href: `/ui/deployments/${encodeURIComponent(newer.id)}` }, 'Open the newer one'),
+    undo,
     state === 'Completed' && h('a.button', { href: `/ui/environments/${encodeURIComponent(d.environment)}` }, `Go to ${d.environment}`),
     !asked && next && next !== newer && h('a.button', { href: `/ui/deployments/${encodeURIComponent(next.id)}` }, 'Next decision'),
-    // This button stands apart, so that it never appears where another one was just pressed.
-    ['AwaitingApproval', 'Pending', 'Applying'].includes(state) && cancel(d, { kind: 'apart' }),
+    // This button stands apart, so that it never appears where another one was just pressed. Approvers have Reject, which does the same.
+    ['AwaitingApproval', 'Pending', 'Applying'].includes(state) && !approve && cancel(d, { kind: 'apart' }),
   ].filter(Boolean);
   return [approve && remarks(), all.length > 0 && h('div.buttons', { 'data-key': 'buttons' }, all)];
 }
@@ -212,7 +231,7 @@ function nodes(d) {
   if (!list.length) return null;
   const mark = (done) => (done ? badge('yes', 'good') : h('span.soft', '–'));
   const active = (n) => Number(d.activationIndex) > 0 && Number(n.servedIndex) >= Number(d.activationIndex);
-  return h('div', { 'data-key': 'nodes' }, table(['Node', 'Staged', 'Activated', 'Verified', 'Notes'], list.map((n) => [
+  return section('Nodes', table(['Node', 'Staged', 'Activated', 'Verified', 'Notes'], list.map((n) => [
     h('strong', n.nodeId), n.rejected ? badge('rejected', 'bad') : mark(n.staged), mark(active(n)), mark(n.verified),
     n.unavailable ? 'not available' : n.lagging && !active(n) ? 'skipped, catching up' : n.rejected ? '' : n.data ? progressText(n.data) : (n.problems || []).join('; ') || (stateOf(d) === 'Applying' && !n.verified ? phaseOf(d).toLowerCase() : '')]), '', { kind: 'even' }));
 }

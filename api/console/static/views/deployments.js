@@ -1,13 +1,19 @@
 import { h } from '../dom.js';
 import { call } from '../api.js';
 import { live } from '../live.js';
-import { again, choice, commit, deploymentLink, failed, filters, productionFirst, search, stateBadge, table, when } from '../parts.js';
+import { again, badge, choice, commit, deploymentLink, failed, filters, productionFirst, riskBadge, search, stateBadge, table, when } from '../parts.js';
 import { found } from '../standing.js';
-import { inWords, stateOf } from '../text.js';
+import { inWords, riskOf, stateOf } from '../text.js';
+
+const isLive = (d) => live.environments.get(d.environment)?.activeDeploymentId === d.id;
+
+// approvers names those who approved a deployment.
+export const approvers = (d) => [...(d?.approvals || []).map((a) => a.approver), ...(d?.overridden ? ['override'] : [])].join(', ');
 
 // deploymentTable is a table of deployments in several environments, or in one.
 export function deploymentTable(list, empty, several) {
-  const columns = [['Deployment', deploymentLink], ['State', stateBadge], ['Commit', (d) => commit(d.commit)], ['Author', (d) => d.author || ''],
+  const columns = [['Deployment', deploymentLink], ['State', (d) => [stateBadge(d), isLive(d) && [' ', badge('Live', 'busy')]]], ['Risk', (d) => riskBadge(riskOf(d.risk))],
+    ['Commit', (d) => commit(d.commit)], ['Author', (d) => d.author || ''], ['Approved by', (d) => approvers(d) || null],
     several && ['Environment', (d) => h('a', { href: `/ui/environments/${encodeURIComponent(d.environment)}` }, d.environment)], ['Found', (d) => when(found(d))]].filter(Boolean);
   return table(columns.map(([name]) => name), list.map((one) => columns.map(([, cell]) => cell(live.deployments.get(one.id) || one))), empty, { kind: 'short' });
 }

@@ -1,29 +1,35 @@
 // @ts-check
-// The features of one layer that change: on a map, and in a table that leads to each of them.
+// The features of one layer that change: on a map, and in a table that leads to each of them. They are plain data, or
+// come from a function of the caller.
 
-import { ChangeMap } from '../changemap.js';
+import { ChangeMap, isReshaped } from '../changemap.js';
 import { h } from '../dom.js';
 import { written } from '../map.js';
 import { number } from '../text.js';
+import { movedText } from './features.js';
 
 /**
  * @typedef {import('../changemap.js').Difference} Difference
  * @typedef {import('../changemap.js').Kind} Kind
- * @typedef {{ url: string, title?: string }} Collection
- * @typedef {object} Page an answer of the node
+ * @typedef {{ url?: string, features?: object[], title?: string }} Collection the URL of an OGC collection, or GeoJSON features
+ * @typedef {object} Page the features that change
  * @property {Difference[]} features
+ * @property {Record<string, number>} [numbers] the number of each kind, also of those that features leaves out
  * @property {Record<string, number>} [all] the number of each kind, everywhere
  * @property {Record<string, number>} [columns]
  * @property {string[]} [rewritten]
  * @property {string} [nameColumn]
  * @property {string} [note]
+ * @typedef {{ bbox: string, column: string, sign: string }} Selection
+ * @typedef {(selection: Selection, signal?: AbortSignal) => Promise<Page>} Loader
  * @typedef {object} Options
- * @property {Collection} layer as it will be
- * @property {Collection[]} others the layers that help to find one's way
- * @property {string} changes the address of the differences, with a query
- * @property {object} [baseMap]
+ * @property {Collection} [layer] as it will be
+ * @property {Collection[]} [others] the layers that help to find one's way
+ * @property {Page | Loader} changes
+ * @property {string} [key] tells it from the differences that were at the same place of the page before
+ * @property {{ baseMap?: object, streets?: string, outlines?: object }} [background] as HonuaMap takes them
  * @property {() => void} redraw
- * @property {(reason: string) => void} incomparable
+ * @property {(reason: string) => void} [incomparable]
  */
 
 /** @type {Kind[]} */
@@ -55,10 +61,16 @@ export class Differences {
     const root = document.getElementById('map-changes');
     if (!root || this.map?.root === root) return;
     this.map?.destroy();
-    const { layer, others, changes, baseMap } = this.options;
-    const selection = new URLSearchParams({ edited: 'true', column: this.column, sign: this.code });
-    const own = { ...layer, changes: `${changes}&${selection}`, heard: this.heard.bind(this), failed: this.failed.bind(this), caption: this.caption.bind(this) };
-    const settings = { layers: [own], context: [...others, layer], baseMap, filter: '', label: 'What changes in this layer' };
+    const { layer, others = [], changes, background = {} } = this.options;
+    const { baseMap, streets, outlines } = background;
+    const load = typeof changes === 'function' ? changes : loaderOf(changes);
+    const { column, code: sign } = this;
+    const own = {
+      url: layer?.url, title: layer?.title, heard: this.heard.bind(this), failed: this.failed.bind(this), caption: this.caption.bind(this),
+      changes: (/** @type {string} */ bbox, /** @type {AbortSignal} */ signal) => load({ bbox, column, sign }, signal),
+    };
+    const context = (layer ? [...others, layer] : others).map(({ features, ...rest }) => ({ ...rest, whole: features && { features } }));
+    const settings = { baseMap, streets, outlines, layers: [own], context, filter: '', label: 'What changes in this layer' };
     this.map = Object.assign(new ChangeMap(root, settings), { hidden: this.hidden });
   }
 
@@ -80,7 +92,7 @@ export class Differences {
 
   /** @param {Error & { status: number }} error one from 500 on may pass */
   failed(error) {
-    if (error.status < 500 || error.status === 501) this.options.incomparable(error.message);
+    if (error.status < 500 || error.status === 501) this.options.incomparable?.(error.message);
     else this.page = { features: [], ...this.page, note: error.message };
     this.options.redraw();
   }
@@ -154,13 +166,14 @@ export class Differences {
       this.rows += 100;
       options.redraw();
     };
-    return h('div.differences', { 'data-key': `differences ${options.changes}`, tabindex: '-1' },
+    return h('div.differences', { 'data-key': `differences ${options.key}`, tabindex: '-1' },
       h('div.legend', { role: 'group', 'aria-label': 'What the map shows' }, page ? this.legend(page) : h('span.soft', 'Comparing the features …')),
       h('div', { hidden: Boolean(nothing || unlocated) }, h('div.map.large', { id: 'map-changes', 'data-own': '', 'data-key': `map ${this.column} ${this.code}` })),
-      h('div.steps', this.steps(shown), !this.code && this.columns()),
+      shown.length > 0 && !unlocated && this.key(shown),
+      h('div.steps', { 'data-key': 'steps' }, this.steps(shown), !this.code && this.columns()),
       shown.length > 0 && h('div.scroll.tall', h('table.changed',
         h('thead', h('tr', ['Change', page?.nameColumn || 'Feature', 'Before and after'].map((name) => h('th', { scope: 'col' }, name)))),
-        h('tbody', shown.slice(0, this.rows).map((f) => this.row(f))))),
+        h('tbody', shown.slice(0, this.rows).map((f) => this.row(f, shown[0]))))),
       shown.length > this.rows && h('div.buttons', h('button', { type: 'button', onclick: more }, `Show more of ${number(shown.length)}`)));
   }
 
@@ -176,13 +189,32 @@ export class Differences {
         h('button', { type: 'button', onclick: () => this.narrow('') }, 'Show all changes'),
       ];
     }
-    const rewritten = !this.column && page.rewritten?.length ? `Left out, because nearly all values change: ${page.rewritten.join(', ')}.` : '';
-    if (page.note || !present.length) return h('span.soft', page.note || rewritten || 'No feature of this layer changes.');
-    return [
-      present.map((kind) => h('label', { 'data-key': kind },
-        h('input', { type: 'checkbox', checked: !this.hidden.has(kind), onchange: () => this.toggle(kind) }), sign(kind, `${number(total(kind))} ${kind}`))),
-      h('small.soft', total('moved') > 0 && 'Dashed: old place. ', 'Grey: surroundings. ', rewritten),
-    ];
+    if (page.note || !present.length) return h('span.soft', page.note || this.leftOut() || 'No feature of this layer changes.');
+    return present.map((kind) => h('label', { 'data-key': kind },
+      h('input', { type: 'checkbox', checked: !this.hidden.has(kind), onchange: () => this.toggle(kind) }), sign(kind, this.label(kind, total(kind)))));
+  }
+
+  leftOut() { return !this.column && !this.code && this.page?.rewritten?.length ? `Left out, because nearly all values change: ${this.page.rewritten.join(', ')}.` : ''; }
+
+  /**
+   * key explains the map. It is below it, so that the map is on the first screen of a phone.
+   * @param {Difference[]} shown
+   */
+  key(shown) {
+    const moves = shown.some(isReshaped) ? 'Pink: changed part. Dashed: before. ' : shown.some((f) => f.change === 'moved') && 'Dashed: old place. ';
+    return h('small', { 'data-key': 'key' }, moves, 'Grey: surroundings. ', this.leftOut());
+  }
+
+  /**
+   * label counts the features of a kind. The moved ones include those that are reshaped.
+   * @param {Kind} kind
+   * @param {number} total
+   */
+  label(kind, total) {
+    const loaded = this.page?.features.filter((f) => f.change === kind) ?? [];
+    const reshaped = loaded.filter(isReshaped).length;
+    if (!reshaped) return `${number(total)} ${kind}`;
+    return loaded.length < total ? `${number(total)} moved or reshaped` : movedText(total, reshaped);
   }
 
   /** @param {Difference[]} shown */
@@ -213,13 +245,17 @@ export class Differences {
     };
   }
 
-  /** @param {Difference} f */
-  row(f) {
+  /**
+   * row draws a feature. The table is one tab stop, because the decision comes after it; Previous and Next go through it.
+   * @param {Difference} f
+   * @param {Difference} first
+   */
+  row(f, first) {
     const { name, columns: names } = this.caption(f);
     const unchanged = f.change === 'changed' && !f.columns?.length;
     return h('tr', { 'aria-current': f === this.current && 'true', onclick: () => this.go(f) },
-      h('td', unchanged ? h('span.soft', 'same values') : sign(f.change, f.change)),
-      h('td', h('button.quiet', { type: 'button', title: 'Show it on the map' }, name), f.row && h('small.soft', ` ${f.row}`)),
+      h('td', unchanged ? h('span.soft', 'same values') : sign(f.change, isReshaped(f) ? 'reshaped' : f.change)),
+      h('td', h('button.quiet', { type: 'button', title: 'Show it on the map', tabindex: f === (this.current ?? first) ? '0' : '-1' }, name), f.row && h('small.soft', ` ${f.row}`)),
       h('td', f.change === 'moved' && h('span', movement(f), names.length > 0 && '; '),
         f.row && !names.length && f.change !== 'moved' && values(f),
         names.slice(0, VALUES).map((column, i) => [
@@ -227,6 +263,20 @@ export class Differences {
         ]),
         names.length > VALUES && ` and ${names.length - VALUES} more`));
   }
+}
+
+/**
+ * loaderOf serves plain data. In these, each feature lists the codes of the signs that it raises.
+ * @param {Page} page
+ * @returns {Loader}
+ */
+function loaderOf(page) {
+  return async ({ column, sign: code }) => {
+    const wanted = (/** @type {Difference & { signs?: string[] }} */ f) => (code ? f.signs?.includes(code) : !column || f.columns?.includes(column));
+    const features = page.features.filter(wanted);
+    const counted = Object.fromEntries(kinds.map((kind) => [kind, features.filter((f) => f.change === kind).length]));
+    return { ...page, features, numbers: (!column && !code && page.numbers) || counted };
+  };
 }
 
 /**
@@ -245,10 +295,23 @@ function values({ properties, geometry }) {
 /** @param {Difference} f */
 function movement({ movement: m, geometry }) {
   if (!m) return geometry ? 'gets a geometry' : 'loses its geometry';
-  if (m.areas) return `reshaped: ${m.areas.map((area) => (area >= 1e7 ? `${rounded(area / 1e6)} km²` : `${rounded(area)} m²`)).join(' → ')}`;
-  if (m.lengths) return `reshaped: ${m.lengths.map(metres).join(' → ')}`;
+  if (m.areas) return `area ${sizeChange(m.areas, squareMetres)}`;
+  if (m.lengths) return `length ${sizeChange(m.lengths, metres)}`;
   return m.reshaped ? 'reshaped' : `moved by ${metres(m.distance)}`;
 }
+
+/**
+ * sizeChange writes the old and the new size, or their difference if rounding would hide it.
+ * @param {number[]} sizes
+ * @param {(size: number) => string} write
+ */
+function sizeChange([before, after], write) {
+  if (write(before) !== write(after)) return `${write(before)} → ${write(after)}`;
+  return `${write(after)} (${after < before ? '−' : '+'}${write(Math.abs(after - before))})`;
+}
+
+/** @param {number} area */
+function squareMetres(area) { return area >= 1e7 ? `${rounded(area / 1e6)} km²` : `${rounded(area)} m²`; }
 
 /** @param {number} length */
 function metres(length) { return length >= 10000 ? `${rounded(length / 1000)} km` : `${rounded(length)} m`; }

@@ -3,11 +3,11 @@ import { planningText, transferText } from '../dataprogress.js';
 import { call } from '../api.js';
 import { servedKey } from '../current.js';
 import { live, may } from '../live.js';
-import { action, badge, commit, deploymentLink, facts, failed, healthBadge, paused, section, stateBadge, table, title, waits, when } from '../parts.js';
+import { action, badge, commit, deploymentLink, facts, failed, healthBadge, paused, riskBadge, section, stateBadge, table, title, waits, when } from '../parts.js';
 import { entry, scheduled, stopped } from '../scheduled.js';
 import { final, ofNewest, onItsWay, outageNotice, standing, whyHeld } from '../standing.js';
-import { count, moment, number, short, span, word } from '../text.js';
-import { deploymentTable, pager } from './deployments.js';
+import { count, moment, number, riskOf, short, span, word } from '../text.js';
+import { approvers, deploymentTable, pager } from './deployments.js';
 import { catalog, layerLink } from './layers.js';
 import { policySection } from './policy.js';
 import { showRollbackPlan, undone } from './rollback.js';
@@ -79,7 +79,7 @@ function notices(e) {
 }
 
 // rollBack returns a button for a rollback. to is the deployment that it proposes.
-function rollBack(e, activations, known, { label, name, kind, to }) {
+export function rollBack(e, activations, known, { label, name, kind, to }) {
   const current = activations[0];
   const targets = [...new Map(activations.filter((a) => a.deploymentId && a.digest !== current?.digest).map((a) => [a.deploymentId, a])).values()];
   const rolledBack = undone(activations);
@@ -144,8 +144,9 @@ class Served {
       h('p.lookup', { 'data-key': 'lookup' }, h('label', 'What was served at ', h('input', { type: 'datetime-local', onchange: (event) => this.look(event.target.value) })),
         h('span', { role: 'status' }, this.at && (found < 0 ? 'Nothing was served then.' : what(rows[found])))),
       h('ol.timeline', { 'data-key': 'timeline' }, rows.map((a, i) => h('li', { 'data-key': a.index, class: [a.index === e.activationIndex && 'now', i === found && 'found'].filter(Boolean).join(' ') },
-        h('p', a.deploymentId ? h('a', { href: `/ui/deployments/${encodeURIComponent(a.deploymentId)}` }, what(a)) : what(a)),
-        h('p.soft', span(a.at, i ? rows[i - 1].at : null), a.kind !== 'deploy' && `, a ${a.kind} by ${a.actor}${a.reason && `: ${a.reason}`}`),
+        h('p', a.deploymentId ? h('a', { href: `/ui/deployments/${encodeURIComponent(a.deploymentId)}` }, what(a)) : what(a),
+          a.index === e.activationIndex && [' ', badge('Live', 'busy')], a.kind === 'deploy' && [' ', riskBadge(riskOf(known.get(a.deploymentId)?.risk))]),
+        h('p.soft', span(a.at, i ? rows[i - 1].at : null), a.kind === 'deploy' && approvers(known.get(a.deploymentId)) && `, approved by ${approvers(known.get(a.deploymentId))}`, a.kind !== 'deploy' && `, a ${a.kind} by ${a.actor}${a.reason && `: ${a.reason}`}`),
         differs(a, i) && h('p.buttons', may('approver', e.name) && rollBack(e, rows, known, { label: 'Serve again', name: `Serve ${short(a.commit)} again`, kind: 'small', to: a.deploymentId }),
           rows[0].deploymentId && h('a.button.small', { href: compared(a) }, 'Compare with now'))))),
     ];

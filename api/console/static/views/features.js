@@ -6,8 +6,8 @@ import { count, number } from '../text.js';
 
 /**
  * @typedef {{code: string, message: string, status?: string}} Sign
- * @typedef {{summary: string, edited?: string, revealed?: string, renumbered?: string, signs?: Sign[],
- *   columns?: {changed?: Record<string, string>}}} DataChange
+ * @typedef {{summary: string, edited?: string, added?: string, removed?: string, moved?: string, reshaped?: string, before?: string,
+ *   lostGeometry?: string, rounded?: string, signs?: Sign[], columns?: {changed?: Record<string, string>}}} DataChange
  */
 
 const NAMED = 3; // columns that the summary names
@@ -19,17 +19,27 @@ const NAMED = 3; // columns that the summary names
 const clausesOf = (data) => data.summary.split('; ');
 
 /**
- * Returns what an approver must know even if the risk is Low: the counts, rows that were hidden, and links that break.
+ * Counts the features that get another geometry.
+ * @param {number} moved all of them
+ * @param {number} reshaped
+ */
+export function movedText(moved, reshaped) {
+  return [moved > reshaped && `${number(moved - reshaped)} moved`, `${number(reshaped)} reshaped`].filter(Boolean).join(', ');
+}
+
+/**
+ * Returns the counts. The summary calls reshaped features moved, so for these they are made from the fields.
  * @param {DataChange} data
  */
-export function headline(data) {
-  const [revealed, renumbered] = [Number(data.revealed ?? 0), Number(data.renumbered ?? 0)];
-  const onlyIDs = !Number(data.edited ?? 0) && renumbered > 0; // then the summary may begin with them
-  return [
-    !onlyIDs && clausesOf(data)[0],
-    revealed > 0 && count(revealed, 'hidden row becomes visible', 'hidden rows become visible'),
-    renumbered > 0 && `links to ${count(renumbered, 'feature')} break`,
+function countsOf(data) {
+  if (!Number(data.reshaped ?? 0)) return clausesOf(data)[0];
+  const [added, removed, moved, lost, edited, rounded] = [data.added, data.removed, data.moved, data.lostGeometry, data.edited, data.rounded].map((n) => Number(n ?? 0));
+  const some = (/** @type {number} */ n, /** @type {string} */ kind) => n > 0 && `${number(n)} ${kind}`;
+  const counts = [
+    some(added, 'added'), some(removed, 'removed'), lost > 0 && count(lost, 'loses its geometry', 'lose their geometry'),
+    movedText(moved - lost, Number(data.reshaped)), some(edited - added - removed - moved, 'changed'), some(rounded, 'rounded'),
   ];
+  return [...counts, data.before && `of ${number(data.before)}`].filter(Boolean).join(', ');
 }
 
 /**
@@ -37,12 +47,11 @@ export function headline(data) {
  * @param {DataChange} data
  */
 export function featureChanges(data) {
-  const [counts, ...rest] = clausesOf(data);
   const expected = (data.signs ?? []).filter((sign) => sign.status === 'expected');
   const columns = Object.entries(data.columns?.changed ?? {}).sort((a, b) => Number(b[1]) - Number(a[1]));
   return [
-    h('p', `Features: ${counts}`),
-    rest.map((clause) => h('p.soft', clause)),
+    h('p', `Features: ${countsOf(data)}`),
+    clausesOf(data).slice(1).map((clause) => h('p', clause)),
     expected.map((sign) => h('p.soft', `Expected: ${sign.message}`)),
     columns.length > NAMED && h('details', h('summary', `All ${count(columns.length, 'changed column')}`),
       h('p.soft', columns.map(([name, features]) => `${name} (${number(features)})`).join(', '))),

@@ -55,7 +55,7 @@ export function page([environment, layer], redraw) {
       requestAnimationFrame(() => {
         const root = document.getElementById('map');
         if (root && !map) {
-          map = new HonuaMap(root, { layers: [{ url: base, title: collection.value.title, heard: () => redraw() }], baseMap: live.session?.baseMap, label: collection.value.title, request: fetchCurrent });
+          map = new HonuaMap(root, { layers: [{ url: base, title: collection.value.title, heard: () => redraw() }], baseMap: live.session?.baseMap, streets: live.session?.streetsUrl, label: collection.value.title, request: fetchCurrent });
           redraw();
         }
       });
@@ -113,19 +113,21 @@ const few = 8; // columns that are shown at first
 // that somebody wants to see on the map, and change with how the table is to be shown.
 export function rows(features, { all = !features.some((f) => Object.keys(f.properties || {}).length > few), open, pick, change } = {}) {
   if (!features.length) return h('p.empty', 'The layer has no features.');
-  const names = [...new Set(features.flatMap((f) => Object.keys(f.properties || {})))];
+  const columns = [...new Set(features.flatMap((f) => Object.keys(f.properties || {})))];
+  const idColumn = columns.find((name) => features.every((f) => f.id !== undefined && String(f.properties?.[name]) === String(f.id)));
+  const names = columns.filter((name) => name !== idColumn);
   const shown = all || !change ? names : names.slice(0, few);
   const numeric = new Set(names.filter((name) => features.some((f) => typeof f.properties?.[name] === 'number') && features.every((f) => ['number', 'undefined'].includes(typeof (f.properties?.[name] ?? undefined)))));
   const flip = (id) => { if (open.has(id)) open.delete(id); else open.add(id); change({}); };
   return [
-    h('div.scroll', h('table.features', h('thead', h('tr', ['id', ...shown].map((name) => h('th', { scope: 'col', class: numeric.has(name) && 'right' }, name)))),
+    h('div.scroll', h('table.features', h('thead', h('tr', [idColumn ?? 'id', ...shown].map((name) => h('th', { scope: 'col', class: numeric.has(name) && 'right' }, name)))),
       h('tbody', features.map((f) => h('tr', { class: open?.has(f.id) && 'open' },
-        h('td', { 'data-label': 'id' }, pick && f.geometry ? h('button.quiet', { type: 'button', title: 'Show it on the map', onclick: () => pick(f) }, String(f.id ?? 'show')) : h('code', String(f.id ?? ''))),
+        h('td', { 'data-label': idColumn ?? 'id' }, pick && f.geometry ? h('button.quiet', { type: 'button', title: 'Show it on the map', onclick: () => pick(f) }, String(f.id ?? 'show')) : h('code', String(f.id ?? ''))),
         shown.map((name) => {
           const text = f.properties?.[name] === null || f.properties?.[name] === undefined ? '' : written(f.properties[name]);
           return h('td', { 'data-label': name, class: numeric.has(name) && 'right', title: text.length > 40 && text }, text);
         }),
         open && shown.length > 5 && h('td.fold', h('button.quiet', { type: 'button', onclick: () => flip(f.id) }, open.has(f.id) ? 'Less' : `${shown.length - 5} more`))))))),
-    change && names.length > few && h('button', { type: 'button', 'data-key': 'columns', onclick: () => change({ all: !all }) }, all ? `Show the first ${few} columns` : `Show all ${names.length} columns`),
+    change && names.length > few && h('button', { type: 'button', 'data-key': 'columns', onclick: () => change({ all: !all }) }, all ? `Show the first ${few} columns` : `Show all ${columns.length} columns`),
   ];
 }

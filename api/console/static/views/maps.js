@@ -6,6 +6,7 @@ import { fetchCurrent, getCurrent } from '../current.js';
 import { live, may } from '../live.js';
 import { HonuaMap } from '../map.js';
 import { action, filters, loaded, section } from '../parts.js';
+import { publishedColumns } from './columns.js';
 import { Differences } from './differences.js';
 import { rows } from './layer.js';
 import { changesOf } from './plan.js';
@@ -52,13 +53,13 @@ export class Maps {
     this.last = preview;
     if (preview.error || preview.loading) this.close();
     if (preview.error) return section('Map', h('p.soft', preview.error.message));
-    if (preview.loading) return section('Map', h('p.soft', 'Building the preview …'), h('div.map-none'));
+    if (preview.loading) return h('div.map-none', 'Building the preview …');
     const { total, withheld } = preview.value;
     const layers = [...removed, ...preview.value.layers];
     const chosen = layers.find((l) => l.id === this.chosen) || layers.find((l) => !l.gone) || layers[0];
     if (chosen && !held) this.choose(d, chosen, preview.value.layers);
     const mark = (l) => (l.gone ? ' (removed)' : !l.now ? ' (new)' : changed.includes(l.id) ? ' (changed)' : '');
-    return section('Map',
+    return h('section.section', { 'data-key': 'Map', 'aria-label': 'Map' },
       layers.length > 1 && h('label', { 'data-key': 'choose' }, 'Layer ', h('select', { disabled: Boolean(held), onchange: (event) => { this.chosen = event.target.value; this.filter.set('layer', this.chosen); this.redraw(); } },
         layers.map((l) => h('option', { value: l.id, selected: l === chosen }, (l.title || l.id) + mark(l))))),
       total > preview.value.layers.length && h('p.soft', `The changed layers and some others, of ${count(total, 'layer')}.`),
@@ -104,7 +105,7 @@ export class Maps {
   // sides shows the layer as it is and as it would be. Where there is a map of differences, it is closed at first.
   sides(chosen, waiting) {
     const now = !chosen.now ? null : h('figure', { 'data-key': 'now' }, h('figcaption', waiting ? 'Now' : 'Before'), h('div.map', { id: 'map-now', 'data-own': '', 'data-key': `map ${chosen.id}` }));
-    const after = h('figure', { 'data-key': 'after' }, h('figcaption', 'After'), chosen.gone ? h('div.map-none', { 'data-key': 'none' }, 'This layer is removed.') : h('div.map', { id: 'map-after', 'data-own': '', 'data-key': `map ${chosen.id}` }));
+    const after = h('figure', { 'data-key': 'after' }, chosen.now && h('figcaption', 'After'), chosen.gone ? h('div.map-none', { 'data-key': 'none' }, 'This layer is removed.') : h('div.map', { id: 'map-after', 'data-own': '', 'data-key': `map ${chosen.id}` }));
     const maps = h('div.maps', { 'data-key': 'maps' }, now, after);
     if (!this.compared(chosen)) return maps;
     return h('details.diff', { 'data-key': `sides ${chosen.id}`, ontoggle: (event) => { this.beside = event.target.open; this.redraw(); } }, h('summary', `The whole layer, ${waiting ? 'now' : 'before'} and after`), h('div.tables', maps));
@@ -117,12 +118,14 @@ export class Maps {
     const first = async (base) => (await getCurrent(`${base}/ogc/collections/${encodeURIComponent(chosen.id)}/items?f=json&limit=10`)).features;
     const read = !this.held ? this.readTables(`${chosen.id} ${this.version}`, async () => ({
       now: chosen.now ? await first(this.earlier(d)) : null, after: await first(`/ui/preview/${d.id}`),
+      id: chosen.id, schema: !chosen.now && await get(`${collection(`/ui/preview/${d.id}`, chosen).url}/schema?f=json`),
     }), this.redraw) : this.lastTables;
     this.lastTables = read;
-    return h('details.diff', { 'data-key': 'features' }, h('summary', 'The first features as a table'),
+    const columns = read.value?.schema && read.value.id === chosen.id && publishedColumns(read.value.schema, read.value.after);
+    return [columns, h('details.diff', { 'data-key': 'features' }, h('summary', 'The first features as a table'),
       h('div.tables', read.error ? h('p.notice.tone-bad', `The features cannot be read: ${read.error.message}`)
         : !read.value ? h('p.soft', 'Reading …')
-          : [read.value.now && [h('h3', this.against ? 'Before' : 'Now'), rows(read.value.now)], h('h3', 'After'), rows(read.value.after)]));
+          : [read.value.now && [h('h3', this.against ? 'Before' : 'Now'), rows(read.value.now)], h('h3', 'After'), rows(read.value.after)]))];
   }
 
   // closed names a data source that no active content uses yet. It is not opened at once, because the author of the
@@ -151,10 +154,11 @@ export class Maps {
       this.close();
       this.shown = key;
       const base = `/ui/preview/${d.id}`;
+      const changes = `${base}/changes/${encodeURIComponent(chosen.id)}?${new URLSearchParams({ against: this.against, edited: 'true' })}`;
       this.changes = !this.compared(chosen) ? null : new Differences({
         layer: collection(base, chosen), others: layers.filter((l) => l !== chosen).slice(0, CONTEXT).map((l) => collection(base, l)),
-        changes: `${base}/changes/${encodeURIComponent(chosen.id)}?${new URLSearchParams({ against: this.against })}`,
-        baseMap: live.session.baseMap, redraw: this.redraw, incomparable: (reason) => this.incomparable.set(chosen.id, reason),
+        key: changes, changes: (selection, signal) => readChanges(`${changes}&${new URLSearchParams(selection)}`, signal),
+        background: background(), redraw: this.redraw, incomparable: (reason) => this.incomparable.set(chosen.id, reason),
       });
     }
     if (this.wantedSign && chosen.id === this.chosen) {
@@ -175,7 +179,7 @@ export class Maps {
       const root = document.getElementById(place);
       if (!root || this.made.has(place)) return null;
       this.made.add(place);
-      const map = new HonuaMap(root, { layers: [layer], baseMap: live.session.baseMap, label, request: fetchCurrent });
+      const map = new HonuaMap(root, { layers: [layer], ...background(), label, request: fetchCurrent });
       this.open.push(map);
       return map;
     };
@@ -195,5 +199,14 @@ export class Maps {
     this.beside = false;
   }
 }
+
+async function readChanges(url, signal) {
+  const page = await get(url, { signal });
+  signal?.throwIfAborted();
+  if (!page) throw Object.assign(new Error('The node did not answer with features.'), { status: 404 });
+  return page;
+}
+
+const background = () => ({ baseMap: live.session.baseMap, streets: live.session.streetsUrl });
 
 const collection = (base, layer) => ({ url: `${base}/ogc/collections/${encodeURIComponent(layer.id)}`, title: layer.title });

@@ -141,7 +141,7 @@ function card(e, waiting) {
         h('small', [active?.author, active && when(active.completedAt || active.updatedAt)].filter(Boolean).map((part, i) => [i ? ' · ' : '', part])))
       : h('p.deployed.soft', 'Nothing is deployed yet.'),
     broken(e) && h('div.next', { 'data-key': 'outage' }, outages(e).slice(0, 2).map((c) => h('p', causeText(outageText(c))))),
-    waiting.map((d) => h('div.next', { 'data-key': d.id }, stateBadge(d), h('p', commit(d.commit), ' ', deploymentLink(d)), h('p.soft', stateOf(d) === 'AwaitingApproval' ? `${given(d)} approvals given` : waits(d)))),
+    waiting.map((d) => h('div.next', { 'data-key': d.id }, stateBadge(d), h('p', commit(d.commit), ' ', deploymentLink(d)), h('p.soft', stateOf(d) === 'AwaitingApproval' ? `${given(d)} approvals given` : d.waitingCode?.startsWith('gate') ? 'at the gate' : waits(d)))),
     e.pause && h('div.next', { 'data-key': 'pause' }, badge('Paused', 'wait'), h('p', `by ${e.pause.actor}: ${e.pause.reason}`)),
     behind(e, waiting) && h('div.next', { 'data-key': 'behind' }, h('p', nothingNewer(e, waiting))));
 }

@@ -4,9 +4,10 @@
 import { h } from '../dom.js';
 import { live } from '../live.js';
 import { badge, commit, when } from '../parts.js';
-import { count } from '../text.js';
+import { durationText } from '../text.js';
 
-/** @typedef {{id: string, commit: string, gate?: {environment: string, waitingFor?: string}}} Deployment */
+/** @typedef {{id: string, commit: string, waitingCode?: string, gate?: GateStatus}} Deployment */
+/** @typedef {{environment: string, waitingFor?: string, waitingCode?: string, trialSeconds?: string, trialEndsAt?: string}} GateStatus */
 /** @typedef {{environment: string, healthyFor?: string}} Gate */
 /**
  * @typedef {object} Environment
@@ -125,18 +126,28 @@ function repository(branch) {
  */
 function gateStep(environment, gate) {
   const arrived = (environment.waiting ?? []).filter((d) => d.gate);
-  const waiting = arrived.some((d) => d.gate?.waitingFor);
-  const state = waiting ? badge('Waiting', 'wait') : badge('Open', 'good');
   const trial = gate.healthyFor ? `, healthy for ${durationText(gate.healthyFor)}` : '';
   return h('article.step.gate', { 'aria-label': `Gate of ${environment.name}` },
-    h('header', h('h2', 'Gate'), arrived.length > 0 && state),
-    arrived.map((d) => h('p', { 'data-key': d.id }, commit(d.commit), ' ', d.gate?.waitingFor || 'has passed')),
+    h('header', h('h2', 'Gate')),
+    arrived.map((d) => d.gate && gateState(d, d.gate)),
     !arrived.length && h('p.soft', 'No change is waiting.'),
-    !waiting && h('small', `After ${gate.environment}${trial}`));
+    h('small', `After ${gate.environment}${trial}`));
 }
 
-/** @param {string} duration as in a policy: HH:MM:SS */
-function durationText(duration) {
-  const units = ['hour', 'minute', 'second'];
-  return duration.split(':').flatMap((part, i) => (Number(part) ? count(Number(part), units[i]) : [])).join(' ');
+/**
+ * Draws how far a commit has come at a gate.
+ * @param {Deployment} d
+ * @param {GateStatus} gate
+ */
+function gateState(d, { waitingFor, waitingCode, trialSeconds, trialEndsAt }) {
+  const closed = waitingCode === 'gate_closed';
+  const secondsLeft = trialEndsAt ? (new Date(trialEndsAt).getTime() - Date.now()) / 1000 : Infinity;
+  const inTrial = !closed && secondsLeft > 0 && Boolean(trialEndsAt);
+  const [label, tone] = !waitingFor ? ['Passed', 'good'] : closed ? ['Closed', 'warn'] : inTrial ? ['In trial', 'busy'] : ['Waiting', 'wait'];
+  const done = waitingFor ? Math.min(1, Math.max(0, 1 - secondsLeft / Number(trialSeconds ?? 1))) : 1;
+  const explainedAbove = d.waitingCode === 'gate_closed'; // under Needs attention
+  return h('div.gate-state', { 'data-key': d.id, class: `tone-${tone}` },
+    h('p', commit(d.commit), badge(label, tone)),
+    h('progress', { value: done.toFixed(3), 'aria-label': `Trial of ${d.commit.slice(0, 7)}` }),
+    inTrial ? h('small', 'The trial ends ', when(trialEndsAt), '.') : waitingFor && !explainedAbove && h('small', `It ${waitingFor}.`));
 }

@@ -4,6 +4,8 @@ import { h } from '../dom.js';
 import { badge, cause, commit, section, stamp } from '../parts.js';
 import { count } from '../text.js';
 import { featureChanges } from './features.js';
+import { review } from './review.js';
+import { expectedChangesHint } from './verdict.js';
 
 const kindOf = (name) => name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase();
 
@@ -60,27 +62,27 @@ export function line(c) {
     layers.length > 0 && h('p', `Used by ${layers.slice(0, 8).join(', ')}${layers.length > 8 ? ` and ${count(layers.length - 8, 'more layer')}` : ''}.`));
 }
 
-const few = 12; // lines of a plan that are open, so that the map is not far below
+const few = 12; // lines of a plan that are open, so that the decision is not far below
 const most = 200;
 
-// whatChanges shows the plan with the map below it, or above it if features change, and the files beside them. Without files, the map is beside the plan.
-export function whatChanges(answer, { heading = 'Plan', active, map, others } = {}) {
+// whatChanges shows the review of a plan. reasons, map and decision are elements, and others follow the list of changes.
+export function whatChanges(answer, { heading = 'Plan', active, reasons, map, others, decision } = {}) {
   const lines = changesOf(answer);
   const { plan, replaces, files = [] } = answer;
   const from = replaces?.commit || plan?.fromCommit;
   const noFiles = !files.length && lines.length > 0 && from && (!replaces || lines.every((c) => c.data)) && h('p.soft', lines.every((c) => c.data)
     ? 'Only data change, and no other files.' : 'The files cannot be compared: one of the two versions is no longer retained.');
-  const mapFirst = files.length > 0 && lines.some((c) => c.data);
-  return h('div.decision', { 'data-key': 'decision' }, h('div.seen', { 'data-key': 'seen' }, mapFirst && map,
-    section(heading,
+  return review({
+    reasons, map, decision, files: files.length > 0 && section('Files', filesOf(files)),
+    summary: section(heading,
       h('p.soft', from ? ['Compared with ', commit(from), replaces?.at && [active ? ', which has been served since ' : ', served since ', stamp(replaces.at)], `: ${count(lines.length, 'change')}.`] : 'The first deployment of this environment.'),
       commits(answer.commits),
       lines.length > 0 ? h('ul.changes', lines.slice(0, few).map(line)) : h('p.empty', 'Nothing that clients see changes.'),
       lines.length > few && h('details.diff', { 'data-key': 'more changes' }, h('summary', `and ${count(lines.length - few, 'more change')}`), h('ul.changes', lines.slice(few, most).map(line))),
       lines.length > most && h('p.soft', `and ${count(lines.length - most, 'more change')}, which the files show.`),
       (plan?.migrations || []).length > 0 && h('div', { 'data-key': 'migrations' }, h('h3', 'Migrations'), h('ul', plan.migrations.slice(0, most).map((m) => h('li', m)))),
-      map && noFiles, others), files.length > 0 && !mapFirst && map),
-    files.length > 0 ? section('Files', filesOf(files)) : map || noFiles && section('Files', noFiles));
+      noFiles, plan && expectedChangesHint(plan), others),
+  });
 }
 
 // warningsOf shows the warnings of plans, each once. Those that the earlier versions have too are folded.

@@ -3,7 +3,7 @@
 
 import { h, show } from '../dom.js';
 import { call } from '../api.js';
-import { riskBadge } from '../parts.js';
+import { ask, riskBadge } from '../parts.js';
 import { riskOf } from '../text.js';
 import { changesOf, line } from './plan.js';
 import { riskReasons } from './verdict.js';
@@ -27,6 +27,29 @@ export function undone(activations) {
 }
 
 /**
+ * Reads the plan of a rollback, and returns it as elements.
+ * @param {object} request of PlanDeployment
+ */
+function planOf(request) {
+  return call('DeploymentService', 'PlanDeployment', request).then((answer) => [
+    riskReasons(answer.plan),
+    h('p', 'What changes: ', !answer.plan.reasons?.length && riskBadge(riskOf(answer.plan.risk))),
+    h('ul.changes', changesOf(answer).map(line)),
+    (answer.plan.warnings || []).map((/** @type {string} */ text) => h('p.notice.tone-wait', text)),
+  ], (error) => h('p.notice.tone-bad', error.message));
+}
+
+/**
+ * Asks before a waiting rollback is approved. It always does, because the page shows the plan of the deployment, not that of its rollback.
+ * @param {{name: string, operation?: {targetId: string, deploymentId: string}}} environment
+ */
+export async function confirmRollback({ name, operation }) {
+  const evidence = h('div', { 'aria-live': 'polite' }, h('p.soft', 'Reading the plan …'));
+  planOf({ id: operation?.targetId, against: operation?.deploymentId }).then((shown) => show(evidence, shown));
+  return Boolean(await ask({ label: `Approve the rollback of ${name}?`, submit: 'Approve the rollback', evidence }));
+}
+
+/**
  * Shows below the list of targets what the chosen one changes. Nobody has to wait for that: it may be an emergency.
  * @param {string} environment
  * @param {HTMLFormElement} form
@@ -39,12 +62,7 @@ export function showRollbackPlan(environment, form) {
     const id = targets.value;
     show(place, id && h('p.soft', 'Reading the plan …'));
     if (!id) return;
-    const shown = await call('DeploymentService', 'PlanDeployment', { environment, id, rollback: true }).then((answer) => [
-      riskReasons(answer.plan),
-      h('p', 'What changes: ', !answer.plan.reasons?.length && riskBadge(riskOf(answer.plan.risk))),
-      h('ul.changes', changesOf(answer).map(line)),
-      (answer.plan.warnings || []).map((/** @type {string} */ text) => h('p.notice.tone-wait', text)),
-    ], (error) => h('p.notice.tone-bad', error.message));
+    const shown = await planOf({ environment, id, rollback: true });
     if (targets.value !== id) return;
     show(place, shown);
     // A long plan pushes the fields below it off the screen.

@@ -1,34 +1,18 @@
 // @ts-check
-// The verdict of a plan: what changes and why it has its risk, short enough to read before the buttons.
+// Why a plan has its risk, short enough to leave room for the map.
 
 import { h } from '../dom.js';
-import { riskBadge } from '../parts.js';
+import { riskBadge } from '../badges.js';
 import { count, number, riskOf } from '../text.js';
-import { headline } from './features.js';
-import { changesOf } from './plan.js';
 
 /**
  * @typedef {{code: string, risk: string, subject?: string, message: string, rows?: string}} Reason
  * @typedef {(layer: string, sign: string) => void} ShowRows shows the rows that raise a sign
  * @typedef {{risk?: string, reasons?: Reason[], omittedReasons?: string, added?: Change[], modified?: Change[]}} Plan
- * @typedef {{field: string, before?: string, after?: string}} Value
- * @typedef {{what: 'Added' | 'Modified' | 'Removed', kind: string, id: string, detail?: string, fields?: string[], values: Value[],
- *   data?: import('./features.js').DataChange}} Change
+ * @typedef {{data?: import('./features.js').DataChange}} Change
  */
 
-const SHOWN = 3; // changes that are visible without a click
-const KINDS = 4; // kinds of reasons that are
-const DETAIL = 120; // characters of a change's detail
-const verbs = { Added: 'Adds', Modified: 'Changes', Removed: 'Removes' };
-
-/**
- * Shows what a plan changes, and the reasons for its risk.
- * @param {{plan: Plan}} answer of PlanDeployment
- * @param {ShowRows} [showRows]
- */
-export function verdict(answer, showRows) {
-  return h('div.verdict', { 'data-key': 'verdict' }, mainChanges(changesOf(answer)), riskReasons(answer.plan, showRows));
-}
+const KINDS = innerWidth > 640 ? 4 : 2; // kinds of reasons that are visible without a click
 
 /**
  * Shows the reasons for the risk of a plan, or nothing if the risk is Low.
@@ -48,10 +32,33 @@ export function riskReasons(plan, showRows) {
     h('p', riskBadge(riskOf(plan.risk)), ' because'),
     h('ul', byCode.map(([first, ...similar]) => h('li', reasonText(first, plan, signs), rowsLink(first, showRows),
       similar.length > 0 && h('span.soft', `, and ${number(similar.length)} similar`)))),
-    signs.size > 0 && h('small', 'If a layer does this on purpose, list the code in its ', h('code', 'expectedChanges'), '.'),
     more > 0 && h('details', h('summary', count(more, 'more reason')),
       h('ul', rest.map((reason) => h('li', reasonText(reason, plan, signs), rowsLink(reason, showRows))),
         omitted > 0 && h('li.soft', `and ${count(omitted, 'more reason')}`))));
+}
+
+/**
+ * Lists every reason that makes a plan High or Critical, with nothing folded.
+ * @param {Plan} plan
+ */
+export function seriousReasons(plan) {
+  const signs = raisedSigns(plan);
+  const reasons = plan.reasons ?? [];
+  const serious = reasons.filter((reason) => isSerious(reason.risk));
+  const omitted = serious.length === reasons.length ? Number(plan.omittedReasons ?? 0) : 0;
+  return h('div.reasons', h('p', riskBadge(riskOf(plan.risk)), serious.length > 0 && ' because'),
+    h('ul', serious.map((reason) => h('li', reasonText(reason, plan, signs), rowsLink(reason))), omitted > 0 && h('li.soft', `and ${count(omitted, 'more reason')}`)));
+}
+
+/** @param {string} [risk] as the API names it */
+export const isSerious = (risk) => ['High', 'Critical'].includes(riskOf(risk));
+
+/**
+ * Says how a layer accepts a sign that it raises on purpose.
+ * @param {Plan} plan
+ */
+export function expectedChangesHint(plan) {
+  return raisedSigns(plan).size > 0 && h('small', { 'data-key': 'expected' }, 'If a layer raises such a sign on purpose, list the code in its ', h('code', 'expectedChanges'), '.');
 }
 
 /**
@@ -96,21 +103,4 @@ function rowsLink({ code, subject = '', rows }, showRows) {
   if (!rows) return null;
   if (!showRows) return `: ${rows}`;
   return [': ', h('button.rows', { type: 'button', title: 'Show these rows', onclick: () => showRows(subject, code) }, rows)];
-}
-
-/** @param {Change[]} changes the riskiest first */
-function mainChanges(changes) {
-  if (!changes.length) return h('p', 'Nothing that clients see changes.');
-  return h('ul.main-changes', { 'aria-label': 'What changes' },
-    changes.slice(0, SHOWN).map(changeItem),
-    changes.length > SHOWN && h('li.soft', `and ${count(changes.length - SHOWN, 'more change')}, listed below`));
-}
-
-/** @param {Change} change */
-function changeItem(change) {
-  const kind = change.kind.replace('DataSource', 'data source').toLowerCase();
-  const fields = (change.fields ?? []).filter((field) => field !== 'features' && field !== 'content' && field !== 'value');
-  const detail = change.detail && change.detail.length > DETAIL ? `${change.detail.slice(0, DETAIL)}…` : change.detail;
-  const details = [fields.slice(0, 2 * SHOWN).join(', '), detail, ...change.data ? headline(change.data) : []].filter(Boolean).join('; ');
-  return h('li', `${verbs[change.what]} ${kind} `, h('strong', change.id), details && `: ${details}`);
 }

@@ -31,8 +31,9 @@ func (srv *Server) openConsole() (web.Console, error) {
 	c := console.Config{
 		Conn: conn, Identify: srv.admin.Identify, History: srv.history, Catalogs: srv.registry, Restrictions: srv.node.Restrictions, Logger: srv.component("console"),
 		Authentication: srv.config.AuthEnabled(), LocalOnly: srv.config.ConsoleLocalOnly(), CommitPage: srv.commitPage,
-		BaseMap: console.BaseMap{URL: srv.config.UI.BaseMap.URL, Attribution: srv.config.UI.BaseMap.Attribution},
-		Hosts:   srv.consoleHosts(), PublicURL: srv.config.UI.PublicURL, LayersURL: srv.layersURL(),
+		BaseMap:    console.BaseMap{URL: srv.config.UI.BaseMap.URL, Attribution: srv.config.UI.BaseMap.Attribution},
+		StreetsURL: srv.config.UI.StreetsURL(),
+		Hosts:      srv.consoleHosts(), PublicURL: srv.config.UI.PublicURL, LayersURL: srv.layersURL(),
 		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Build(),
 	}
 	if srv.config.AuthEnabled() {
@@ -157,6 +158,7 @@ func (srv *Server) linksTo() string {
 // pages returns the pages on which browsers show layers.
 func (srv *Server) pages() *ogc.Pages {
 	pages := &ogc.Pages{Assets: consolePath + "static", BaseMap: srv.config.UI.BaseMap.URL, Attribution: srv.config.UI.BaseMap.Attribution}
+	pages.StreetsURL = srv.config.UI.StreetsURL()
 	if srv.config.AuthEnabled() && srv.config.ConsoleEnabled() && srv.consoleListener == nil {
 		pages.SignIn = consolePath + "login"
 	}
