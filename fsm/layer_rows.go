@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -16,6 +17,10 @@ const (
 	FindingColumnAppeared = "column_appeared"
 	// FindingCheckFailed is a check that fails or cannot be evaluated.
 	FindingCheckFailed = "check_failed"
+	// FindingRowSecurityRemoved is a table that had row-level security and has lost it.
+	FindingRowSecurityRemoved = "row_security_removed"
+	// FindingStale is a freshness check that fails.
+	FindingStale = "stale"
 )
 
 // ReasonCheckFailed is the reason code of a deployment whose data fail a check.
@@ -31,6 +36,11 @@ type LayerRows struct {
 	HadFeatures bool
 	Columns     []string
 	Findings    []RowFinding
+	// HadRowSecurity belongs to the baseline. From format 7 on.
+	HadRowSecurity bool
+	// Key is the primary key that was detected for a layer without idColumn. Nodes keep to it while the layer reads KeyTable,
+	// whatever happens to the baseline. From format 7 on.
+	Key, KeyTable string
 }
 
 var layerRowsCodec = codec[LayerRows]{
@@ -40,6 +50,9 @@ var layerRowsCodec = codec[LayerRows]{
 	flagField(4, func(r *LayerRows) *bool { return &r.HadFeatures }),
 	textsField(5, func(r *LayerRows) *[]string { return &r.Columns }),
 	listField(6, rowFindingCodec, func(r *LayerRows) *[]RowFinding { return &r.Findings }),
+	textField(40, func(r *LayerRows) *string { return &r.Key }),
+	textField(41, func(r *LayerRows) *string { return &r.KeyTable }),
+	flagField(42, func(r *LayerRows) *bool { return &r.HadRowSecurity }),
 }
 
 // RowFinding is something that is wrong with the live rows of a layer.
@@ -85,6 +98,13 @@ func (c *change) observeRows(command *pb.ObserveRows) (Result, error) {
 			Environment: env.Name, Layer: value.GetLayer(), Definition: value.GetDefinition(),
 			HadFeatures: value.GetHadFeatures(), Columns: value.GetColumns(),
 		}
+		if c.meta.Format >= format.FixedKeys {
+			next.Key = value.GetKey()
+			next.KeyTable = value.GetKeyTable()
+		}
+		if c.meta.Format >= format.RowSecurityBaselines {
+			next.HadRowSecurity = value.GetHadRowSecurity()
+		}
 		for _, f := range value.GetFindings() {
 			next.Findings = append(next.Findings, RowFinding{Code: f.GetCode(), Subject: f.GetSubject(), Message: f.GetMessage()})
 		}
@@ -95,7 +115,7 @@ func (c *change) observeRows(command *pb.ObserveRows) (Result, error) {
 		}
 		raised.addMissing(next.Layer, next.Findings, before)
 		cleared.addMissing(next.Layer, before, next.Findings)
-		if next.Definition == "" {
+		if next.Definition == "" && next.Key == "" {
 			c.layerRows.drop(key)
 		} else {
 			c.layerRows.put(next)
@@ -130,13 +150,24 @@ func (c *change) announceFindings(env *Environment, kind EventKind, action strin
 }
 
 // resetBaselines makes the leader take new baselines after a restore. The findings are those that people were told of.
+// Keys stay, the present ones before those of the backup, or else a restore could publish a new primary key.
 func (c *change) resetBaselines(before *State) {
 	for saved := range c.base.layerRows.all("") {
 		c.layerRows.drop(join(saved.Environment, saved.Layer))
+		if saved.Key != "" {
+			c.layerRows.put(&LayerRows{Environment: saved.Environment, Layer: saved.Layer, Key: saved.Key, KeyTable: saved.KeyTable})
+		}
 	}
 	for known := range before.layerRows.all("") {
-		if len(known.Findings) > 0 && c.environments.get(known.Environment) != nil {
-			c.layerRows.put(&LayerRows{Environment: known.Environment, Layer: known.Layer, Findings: known.Findings})
+		next := &LayerRows{Environment: known.Environment, Layer: known.Layer, Findings: known.Findings, Key: known.Key, KeyTable: known.KeyTable}
+		saved := c.base.LayerRows(known.Environment, known.Layer)
+		if saved != nil && saved.Key != "" && saved.KeyTable != known.KeyTable { // the restored layer reads another table
+			next.Key = saved.Key
+			next.KeyTable = saved.KeyTable
+		}
+		hasContent := len(next.Findings) > 0 || next.Key != ""
+		if hasContent && c.environments.get(known.Environment) != nil {
+			c.layerRows.put(next)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -53,6 +54,27 @@ func TestRestoreResetsBaselines(t *testing.T) {
 	l.refused(l.lead(&pb.ObserveRows{Environment: "staging", Epoch: epoch}), fsm.ClassAborted, "stale_epoch")
 	l.observeRows(rowsOf("roads", "3 rows fail"))
 	l.announced("data-alert roads")
+}
+
+func TestKeysNeedFormatSevenAndSurviveARestore(t *testing.T) {
+	keyed := func(layer, key string) *pb.LayerRowsValue {
+		return &pb.LayerRowsValue{Layer: layer, Key: key, KeyTable: layer}
+	}
+	l := newHealthLab(t, fsm.SixthFormat)
+	l.observeRows(keyed("roads", "id"))
+	if record := l.state.LayerRows("staging", "roads"); record != nil {
+		t.Errorf("format 6 stores %+v", record)
+	}
+	l = newHealthLab(t, format.FixedKeys)
+	l.observeRows(keyed("roads", "old"), keyed("wells", "saved"))
+	backup := l.save()
+	l.observeRows(keyed("roads", "present"), keyed("wells", ""), keyed("parks", "new"))
+	l.ok(l.restore(l.bringBackup(backup, 4096), false))
+	for layer, want := range map[string]string{"roads": "present", "wells": "saved", "parks": "new"} {
+		if record := l.state.LayerRows("staging", layer); record == nil || record.Key != want {
+			t.Errorf("%s has %+v, want the key %s", layer, record, want)
+		}
+	}
 }
 
 func TestFailedRowCheckCanBeRetriedAndRejectsNothingAtAGate(t *testing.T) {

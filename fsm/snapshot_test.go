@@ -195,7 +195,7 @@ var goldenHashes = map[string]string{
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
 	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
 	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
-	"v7.snap": "fdc8ac5b197869c781bff606508c52c1ebece336214673bde47af06a0c5d49a7",
+	"v7.snap": "60d11126a46ebc514afb7de8eeca81e370a16dd52614baa2a7da25a0f59f32a2",
 }
 
 func TestSnapshotInfo(t *testing.T) {

@@ -77,14 +77,9 @@ var tables = map[string][]field{
 // changedDatabase returns Database unless two data sources with different connection strings are known to name the same
 // PostgreSQL database. For the other types, the string is the path of a file.
 func changedDatabase(before, after reflect.Value) Set {
-	database := func(source reflect.Value) string {
-		connection := source.FieldByName("ConnectionString").String()
-		if source.FieldByName("Type").String() != "PostgreSQL" {
-			return connection
-		}
-		return connstring.DigestWithoutHosts(connection)
-	}
-	if database(before) == database(after) {
+	isPostgreSQL := func(source reflect.Value) bool { return source.FieldByName("Type").String() == "PostgreSQL" }
+	connection := func(source reflect.Value) string { return source.FieldByName("ConnectionString").String() }
+	if isPostgreSQL(before) && isPostgreSQL(after) && connstring.SameDatabase(connection(before), connection(after)) {
 		return None
 	}
 	return Database

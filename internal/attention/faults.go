@@ -84,7 +84,7 @@ type outage struct {
 	kind                        FaultKind
 	cause                       string
 	nodes, environments, layers []string
-	truncated                   bool
+	truncated, partial          bool
 }
 
 // faultEntries returns one entry for each cause, however many nodes, environments and layers it affects.
@@ -95,7 +95,7 @@ func faultEntries(c Cluster) []*pb.AttentionEntry {
 		for _, f := range n.Faults {
 			o := byCause[f.Cause]
 			if o == nil {
-				o = &outage{kind: f.Kind, cause: f.Cause}
+				o = &outage{kind: f.Kind, cause: f.Cause, partial: f.Partial}
 				byCause[f.Cause] = o
 				order = append(order, o)
 			}
@@ -120,9 +120,13 @@ func (o *outage) entry() *pb.AttentionEntry {
 			where += " among others"
 		}
 	}
+	remedy := o.kind.remedy()
+	if o.partial {
+		remedy = "correct or delete these features"
+	}
 	entry := environmentEntry(health.Finding{
 		Code: health.Degraded.Code, Message: fmt.Sprintf("Degraded on %s: %s", where, o.cause),
-		Remedy: o.kind.remedy() + "; details: honua environment drift " + o.environments[0],
+		Remedy: remedy + "; details: honua environment drift " + o.environments[0],
 	}, o.environments)
 	entry.Nodes = o.nodes
 	return entry

@@ -49,10 +49,12 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 	slices.SortStableFunc(c.bindings, func(a, b *binding) int { return a.index - b.index })
 	r.adopt(c)
 	var unchanged map[*Layer]*Layer
-	if current, release, ok := r.Current(in.Environment); ok {
+	current, release, ok := r.Current(in.Environment)
+	if ok {
 		defer release()
 		unchanged = c.unchangedFrom(current)
 	}
+	c.inheritKeys(current)
 	if in.Checks == Strict && !catalog.HasErrors(problems) {
 		problems = append(problems, r.checkSources(ctx, c, r.layersToCheck(c, in, unchanged))...)
 	}

@@ -125,12 +125,20 @@ func (l *Layer) probeTimeout() time.Duration {
 func (r *Registry) checkSources(ctx context.Context, c *Catalog, layers []*Layer) []catalog.Problem {
 	var problems []catalog.Problem
 	failed := make(map[*binding][]layerCheck)
+	warned := make(map[[2]string]bool) // by source and message
 	for _, check := range r.checkLayers(ctx, layers, forStaging) {
 		check.layer.health.record(check)
 		if check.err != nil {
 			failed[check.layer.binding] = append(failed[check.layer.binding], check)
 		}
 		for _, finding := range check.findings {
+			if finding.Code == geo.CodeConnectionString { // each layer of the source has it
+				key := [2]string{check.layer.definition.DataSource, finding.Message}
+				if warned[key] {
+					continue
+				}
+				warned[key] = true
+			}
 			problems = append(problems, check.layer.problem(finding))
 		}
 	}

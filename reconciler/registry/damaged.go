@@ -25,11 +25,13 @@ const whereToLook = "the node's log has the ids and the reasons"
 // feature thus does not hide the others, and operators still learn of it. The zero value is ready for use.
 type Damaged struct {
 	mu      sync.Mutex
-	byLayer map[string]map[string]string // reasons by table and geometry column, then by feature
+	byLayer map[string]map[string]string // reasons by table, geometry column and id column, then by feature
 }
 
 // damagedKey is equal for all layers that show the same features.
-func damagedKey(layer *catalog.Layer) string { return layer.Table + "\x00" + layer.GeometryColumn }
+func damagedKey(layer *catalog.Layer) string {
+	return layer.Table + "\x00" + layer.GeometryColumn + "\x00" + layer.IDColumn
+}
 
 // Note records a damaged feature, and logs it the first time.
 func (d *Damaged) Note(logger *slog.Logger, layer *catalog.Layer, id, reason string) {

@@ -24,7 +24,7 @@ func (l *Layer) Describe(ctx context.Context) (*geo.Description, error) {
 	if !ok {
 		return &geo.Description{Properties: l.definition.Properties}, nil
 	}
-	description, err := describer.Describe(ctx, l.definition)
+	description, err := describer.Describe(ctx, l.keyed())
 	if err != nil {
 		return nil, l.binding.fail(open, err)
 	}

@@ -17,7 +17,7 @@ type Discoverer interface {
 
 // Discovery is what a source knows about a table.
 type Discovery struct {
-	// Layer has the geometry, the system, and an id column if the table needs one.
+	// Layer has the geometry, the system, and the id column if the table has one.
 	Layer catalog.Layer
 	// Columns are all that features can show, whichever the layer lists.
 	Columns []catalog.Property

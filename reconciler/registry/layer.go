@@ -24,6 +24,8 @@ type Layer struct {
 	updated    time.Time
 	// filter caches fixedFilter for committed data, whose columns never change.
 	filter atomic.Pointer[cql.Filter]
+	// withKey is the definition with the fixed key as its idColumn; see keyed.
+	withKey atomic.Pointer[catalog.Layer]
 	// revision caches Revision.
 	revision atomic.Pointer[string]
 	// unchecked means that the strict checks left it out.
@@ -80,7 +82,7 @@ func (l *Layer) Origin() string {
 // means that the source cannot answer now. Features that the layer's own filter hides are treated as if they did not
 // exist.
 func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte) error) (geo.Page, error) {
-	open, err := l.binding.source(ctx)
+	open, err := l.openKeyed(ctx)
 	if err != nil {
 		return geo.Page{}, err
 	}
@@ -90,7 +92,7 @@ func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte
 	}
 	q.Where = geo.Restrict(fixed, q.Where)
 	var emitErr error
-	page, err := open.entry.source.Query(ctx, l.definition, q, func(feature []byte) error {
+	page, err := open.entry.source.Query(ctx, l.keyed(), q, func(feature []byte) error {
 		emitErr = emit(feature)
 		return emitErr
 	})
@@ -102,7 +104,7 @@ func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte
 
 // Get returns the feature with the id and its geometry in crs, or an error that wraps ErrFeatureNotFound.
 func (l *Layer) Get(ctx context.Context, id string, crs geo.CRS) ([]byte, error) {
-	open, err := l.binding.source(ctx)
+	open, err := l.openKeyed(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +112,7 @@ func (l *Layer) Get(ctx context.Context, id string, crs geo.CRS) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	feature, err := selectFeature(ctx, open.entry.source, l.definition, id, fixed, crs)
+	feature, err := selectFeature(ctx, open.entry.source, l.keyed(), id, fixed, crs)
 	if err != nil {
 		return nil, l.binding.fail(open, err)
 	}
@@ -162,8 +164,12 @@ func (l *Layer) check(ctx context.Context, mode checkMode, round *inspection) ([
 	if err != nil {
 		return nil, err
 	}
-	findings, err := round.of(ctx, open.entry.source, l.definition, mode)
+	definition := l.keyed()
+	findings, err := round.of(ctx, open.entry.source, definition, mode)
 	for i := range findings {
+		if definition != l.definition && findings[i].Field == "idColumn" && !findings[i].Warning {
+			findings[i].Message += "; the feature ids stay with the earlier primary key until you set idColumn"
+		}
 		if !l.binding.registry.config.QuoteFeatures {
 			findings[i] = geo.Redact(findings[i])
 		}
@@ -173,8 +179,11 @@ func (l *Layer) check(ctx context.Context, mode checkMode, round *inspection) ([
 	if err != nil {
 		return findings, l.binding.fail(open, err)
 	}
-	if l.definition.Filter == "" || slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning }) {
+	if slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning }) {
 		return findings, nil
+	}
+	if _, err := l.openKeyed(ctx); err != nil || l.definition.Filter == "" {
+		return findings, err
 	}
 	wrong, err := l.checkFilter(ctx)
 	return append(findings, wrong...), err

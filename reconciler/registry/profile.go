@@ -37,6 +37,8 @@ type Table struct {
 	CreateIndex string
 	// Bytes is the size of the rows, or -1 if it is not known.
 	Bytes int64
+	// RowSecurity says that row-level security applies to the user.
+	RowSecurity bool
 }
 
 // Profile summarises rows.
@@ -110,7 +112,7 @@ func (l *Layer) InDatabase() bool { return l.binding.spec.IsDatabase() }
 
 // Rows looks up the layer's table. The error wraps errors.ErrUnsupported if its source is no Profiler.
 func (l *Layer) Rows(ctx context.Context) (*Rows, error) {
-	open, err := l.binding.source(ctx)
+	open, err := l.openKeyed(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +120,7 @@ func (l *Layer) Rows(ctx context.Context) (*Rows, error) {
 	if !ok {
 		return nil, fmt.Errorf("profile layer %q: %w", l.definition.ID, errors.ErrUnsupported)
 	}
-	table, err := profiler.Table(ctx, l.definition)
+	table, err := profiler.Table(ctx, l.keyed())
 	if err != nil {
 		return nil, l.binding.fail(open, err)
 	}
@@ -135,12 +137,12 @@ func (r *Rows) Profile(ctx context.Context, wholeTable bool) (Profile, error) {
 			return Profile{}, err
 		}
 	}
-	return scan(ctx, r, func() (Profile, error) { return r.profiler.Profile(ctx, r.layer.definition, where) })
+	return scan(ctx, r, func() (Profile, error) { return r.profiler.Profile(ctx, r.layer.keyed(), where) })
 }
 
 // Estimate returns what the source's statistics say about the whole table.
 func (r *Rows) Estimate(ctx context.Context) (Profile, error) {
-	profile, err := r.profiler.Estimate(ctx, r.layer.definition)
+	profile, err := r.profiler.Estimate(ctx, r.layer.keyed())
 	if err != nil {
 		return Profile{}, r.layer.binding.fail(r.open, err)
 	}
@@ -153,12 +155,12 @@ func (r *Rows) HasFeatures(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return scan(ctx, r, func() (bool, error) { return r.profiler.HasRows(ctx, r.layer.definition, where) })
+	return scan(ctx, r, func() (bool, error) { return r.profiler.HasRows(ctx, r.layer.keyed(), where) })
 }
 
 // Evaluate runs a check over all rows and columns of the table, hidden ones included.
 func (r *Rows) Evaluate(ctx context.Context, check catalog.Check) (RowCounts, error) {
-	whole := *r.layer.definition
+	whole := *r.layer.keyed()
 	whole.Filter = ""
 	whole.Properties = slices.Clone(whole.Properties)
 	var names []string

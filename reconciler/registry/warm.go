@@ -57,7 +57,7 @@ func (b *binding) warm(ctx context.Context, layers []*Layer) {
 	}
 	definitions := make([]*catalog.Layer, len(layers))
 	for i, l := range layers {
-		definitions[i] = l.definition
+		definitions[i] = l.keyed()
 	}
 	b.driver.(Warmer).Warm(ctx, open.entry.source, definitions)
 	b.registry.tiles.loaded.prepare(ctx, open.entry.source, layers)

@@ -83,8 +83,8 @@ func (w *watchedTown) wantFindingsKept(step string) {
 	w.awaitFindings(step)
 }
 
-// awaitColumn waits until every node serves a column of homes. A node caches the columns of a table for up to 30
-// seconds, so a new leader might otherwise know fewer than its predecessor.
+// awaitColumn waits until every node serves a column of homes. A node of 0.6.0 caches the columns of a table for up to 30
+// seconds, so as a new leader it might otherwise know fewer than its predecessor.
 func (w *watchedTown) awaitColumn(name string) {
 	w.t.Helper()
 	for _, n := range w.Nodes {
@@ -155,4 +155,37 @@ func TestFindingsSurviveAnUpgradeAndANewPoolSize(t *testing.T) {
 		}
 	}
 	w.AwaitEqualStates()
+}
+
+// The node that restarts has no leader, and has never seen the table with its earlier key.
+func TestKeyAndRowSecurityAreRememberedByTheCluster(t *testing.T) {
+	w := &watchedTown{t: t, server: postgres.ForTest(t)}
+	w.sql(townSchema + "; ALTER TABLE hydrants ENABLE ROW LEVEL SECURITY; CREATE POLICY paris ON hydrants USING (name = 'Paris')")
+	t.Setenv("DB_PASSWORD", readerPassword)
+	w.Cluster = harness.Start(t, harness.Options{Idle: true, Adjust: func(_ *harness.Node, settings harness.Section) {
+		settings["Registry"].(harness.Section)["DataCheckInterval"] = "00:00:01"
+	}})
+	first := w.commitPoolSize(4)
+	for _, n := range w.Nodes {
+		n.Start()
+	}
+	w.awaitDeployed(first)
+	w.wantFindingsKept("the baselines")
+	w.sql("ALTER TABLE hydrants DISABLE ROW LEVEL SECURITY")
+	w.findings = append(w.findings, "hydrants row_security_removed")
+	w.awaitFindings("without row-level security")
+
+	w.AwaitEqualStates()
+	for _, n := range w.Nodes {
+		n.Stop()
+	}
+	w.sql("ALTER TABLE homes DROP CONSTRAINT homes_pkey, ADD PRIMARY KEY (name)")
+	w.Nodes[0].Start()
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		r, err := w.Nodes[0].Get(t.Context(), "/ogc/collections/homes/items")
+		if err == nil && !strings.Contains(string(r.Body), `"Feature","id":1,`) {
+			err = fmt.Errorf("the ids are not those of the earlier key: %s", r.Body)
+		}
+		return err
+	})
 }

@@ -78,8 +78,12 @@ func TestDocumentedTableBecomesALayer(t *testing.T) {
 CREATE TABLE roads (code text NOT NULL UNIQUE, geom geometry(LineString, 25832), lanes integer, note text, secret text);
 INSERT INTO roads VALUES ('A1', 'SRID=25832;LINESTRING(500000 5600000, 500100 5600100)', 2, '', '');
 CREATE VIEW ends AS SELECT code, ST_StartPoint(geom) AS a, ST_EndPoint(geom) AS b FROM roads;
-CREATE TABLE owners (name text)`)
+CREATE TABLE owners (name text);
+CREATE TABLE people (id int, geom text, name text, national_id text)`)
 	sql(strings.Replace(pages.One(t, "sql role").Text, "change-me", readerPassword, 1))
+	sql(pages.One(t, "sql columns").Text)
+	sql(`DO $$ BEGIN ASSERT has_column_privilege('honua', 'people', 'name', 'SELECT');
+ASSERT NOT has_column_privilege('honua', 'people', 'national_id', 'SELECT'); END $$; DROP TABLE people`)
 	sql("REVOKE SELECT ON roads FROM honua; GRANT SELECT (code, geom, lanes, note) ON roads TO honua")
 	run := typeIn(t, dir, "DB="+server.Net("honua", readerPassword, "postgres"),
 		"DB_URL="+strings.Replace(server.URL("honua", readerPassword, "postgres"), "postgres://", "postgresql://", 1),
@@ -92,6 +96,7 @@ CREATE TABLE owners (name text)`)
 	onboard, validate, export := blocks[0].Commands()[0], blocks[1].Commands()[0], blocks[2].Commands()
 	blocks[0].CheckOutput(t, onboard, run(onboard, `CREATE INDEX ON "public"."roads" USING gist ("geom")`))
 	run(onboard, "Skipped public.roads: it has the layer roads already")
+	run("cat "+layers+"roads.yaml", "idColumn: code")
 	run(`git add . && echo "$CHECKS" >> `+layers+"roads.yaml", "")
 	blocks[1].CheckOutput(t, validate, run("exec 2>&1; ! "+validate, "no spatial index"))
 	run("git checkout -q . && "+strings.Join(export, " && ")+" && git show HEAD:roads.geojson", `"code": "A1"`)
@@ -111,7 +116,7 @@ CREATE TABLE "Old.Wells" (LIKE hives INCLUDING ALL);
 CREATE TABLE trees (LIKE hives INCLUDING ALL) PARTITION BY LIST (email);
 CREATE TABLE trees_rest PARTITION OF trees DEFAULT;
 CREATE SCHEMA archive; CREATE TABLE archive.trees (LIKE hives INCLUDING ALL); CREATE TABLE archive.closed (LIKE hives)`)
-	if out := run(add+"hives --id bees --column name", "the primary key email"); strings.Contains(out, "Not published") {
+	if out := run(add+"hives --id bees --column name", `the values of "email" are published as the ids`); strings.Contains(out, "Not published") {
 		t.Errorf("the feature ids are public:\n%s", out)
 	}
 	run("echo '        enabled: false' >> "+layers+"bees.yaml", "")

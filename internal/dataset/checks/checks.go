@@ -77,9 +77,12 @@ func NotEvaluated(layer *catalog.Layer, check int, err error) Failure {
 	return f
 }
 
+// Field returns the field of the problems of a layer's check.
+func Field(check int) string { return fmt.Sprintf("checks[%d]", check) }
+
 func newFailure(layer *catalog.Layer, check int, summary, details string) Failure {
 	return Failure{Summary: summary, Problem: catalog.Problem{
-		Position: layer.Checks[check].Pos, Field: fmt.Sprintf("checks[%d]", check), Code: catalog.CodeCheckFailed,
+		Position: layer.Checks[check].Pos, Field: Field(check), Code: catalog.CodeCheckFailed,
 		Severity: layer.Checks[check].Severity, Message: "layer " + layer.ID + ": " + summary + details,
 	}}
 }

@@ -116,16 +116,30 @@ func (p Pattern) Glob() string {
 
 // Regexp returns the pattern as a regular expression of PostgreSQL for a complete text.
 func (p Pattern) Regexp() string {
-	return "^" + p.write(func(b *strings.Builder, c rune) {
-		if letters := p.letters(c); len(letters) > 1 {
+	expression, _ := p.RegexpWithin(func(rune) bool { return true })
+	return expression
+}
+
+// RegexpWithin is like Regexp, for texts in an encoding that has only some characters. The expression has no others.
+// possible is false if no such text can match.
+func (p Pattern) RegexpWithin(has func(rune) bool) (expression string, possible bool) {
+	possible = true
+	expression = p.write(func(b *strings.Builder, c rune) {
+		letters := slices.DeleteFunc(p.letters(c), func(letter rune) bool { return !has(letter) })
+		switch {
+		case len(letters) == 0:
+			possible = false
+		case len(letters) > 1 && slices.Max(letters) > unicode.MaxASCII: // in SQL_ASCII, brackets would match one byte
+			b.WriteString("(?:" + strings.Join(strings.Split(string(letters), ""), "|") + ")")
+		case len(letters) > 1:
 			b.WriteString("[" + string(letters) + "]")
-			return
+		case strings.ContainsRune(`\.*+?()[]{}|^$`, c):
+			b.WriteString(`\` + string(c))
+		default:
+			b.WriteRune(letters[0])
 		}
-		if strings.ContainsRune(`\.*+?()[]{}|^$`, c) {
-			b.WriteByte('\\')
-		}
-		b.WriteRune(c)
-	}, ".*", ".") + "$"
+	}, ".*", ".")
+	return "^" + expression + "$", possible
 }
 
 func (p Pattern) write(literally func(*strings.Builder, rune), many, one string) string {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/aspect"
+	"github.com/honua-io/honua-gitops/internal/dataset/checks"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
@@ -46,16 +47,50 @@ func (w *Watcher) checkChanges(ctx context.Context, active, next *catalog.Model,
 		if !p.NewSource.IsDatabase() || len(p.After.Checks) == 0 || onlyWithdraws(p, active, next) {
 			continue
 		}
-		for _, problem := range compare.CheckTable(ctx, bound[p.After.ID]) {
-			if problem.Severity == catalog.Error {
-				failures = append(failures, problem.Error())
-			}
+		problems := compare.CheckTable(ctx, bound[p.After.ID])
+		problems = slices.DeleteFunc(problems, func(problem catalog.Problem) bool { return problem.Severity != catalog.Error })
+		if len(problems) > 0 && onlyReconnects(p) {
+			problems = w.withoutOldFailures(ctx, next.Environment, p.After, problems)
+		}
+		for _, problem := range problems {
+			failures = append(failures, problem.Error())
 		}
 	}
 	if len(failures) == 0 && w.config.Interval > 0 {
 		w.takeEarlyBaselines(ctx, active, next, bound)
 	}
 	return failures
+}
+
+// onlyReconnects reports whether a layer reads the same table in the same way, through another connection.
+func onlyReconnects(p catalog.DataPair) bool {
+	changed := aspect.Changed(p.Before, p.After) | aspect.Changed(p.OldSource, p.NewSource)
+	return !changed.Any(aspect.All &^ (aspect.Labels | aspect.Listing | aspect.SourceName | aspect.Connection))
+}
+
+// withoutOldFailures removes the problems of checks that fail for the active version too: by the record, which is all
+// that is left after a server has moved, or now.
+func (w *Watcher) withoutOldFailures(ctx context.Context, environment string, layer *catalog.Layer, problems []catalog.Problem) []catalog.Problem {
+	remove := func(findings []fsm.RowFinding) {
+		for i, check := range layer.Checks {
+			failed := fsm.RowFinding{Code: fsm.FindingCheckFailed, Subject: subjectOf(check)}
+			if slices.ContainsFunc(findings, failed.Same) {
+				problems = slices.DeleteFunc(problems, func(problem catalog.Problem) bool { return problem.Field == checks.Field(i) })
+			}
+		}
+	}
+	remove(recordOf(w.config.Store.State(), environment, layer.ID).Findings)
+	current, release, ok := w.config.Registry.Current(environment)
+	if !ok {
+		return problems
+	}
+	defer release()
+	if served, found := current.Layer(layer.ID); found && len(problems) > 0 {
+		if seen, err := read(ctx, served, "", onRequest); err == nil {
+			remove(seen.failedChecks)
+		}
+	}
+	return problems
 }
 
 // onlyWithdraws reports whether a layer shows less than before, and its checks would say what they said before. Such a

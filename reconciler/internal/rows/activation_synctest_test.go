@@ -105,3 +105,29 @@ func TestWithdrawalIsExemptFromChecksLayerByLayer(t *testing.T) {
 		}
 	}
 }
+
+func TestOldFailureHoldsNoChangeOfTheConnection(t *testing.T) {
+	layer := catalog.Layer{ID: "wells", Table: "wells", Checks: []catalog.Check{{Count: &catalog.CountRange{Min: new(5)}}}}
+	for name, test := range map[string]struct {
+		connection string
+		rowsBefore int
+		held       bool
+	}{
+		"it failed before":  {"Host=b;Database=gis;Connection Lifetime=9", 4, false},
+		"it fails only now": {"Host=b;Database=gis", 5, true},
+		"another database":  {"Host=a;Database=staff", 4, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, _ := newLeader(t, &database{rows: 4, byConnection: map[string]*database{"Host=a;Database=gis": {rows: test.rowsBefore}}})
+			active, next := modelOf(layer), modelOf(layer)
+			active.DataSources[0].ConnectionString = "Host=a;Database=gis"
+			next.DataSources[0].ConnectionString = test.connection
+			served, _ := w.config.Registry.Build(t.Context(), registry.BuildInput{Environment: "production", Model: active})
+			w.config.Registry.Swap("production", served)
+			defer w.config.Registry.Swap("production", nil)
+			if failures := w.checkChanges(t.Context(), active, next, nil, time.Minute); (len(failures) > 0) != test.held {
+				t.Errorf("%s: the failures are %q", name, failures)
+			}
+		})
+	}
+}

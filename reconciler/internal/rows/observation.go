@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -25,6 +26,7 @@ type observation struct {
 	definition  string
 	at          time.Time
 	hasFeatures bool
+	rowSecurity bool
 	// columns is empty unless the layer shows all of them to the public.
 	columns      []string
 	failedChecks []fsm.RowFinding
@@ -38,7 +40,7 @@ func read(parent context.Context, layer *registry.Layer, digest string, why purp
 	if err != nil {
 		return nil, err
 	}
-	seen := &observation{definition: digest, at: time.Now()}
+	seen := &observation{definition: digest, at: time.Now(), rowSecurity: rows.RowSecurity}
 	seen.hasFeatures, err = rows.HasFeatures(ctx)
 	if err != nil {
 		return nil, err
@@ -63,10 +65,14 @@ func read(parent context.Context, layer *registry.Layer, digest string, why purp
 		case !failed:
 			continue
 		}
-		subject := fmt.Sprintf("%.8x", sha256.Sum256([]byte(check.String())))
-		seen.failedChecks = append(seen.failedChecks, fsm.RowFinding{Code: fsm.FindingCheckFailed, Subject: subject, Message: failure.Problem.Message})
+		seen.failedChecks = append(seen.failedChecks, fsm.RowFinding{Code: fsm.FindingCheckFailed, Subject: subjectOf(check), Message: failure.Problem.Message})
 	}
 	return seen, nil
+}
+
+// subjectOf identifies a check in its finding.
+func subjectOf(check catalog.Check) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(check.String())))
 }
 
 func isTransient(err error) bool {
@@ -77,6 +83,7 @@ func isTransient(err error) bool {
 func (o *observation) baseline(record fsm.LayerRows) fsm.LayerRows {
 	record.Definition = o.definition
 	record.HadFeatures = o.hasFeatures
+	record.HadRowSecurity = o.rowSecurity
 	record.Columns = o.columns
 	record.Findings = slices.DeleteFunc(slices.Clone(record.Findings), func(f fsm.RowFinding) bool { return f.Code != fsm.FindingCheckFailed })
 	return record
@@ -91,6 +98,12 @@ func (o *observation) findings(record fsm.LayerRows) []fsm.RowFinding {
 	if record.HadFeatures && !o.hasFeatures {
 		found = append(found, fsm.RowFinding{
 			Code: fsm.FindingLayerEmpty, Message: fmt.Sprintf("layer %s had features and has none", record.Layer),
+		})
+	}
+	if record.HadRowSecurity && !o.rowSecurity {
+		found = append(found, fsm.RowFinding{
+			Code:    fsm.FindingRowSecurityRemoved,
+			Message: fmt.Sprintf("the table of layer %s had row-level security and has lost it, so all its rows are served", record.Layer),
 		})
 	}
 	found = append(found, o.failedChecks...)
@@ -110,5 +123,6 @@ func (o *observation) confirm(record fsm.LayerRows, previous []fsm.RowFinding) f
 	known := slices.Concat(record.Findings, previous)
 	record.Findings = slices.DeleteFunc(o.findings(record), func(f fsm.RowFinding) bool { return !slices.ContainsFunc(known, f.Same) })
 	record.HadFeatures = record.HadFeatures || o.hasFeatures
+	record.HadRowSecurity = record.HadRowSecurity || o.rowSecurity
 	return record
 }

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -21,19 +22,27 @@ type database struct {
 	registry.Source
 	registry.Profiler
 
-	rows    int
-	columns string
-	err     error
-	cost    func(layer string) time.Duration
-	queries map[string]int
-	busy    time.Duration
+	rows        int
+	columns     string
+	key         string
+	rowSecurity bool
+	err         error
+	cost        func(layer string) time.Duration
+	queries     map[string]int
+	busy        time.Duration
+	// byConnection has other databases.
+	byConnection map[string]*database
 }
 
-func (d *database) Open(context.Context, registry.Spec) (registry.Source, error) { return d, nil }
+func (d *database) Open(_ context.Context, spec registry.Spec) (registry.Source, error) {
+	return cmp.Or(d.byConnection[spec.ConnectionString], d), nil
+}
 
 func (d *database) Close() error { return nil }
 
 func (d *database) Table(context.Context, *catalog.Layer) (table registry.Table, _ error) {
+	table.Key.Name = d.key
+	table.RowSecurity = d.rowSecurity
 	for name := range strings.FieldsSeq(d.columns) {
 		table.Columns = append(table.Columns, catalog.Property{Name: name, Type: "string"})
 	}
@@ -74,7 +83,7 @@ func newLeader(t *testing.T, d *database, layers ...catalog.Layer) (*Watcher, *r
 	}
 	c, _ := r.Build(t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: modelOf(layers...)})
 	t.Cleanup(c.Release)
-	w := &Watcher{config: Config{Registry: r, Interval: 5 * time.Minute, Logger: quiet}, early: map[string]map[string]*observation{}}
+	w := &Watcher{config: Config{Store: fsm.NewStore(fsm.New()), Registry: r, Interval: 5 * time.Minute, Logger: quiet}, early: map[string]map[string]*observation{}}
 	w.reset(map[string]*environment{})
 	return w, c
 }

@@ -19,7 +19,7 @@ const (
 )
 
 // inBackground runs statements for which no client waits, and converts their error. It repeats them once if the
-// connection had broken unnoticed.
+// connection had broken unnoticed, or after a recovery conflict.
 func (s *source) inBackground(ctx context.Context, do func(*pgxpool.Conn) error) error {
 	for attempt := 0; ; attempt++ {
 		var err error
@@ -32,10 +32,13 @@ func (s *source) inBackground(ctx context.Context, do func(*pgxpool.Conn) error)
 			return unavailable
 		case err == nil || errors.Is(err, geo.ErrUnavailable) || errors.Is(err, errors.ErrUnsupported):
 			return err
-		case attempt > 0 || ctx.Err() != nil || !isBroken(err):
+		case attempt > 0 || ctx.Err() != nil:
+			return failed(ctx, s.where, err)
+		case isBroken(err):
+			s.pool.Reset()
+		case !isRecoveryConflict(err):
 			return failed(ctx, s.where, err)
 		}
-		s.pool.Reset()
 	}
 }
 

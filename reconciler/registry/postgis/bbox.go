@@ -102,7 +102,7 @@ func (p *plan) meetsDirectly(s *statement, part geo.BBox) {
 		s.add(" THEN true ")
 	}
 	if p.geometry.geometry != "Point" {
-		s.add("WHEN ", p.function("ST_Intersects"), "(", geometry, ", ")
+		s.add("WHEN ", p.function("ST_Intersects"), "(", p.simple(geometry), ", ")
 		s.addPlaceholder(outer)
 		s.add(p.table.geometryCast, ") THEN true ELSE false END")
 		return

@@ -23,15 +23,15 @@ import (
 // lockRetry is the pause before a locked table is checked again.
 const lockRetry = 200 * time.Millisecond
 
-// Check is like Probe, but waits for a locked table, because a nightly load must not fail a deployment. It waits until
-// the context's deadline, or else for as long as a statement may take.
+// Check is like Probe, but reads a larger sample. It waits for a locked table, because a nightly load must not fail a
+// deployment: until the context's deadline, or else for as long as a statement may take.
 func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		deadline = time.Now().Add(defaultStatementTimeout)
 	}
 	for {
-		findings, err := s.Probe(ctx, layer)
+		findings, err := s.examine(ctx, layer, checkBytes)
 		if !isLocked(err) || time.Now().After(deadline) || !clock.Sleep(ctx, lockRetry) {
 			return findings, err
 		}
@@ -41,22 +41,31 @@ func (s *source) Check(ctx context.Context, layer *catalog.Layer) ([]geo.Finding
 // Probe compares a layer with the live table, and returns all differences at once. Only if there is no error, it also
 // tries to read features.
 func (s *source) Probe(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+	return s.examine(ctx, layer, probeBytes)
+}
+
+// examine does the work of Check and Probe. Each of its statements unpacks rows of at most budget bytes.
+func (s *source) examine(ctx context.Context, layer *catalog.Layer, budget int) ([]geo.Finding, error) {
 	var findings []geo.Finding
 	err := s.inBackground(ctx, func(conn *pgxpool.Conn) error {
 		return s.readOnly(ctx, conn, func() (err error) {
-			findings, err = s.checkTable(ctx, conn, layer)
+			findings, err = s.checkTable(ctx, conn, layer, budget)
 			return err
 		})
 	})
 	if err != nil || slices.ContainsFunc(findings, isError) {
 		return findings, err
 	}
-	tried, err := s.tryQuery(ctx, layer)
-	return slices.Concat(findings, tried, s.damaged.Findings(layer), s.altered.Findings(layer)), err
+	err = s.tryQuery(ctx, layer, budget)
+	if finding, refused := unreadable(layer, err); refused {
+		findings = append(findings, finding)
+		err = nil
+	}
+	return slices.Concat(s.warnings, findings, s.damaged.Findings(layer), s.altered.Findings(layer)), err
 }
 
 // checkTable compares the layer with the database's catalog.
-func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *catalog.Layer, budget int) ([]geo.Finding, error) {
 	t, err := s.tables.load(ctx, conn, layer.Table)
 	if err != nil {
 		return nil, err
@@ -64,12 +73,29 @@ func (s *source) checkTable(ctx context.Context, conn *pgxpool.Conn, layer *cata
 	if t == nil {
 		return s.missingTable(ctx, conn, layer)
 	}
-	sampled, err := s.checkSample(ctx, conn, t, layer)
-	// What the database refuses here, it refuses again when features are read.
-	if err != nil && (!isRefused(err) || hasCode(err, codeLocked, codeQueryCanceled)) {
-		return t.check(layer), err
+	findings := t.check(layer)
+	sampled, err := s.checkSample(ctx, conn, t, layer, budget)
+	if finding, refused := unreadable(layer, err); refused {
+		return append(findings, finding), nil
 	}
-	return append(t.check(layer), sampled...), nil
+	return append(findings, sampled...), err
+}
+
+// unreadable returns the finding for a statement that the database refused, unless the cause is likely to pass.
+func unreadable(layer *catalog.Layer, err error) (geo.Finding, bool) {
+	answer, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok || isAboutSession(answer) || isRecoveryConflict(err) || hasCode(err, codeQueryCanceled, codeLocked) {
+		return geo.Finding{}, false
+	}
+	const format = "reading %q fails: %s (SQLSTATE %s); expected a table that can be queried"
+	finding := geo.Finding{
+		Code: geo.CodeTable, Message: fmt.Sprintf(format, layer.Table, answer.Message, answer.Code),
+		Redacted: fmt.Sprintf(format, layer.Table, messageWithoutValues(answer), answer.Code),
+	}
+	if isForeign(answer) {
+		finding.Message = finding.Redacted
+	}
+	return finding, true
 }
 
 func isError(f geo.Finding) bool { return !f.Warning }
@@ -124,6 +150,14 @@ func (t *table) check(layer *catalog.Layer) []geo.Finding {
 	if t.postgis == "" {
 		findings = append(findings, geo.Finding{Field: "datasource", Code: geo.CodeGeometry,
 			Message: "found a database without PostGIS; expected CREATE EXTENSION postgis in it"})
+	}
+	if t.postgis != "" && !t.usable {
+		return []geo.Finding{{Field: "datasource", Code: geo.CodeGeometry, Message: fmt.Sprintf(
+			"the user may not use PostGIS, so maps would fail; expected GRANT USAGE ON SCHEMA %s", quote(t.postgis))}}
+	}
+	if t.rowSecurity && !t.hasPolicy {
+		findings = append(findings, geo.Finding{Field: "table", Code: geo.CodeTable, Warning: true, Message: fmt.Sprintf(
+			"%q has row-level security but no policy for the user, so the layer is empty; expected CREATE POLICY", layer.Table)})
 	}
 	findings = append(findings, t.checkGeometry(layer)...)
 	findings = append(findings, t.checkID(layer)...)
@@ -198,7 +232,11 @@ func (t *table) checkID(layer *catalog.Layer) []geo.Finding {
 	if c == nil {
 		return []geo.Finding{{Field: "idColumn", Code: geo.CodeID, Message: t.missing(name, layer.Table)}}
 	}
-	if layer.IDColumn == "" {
+	if t.inherited {
+		return []geo.Finding{{Field: "idColumn", Code: geo.CodeID, Warning: true, Message: fmt.Sprintf(
+			"other tables inherit from %q, so column %q may repeat, and the layer gets slower from page to page", layer.Table, c.name)}}
+	}
+	if name == t.key {
 		return nil
 	}
 	if c.natural() == "" || c.natural() == "json" {
@@ -240,25 +278,39 @@ func (t *table) columnNames() []string {
 // sampleRows is the number of rows that are read to learn what a column's type does not say.
 const sampleRows = 1000
 
+// The stored size of the rows that one statement of a check, or of a probe, may unpack.
+const (
+	checkBytes = 16 << 20
+	probeBytes = 256 << 10
+)
+
 // checkSample reads some rows to learn what the column's type does not say: their types of geometries and reference systems,
 // and whether metres are declared as degrees.
-func (s *source) checkSample(ctx context.Context, conn *pgxpool.Conn, t *table, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *source) checkSample(ctx context.Context, conn *pgxpool.Conn, t *table, layer *catalog.Layer, budget int) ([]geo.Finding, error) {
 	c, id := t.column(layer.GeometryColumn), t.column(t.idColumn(layer))
-	if c == nil || id == nil || !c.hasType("geometry", "geography") || t.postgis == "" || !t.readable {
+	if c == nil || id == nil || !c.hasType("geometry", "geography") || t.postgis == "" || !t.usable || !t.readable {
 		return nil, nil
 	}
 	function := func(name string) string { return quote(t.postgis) + "." + name }
+	// pg_column_size does not unpack a value. OFFSET 0 keeps the planner from unpacking it again for each use of the box.
+	size := "pg_catalog.pg_column_size(" + c.quoted + ")"
+	first := "SELECT " + id.quoted + asText + " AS id, " + c.quoted + " AS g, sum(" + size + ") OVER (ROWS UNBOUNDED PRECEDING) AS bytes FROM " +
+		t.quoted + " AS t WHERE " + c.quoted + " IS NOT NULL LIMIT $1"
+	g := "g" + t.geometryCast
+	boxes := "SELECT id, " + function("ST_GeometryType") + "(" + g + ") AS kind, " + function("ST_SRID") + "(" + g + ") AS srid, " +
+		function("Box3D") + "(" + g + ") AS b FROM (" + first + ") r WHERE bytes <= $2 OFFSET 0"
+	west, east := function("ST_XMin")+"(b)", function("ST_XMax")+"(b)"
+	south, north := function("ST_YMin")+"(b)", function("ST_YMax")+"(b)"
 	// The same as BBox.MayBeDegrees.
-	west, east, farthest := function("ST_XMin")+"(g)", function("ST_XMax")+"(g)", strconv.Itoa(180+360*geo.MaxWraps)
-	degrees := function("ST_YMin") + "(g) >= -90 AND " + function("ST_YMax") + "(g) <= 90 AND (" + west + " >= -360 AND " + east + " <= 360 OR " +
+	farthest := strconv.Itoa(180 + 360*geo.MaxWraps)
+	degrees := south + " >= -90 AND " + north + " <= 90 AND (" + west + " >= -360 AND " + east + " <= 360 OR " +
 		east + " - " + west + " <= 360 AND " + west + " >= -" + farthest + " AND " + east + " <= " + farthest + ")"
-	finite := "(" + function("ST_XMin") + "(g) + " + function("ST_XMax") + "(g) + " + function("ST_YMin") + "(g) + " + function("ST_YMax") + "(g))" + asText +
+	finite := "(" + west + " + " + east + " + " + south + " + " + north + ")" + asText +
 		" NOT IN ('NaN', 'Infinity', '-Infinity')" // those have a warning of their own
 	corner := func(v string) string { return ", coalesce((array_agg(" + v + " ORDER BY id))[1], 0)" }
-	statement := "SELECT " + function("ST_GeometryType") + "(g), " + function("ST_SRID") + "(g), coalesce(" + degrees + ", false), coalesce(" + finite + ", false), count(*), " +
-		"coalesce(min(id), '')" + corner(west) + corner(function("ST_YMin")+"(g)") + " FROM (SELECT " + id.quoted + asText + " AS id, " + c.quoted + t.geometryCast +
-		" AS g FROM " + t.quoted + " AS t WHERE " + c.quoted + " IS NOT NULL LIMIT $1) s GROUP BY 1, 2, 3, 4 ORDER BY 1, 2, 3, 4"
-	rows, err := conn.Query(ctx, statement, sampleRows)
+	statement := "SELECT kind, srid, coalesce(" + degrees + ", false), coalesce(" + finite + ", false), count(*), coalesce(min(id), '')" +
+		corner(west) + corner(south) + " FROM (" + boxes + ") s GROUP BY 1, 2, 3, 4 ORDER BY 1, 2, 3, 4"
+	rows, err := conn.Query(ctx, statement, sampleRows, budget)
 	if err != nil {
 		return nil, err
 	}
@@ -333,31 +385,47 @@ func (t *table) checkGroups(c *column, layer *catalog.Layer, groups []sample) []
 // tryQuery reads features. This finds problems that the database's catalog does not show, such as a view that fails, a
 // reference system that the database does not know, or geometries that cannot be converted. It reads many features only
 // if mayRead allows it.
-func (s *source) tryQuery(ctx context.Context, layer *catalog.Layer) ([]geo.Finding, error) {
+func (s *source) tryQuery(ctx context.Context, layer *catalog.Layer, budget int) error {
+	if err := s.recheck(ctx, layer); err != nil {
+		return err
+	}
 	begun := time.Now()
-	limit := 1
-	if s.tables.mayRead(layer, begun) {
-		limit = sampleRows
-		for _, id := range s.damaged.Features(layer)[:min(shownAgain, len(s.damaged.Features(layer)))] {
-			// Get records whether the feature is repaired. Its errors are ignored, because the query below meets them
-			// too.
-			_, _ = s.Get(ctx, layer, id, geo.CRS{})
+	rows, rested := s.tables.mayRead(layer, begun)
+	if rested {
+		var err error
+		rows, err = s.rowsWithin(ctx, layer, budget)
+		if err != nil {
+			return err
 		}
+		defer s.tables.hasRead(layer, begun, min(rows, 2))
 	}
-	_, err := s.Query(ctx, layer, geo.Query{Limit: limit}, func([]byte) error { return nil })
-	if limit > 1 {
-		s.tables.hasRead(layer, begun)
+	if rows == 0 {
+		return nil
 	}
-	var answer *pgconn.PgError
-	if errors.As(err, &answer) && !isConnectionClass(answer.Code) && answer.Code != codeQueryCanceled && answer.Code != codeLocked {
-		const format = "reading %q fails: %s (SQLSTATE %s); expected a table that can be queried"
-		return []geo.Finding{{
-			Code: geo.CodeTable, Message: fmt.Sprintf(format, layer.Table, answer.Message, answer.Code),
-			Redacted: fmt.Sprintf(format, layer.Table, messageWithoutValues(answer), answer.Code),
-		}}, nil
-	}
-	return nil, err
+	_, err := s.Query(ctx, layer, geo.Query{Limit: rows - 1}, func([]byte) error { return nil }) // a page reads one row ahead
+	return err
 }
 
-// shownAgain is the number of damaged features that a check reads again.
-const shownAgain = 20
+// rowsWithin returns how many of a layer's first rows may be read, up to one more than sampleRows.
+func (s *source) rowsWithin(ctx context.Context, layer *catalog.Layer, budget int) (rows int, err error) {
+	err = s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
+		p, err := t.planFor(layer)
+		if err != nil {
+			return err
+		}
+		st := newStatement()
+		st.add("SELECT coalesce(min(n) - 1, ", strconv.Itoa(sampleRows+1), ") FROM (SELECT count(*) OVER w AS n, sum(size) OVER w AS bytes FROM (SELECT ")
+		st.add("coalesce(pg_catalog.pg_column_size(", p.quoted(p.geometry), "), 0)::int8")
+		for _, shown := range p.properties {
+			st.add(" + coalesce(pg_catalog.pg_column_size(", p.quoted(shown.column), "), 0)")
+		}
+		st.add(" AS size")
+		p.addFrom(st)
+		st.add(" ORDER BY ", p.quoted(p.id), " LIMIT ", strconv.Itoa(sampleRows+1), ") r WINDOW w AS (ROWS UNBOUNDED PRECEDING)) s WHERE bytes > ")
+		st.bind(int64(budget), "::int8")
+		st.results = p.formats[:1]
+		rows, err = s.count(ctx, conn, st)
+		return err
+	})
+	return max(rows, 0), err
+}

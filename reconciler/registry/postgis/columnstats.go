@@ -2,10 +2,7 @@ package postgis
 
 import (
 	"context"
-	"errors"
 	"time"
-
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 )
@@ -77,9 +74,8 @@ func (p *plan) look(ctx context.Context, q rowQuerier) (columnStats, error) {
 	var known bool
 	b := &f.extent
 	err := q.QueryRow(ctx, statement, p.table.schema, p.table.name, p.geometry.name).Scan(&known, &b.MinX, &b.MinY, &b.MaxX, &b.MaxY)
-	var refusal *pgconn.PgError
 	switch {
-	case errors.As(err, &refusal) && !isConnectionClass(refusal.Code):
+	case isRefused(err):
 		return f, nil // there is no estimate
 	case err != nil:
 		return f, err

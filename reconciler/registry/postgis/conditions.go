@@ -19,6 +19,8 @@ type conditions struct {
 	// page are the limits of a page that continues from a feature. They do not affect the number of matching rows.
 	page   []func(*statement)
 	before bool // when reading backwards: other features precede the page
+	// resumed says that page excludes the rows that an earlier attempt has emitted.
+	resumed bool
 	// without is the same as in statement.
 	without func(*statement)
 }
@@ -123,7 +125,7 @@ func (c *column) notBefore(v time.Time) time.Time {
 // id adds the condition that a row has the id that a request's path contains. The first comparison can use an index on the
 // column, and the second one accepts only the spelling that features show, whatever the column's collation is.
 func (c *conditions) id(p *plan, id string) {
-	if strings.ContainsRune(id, 0) || !utf8.ValidString(id) {
+	if strings.ContainsRune(id, 0) || !utf8.ValidString(id) || !p.table.encoding.holds(id) {
 		c.none = true
 		return
 	}

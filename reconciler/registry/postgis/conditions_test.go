@@ -49,7 +49,7 @@ func TestIDsThatNoRowHas(t *testing.T) {
 	} {
 		id := *p.id
 		id.typeName = kind
-		other := &plan{id: &id}
+		other := &plan{id: &id, table: p.table}
 		for i, text := range ids {
 			c := &conditions{}
 			c.id(other, text)

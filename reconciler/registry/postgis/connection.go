@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +15,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn/ctxwatch"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -40,51 +42,46 @@ const (
 	cancelGrace = 2 * time.Second
 )
 
-// parseConnection reads a connection string in Npgsql's or libpq's style. Its errors show nothing of the string except
-// known keywords.
-func parseConnection(text string) (*pgxpool.Config, error) {
-	text = strings.TrimSpace(text)
-	isURL := strings.HasPrefix(text, "postgres://") || strings.HasPrefix(text, "postgresql://")
-	dsn := text
-	if !isURL {
-		pairs, err := parsePairs(text)
-		if err != nil {
-			return nil, err
-		}
-		dsn, err = translate(pairs)
-		if err != nil {
-			return nil, err
-		}
-	}
-	config, err := pgxpool.ParseConfig(dsn)
-	if err != nil {
-		// The parser's error quotes the part that it could not read, which may be a password.
-		remedy := "look at port, SSL mode and the files of certificates"
-		if isURL {
-			remedy = "write postgres://user:password@host:port/database?sslmode=…, special characters of user and password percent-encoded"
-		}
-		return nil, fmt.Errorf("%w: %s", registry.ErrConnectionString, remedy)
-	}
-	if isURL && config.ConnConfig.ValidateConnect != nil {
-		readable(config.ConnConfig, text)
-	}
-	restrict(config, strings.Contains(dsn, "pool_max_conns"))
-	return config, nil
+// connectionConfig is a parsed connection string.
+type connectionConfig struct {
+	*pgxpool.Config
+
+	// ignored has the keywords that ask for a protection which the connections do not get.
+	ignored []string
 }
 
-// readable replaces libpq's check for a server that accepts writes by a check for the primary or a standby. Sessions are
-// always read-only here, so the original check would never find a server.
-func readable(c *pgx.ConnConfig, text string) {
-	address, err := url.Parse(text)
+// parseConnection reads a connection string. Its errors show nothing of the string except known keywords.
+func parseConnection(text string) (connectionConfig, error) {
+	parsed, err := connstring.Parse(text)
+	if unknown, ok := errors.AsType[connstring.UnknownKeywordError](err); ok {
+		return connectionConfig{}, fmt.Errorf("%w: %w%s", registry.ErrConnectionString, err, suggestKey(unknown.Keyword))
+	}
 	if err != nil {
-		return // it was parsed already
+		return connectionConfig{}, fmt.Errorf("%w: %w", registry.ErrConnectionString, err)
 	}
-	switch address.Query().Get("target_session_attrs") {
-	case "read-write":
-		c.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsPrimary
-	case "read-only":
-		c.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsStandby
+	prefersPrimary := parsed.Settings["target_session_attrs"] == connstring.PreferPrimary
+	if prefersPrimary {
+		parsed.Settings["target_session_attrs"] = "any"
 	}
+	config, err := pgxpool.ParseConfig(parsed.DSN())
+	if err != nil {
+		// The parser's error quotes the part that it could not read, which may be a password.
+		const remedy = "look at port, SSL mode and the files of certificates; in a URL, special characters must be percent-encoded"
+		return connectionConfig{}, fmt.Errorf("%w: %s", registry.ErrConnectionString, remedy)
+	}
+	if prefersPrimary {
+		config.ConnConfig.ValidateConnect = preferPrimary
+	}
+	restrict(config, parsed.Settings["pool_max_conns"] != "")
+	return connectionConfig{Config: config, ignored: parsed.Ignored}, nil
+}
+
+// suggestKey suggests a keyword if one is very similar. Other text is not shown, because it may be half a password.
+func suggestKey(key string) string {
+	return catalog.Suggest(key, []string{
+		"Host", "Port", "Database", "Username", "Password", "SSL Mode", "Root Certificate", "Maximum Pool Size",
+		"Minimum Pool Size", "Timeout", "Command Timeout", "Application Name", "Search Path", "Target Session Attributes",
+	})
 }
 
 // restrict makes every connection read-only, limits its times, and makes its answers independent of the server's
@@ -95,13 +92,14 @@ func restrict(config *pgxpool.Config, bounded bool) {
 	}
 	config.MinConns = min(config.MinConns, config.MaxConns)
 	config.HealthCheckPeriod = min(healthPeriod, max(config.MaxConnIdleTime, time.Second))
-	config.AfterConnect = waitForSession
+	config.AfterConnect = startSession
 	c := config.ConnConfig
 	if c.ConnectTimeout == 0 {
 		c.ConnectTimeout = defaultConnectTimeout
 	}
 	p := c.RuntimeParams
 	p["default_transaction_read_only"] = "on"
+	p["client_encoding"] = utf8Encoding
 	p["datestyle"] = "ISO"
 	p["intervalstyle"] = "iso_8601"
 	p["bytea_output"] = "hex"
@@ -124,22 +122,26 @@ func restrict(config *pgxpool.Config, bounded bool) {
 	}
 }
 
-// waitForSession waits until a session of the server answers on a new connection. A pooler accepts connections at once,
+// startSession waits until a session of the server answers on a new connection. A pooler accepts connections at once,
 // but keeps the first statement of each waiting until a session is free.
-func waitForSession(ctx context.Context, conn *pgx.Conn) error {
+func startSession(ctx context.Context, conn *pgx.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, conn.Config().ConnectTimeout)
 	defer cancel()
-	return conn.Ping(ctx)
+	if err := conn.Ping(ctx); err != nil {
+		return err
+	}
+	return setClientEncoding(ctx, conn.PgConn())
 }
 
 // serverAddress returns host, port and database of a connection, as far as the configuration itself spells them out.
 func serverAddress(config *pgxpool.Config, template string) string {
 	c := config.ConnConfig
+	template = connstring.Redact(template)
 	return fmt.Sprintf("host %s, port %s, database %s", shown(c.Host, template),
 		shown(strconv.Itoa(int(c.Port)), template), shown(c.Database, template))
 }
 
-// shown returns a part of a connection string, unless it comes from a placeholder.
+// shown returns a part of a connection string, unless it comes from a placeholder or was redacted.
 func shown(part, template string) string {
 	if part == "" || !strings.Contains(strings.ToLower(template), strings.ToLower(part)) {
 		return "as configured"
@@ -167,7 +169,16 @@ func open(ctx context.Context, config *pgxpool.Config) (pool *pgxpool.Pool, shar
 }
 
 // passedOn returns the settings that PgBouncer keeps for each client (its manual, under ignore_startup_parameters).
-func passedOn() []string { return []string{"application_name", "datestyle", "timezone"} }
+func passedOn() []string {
+	return []string{"application_name", "client_encoding", "datestyle", "timezone"}
+}
+
+// userSettings returns the session's settings that the connection string asks for, and that poolerMode does not repeat.
+func userSettings(config *pgxpool.Config) []string {
+	own := append(passedOn(), "default_transaction_read_only", "intervalstyle", "bytea_output", "extra_float_digits", "statement_timeout", "lock_timeout")
+	names := slices.Sorted(maps.Keys(config.ConnConfig.RuntimeParams))
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(own, name) })
+}
 
 // refusesSettings recognizes PgBouncer's error for settings that it does not keep.
 func refusesSettings(err error) bool {

@@ -85,7 +85,7 @@ func TestParseConnectionErrors(t *testing.T) {
 		"Host=db;Root Certificate=/hidden":          "files of certificates",
 		"postgres://hidden:hidden@db:hidden/x":      "percent-encoded",
 		"postgres://hidden:hid%zzden@db/x":          "percent-encoded",
-		"postgres://u:hidden@db/x?pool_max_conns=x": "percent-encoded",
+		"postgres://u:hidden@db/x?pool_max_conns=x": "pool_max_conns: expected an integer",
 	} {
 		_, err := parseConnection(text)
 		if !errors.Is(err, registry.ErrConnectionString) || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hidden") {
@@ -99,10 +99,10 @@ func TestShown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := serverAddress(c, "Host=db.internal;Port=5433;Database=gis;Password=${PW}"); got != `host "db.internal", port "5433", database "gis"` {
+	if got := serverAddress(c.Config, "Host=db.internal;Port=5433;Database=gis;Password=${PW}"); got != `host "db.internal", port "5433", database "gis"` {
 		t.Error(got)
 	}
-	if got := serverAddress(c, "${DB}"); strings.Contains(got, "db.internal") || strings.Contains(got, "5433") {
+	if got := serverAddress(c.Config, "${DB}"); strings.Contains(got, "db.internal") || strings.Contains(got, "5433") {
 		t.Error(got)
 	}
 }

@@ -62,6 +62,32 @@ func TestStatementsThatAreRepeated(t *testing.T) {
 	}
 }
 
+func TestRecoveryConflictIsRetriedOnce(t *testing.T) {
+	conflict := refuse("40001", "canceling statement due to conflict with recovery")
+	paris, lyon := [][][]byte{city(t, 1, "Paris")}, [][][]byte{city(t, 2, "Lyon")}
+	for name, test := range map[string]struct {
+		answers        [2]reply
+		shown, resumed int
+	}{
+		"before the first row": {[2]reply{conflict, {rows: paris}}, 1, 0},
+		"after the first row":  {[2]reply{{rows: paris, code: conflict.code}, {rows: lyon}}, 2, 1},
+		"twice":                {[2]reply{conflict, conflict}, 0, 0},
+	} {
+		asked := 0
+		db := startServer(t, func(string, string) reply {
+			asked++
+			return test.answers[min(asked, 2)-1]
+		})
+		features, err := read(t, db.open(t, patient), geo.Query{})
+		if (err == nil) != (test.shown > 0) || len(features) != test.shown || db.count("LIMIT") != 2 {
+			t.Errorf("%s: %d features after %d statements: %v", name, len(features), db.count("LIMIT"), err)
+		}
+		if db.count(`t."id" > `) != test.resumed || db.count("OFFSET") > 0 {
+			t.Errorf("%s: the page does not continue after the last id", name)
+		}
+	}
+}
+
 // The statement of a client that has gone ends, but that says nothing about the connections of others.
 func TestConnectionsOutliveClients(t *testing.T) {
 	s := startServer(t, func(string, string) reply { return reply{} }).open(t, patient)
@@ -137,6 +163,9 @@ func TestConversionsThatNeverWork(t *testing.T) {
 		"the search is refused": {refuse("42501", "permission denied"), 1, "SQLSTATE 42501"},
 	} {
 		answer := func(sql, values string) reply {
+			if strings.Contains(sql, "hashtext(") {
+				return reply{}
+			}
 			if strings.HasPrefix(sql, `SELECT t."id"`+asText+" FROM") {
 				if offset := string(int8Of(0)); !strings.HasSuffix(values, offset) {
 					return reply{} // the table has one row

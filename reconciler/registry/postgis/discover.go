@@ -24,7 +24,7 @@ func (s *source) Discover(ctx context.Context, layer catalog.Layer) (registry.Di
 	d := registry.Discovery{Layer: layer}
 	err := s.borrow(ctx, layer.Table, func(conn *pgxpool.Conn) error {
 		t, err := s.tables.load(ctx, conn, layer.Table)
-		if err == nil && t != nil && t.readable { // otherwise Check says what is wrong
+		if err == nil && t != nil && t.readable && t.usable { // otherwise Check says what is wrong
 			err = t.discover(ctx, conn, &d)
 		}
 		if err != nil {
@@ -64,6 +64,9 @@ func (t *table) discover(ctx context.Context, conn *pgxpool.Conn, d *registry.Di
 			"found %d columns with geometries in %q: %q; expected one, or the name of one", len(geometries), layer.Table, geometries)}}
 		return nil
 	}
+	if catalog.ValidColumn(t.key) {
+		layer.IDColumn = t.idColumn(layer) // so that a new primary key does not become public
+	}
 	for _, p := range d.Columns {
 		if t.idColumn(layer) == "" && p.Type != "json" && slices.Contains(t.unique, p.Name) && t.column(p.Name).notNull {
 			layer.IDColumn = p.Name
@@ -94,7 +97,7 @@ SELECT n.nspname::text, c.relname::text, pg_catalog.pg_table_is_visible(c.oid),
        EXISTS (SELECT FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid
                WHERE a.attrelid = c.oid AND NOT a.attisdropped
                  AND t.typoutput IN (SELECT typoutput FROM pg_catalog.pg_type WHERE typname IN ('geometry', 'geography'))),
-       c.relispartition
+       EXISTS (SELECT FROM pg_catalog.pg_inherits WHERE inhrelid = c.oid)
 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p', 'v', 'm', 'f') AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'
   AND NOT EXISTS (SELECT FROM pg_catalog.pg_depend d

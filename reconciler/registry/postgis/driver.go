@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -38,7 +39,10 @@ func (c Config) Validate() error {
 }
 
 // Driver opens PostgreSQL databases as data sources.
-type Driver struct{ config Config }
+type Driver struct {
+	config Config
+	pools  *openPools
+}
 
 // New returns a driver, or an error that wraps ErrConfig.
 func New(config Config) (*Driver, error) {
@@ -51,15 +55,16 @@ func New(config Config) (*Driver, error) {
 	if config.RefreshInterval == 0 {
 		config.RefreshInterval = 30 * time.Second
 	}
-	return &Driver{config: config}, nil
+	return &Driver{config: config, pools: new(openPools)}, nil
 }
 
-// Open connects to the database that a connection string in Npgsql's or libpq's style names.
+// Open connects to the database that a connection string names.
 func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source, error) {
-	config, err := parseConnection(spec.ConnectionString)
+	parsed, err := parseConnection(spec.ConnectionString)
 	if err != nil {
 		return nil, err
 	}
+	config := parsed.Config
 	var hosts hostOrder
 	config.BeforeConnect = func(_ context.Context, c *pgx.ConnConfig) error {
 		if spec.Secrets != nil {
@@ -71,18 +76,32 @@ func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source,
 	where := serverAddress(config, spec.Template)
 	schemas := searchPath(config)
 	timeout, lockTimeout := config.ConnConfig.RuntimeParams["statement_timeout"], config.ConnConfig.RuntimeParams["lock_timeout"]
-	pool, shared, err := open(ctx, config)
+	settings := userSettings(config)
+	pool, shared, err := d.pools.open(ctx, config)
 	if err != nil {
 		return nil, unreachable(ctx, where, err)
 	}
 	s := newSource(d.config, pool, where)
-	s.config.AcquireTimeout += failoverTimeout(&config.ConnConfig.Config)
+	s.pools = d.pools
+	s.config.AcquireTimeout += failoverTimeout(ctx, &config.ConnConfig.Config)
 	s.tables.schemas = schemas
 	s.timeout, s.lockTimeout = timeout, lockTimeout
 	if shared {
 		s.share(ctx)
 	}
+	for _, keyword := range parsed.ignored {
+		s.warn(ctx, keyword+" in the connection string is not supported, and has no effect")
+	}
+	if shared && len(settings) > 0 {
+		s.warn(ctx, "the connection pooler may drop the session settings of the connection string; set them with ALTER ROLE instead")
+	}
 	return s, nil
+}
+
+// warn logs a warning about the connection string, which checks of layers report too.
+func (s *source) warn(ctx context.Context, message string) {
+	s.config.Logger.WarnContext(ctx, "a setting of a data source is ignored", "place", s.where, "problem", message)
+	s.warnings = append(s.warnings, geo.Finding{Field: "datasource", Code: geo.CodeConnectionString, Warning: true, Message: message})
 }
 
 // refreshLogin gives a new connection the present user, password and certificates, together with the servers that they are

@@ -141,5 +141,5 @@ func (p *plan) inDegrees(ctx context.Context, q rowQuerier, points []orb.Point) 
 // isRefused reports whether the server refused a statement but kept the connection.
 func isRefused(err error) bool {
 	var refusal *pgconn.PgError
-	return errors.As(err, &refusal) && !isConnectionClass(refusal.Code)
+	return errors.As(err, &refusal) && !isAboutSession(refusal)
 }

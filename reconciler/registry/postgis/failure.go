@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -20,6 +21,9 @@ import (
 // connectionFailure is the wording that the operator runbook uses.
 const connectionFailure = "Database connection failure"
 
+// foreignFailure replaces the message of a foreign data wrapper, which may quote its host and user.
+const foreignFailure = "the table reads from a foreign server, which cannot be queried; the database's log has the reason"
+
 // SQLSTATE codes that need special treatment.
 const (
 	codeUndefinedTable  = "42P01"
@@ -27,7 +31,8 @@ const (
 	codeStalePlan       = "0A000" // "cached plan must not change result type"
 	codeInternal        = "XX000" // PROJ could not convert a coordinate
 	codeQueryCanceled   = "57014"
-	codeInvalidText     = "22P02" // a text is not a valid value of its type
+	codeProtocol        = "08P01" // PgBouncer uses it for all its errors
+	codeUntranslatable  = "22P05" // a character does not exist in the other encoding
 	codeLocked          = "55P03" // another session has a lock on the table
 	codeTooMany         = "53300" // the server, the database or the user has no free session
 )
@@ -70,7 +75,7 @@ func failed(ctx context.Context, where string, err error) error {
 		return ctx.Err()
 	}
 	var answer *pgconn.PgError
-	if errors.As(err, &answer) && !isConnectionClass(answer.Code) {
+	if errors.As(err, &answer) && !isAboutSession(answer) {
 		return refused{answer}
 	}
 	return newConnectionError(geo.ErrUnavailable, where, err)
@@ -101,23 +106,31 @@ func (r refused) Unwrap() []error {
 // messageWithoutValues returns the message of an error, unless it may quote a row. Data exceptions and constraints do, and
 // PostGIS and procedures can.
 func messageWithoutValues(answer *pgconn.PgError) string {
-	for _, class := range []string{"22", "23", "38", "39", "P0", "XX"} {
-		if strings.HasPrefix(answer.Code, class) {
-			return "a value cannot be processed; the database's log has the message"
-		}
+	switch {
+	case isForeign(answer):
+		return foreignFailure
+	case answer.Code == codeUntranslatable:
+		return "a text has a character that cannot be converted between UTF-8 and the database's encoding"
+	case hasClass(answer, "22", "23", "38", "39", "P0", "XX"):
+		return "a value cannot be processed; the database's log has the message"
 	}
 	return answer.Message
 }
 
-// isConnectionClass reports whether a code is about the connection. The messages of such errors may quote its
-// user or database.
-func isConnectionClass(code string) bool {
-	for _, class := range []string{"08", "28", "3D", "53", "57P"} {
-		if strings.HasPrefix(code, class) {
-			return true
-		}
-	}
-	return false
+func hasClass(answer *pgconn.PgError, classes ...string) bool {
+	return slices.ContainsFunc(classes, func(class string) bool { return strings.HasPrefix(answer.Code, class) })
+}
+
+// isAboutSession reports whether an error is about this node's own connection. Its message may quote the user or the
+// database. A foreign server or a resource limit causes the same codes, but ends only the statement.
+func isAboutSession(answer *pgconn.PgError) bool {
+	onlyStatement := answer.SeverityUnlocalized == "ERROR" && answer.Code != codeProtocol
+	return !onlyStatement && hasClass(answer, "08", "28", "3D", "53", "57P")
+}
+
+// isForeign reports whether a statement failed because the database could not use another server.
+func isForeign(answer *pgconn.PgError) bool {
+	return !isAboutSession(answer) && hasClass(answer, "08", "28", "3D", "57P", "HV", codeTooMany)
 }
 
 // connectReason explains why a connection failed. It does not use the text of pgx, which quotes user, database
@@ -125,6 +138,23 @@ func isConnectionClass(code string) bool {
 func connectReason(err error) string {
 	if answer := (*pgconn.PgError)(nil); errors.As(err, &answer) {
 		return refusal(answer.Code)
+	}
+	// An answer of one host says more than the silence of another.
+	if _, ok := errors.AsType[*pgconn.NotPreferredError](err); ok {
+		return "no host of the preferred kind answered, and the connection to the other one failed"
+	}
+	text := err.Error() // pgx has no types for some errors
+	switch {
+	case errors.Is(err, pgconn.ErrStandbyConnection):
+		return "found a standby but no primary, which Target Session Attributes asks for"
+	case errors.Is(err, pgconn.ErrPrimaryConnection):
+		return "found the primary but no standby, which Target Session Attributes asks for"
+	case errors.Is(err, errClientEncoding):
+		return errClientEncoding.Error()
+	case strings.Contains(text, "channel binding required"):
+		return "the server did not authenticate with channel binding, which the connection string requires"
+	case strings.Contains(text, "authentication method requirement"):
+		return "the server did not use an authentication method that Require Auth allows"
 	}
 	var (
 		unknownHost *net.DNSError
@@ -152,7 +182,7 @@ func connectReason(err error) string {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET),
 		errors.Is(err, syscall.EPIPE), errors.Is(err, net.ErrClosed):
 		return "the connection broke"
-	case strings.Contains(err.Error(), "server refused TLS"):
+	case strings.Contains(text, "server refused TLS"):
 		return "the server has no TLS; SSL Mode asks for it"
 	}
 	return "the connection failed"
@@ -188,9 +218,19 @@ func isFull(err error) bool {
 func isBroken(err error) bool {
 	var answer *pgconn.PgError
 	if errors.As(err, &answer) {
-		return strings.HasPrefix(answer.Code, "57P") || strings.HasPrefix(answer.Code, "08")
+		return isAboutSession(answer) && hasClass(answer, "57P", "08")
 	}
 	return true
+}
+
+// isRecoveryConflict reports whether a standby has ended a statement in order to replay the primary's changes. A read-only
+// statement has these codes for no other reason that would last.
+func isRecoveryConflict(err error) bool { return hasCode(err, "40001", "40P01") }
+
+// isDataException reports whether a value did not fit its type. It may be a row's or the request's.
+func isDataException(err error) bool {
+	answer, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && hasClass(answer, "22")
 }
 
 // isLocked reports whether a statement gave up because another session has locked the table.

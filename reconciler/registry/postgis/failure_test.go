@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
-
-	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // What a database answers says who is to blame: a row, the server, or the connection.
@@ -58,7 +56,8 @@ func TestErrorsOfStatements(t *testing.T) {
 		"a table that is gone":    {answer(codeUndefinedTable), true, codeUndefinedTable},
 		"a plan of another table": {answer(codeStalePlan), true, codeStalePlan},
 		"a pooler":                {answer(codeUnknownStatement), true, codeUnknownStatement},
-		"a cursor of other ids":   {answer(codeInvalidText), false, geo.ErrCursor.Error()},
+		"a recovery conflict":     {answer("40001"), true, "40001"},
+		"a cast that fails":       {answer("22P02"), false, "a value cannot be processed"},
 		"anything else":           {answer("42501"), false, "the database refused the statement: no (SQLSTATE 42501)"},
 	} {
 		if err := s.classify(t.Context(), test.err); errors.Is(err, errAgain) != test.again || !strings.Contains(err.Error(), test.want) {

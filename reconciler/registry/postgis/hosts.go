@@ -2,6 +2,7 @@ package postgis
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"sync/atomic"
@@ -24,13 +25,35 @@ func attemptsOf(c *pgconn.Config) []*pgconn.FallbackConfig {
 	return append([]*pgconn.FallbackConfig{first}, c.Fallbacks...)
 }
 
-// failoverTimeout returns the sum of the connect timeouts of all hosts but one.
-func failoverTimeout(c *pgconn.Config) time.Duration {
-	hosts := map[host]bool{}
+// lookupTimeout limits the resolution of all host names for failoverTimeout.
+const lookupTimeout = 2 * time.Second
+
+// failoverTimeout returns how long a connection may wait for other addresses before it tries the last one. pgx tries each
+// address of each attempt, and starts a new timeout whenever the address changes.
+func failoverTimeout(ctx context.Context, c *pgconn.Config) time.Duration {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	resolved := map[string][]string{}
+	var addresses []host
 	for _, attempt := range attemptsOf(c) {
-		hosts[hostOf(attempt)] = true
+		if resolved[attempt.Host] == nil {
+			resolved[attempt.Host] = resolve(ctx, c, attempt)
+		}
+		for _, ip := range resolved[attempt.Host] {
+			addresses = append(addresses, host{ip, attempt.Port})
+		}
 	}
-	return time.Duration(len(hosts)-1) * c.ConnectTimeout
+	return time.Duration(len(slices.Compact(addresses))-1) * c.ConnectTimeout
+}
+
+// resolve returns the IP addresses of a host, or else its name.
+func resolve(ctx context.Context, c *pgconn.Config, attempt *pgconn.FallbackConfig) []string {
+	if network, _ := pgconn.NetworkAddress(attempt.Host, attempt.Port); network == "tcp" {
+		if ips, _ := c.LookupFunc(ctx, attempt.Host); len(ips) > 0 {
+			return ips
+		}
+	}
+	return []string{attempt.Host}
 }
 
 // FailoverTimeout implements registry.FailoverDriver.
@@ -39,7 +62,17 @@ func (d *Driver) FailoverTimeout(connectionString string) time.Duration {
 	if err != nil {
 		return 0 // Open reports it
 	}
-	return failoverTimeout(&config.ConnConfig.Config)
+	return failoverTimeout(context.Background(), &config.ConnConfig.Config) //nolint:forbidigo // the released interface has no context
+}
+
+// preferPrimary makes pgx return to a standby only if no host is the primary. The error has no cause, so its text must
+// not be used.
+func preferPrimary(ctx context.Context, conn *pgconn.PgConn) error {
+	err := pgconn.ValidateConnectTargetSessionAttrsPrimary(ctx, conn)
+	if errors.Is(err, pgconn.ErrStandbyConnection) {
+		return new(pgconn.NotPreferredError)
+	}
+	return err
 }
 
 // hostOrder remembers the host that last accepted a connection of a pool.
@@ -47,7 +80,8 @@ type hostOrder struct{ working atomic.Pointer[host] }
 
 // apply makes one new connection try that host first, and report which host accepts it.
 func (o *hostOrder) apply(c *pgconn.Config) {
-	if failoverTimeout(c) == 0 {
+	first := host{c.Host, c.Port}
+	if !slices.ContainsFunc(c.Fallbacks, func(other *pgconn.FallbackConfig) bool { return hostOf(other) != first }) {
 		return
 	}
 	working := o.working.Load()

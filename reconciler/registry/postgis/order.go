@@ -7,6 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // key returns the name of the column from whose values pages continue: the id column if it has a unique index and no
@@ -65,6 +66,35 @@ func (s *source) seek(ctx context.Context, conn *pgxpool.Conn, p *plan, q geo.Qu
 		c.page = append(c.page, p.beside(" > ", p.idText(before)))
 	}
 	return err
+}
+
+// refusesCursor reports whether the values of a query's cursor do not fit their columns, whose types may have changed.
+func (s *source) refusesCursor(ctx context.Context, layer *catalog.Layer, q geo.Query) bool {
+	err := s.withConnection(ctx, layer, func(conn *pgxpool.Conn, t *table) error {
+		p, err := t.planFor(layer)
+		if err != nil {
+			return err
+		}
+		values := geo.SortKey{&q.From.Value}
+		if len(q.Sort) > 0 {
+			values, err = geo.ParseSortKey(q.From.Value, len(q.Sort))
+			if err != nil {
+				return err
+			}
+		}
+		st := newStatement()
+		st.fresh = true
+		st.add("SELECT true")
+		for i, term := range append(p.terms(q.Sort), term{cast: "::" + p.id.cast}) {
+			if values[i] != nil {
+				st.add(", ")
+				st.bind(*values[i], term.cast)
+			}
+		}
+		_, err = s.first(ctx, conn, st)
+		return err
+	})
+	return isDataException(err)
 }
 
 // first returns the first value of a statement's first row; nil if there is none.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 )
 
 var placeholder = regexp.MustCompile(`\$\{[^}]*\}`)
@@ -28,7 +30,11 @@ func (*Driver) Place(template string) string {
 	if err != nil || len(written) > 100 {
 		return ""
 	}
+	redacted := connstring.Redact(text)
 	asWritten := func(part string) string {
+		if strings.Contains(text, part) && !strings.Contains(redacted, part) { // it may belong to a password
+			return connstring.Redacted
+		}
 		if n, err := strconv.Atoi(part); err == nil && n >= first && n < first+len(written) {
 			return written[n-first]
 		}

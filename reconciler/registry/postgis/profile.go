@@ -26,10 +26,15 @@ func (t *table) isStored() bool { return t.kind != "v" && t.kind != "f" }
 
 // backgroundPlan returns the plan of a layer. It needs no connection if the table was looked up recently.
 func (s *source) backgroundPlan(ctx context.Context, layer *catalog.Layer) (*plan, error) {
-	t := s.tables.known(layer.Table)
-	if t != nil {
+	if t := s.tables.known(layer.Table); t != nil {
 		return t.planFor(layer)
 	}
+	return s.currentPlan(ctx, layer)
+}
+
+// currentPlan returns the plan of a layer for the table as it is now.
+func (s *source) currentPlan(ctx context.Context, layer *catalog.Layer) (*plan, error) {
+	var t *table
 	err := s.inBackground(ctx, func(conn *pgxpool.Conn) error {
 		return s.readOnly(ctx, conn, func() (err error) {
 			t, err = s.tables.load(ctx, conn, layer.Table)
@@ -45,22 +50,32 @@ func (s *source) backgroundPlan(ctx context.Context, layer *catalog.Layer) (*pla
 	return t.planFor(layer)
 }
 
-// Table implements registry.Profiler.
+// Table implements registry.Profiler. It does not use the cache, because plans and findings decide by its result which
+// columns are public.
 func (s *source) Table(ctx context.Context, layer *catalog.Layer) (registry.Table, error) {
-	p, err := s.backgroundPlan(ctx, layer)
+	p, err := s.currentPlan(ctx, layer)
 	if err != nil {
 		return registry.Table{}, err
 	}
-	described := registry.Table{Key: catalog.Property{Name: p.id.name, Type: p.id.natural()}, Bytes: p.table.bytes}
+	described := registry.Table{Key: catalog.Property{Name: p.id.name, Type: p.id.natural()}, Bytes: p.table.bytes, RowSecurity: p.table.rowSecurity}
 	for _, c := range p.table.columns {
 		if c.natural() != "" && c.name != p.geometry.name {
 			described.Columns = append(described.Columns, catalog.Property{Name: c.name, Type: c.natural()})
 		}
 	}
-	if p.table.isStored() && !p.geometry.spatialIndex {
-		described.CreateIndex = "CREATE INDEX ON " + p.table.quoted + " USING gist (" + quote(p.geometry.name) + ")"
+	if p.table.isStored() && !p.table.inherited && !p.geometry.spatialIndex {
+		described.CreateIndex = "CREATE INDEX ON " + p.table.quoted + " USING gist (" + p.indexKey() + ")"
 	}
 	return described, nil
+}
+
+// indexKey returns the column or the expression that a spatial index needs, so that searches use it.
+func (p *plan) indexKey() string {
+	name := quote(p.geometry.name)
+	if !p.geometry.hasType("geography") {
+		return name
+	}
+	return "(" + strings.ReplaceAll(p.shape(), p.geometry.quoted, name) + ")"
 }
 
 // Profile implements registry.Profiler, with one pass over the table.

@@ -39,7 +39,7 @@ func (s *source) rows(ctx context.Context, conn *pgxpool.Conn, layer *catalog.La
 	buffer := s.buffer()
 	defer s.keep(buffer)
 	taken := 0
-	unchecked := conn.Conn().PgConn().ParameterStatus("server_encoding") == "SQL_ASCII" // such a database has texts in any encoding
+	unchecked := conn.Conn().PgConn().ParameterStatus("server_encoding") == rawEncoding
 	var stopped error
 	for stopped == nil && answer.NextRow() {
 		row := answer.Values()

@@ -1,6 +1,7 @@
 package postgis
 
 import (
+	"encoding/hex"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -137,6 +138,10 @@ func (s *selection) compare(n *cql.Comparison) {
 		if column.hasType("bpchar") {
 			text = strings.TrimRight(text, " ") // the column's values also lose trailing spaces when they become texts
 		}
+		if !s.plan.table.encoding.holds(text) {
+			s.compareBytes(func() { s.text(column, n.Type) }, operator, text)
+			return
+		}
 		s.statement.add("(")
 		if n.Operator == cql.Equal { // the first comparison can use an index on the column, the second one ignores the column's collation
 			if left, cast, bound, ok := comparison(column, text); ok && left == "" {
@@ -169,6 +174,14 @@ func (s *selection) compare(n *cql.Comparison) {
 		s.statement.add(" AND ", shown)
 	}
 	s.statement.add(")")
+}
+
+// compareBytes compares in UTF-8, with a text that the database's encoding cannot hold. left adds the other side.
+func (s *selection) compareBytes(left func(), operator, text string) {
+	s.statement.add("pg_catalog.convert_to(")
+	left()
+	s.statement.add(", 'UTF8')", operator)
+	s.bind(`\x`+hex.EncodeToString([]byte(text)), "::pg_catalog.bytea")
 }
 
 // floatOf returns a number as a float64, or false for any other value.
@@ -213,14 +226,26 @@ func (s *selection) compareFolded(n *cql.FoldedComparison) {
 		s.statement.add("false")
 		return
 	}
-	from, to := n.Translation()
-	s.statement.add("pg_catalog.translate(")
-	s.text(column, n.Type)
-	s.statement.add(", ")
-	s.bind(from, "::text")
-	s.statement.add(", ")
-	s.bind(to, "::text")
-	s.statement.add(") ", string(n.Operator), " ")
+	encoding := s.plan.table.encoding
+	from, to, replacements := encoding.translation(n.Translation())
+	folded := func() {
+		s.statement.add(strings.Repeat("pg_catalog.replace(", len(replacements)), "pg_catalog.translate(")
+		s.text(column, n.Type)
+		for _, pair := range append([][2]string{{from, to}}, replacements...) {
+			s.statement.add(", ")
+			s.bind(pair[0], "::text")
+			s.statement.add(", ")
+			s.bind(pair[1], "::text")
+			s.statement.add(")")
+		}
+	}
+	operator := " " + string(n.Operator) + " "
+	if !encoding.holds(n.Value) {
+		s.compareBytes(folded, operator, n.Value)
+		return
+	}
+	folded()
+	s.statement.add(operator)
 	s.bind(n.Value, "::text")
 }
 
@@ -230,10 +255,16 @@ func (s *selection) match(n *cql.Match) {
 		s.statement.add("false")
 		return
 	}
+	encoding := s.plan.table.encoding
+	pattern, possible := n.Pattern.RegexpWithin(encoding.has)
+	if !possible {
+		s.statement.add("(", s.plan.quoted(column), " IS NOT NULL AND ", strconv.FormatBool(n.Not), ")")
+		return
+	}
 	s.text(column, n.Type)
 	if n.Pattern.Folded() {
 		s.statement.add([]string{" ~ ", " !~ "}[btoi(n.Not)])
-		s.bind(n.Pattern.Regexp(), "::text")
+		s.bind(pattern, "::text")
 		return
 	}
 	if n.Not {
@@ -294,7 +325,11 @@ func (s *selection) meet(n *cql.Meeting) {
 			s.plan.meetsDirectly(s.statement, part)
 			return
 		}
-		s.statement.add(s.plan.function("ST_Intersects"), "(", s.plan.searched(), ", ")
+		if !s.plan.hasSimpleType() { // the conversion below hides the column from its index
+			s.plan.overlap(s.statement, []geo.BBox{part})
+			s.statement.add(" AND ")
+		}
+		s.statement.add(s.plan.function("ST_Intersects"), "(", s.plan.simple(s.plan.searched()), ", ")
 		s.area(n.Area)
 		s.statement.add(")")
 		return

@@ -209,7 +209,7 @@ func (s *server) reply(sql, values string) reply {
 	case sql == selectTable && s.hidden:
 		return reply{}
 	case sql == selectTable: // a materialized view of unknown size
-		return reply{rows: [][][]byte{texts("1", "public", "cities", "t", "m", "-1", "0", "public", "f")}}
+		return reply{rows: [][][]byte{texts("1", "public", "cities", "t", "m", "-1", "0", "public", "f", "f", "t", "f", "f", "UTF8")}}
 	case sql == selectColumns:
 		const point = "1107460" // the type modifier of geometry(Point,4326)
 		return reply{rows: [][][]byte{

@@ -193,11 +193,29 @@ func (p *plan) boxed() string {
 	return p.searched()
 }
 
+// hasSimpleType reports whether the column's type rules out curves and solids.
+func (p *plan) hasSimpleType() bool {
+	switch p.geometry.geometry {
+	case "Point", "LineString", "Polygon", "MultiPoint", "MultiLineString", "MultiPolygon":
+		return true
+	}
+	return p.geometry.hasType("geography")
+}
+
+// simple returns SQL that turns curves into lines and solids into polygons, which several functions of PostGIS need.
+func (p *plan) simple(shape string) string {
+	if p.hasSimpleType() {
+		return shape
+	}
+	return p.function("ST_ForceSFS") + "(" + shape + ")"
+}
+
 // onMap returns SQL for a geometry in which the parts beyond the antimeridian are cut off and moved to the other side of the
 // map.
 func (p *plan) onMap(shape string, srid int) string {
 	worldWidth := strconv.FormatFloat(geo.WorldWidth(srid), 'f', -1, 64)
 	half := strconv.FormatFloat(geo.WorldWidth(srid)/2, 'f', -1, 64)
+	shape = p.simple(shape)
 	for range max(1, p.wraps.Load()) {
 		shape = p.function("ST_WrapX") + "(" + p.function("ST_WrapX") + "(" + shape + ", " + half + ", -" + worldWidth + "), -" + half + ", " + worldWidth + ")"
 	}
@@ -247,10 +265,10 @@ func (p *plan) unfolded(shape string, from, to int) string {
 // compared adds a row's geometry in the system of an area with which it is compared.
 func (p *plan) compared(s *statement, srid int) {
 	if srid == geo.WGS84 && (p.crossesElsewhere() || p.goesOn()) {
-		p.convertible(s, p.inDegreesWhole())
+		p.convertible(s, p.simple(p.inDegreesWhole()))
 		return
 	}
-	p.transformed(s, srid)
+	p.convertible(s, p.simple(p.converted(srid)))
 }
 
 // goesOn reports whether the table's system is one such as New Zealand's, whose eastings go on beyond the antimeridian, and has
@@ -267,7 +285,7 @@ func (p *plan) inDegreesWhole() string {
 	wide := func(g string) string {
 		return p.function("ST_XMax") + "(" + g + ") - " + p.function("ST_XMin") + "(" + g + ")"
 	}
-	shifted := p.function("ST_ShiftLongitude") + "(g)"
+	shifted := p.function("ST_ShiftLongitude") + "(" + p.simple("g") + ")"
 	return "(SELECT CASE WHEN " + wide("g") + " > 180 AND " + wide(shifted) + " < " + wide("g") + " THEN " + shifted + " ELSE g END FROM (SELECT " +
 		p.function("ST_Transform") + "(" + p.searched() + ", " + strconv.Itoa(geo.WGS84) + ") AS g OFFSET 0) g)"
 }
@@ -286,7 +304,7 @@ func (p *plan) unwrapped() string {
 	wide := func(shape string) string {
 		return p.function("ST_XMax") + "(" + shape + ") - " + p.function("ST_XMin") + "(" + shape + ")"
 	}
-	return "(CASE WHEN " + wide(converted) + " > 180 + " + wide(shape) + " THEN " + p.function("ST_ShiftLongitude") + "(" + converted + ") ELSE " + converted + " END)"
+	return "(CASE WHEN " + wide(converted) + " > 180 + " + wide(shape) + " THEN " + p.function("ST_ShiftLongitude") + "(" + p.simple(converted) + ") ELSE " + converted + " END)"
 }
 
 // convertible adds SQL that converts a row's geometry. Those that are known not to be convertible become null, because they

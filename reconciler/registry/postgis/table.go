@@ -25,6 +25,11 @@ type table struct {
 	denied       []string // columns that the user may not SELECT; they are not among the columns
 	postgis      string   // schema of the extension; empty if it is not installed
 	settled      bool     // the rows that this node sees change only with transactions of this server
+	inherited    bool     // other tables inherit from it, and neither its indexes nor its constraints cover their rows
+	usable       bool     // the user has USAGE on the schema of PostGIS
+	rowSecurity  bool     // row-level security applies to the user
+	hasPolicy    bool     // a policy lets the user see rows
+	encoding     serverEncoding
 	loaded       time.Time
 
 	quoted       string   // schema and name as identifiers
@@ -65,22 +70,31 @@ const smallBytes = 4 << 20
 // selectTable finds a table, view, materialized view or foreign table. Names are passed as values and must match exactly.
 const selectTable = `
 SELECT c.oid::int8, n.nspname::text, c.relname::text, has_any_column_privilege(c.oid, 'SELECT'), c.relkind::text,
-       CASE WHEN c.relkind IN ('r', 'm') THEN pg_relation_size(c.oid) ELSE -1 END,
-       CASE WHEN c.relkind IN ('r', 'm') THEN c.reltuples::float8 ELSE 0 END,
-       coalesce((SELECT en.nspname::text FROM pg_extension e JOIN pg_namespace en ON en.oid = e.extnamespace
-                 WHERE e.extname = 'postgis'), ''),
+       CASE WHEN c.relkind IN ('r', 'm') AND NOT k.inherited THEN pg_relation_size(c.oid) ELSE -1 END,
+       CASE WHEN c.relkind IN ('r', 'm') AND NOT k.inherited THEN c.reltuples::float8 ELSE 0 END,
+       coalesce(en.nspname::text, ''),
        c.relkind IN ('r', 'p', 'm') AND NOT c.relrowsecurity AND NOT EXISTS (
          WITH RECURSIVE parts(oid) AS (
            SELECT c.oid UNION SELECT i.inhrelid FROM pg_catalog.pg_inherits i JOIN parts ON parts.oid = i.inhparent
          )
-         SELECT FROM parts JOIN pg_catalog.pg_class part ON part.oid = parts.oid WHERE part.relkind = 'f')
+         SELECT FROM parts JOIN pg_catalog.pg_class part ON part.oid = parts.oid WHERE part.relkind = 'f'),
+       k.inherited, coalesce(pg_catalog.has_schema_privilege(en.oid, 'USAGE'), true), pg_catalog.row_security_active(c.oid),
+       EXISTS (SELECT FROM pg_catalog.pg_policy p, pg_catalog.unnest(p.polroles) r
+               WHERE p.polrelid = c.oid AND p.polpermissive AND p.polcmd IN ('r', '*')
+                 AND CASE r WHEN 0 THEN true ELSE pg_catalog.pg_has_role(r, 'USAGE') END),
+       pg_catalog.getdatabaseencoding()::text
 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+CROSS JOIN LATERAL (SELECT c.relkind <> 'p' AND EXISTS (SELECT FROM pg_catalog.pg_inherits WHERE inhparent = c.oid)) k(inherited)
+LEFT JOIN pg_catalog.pg_namespace en ON en.oid = (SELECT extnamespace FROM pg_catalog.pg_extension WHERE extname = 'postgis')
 WHERE c.relname = $2::text AND c.relkind IN ('r', 'p', 'v', 'm', 'f')
   AND CASE WHEN $1::text = '' THEN pg_catalog.pg_table_is_visible(c.oid) ELSE n.nspname = $1::text END`
 
 // selectColumns reads the columns in their order. For domains, which can be based on other domains, it finds the base
 // type. The type modifier of a geometry is decoded here, because PostGIS may not be installed: gserialized_typmod.c has
 // the type in bits 2 to 7 and the SRID in bits 8 to 28.
+//
+// From PostgreSQL 18 on, attnotnull is also set for a constraint that is not validated. A geography is searched as a
+// geometry, so only an index on the expression of plan.shape helps.
 const selectColumns = `
 WITH RECURSIVE types AS (
   SELECT a.attnum, a.atttypid AS oid, a.atttypmod AS typmod FROM pg_catalog.pg_attribute a
@@ -90,12 +104,17 @@ WITH RECURSIVE types AS (
   FROM types b JOIN pg_catalog.pg_type d ON d.oid = b.oid AND d.typtype = 'd'
 )
 SELECT a.attname::text, t.typname::text, t.typcategory::text, pg_catalog.format('%I.%I', n.nspname, t.typname),
-       format_type(a.atttypid, a.atttypmod), a.attnotnull, b.typmod, coalesce(i.indisprimary, false), coalesce(i.indisunique, false),
+       format_type(a.atttypid, a.atttypmod),
+       a.attnotnull AND NOT EXISTS (SELECT FROM pg_catalog.pg_constraint k WHERE k.conrelid = a.attrelid AND k.contype = 'n'
+                                      AND NOT k.convalidated AND a.attnum = ANY (k.conkey)),
+       b.typmod, coalesce(i.indisprimary, false), coalesce(i.indisunique, false),
        pg_catalog.has_column_privilege($1::int8::oid, a.attnum, 'SELECT'),
        t.typname IN ('geometry', 'geography') AND EXISTS (
          SELECT FROM pg_catalog.pg_index x JOIN pg_catalog.pg_class ic ON ic.oid = x.indexrelid
          JOIN pg_catalog.pg_am m ON m.oid = ic.relam AND m.amname IN ('gist', 'spgist', 'brin')
-         WHERE x.indrelid = a.attrelid AND x.indisvalid AND a.attnum = ANY (x.indkey))
+         WHERE x.indrelid = a.attrelid AND x.indisvalid AND CASE t.typname WHEN 'geometry' THEN a.attnum = ANY (x.indkey) ELSE
+           pg_catalog.strpos(pg_catalog.pg_get_indexdef(x.indexrelid, 1, true), pg_catalog.quote_ident(a.attname) || '::') > 0 AND
+           (pg_catalog.pg_get_indexdef(x.indexrelid, 1, true) ~ 'st_shiftlongitude') <> ((b.typmod >> 2) & 63 = 1) END)
 FROM pg_catalog.pg_attribute a
 JOIN types b ON b.attnum = a.attnum
 JOIN pg_catalog.pg_type t ON t.oid = b.oid AND t.typtype <> 'd'
@@ -119,9 +138,11 @@ type rowQuerier interface {
 func describe(ctx context.Context, q rowQuerier, name string, schemas []string) (*table, error) {
 	t := &table{loaded: time.Now()}
 	var oid int64
+	var encoding string
 	err := pgx.ErrNoRows
 	for _, candidate := range candidates(name, schemas) {
-		err = q.QueryRow(ctx, selectTable, candidate.Schema, candidate.Table).Scan(&oid, &t.schema, &t.name, &t.readable, &t.kind, &t.bytes, &t.rows, &t.postgis, &t.settled)
+		err = q.QueryRow(ctx, selectTable, candidate.Schema, candidate.Table).Scan(&oid, &t.schema, &t.name, &t.readable, &t.kind,
+			&t.bytes, &t.rows, &t.postgis, &t.settled, &t.inherited, &t.usable, &t.rowSecurity, &t.hasPolicy, &encoding)
 		if !errors.Is(err, pgx.ErrNoRows) {
 			break
 		}
@@ -135,6 +156,7 @@ func describe(ctx context.Context, q rowQuerier, name string, schemas []string) 
 	t.quoted, t.functions = quote(t.schema, t.name), quote(t.postgis)+"."
 	t.operators = " OPERATOR(" + t.functions
 	t.geometryCast = "::" + t.functions + "geometry"
+	t.encoding = encodingNamed(encoding)
 	t.small = t.bytes >= 0 && t.bytes <= smallBytes
 	rows, err := q.Query(ctx, selectColumns, oid)
 	if err != nil {
@@ -205,8 +227,9 @@ func (t *table) addColumn(rows pgx.Rows) error {
 	}
 	c.quoted = rowName + quote(c.name)
 	c.readModifier(modifier)
+	c.notNull = c.notNull && !t.inherited
 	t.columns = append(t.columns, c)
-	if unique {
+	if unique && !t.inherited {
 		t.unique = append(t.unique, c.name)
 	}
 	return nil

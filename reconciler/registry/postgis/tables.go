@@ -17,14 +17,14 @@ type tables struct {
 	stats   map[string]columnStats // by table and geometry column
 	wide    map[string]wide        // by table
 	systems map[string]systems     // by table, geometry column and the layer's system
-	rested  map[string]time.Time   // by table and geometry column: until then, checks read only one feature
+	rested  map[string]rest        // by table and geometry column
 	heavy   map[string]time.Time   // by table and geometry column: until then, no tile reads all points
 }
 
 func newTables(refresh time.Duration) tables {
 	return tables{
 		refresh: refresh, byName: make(map[string]*table), stats: make(map[string]columnStats), wide: make(map[string]wide), systems: make(map[string]systems),
-		rested: make(map[string]time.Time), heavy: make(map[string]time.Time),
+		rested: make(map[string]rest), heavy: make(map[string]time.Time),
 	}
 }
 
@@ -46,17 +46,25 @@ func (ts *tables) known(name string) *table {
 	return nil
 }
 
-// mayRead reports whether a check may read many features of a layer again. hasRead records that one did.
-func (ts *tables) mayRead(layer *catalog.Layer, now time.Time) bool {
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	return now.After(ts.rested[layer.Table+"."+layer.GeometryColumn])
+// rest is the time after a check has read many features of a layer. Until its end, checks read only this many rows.
+type rest struct {
+	until time.Time
+	rows  int
 }
 
-func (ts *tables) hasRead(layer *catalog.Layer, begun time.Time) {
+// mayRead reports whether a check may read many features of a layer again, and otherwise how many rows. hasRead records
+// that one did.
+func (ts *tables) mayRead(layer *catalog.Layer, now time.Time) (rows int, many bool) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
-	ts.rested[layer.Table+"."+layer.GeometryColumn] = time.Now().Add(max(ts.refresh, factShare*time.Since(begun)))
+	r := ts.rested[layer.Table+"."+layer.GeometryColumn]
+	return r.rows, now.After(r.until)
+}
+
+func (ts *tables) hasRead(layer *catalog.Layer, begun time.Time, rows int) {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	ts.rested[layer.Table+"."+layer.GeometryColumn] = rest{time.Now().Add(max(ts.refresh, factShare*time.Since(begun))), rows}
 }
 
 // isHeavy reports whether reading all points of a layer took too much time or memory not long ago. setHeavy records that.

@@ -131,7 +131,7 @@ func (p *plan) inMercator(s *statement, beyond bool) {
 	}
 	if p.geometry.geometry != "Point" {
 		shape = "CASE WHEN " + p.function("ST_YMin") + "(" + shape + ") < -" + poles + " OR " + p.function("ST_YMax") + "(" + shape + ") > " + poles +
-			" THEN " + p.function("ST_ClipByBox2D") + "(" + shape + ", " + p.function("ST_MakeEnvelope") + "(-180, -" + poles + ", 180, " + poles + ", 4326)::" + p.table.functions +
+			" THEN " + p.function("ST_ClipByBox2D") + "(" + p.simple(shape) + ", " + p.function("ST_MakeEnvelope") + "(-180, -" + poles + ", 180, " + poles + ", 4326)::" + p.table.functions +
 			"box2d) ELSE " + shape + " END"
 	}
 	p.convertible(s, p.function("ST_Transform")+"("+shape+", "+strconv.Itoa(geo.WebMercator)+")")

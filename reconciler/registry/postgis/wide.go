@@ -2,12 +2,9 @@ package postgis
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -82,10 +79,9 @@ func (t *table) lookForWide(ctx context.Context, q rowQuerier) ([]string, error)
 	bounded, cancel := context.WithTimeout(ctx, wideLimit)
 	defer cancel()
 	err := q.QueryRow(bounded, "SELECT "+strings.Join(tests, ", ")+" FROM (SELECT "+strings.Join(names, ", ")+" FROM "+t.quoted+" AS t LIMIT $1) AS t", sampleRows).Scan(into...)
-	var refusal *pgconn.PgError
 	switch {
 	case err == nil:
-	case ctx.Err() == nil && bounded.Err() != nil, errors.As(err, &refusal) && !isConnectionClass(refusal.Code):
+	case ctx.Err() == nil && bounded.Err() != nil, isRefused(err):
 		return nil, nil // the result stays unknown
 	default:
 		return nil, err

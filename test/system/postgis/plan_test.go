@@ -39,7 +39,7 @@ func homesLayer(id, table string, keys ...string) string {
 	return strings.Join(append([]string{fmt.Sprintf(format, id, table)}, keys...), ", ") + "}"
 }
 
-func parseLayers(t *testing.T, connection string, layers ...string) *catalog.Model {
+func parseLayers(t testing.TB, connection string, layers ...string) *catalog.Model {
 	t.Helper()
 	parsed := catalog.ParseIn(catalog.NewestDialect, "production", []catalog.File{
 		{Path: catalog.MetadataPath("production"), Content: []byte(`{"services": [{"id": "s", "title": "S", "layers": [` + strings.Join(layers, ",") + `]}]}`)},

@@ -7341,12 +7341,17 @@ type LayerRowsValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Layer string                 `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
 	// Empty if the layer is no longer watched.
-	Definition    string             `protobuf:"bytes,2,opt,name=definition,proto3" json:"definition,omitempty"`
-	HadFeatures   bool               `protobuf:"varint,3,opt,name=had_features,json=hadFeatures,proto3" json:"had_features,omitempty"`
-	Columns       []string           `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
-	Findings      []*RowFindingValue `protobuf:"bytes,5,rep,name=findings,proto3" json:"findings,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Definition  string             `protobuf:"bytes,2,opt,name=definition,proto3" json:"definition,omitempty"`
+	HadFeatures bool               `protobuf:"varint,3,opt,name=had_features,json=hadFeatures,proto3" json:"had_features,omitempty"`
+	Columns     []string           `protobuf:"bytes,4,rep,name=columns,proto3" json:"columns,omitempty"`
+	Findings    []*RowFindingValue `protobuf:"bytes,5,rep,name=findings,proto3" json:"findings,omitempty"`
+	// The primary key that a layer without idColumn keeps while it reads key_table. From format 7 on.
+	Key      string `protobuf:"bytes,40,opt,name=key,proto3" json:"key,omitempty"`
+	KeyTable string `protobuf:"bytes,41,opt,name=key_table,json=keyTable,proto3" json:"key_table,omitempty"`
+	// From format 7 on.
+	HadRowSecurity bool `protobuf:"varint,42,opt,name=had_row_security,json=hadRowSecurity,proto3" json:"had_row_security,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *LayerRowsValue) Reset() {
@@ -7412,6 +7417,27 @@ func (x *LayerRowsValue) GetFindings() []*RowFindingValue {
 		return x.Findings
 	}
 	return nil
+}
+
+func (x *LayerRowsValue) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *LayerRowsValue) GetKeyTable() string {
+	if x != nil {
+		return x.KeyTable
+	}
+	return ""
+}
+
+func (x *LayerRowsValue) GetHadRowSecurity() bool {
+	if x != nil {
+		return x.HadRowSecurity
+	}
+	return false
 }
 
 // RowFindingValue is something that is wrong with the live rows of a layer.
@@ -8108,7 +8134,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\vObserveRows\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x127\n" +
-	"\x06layers\x18\x03 \x03(\v2\x1f.honua.gitops.v1.LayerRowsValueR\x06layers\"\xc1\x01\n" +
+	"\x06layers\x18\x03 \x03(\v2\x1f.honua.gitops.v1.LayerRowsValueR\x06layers\"\x9a\x02\n" +
 	"\x0eLayerRowsValue\x12\x14\n" +
 	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x1e\n" +
 	"\n" +
@@ -8116,7 +8142,10 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"definition\x12!\n" +
 	"\fhad_features\x18\x03 \x01(\bR\vhadFeatures\x12\x18\n" +
 	"\acolumns\x18\x04 \x03(\tR\acolumns\x12<\n" +
-	"\bfindings\x18\x05 \x03(\v2 .honua.gitops.v1.RowFindingValueR\bfindings\"Y\n" +
+	"\bfindings\x18\x05 \x03(\v2 .honua.gitops.v1.RowFindingValueR\bfindings\x12\x10\n" +
+	"\x03key\x18( \x01(\tR\x03key\x12\x1b\n" +
+	"\tkey_table\x18) \x01(\tR\bkeyTable\x12(\n" +
+	"\x10had_row_security\x18* \x01(\bR\x0ehadRowSecurity\"Y\n" +
 	"\x0fRowFindingValue\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +

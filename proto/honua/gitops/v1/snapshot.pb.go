@@ -7223,15 +7223,18 @@ func (x *LayerOutageRecord) GetAnnounced() bool {
 
 // LayerRowsRecord is the baseline of a database layer, and its confirmed findings.
 type LayerRowsRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Layer         string                 `protobuf:"bytes,2,opt,name=layer,proto3" json:"layer,omitempty"`
-	Definition    string                 `protobuf:"bytes,3,opt,name=definition,proto3" json:"definition,omitempty"`
-	HadFeatures   bool                   `protobuf:"varint,4,opt,name=had_features,json=hadFeatures,proto3" json:"had_features,omitempty"`
-	Columns       []string               `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
-	Findings      []*RowFindingRecord    `protobuf:"bytes,6,rep,name=findings,proto3" json:"findings,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Environment    string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Layer          string                 `protobuf:"bytes,2,opt,name=layer,proto3" json:"layer,omitempty"`
+	Definition     string                 `protobuf:"bytes,3,opt,name=definition,proto3" json:"definition,omitempty"`
+	HadFeatures    bool                   `protobuf:"varint,4,opt,name=had_features,json=hadFeatures,proto3" json:"had_features,omitempty"`
+	Columns        []string               `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
+	Findings       []*RowFindingRecord    `protobuf:"bytes,6,rep,name=findings,proto3" json:"findings,omitempty"`
+	Key            string                 `protobuf:"bytes,40,opt,name=key,proto3" json:"key,omitempty"`
+	KeyTable       string                 `protobuf:"bytes,41,opt,name=key_table,json=keyTable,proto3" json:"key_table,omitempty"`
+	HadRowSecurity bool                   `protobuf:"varint,42,opt,name=had_row_security,json=hadRowSecurity,proto3" json:"had_row_security,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *LayerRowsRecord) Reset() {
@@ -7304,6 +7307,27 @@ func (x *LayerRowsRecord) GetFindings() []*RowFindingRecord {
 		return x.Findings
 	}
 	return nil
+}
+
+func (x *LayerRowsRecord) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *LayerRowsRecord) GetKeyTable() string {
+	if x != nil {
+		return x.KeyTable
+	}
+	return ""
+}
+
+func (x *LayerRowsRecord) GetHadRowSecurity() bool {
+	if x != nil {
+		return x.HadRowSecurity
+	}
+	return false
 }
 
 // RowFindingRecord is something that is wrong with the live rows of a layer.
@@ -8077,7 +8101,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05ended\x18\x04 \x01(\x03R\x05ended\x12\x18\n" +
 	"\apartial\x18\x05 \x01(\bR\apartial\x12\x1c\n" +
-	"\tannounced\x18\x06 \x01(\bR\tannounced\"\xe5\x01\n" +
+	"\tannounced\x18\x06 \x01(\bR\tannounced\"\xbe\x02\n" +
 	"\x0fLayerRowsRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05layer\x18\x02 \x01(\tR\x05layer\x12\x1e\n" +
@@ -8086,7 +8110,10 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"definition\x12!\n" +
 	"\fhad_features\x18\x04 \x01(\bR\vhadFeatures\x12\x18\n" +
 	"\acolumns\x18\x05 \x03(\tR\acolumns\x12=\n" +
-	"\bfindings\x18\x06 \x03(\v2!.honua.gitops.v1.RowFindingRecordR\bfindings\"Z\n" +
+	"\bfindings\x18\x06 \x03(\v2!.honua.gitops.v1.RowFindingRecordR\bfindings\x12\x10\n" +
+	"\x03key\x18( \x01(\tR\x03key\x12\x1b\n" +
+	"\tkey_table\x18) \x01(\tR\bkeyTable\x12(\n" +
+	"\x10had_row_security\x18* \x01(\bR\x0ehadRowSecurity\"Z\n" +
 	"\x10RowFindingRecord\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +

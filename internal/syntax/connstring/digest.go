@@ -1,8 +1,3 @@
-// Package connstring decides whether two PostgreSQL connection strings name the same database, without expanding their
-// placeholders and without connecting. If in doubt, it takes them for different.
-//
-// A guard that decides where a password may be sent, or what an unapproved commit may query, must compare the strings
-// themselves instead.
 package connstring
 
 import (
@@ -23,7 +18,7 @@ func Digest(connection string) string {
 	parts := strings.Split(connection, ";")
 	if u, err := url.Parse(connection); err == nil && u.Host != "" {
 		parts = append(strings.Split(u.RawQuery, "&"), "url="+u.User.Username()+"@"+u.Host+u.Path)
-	} else if strings.ContainsAny(connection, `"'`) { // a quoted value may contain semicolons
+	} else if strings.ContainsAny(connection, `"'`) || hidesPairs(connection) { // a quoted value may contain semicolons
 		parts = []string{"quoted=" + connection}
 	}
 	var significant []string
@@ -40,6 +35,12 @@ func Digest(connection string) string {
 	}
 	slices.Sort(significant)
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(significant, ";"))))
+}
+
+// hidesPairs reports whether a string in psql's form has characters for which Digest would take a keyword for part of a password.
+func hidesPairs(connection string) bool {
+	pairs, form, _ := split(connection)
+	return form == psqlForm && len(pairs) > 1 && strings.ContainsAny(connection, ";\t\r\n\v\f")
 }
 
 // DigestWithoutHosts is like Digest, but ignores hosts and ports, so it stays the same when a database moves.

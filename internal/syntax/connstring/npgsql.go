@@ -1,18 +1,14 @@
-package postgis
+package connstring
 
 import (
+	"errors"
 	"fmt"
 	"strings"
-
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// pair is one keyword of a connection string and its value.
-type pair struct{ key, value string }
-
-// parsePairs reads the grammar of .NET's DbConnectionStringBuilder: pairs of key=value, separated by semicolons. A
+// splitNpgsql reads the grammar of .NET's DbConnectionStringBuilder: pairs of key=value, separated by semicolons. A
 // value may be in single or double quotes, which are doubled inside it. In a key, == stands for an equals sign.
-func parsePairs(text string) ([]pair, error) {
+func splitNpgsql(text string) ([]pair, error) {
 	var pairs []pair
 	for {
 		text = strings.TrimLeft(text, "; \t\r\n")
@@ -39,8 +35,7 @@ func cutKey(text string) (key, rest string, err error) {
 		before, after, found := strings.Cut(text, "=")
 		if !found || strings.Contains(before, ";") {
 			// The text is not shown, because it may be the second half of a password that contains a semicolon.
-			return "", "", fmt.Errorf("%w: a part of it is not key=value; put a value that holds ; into quotes",
-				registry.ErrConnectionString)
+			return "", "", errors.New("a part of it is not key=value; put a value that holds ; into quotes")
 		}
 		b.WriteString(before)
 		if !strings.HasPrefix(after, "=") {
@@ -63,7 +58,7 @@ func cutValue(key, text string) (value, rest string, err error) {
 	for text = text[1:]; ; {
 		before, after, closed := strings.Cut(text, quote)
 		if !closed {
-			return "", "", fmt.Errorf("%w: the quoted value of %s does not end", registry.ErrConnectionString, shownKey(key))
+			return "", "", fmt.Errorf("the quoted value of %s does not end", shownKey(key))
 		}
 		b.WriteString(before)
 		if !strings.HasPrefix(after, quote) {
@@ -74,21 +69,15 @@ func cutValue(key, text string) (value, rest string, err error) {
 		text = after[1:]
 	}
 	if text != "" && text[0] != ';' {
-		return "", "", fmt.Errorf("%w: something follows the quoted value of %s", registry.ErrConnectionString, shownKey(key))
+		return "", "", fmt.Errorf("something follows the quoted value of %s", shownKey(key))
 	}
 	return b.String(), strings.TrimPrefix(text, ";"), nil
 }
 
 // shownKey quotes a known keyword. Other text is not shown, because it may be part of a secret.
 func shownKey(key string) string {
-	if _, known := keywords()[foldKey(key)]; known {
+	if lookup(key).class != unknown {
 		return fmt.Sprintf("%q", key)
 	}
 	return "a keyword"
-}
-
-// foldKey removes the differences between spellings of a keyword: Npgsql and libpq differ in case, spaces and
-// underscores.
-func foldKey(key string) string {
-	return strings.ToLower(strings.NewReplacer(" ", "", "_", "", "-", "").Replace(key))
 }
