@@ -3,6 +3,8 @@
 package browser
 
 import (
+	"bytes"
+	"fmt"
 	"image"
 	"image/color"
 	"image/png"
@@ -22,12 +24,33 @@ const (
 	streetsSwitch = "document.querySelector('.map-streets input')"
 	// foreignRequests lists what a page has requested from other origins.
 	foreignRequests = "performance.getEntriesByType('resource').map((r) => r.name).filter((name) => !name.startsWith(location.origin))"
-	// redGround is true if a map shows the tiles of startTileServer.
-	redGround = `(() => {
-		const pixel = document.querySelector('.map canvas')?.getContext('2d').getImageData(400, 60, 1, 1).data;
-		return pixel && pixel[0] > pixel[1] + 40;
-	})()`
 )
+
+// awaitTiles waits until a map shows the red tiles of startTileServer, or no longer does. It looks at screenshots, because
+// scripts cannot read a canvas that has images of another origin.
+func (p *page) awaitTiles(want bool) {
+	p.t.Helper()
+	p.await("a map", "document.querySelector('.map canvas')")
+	harness.Eventually(p.t, patience, func() error {
+		middle := evaluate[[2]int](p, `(() => {
+			const box = document.querySelector('.map canvas').getBoundingClientRect();
+			return [box.x + box.width / 2, box.y + box.height / 2].map(Math.round);
+		})()`)
+		shot, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
+		if err != nil {
+			return err
+		}
+		screen, err := png.Decode(bytes.NewReader(shot))
+		if err != nil {
+			return err
+		}
+		pixel := screen.At(middle[0], middle[1])
+		if r, g, _, _ := pixel.RGBA(); (r > 2*g) != want {
+			return fmt.Errorf("the middle of the map is %v", pixel)
+		}
+		return nil
+	})
+}
 
 // startTileServer serves red tiles, and counts the requests. Each has to follow OpenStreetMap's tile usage policy.
 func startTileServer(t *testing.T) (server *httptest.Server, requests *atomic.Int64) {
@@ -73,12 +96,13 @@ func TestStreetsLoadOnlyOnRequest(t *testing.T) {
 	}
 
 	toggle()
-	p.await("the tiles in the console", redGround)
+	p.awaitTiles(true)
 	p.open(portal)
-	p.await("the tiles in the portal, without a click", redGround+" && "+streetsSwitch+".checked")
+	p.awaitTiles(true) // without a click
+	p.await("a switch that is on", streetsSwitch+".checked")
 	p.await("the attribution", `document.querySelector('.map a[href$="/copyright"]')?.innerText === '© OpenStreetMap contributors'`)
 	toggle()
-	p.await("no tiles", "!"+redGround)
+	p.awaitTiles(false)
 	expectOff(console)
 }
 

@@ -49,6 +49,7 @@ func TestPagesFitOnATelephone(t *testing.T) {
 	fits("/ui/deployments/"+id, "The whole layer, now and after")
 	p.await("a map that lets one finger scroll", "getComputedStyle(document.querySelector('#map-changes canvas')).touchAction === 'pan-x pan-y'")
 	p.press("Approve")
+	p.press("Approve anyway")
 	p.shows("This is what production serves.")
 	fits("/ui/layers/production/zones", "Show all 50 columns")
 	fits("/ui/layers/production/zones", "Show with")

@@ -2,13 +2,18 @@ import { h } from '../dom.js';
 import { call } from '../api.js';
 import { live } from '../live.js';
 import { again, badge, choice, commit, deploymentLink, failed, filters, productionFirst, riskBadge, search, stateBadge, table, when } from '../parts.js';
-import { found } from '../standing.js';
+import { found, gated } from '../standing.js';
 import { inWords, riskOf, stateOf } from '../text.js';
 
 const isLive = (d) => live.environments.get(d.environment)?.activeDeploymentId === d.id;
 
-// approvers names those who approved a deployment.
-export const approvers = (d) => [...(d?.approvals || []).map((a) => a.approver), ...(d?.overridden ? ['override'] : [])].join(', ');
+// approvers names those who approved a deployment. Only an override starts one with too few approvals.
+export function approvers(d) {
+  if (!d || gated(d)) return ''; // the approvals are then those of its rollback
+  const names = (d.approvals || []).map((a) => a.approver);
+  const overridden = ['Applying', 'Completed', 'RolledBack'].includes(stateOf(d)) && names.length < d.requiredApprovers;
+  return [...names, ...(overridden ? ['override'] : [])].join(', ');
+}
 
 // deploymentTable is a table of deployments in several environments, or in one.
 export function deploymentTable(list, empty, several) {

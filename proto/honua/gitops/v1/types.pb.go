@@ -710,9 +710,7 @@ type Deployment struct {
 	// Why earlier approvals do not count any more.
 	AskedAgain string `protobuf:"bytes,45,opt,name=asked_again,json=askedAgain,proto3" json:"asked_again,omitempty"`
 	// Absent unless it waits and its policy names another environment.
-	Gate *GateStatus `protobuf:"bytes,46,opt,name=gate,proto3" json:"gate,omitempty"`
-	// An admin let it start regardless of approvals, window, gate and pause.
-	Overridden    bool `protobuf:"varint,50,opt,name=overridden,proto3" json:"overridden,omitempty"`
+	Gate          *GateStatus `protobuf:"bytes,46,opt,name=gate,proto3" json:"gate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1067,13 +1065,6 @@ func (x *Deployment) GetGate() *GateStatus {
 		return x.Gate
 	}
 	return nil
-}
-
-func (x *Deployment) GetOverridden() bool {
-	if x != nil {
-		return x.Overridden
-	}
-	return false
 }
 
 // GateStatus says what the environment at a gate has made of the changes of a deployment. The lists name layers and other
@@ -4194,7 +4185,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x04data\x18\t \x01(\v2\x1d.honua.gitops.v1.DataProgressR\x04data\x12\x1c\n" +
 	"\tabstained\x18\n" +
 	" \x01(\bR\tabstained\x12\x18\n" +
-	"\alagging\x18\v \x01(\bR\alagging\"\xb7\x0f\n" +
+	"\alagging\x18\v \x01(\bR\alagging\"\x97\x0f\n" +
 	"\n" +
 	"Deployment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -4251,10 +4242,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"plan_stale\x18, \x01(\bR\tplanStale\x12\x1f\n" +
 	"\vasked_again\x18- \x01(\tR\n" +
 	"askedAgain\x12/\n" +
-	"\x04gate\x18. \x01(\v2\x1b.honua.gitops.v1.GateStatusR\x04gate\x12\x1e\n" +
-	"\n" +
-	"overridden\x182 \x01(\bR\n" +
-	"overridden\"\xfc\x02\n" +
+	"\x04gate\x18. \x01(\v2\x1b.honua.gitops.v1.GateStatusR\x04gate\"\xfc\x02\n" +
 	"\n" +
 	"GateStatus\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
