@@ -146,7 +146,8 @@ type page struct{ path, shown string }
 // firstView starts a browser with an empty cache, waits until it is ready, and opens a page. It returns the time from the request
 // until an element matches the selector shown, in milliseconds. The page stays open until close is called.
 func firstView(ctx context.Context, n *node, path, shown string) (took float64, close func(), err error) {
-	browser, end := chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox, chromedp.DisableGPU)...)
+	browser, end := chromedp.NewExecAllocator(ctx, append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox, chromedp.DisableGPU,
+		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE localhost"), chromedp.Flag("no-proxy-server", true))...)
 	tab, closeTab := chromedp.NewContext(browser)
 	close = func() { closeTab(); end() }
 	if err = chromedp.Do(tab, chromedp.Navigate("about:blank")); err == nil {
