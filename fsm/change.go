@@ -81,6 +81,7 @@ func (c *change) fenced(name string, sequence uint64) (*Environment, error) {
 // decide stores an environment after a decision about it, which raises its sequence.
 func (c *change) decide(env *Environment) {
 	env.Sequence++
+	c.dropOrphanedCaptures(env)
 	c.touch(env)
 }
 

@@ -48,6 +48,7 @@ var highest = map[reflect.Type]uint64{
 	reflect.TypeFor[Answer]():          uint64(AnswerNo),
 	reflect.TypeFor[Role]():            uint64(len(roleNames) - 1),
 	reflect.TypeFor[EventKind]():       uint64(len(eventNames) - 1),
+	reflect.TypeFor[CaptureState]():    uint64(len(captureStateNames) - 1),
 	reflect.TypeFor[byte]():            255,
 }
 

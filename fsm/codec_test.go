@@ -52,6 +52,8 @@ func recordKinds() []recordKind {
 		kindOf(manifestCodec, &pb.ManifestRecord{}),
 		kindOf(trialCodec, &pb.TrialRecord{}),
 		kindOf(outageCodec, &pb.OutageRecord{}),
+		kindOf(capturedTableCodec, &pb.CapturedTableRecord{}),
+		kindOf(captureCodec, &pb.CaptureRecord{}),
 	}
 }
 

@@ -108,6 +108,14 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.ObserveOutages, (*change).observeOutages).since(format.OutageEvents)
 	case *pb.Payload_ObserveRows:
 		return decided(m.ObserveRows, (*change).observeRows).since(format.DatabaseRows)
+	case *pb.Payload_CreateCapture:
+		return decided(m.CreateCapture, (*change).createCapture).since(format.Captures).awaitedByNodes()
+	case *pb.Payload_RecordRead:
+		return decided(m.RecordRead, (*change).recordRead).since(format.Captures).awaitedByNodes()
+	case *pb.Payload_RecompareCapture:
+		return decided(m.RecompareCapture, (*change).recompareCapture).since(format.Captures)
+	case *pb.Payload_PublishCapture:
+		return decided(m.PublishCapture, (*change).publishCapture).since(format.Captures).awaitedByNodes()
 	case *pb.Payload_RecordRemoval:
 		return decided(m.RecordRemoval, (*change).recordRemoval).since(format.RecordedRemovals)
 	case *pb.Payload_RemindApproval:
@@ -175,6 +183,16 @@ func commandOf(payload *pb.Payload) command {
 		return c
 	case *pb.Payload_RecordData:
 		return asked(m.RecordData, (*change).recordData).since(format.DataOutsideLog)
+	case *pb.Payload_RecordCaptureImports:
+		return asked(m.RecordCaptureImports, (*change).recordCaptureImports).since(format.Captures)
+	case *pb.Payload_RequestCapture:
+		return asked(m.RequestCapture, (*change).requestCapture).since(format.Captures)
+	case *pb.Payload_ApproveCapture:
+		return asked(m.ApproveCapture, (*change).approveCapture).since(format.Captures)
+	case *pb.Payload_RejectCapture:
+		return asked(m.RejectCapture, (*change).rejectCapture).since(format.Captures)
+	case *pb.Payload_RollbackCapture:
+		return asked(m.RollbackCapture, (*change).rollbackCapture).since(format.Captures).awaitedByNodes()
 	case *pb.Payload_RecordProgress:
 		return asked(m.RecordProgress, (*change).recordProgress).since(format.StagingProgress)
 	default:

@@ -37,12 +37,14 @@ const (
 	// EventDataAlert and EventDataCleared are about the live rows of database layers.
 	EventDataAlert
 	EventDataCleared
+	// EventCaptured is a capture that was published without a person. Only targets that list it get it.
+	EventCaptured
 )
 
 var eventNames = [...]string{
 	"", "approval", "reminder", "expired", "approved", "rejected", "completed", "failed", "rolled-back",
 	"degraded", "recovered", "paused", "resumed", "superseded", "dropped",
-	"node-lost", "node-back", "git-unreachable", "git-back", "data-alert", "data-cleared",
+	"node-lost", "node-back", "git-unreachable", "git-back", "data-alert", "data-cleared", "captured",
 }
 
 // String returns the spelling of the settings.
@@ -62,7 +64,7 @@ func (k EventKind) selectedBy() EventKind {
 
 // EventNames returns the events that settings can choose.
 func EventNames() []string {
-	return slices.Concat(eventNames[EventApproval:EventResumed+1], eventNames[EventNodeLost:EventGitBack+1])
+	return slices.Concat(eventNames[EventApproval:EventResumed+1], eventNames[EventNodeLost:EventGitBack+1], []string{EventCaptured.String()})
 }
 
 // Event is something that happened and that people or programs may want to know. It never changes, so that a repeated
@@ -107,6 +109,8 @@ type Event struct {
 	Reexposed string
 	// Layers has the ids of up to 100 layers that a fault or a finding is about, separated by spaces.
 	Layers string
+	// CaptureID is set if the event is about a capture. Summary then names its table, and RollbackTo is a capture too.
+	CaptureID string
 }
 
 const (
@@ -132,17 +136,25 @@ func (c *change) emit(e Event) {
 	if !c.wanted(&e) {
 		return
 	}
-	if c.meta.AuditSequence <= c.told {
-		c.audit("event."+e.Kind.String(), e.Environment, e.DeploymentID, e.Reason, "")
-	}
-	c.told = c.meta.AuditSequence
-	e.ID = c.eventID(c.told)
+	e.ID = c.identifyEvent(&e)
 	c.meta.Events = e.Number
 	c.events.put(&e)
 	c.passUnwanted()
 	if c.events.len() > maxEvents {
 		c.dropOldestEvent()
 	}
+}
+
+// identifyEvent returns the id of a new event, and writes its audit record if the change has none left for it.
+func (c *change) identifyEvent(e *Event) string {
+	if e.Kind == EventCaptured { // it has no audit record, so that it cannot displace one
+		return c.eventID(c.meta.AuditSequence) + "." + strconv.FormatUint(e.Number, 10)
+	}
+	if c.meta.AuditSequence <= c.told {
+		c.audit("event."+e.Kind.String(), e.Environment, e.DeploymentID, e.Reason, "")
+	}
+	c.told = c.meta.AuditSequence
+	return c.eventID(c.told)
 }
 
 // eventID names the event of an audit record. The id also has the epoch and the recovery, because audit records are

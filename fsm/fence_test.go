@@ -31,6 +31,7 @@ var callers = map[protoreflect.Name]bool{
 	"CreateTokenCommand": true, "RevokeTokenCommand": true, "RecordActionCommand": true,
 	"ImportHistory": true, "StoreBackup": true, "RestoreBackup": true, "ChangeDelivery": true, "RemoveData": true,
 	"ReserveData": true, "RecordData": true, "RecordProgress": true,
+	"RecordCaptureImports": true, "RequestCapture": true, "ApproveCaptureCommand": true, "RejectCaptureCommand": true, "RollbackCaptureCommand": true,
 }
 
 func TestI10StaleTerm(t *testing.T) {

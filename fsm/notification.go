@@ -130,7 +130,7 @@ func (n *Notification) Wants(e *Event) bool {
 		return n.wantsStatus(e)
 	case e.Kind == EventSuperseded:
 		return n.Edits()
-	case IsOutageEvent(e.Kind.String()):
+	case IsOutageEvent(e.Kind.String()), e.Kind == EventCaptured:
 		return slices.Contains(n.Events, e.Kind.String())
 	default:
 		return len(n.Events) == 0 || slices.Contains(n.Events, e.Kind.selectedBy().String())

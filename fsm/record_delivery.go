@@ -41,6 +41,7 @@ var eventCodec = codec[Event]{
 	textField(21, func(e *Event) *string { return &e.NodeID }),
 	textField(22, func(e *Event) *string { return &e.Reexposed }),
 	textField(30, func(e *Event) *string { return &e.Layers }),
+	textField(31, func(e *Event) *string { return &e.CaptureID }),
 }
 
 var deliveryCodec = codec[Delivery]{

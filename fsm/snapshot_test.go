@@ -53,6 +53,8 @@ func populated(records int) *State {
 		c.trials.put(filled[Trial](from))
 		c.reservations.put(filled[Reservation](from))
 		c.outages.put(filled[outage](from))
+		c.capturedTables.put(filled[CapturedTable](from))
+		c.captures.put(filled[Capture](from))
 		c.sessions.put(filled[SessionRecord](from))
 		c.events.put(filled[Event](from))
 		c.deliveries.put(filled[Delivery](from))
@@ -117,6 +119,8 @@ func checkSameState(t *testing.T, want, got *State) {
 	checkSameTable(t, want.events.view, got.events.view)
 	checkSameTable(t, want.deliveries.view, got.deliveries.view)
 	checkSameTable(t, want.dataFiles.view, got.dataFiles.view)
+	checkSameTable(t, want.capturedTables.view, got.capturedTables.view)
+	checkSameTable(t, want.captures.by(byAge), got.captures.by(byAge))
 }
 
 func checkSameTable[T any](t *testing.T, want, got view[T]) {
@@ -195,7 +199,7 @@ var goldenHashes = map[string]string{
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
 	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
 	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
-	"v7.snap": "60d11126a46ebc514afb7de8eeca81e370a16dd52614baa2a7da25a0f59f32a2",
+	"v7.snap": "969c0b5d2b73da8e54fbc17b48f98359d97c63aa64e7cfcfc75812566cbf90a6",
 }
 
 func TestSnapshotInfo(t *testing.T) {
@@ -213,7 +217,7 @@ func TestSnapshotInfo(t *testing.T) {
 			"meta": 1, "environment": 2, "deployment": 2, "activation": 2, "bundle": 2,
 			"upload": 2, "node": 2, "hold": 2, "request": 2, "audit": 2, "token": 2, "session": 2,
 			"reservation": 2, "outage": 2, "event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
-			"layer_times": 2, "layer_rows": 2, "rollback": 2, "removed_node": 2,
+			"layer_times": 2, "layer_rows": 2, "rollback": 2, "removed_node": 2, "captured_table": 2, "capture": 2,
 		},
 		StateHash: s.Hash(), Size: int64(len(data)),
 	}

@@ -28,6 +28,9 @@ type tables struct {
 	trials       table[Trial]
 	reservations table[Reservation]
 	outages      table[outage]
+
+	capturedTables table[CapturedTable]
+	captures       table[Capture]
 }
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
@@ -132,6 +135,15 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[outage] { return &t.outages }, schema[outage]{
 		id: 50, kind: pb.SnapshotKind_SNAPSHOT_KIND_OUTAGE, codec: outageCodec,
 		key: func(o *outage) string { return o.Subject },
+	}),
+	declare(func(t *tables) *table[CapturedTable] { return &t.capturedTables }, schema[CapturedTable]{
+		id: 70, kind: pb.SnapshotKind_SNAPSHOT_KIND_CAPTURED_TABLE, codec: capturedTableCodec,
+		key: func(t *CapturedTable) string { return join(t.Environment, t.Name) },
+	}),
+	declare(func(t *tables) *table[Capture] { return &t.captures }, schema[Capture]{
+		id: 71, kind: pb.SnapshotKind_SNAPSHOT_KIND_CAPTURE, codec: captureCodec,
+		key:     func(c *Capture) string { return c.ID },
+		indexes: []func(*Capture) string{byAge: captureAge},
 	}),
 }
 

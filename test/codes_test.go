@@ -221,7 +221,7 @@ const internalCodes = `
 	bundle_unreadable chunk_out_of_order format_in_force initialised key_exists no_cluster_id no_majority no_record
 	not_due not_initialised not_needed not_staged part_out_of_order part_unreadable settings_known stale_base
 	stale_delivery stale_epoch stale_head stale_incarnation stale_operation stale_participants stale_sequence stale_term
-	time_right too_many_sessions`
+	time_right too_many_sessions capture_outdated capture_waits no_capture no_comparison other_version`
 
 // The troubleshooting guide explains every code that the program can show, and no others.
 func TestEveryCodeIsExplained(t *testing.T) {

@@ -124,7 +124,7 @@ func TestMessagesAreWhole(t *testing.T) {
 			"health": other, "sync_status": other, "holds": other, "reconciliations": other, "reconciliation_failures": other, "served_by": other,
 			"policy_digest": other, "kind": other, "waiting": other, "kept_private": other, "feeds_notice": other, "transfer": other, "data_warnings": other,
 			"done_bytes": "Done", "total_bytes": "Total", "description": other, "policy": other, "reexposed": other,
-			"faults": other, "row_findings": other, "newer_head": other,
+			"faults": other, "row_findings": other, "newer_head": other, "captured_tables": other, "held_tables": other,
 		}},
 		"audit record": {auditMessage(audited), audited, filled.Names{"hash": other}},
 		"activation":   {activationMessage(activation), activation, filled.Names{"kind": other}},

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"slices"
 	"testing"
 
 	"google.golang.org/grpc/codes"
@@ -27,7 +28,8 @@ func everyPayload() map[protoreflect.Name]*pb.Payload {
 // nodesAlone reports whether only nodes may give a command: decisions of the leader half, and what nodes count. Every other
 // command must be in demandOf.
 func nodesAlone(name protoreflect.Name, payload *pb.Payload) bool {
-	return fsm.Decision(payload) || name == "record_denials" || name == "record_data" || name == "record_progress"
+	reports := []protoreflect.Name{"record_denials", "record_data", "record_progress", "record_capture_imports"}
+	return fsm.Decision(payload) || slices.Contains(reports, name)
 }
 
 func TestEveryCommandHasARole(t *testing.T) {

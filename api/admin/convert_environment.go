@@ -22,6 +22,7 @@ func environmentMessage(state *fsm.State, e *fsm.Environment) *pb.Environment {
 	m.Transfer, m.DataWarnings = transferMessage(state, e.Name), findingTexts(dataProblems(state, e))
 	m.Faults = faultMessages(state, e)
 	m.RowFindings = rowFindingMessages(state, e.Name)
+	addCapturedTables(m, state)
 	if p := e.Planning; p != nil {
 		m.Planning = &pb.Planning{Commit: p.Commit, Step: p.Step, DoneBytes: p.Done, TotalBytes: p.Total, Since: timestamp(p.Since)}
 		if e.Head != p.Commit {

@@ -60,7 +60,8 @@ func TestMethodsCheckTheRoleThemselves(t *testing.T) {
 	a.server.core.register(all)
 	a.node.Notify(&pb.NotificationValue{Name: "x", Type: "webhook"})
 	elsewhere := withIdentity(t.Context(), Identity{Name: "eve", Authentication: "token", Roles: map[string]Role{"development": Admin}})
-	for method, c := range cells(a.node.Create("production", "roads")) {
+	capture := a.node.FailCapture("production")
+	for method, c := range cells(a.node.Create("production", "roads"), capture) {
 		if code := status.Code(all[method](elsewhere, c.request)); (code == codes.PermissionDenied) == (c.scope == anywhere) {
 			t.Errorf("%s for an admin of another environment: %s", method, code)
 		}
@@ -73,7 +74,8 @@ func TestMethodsCheckEveryText(t *testing.T) {
 	a.server.core.register(all)
 	a.node.Notify(&pb.NotificationValue{Name: "x", Type: "webhook"})
 	root := withIdentity(t.Context(), Identity{Name: "root", Authentication: authenticationNone, Roles: map[string]Role{AllEnvironments: Admin}})
-	for method, c := range cells(a.node.Create("production", "roads")) {
+	capture := a.node.FailCapture("production")
+	for method, c := range cells(a.node.Create("production", "roads"), capture) {
 		fields := c.request.ProtoReflect().Descriptor().Fields()
 		for i := range fields.Len() {
 			field := fields.Get(i)

@@ -38,7 +38,7 @@ type cell struct {
 }
 
 // cells returns a request for every method. A method that is missing here fails the test.
-func cells(id string) map[string]cell {
+func cells(id, capture string) map[string]cell {
 	const env = "production"
 	return map[string]cell{
 		pb.IdentityService_GetIdentity_FullMethodName: {request: &pb.GetIdentityRequest{}, scope: anywhere},
@@ -79,6 +79,14 @@ func cells(id string) map[string]cell {
 		pb.ClusterService_ListGossipKeys_FullMethodName:  {request: &pb.ListGossipKeysRequest{}, scope: everywhere},
 		pb.ClusterService_SaveSnapshot_FullMethodName:    {request: &pb.SaveSnapshotRequest{}, scope: everywhere, stream: true},
 		pb.ClusterService_RestoreSnapshot_FullMethodName: {request: &pb.RestoreSnapshotRequest{}, scope: everywhere, stream: true},
+
+		pb.CaptureService_ListCapturedTables_FullMethodName: {request: &pb.ListCapturedTablesRequest{Environment: env}},
+		pb.CaptureService_ListCaptures_FullMethodName:       {request: &pb.ListCapturesRequest{Environment: env, Layer: "db:roads"}},
+		pb.CaptureService_GetCapture_FullMethodName:         {request: &pb.GetCaptureRequest{Id: capture}},
+		pb.CaptureService_TakeCaptures_FullMethodName:       {request: &pb.TakeCapturesRequest{Environment: env}},
+		pb.CaptureService_ApproveCapture_FullMethodName:     {request: &pb.ApproveCaptureRequest{Id: capture}},
+		pb.CaptureService_RejectCapture_FullMethodName:      {request: &pb.RejectCaptureRequest{Id: capture, Reason: "r"}},
+		pb.CaptureService_RollbackCapture_FullMethodName:    {request: &pb.RollbackCaptureRequest{Environment: env, Layer: "db:roads", Reason: "r"}},
 
 		pb.RollbackService_GetRollback_FullMethodName: {request: &pb.GetRollbackRequest{Environment: env, OperationId: 1}},
 
@@ -146,7 +154,8 @@ func TestMethodsRolesCredentialsEnvironments(t *testing.T) {
 		c.Register = nodeServices
 		c.Authenticator = caller
 	})
-	all := cells(a.node.Create("production", "roads"))
+	capture := a.node.FailCapture("production")
+	all := cells(a.node.Create("production", "roads"), capture)
 	calls := 0
 	for method, need := range methods {
 		if need.public {

@@ -63,6 +63,14 @@ var methods = map[string]access{
 
 	pb.RollbackService_GetRollback_FullMethodName: {least: Viewer},
 
+	pb.CaptureService_ListCapturedTables_FullMethodName: {least: Viewer},
+	pb.CaptureService_ListCaptures_FullMethodName:       {least: Viewer},
+	pb.CaptureService_GetCapture_FullMethodName:         {least: Viewer},
+	pb.CaptureService_TakeCaptures_FullMethodName:       giving(&pb.Payload{Command: &pb.Payload_RequestCapture{}}),
+	pb.CaptureService_ApproveCapture_FullMethodName:     giving(&pb.Payload{Command: &pb.Payload_ApproveCapture{}}),
+	pb.CaptureService_RejectCapture_FullMethodName:      giving(&pb.Payload{Command: &pb.Payload_RejectCapture{}}),
+	pb.CaptureService_RollbackCapture_FullMethodName:    giving(&pb.Payload{Command: &pb.Payload_RollbackCapture{}}),
+
 	pb.AuditService_ListAuditRecords_FullMethodName: {least: Viewer},
 	pb.AuditService_VerifyAuditChain_FullMethodName: {least: Viewer},
 

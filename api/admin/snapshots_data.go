@@ -83,6 +83,10 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 	if err := s.bring(ctx, command.GetUploadId(), &pb.RestoreSnapshotHeader{Digest: command.GetDigest(), Size: uint64(snapshot.Len())}, &snapshot); err != nil {
 		return err
 	}
+	command.Captures, err = restoredCaptures(s.Store.State(), saved) // last, because each publication outdates it
+	if err != nil {
+		return err
+	}
 	return restore()
 }
 

@@ -75,6 +75,9 @@ func (c *Client) DataFiles() pb.DataServiceClient { return pb.NewDataServiceClie
 // Rollbacks returns the service that looks up rollbacks.
 func (c *Client) Rollbacks() pb.RollbackServiceClient { return pb.NewRollbackServiceClient(c) }
 
+// Captures returns the service for captured tables.
+func (c *Client) Captures() pb.CaptureServiceClient { return pb.NewCaptureServiceClient(c) }
+
 // Tokens returns the token service.
 func (c *Client) Tokens() pb.TokenServiceClient { return pb.NewTokenServiceClient(c) }
 

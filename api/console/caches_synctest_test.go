@@ -47,7 +47,7 @@ func TestPreviewCacheAgainstModel(t *testing.T) {
 				if outdated {
 					b.opened[id] = []string{fmt.Sprint("source", step)}
 				}
-				got, err := h.open(t.Context(), id)
+				got, err := h.open(t.Context(), id, "")
 				if err != nil {
 					t.Fatal(err)
 				}

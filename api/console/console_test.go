@@ -495,7 +495,7 @@ func TestPreviews(t *testing.T) {
 	b.hangs, b.begun = s.cluster.Create("production", "swamps"), make(chan struct{})
 	slow, leave := context.WithCancel(t.Context())
 	left := make(chan error, 1)
-	go func() { _, err := s.handler.open(slow, b.hangs); left <- err }()
+	go func() { _, err := s.handler.open(slow, b.hangs, ""); left <- err }()
 	wait.Receive(t, b.begun)
 	if status, answer, _ := s.ask("GET", "/ui/preview/"+id, "", "Authorization", ada); status != http.StatusOK {
 		t.Errorf("while another preview waits for its data source: %d %s", status, answer)
@@ -639,7 +639,7 @@ func TestAssetsAreSmall(t *testing.T) {
 	if land := assets()["land.json"]; len(land.zipped) == 0 || len(land.zipped) > 80<<10 || land.kind != "application/json" {
 		t.Errorf("the outline of land has %d bytes of the type %s", len(land.zipped), land.kind)
 	}
-	if scripts > 110<<10 {
+	if scripts > 115<<10 {
 		t.Errorf("the scripts have %d bytes", scripts)
 	}
 }

@@ -47,7 +47,8 @@ func NewMetrics(cfg MetricsConfig) (*Metrics, error) {
 	m := &Metrics{registry: prometheus.NewRegistry(), requests: newRequestMetrics(), git: newGitMetrics(), denied: newDenied(), webhooks: newWebhooks()}
 	parts := []prometheus.Collector{
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		newDeploymentCollector(cfg.Node, cfg.Now), newServingCollector(cfg.Node), newDriftCollector(cfg.Node), newRaftCollector(cfg.Node),
+		newDeploymentCollector(cfg.Node, cfg.Now), newCaptureCollector(cfg.Node, cfg.Now),
+		newServingCollector(cfg.Node), newDriftCollector(cfg.Node), newRaftCollector(cfg.Node),
 		newDeliveryCollector(cfg.Node), newNotificationCollector(cfg.Node, cfg.Now),
 		m.denied, m.webhooks, buildInfo(cfg),
 	}

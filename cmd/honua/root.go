@@ -57,6 +57,7 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 		deploy.NewStatusCommand(s),
 		deploy.NewUICommand(s),
 		deploy.NewDeploymentCommand(s),
+		deploy.NewCaptureCommand(s),
 		deploy.NewEnvironmentCommand(s),
 		deploy.NewNotificationCommand(s),
 		deploy.NewAuditCommand(s),

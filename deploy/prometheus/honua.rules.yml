@@ -182,6 +182,26 @@ groups:
           description: "A layer is empty, fails a check, or publishes a new column"
           remedy: "honua environment drift {{ $labels.environment }} names the layer"
 
+      - alert: HonuaCaptureHeld
+        expr: max by (job, environment, table) (honua_gitops_capture_approval_age_seconds) > 4 * 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "New rows of {{ $labels.table }} have been awaiting approval for more than four hours"
+          description: "Readers of {{ $labels.environment }} still get the earlier rows, including deleted ones"
+          remedy: "honua capture list -e {{ $labels.environment }}; then approve or reject the capture"
+
+      - alert: HonuaCaptureFailed
+        expr: max by (job, environment, table) (honua_gitops_capture_failed) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.table }} cannot be captured"
+          description: "The table cannot be read, or its rows fail a check. Readers of {{ $labels.environment }} still get the earlier rows"
+          remedy: "honua capture list -e {{ $labels.environment }} names the cause"
+
       - alert: HonuaEnvironmentUnhealthy
         expr: max by (job, environment) (honua_gitops_environment_health{health="Unhealthy"}) == 1
         for: 1m

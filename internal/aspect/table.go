@@ -65,6 +65,7 @@ var tables = map[string][]field{
 		{name: "Files", aspect: SourceName}, // Data has one hash of their contents and paths
 		{name: "Dialect", aspect: Import},
 		{name: "Options", aspect: Import},
+		{name: "Capture", aspect: SourceName}, // a captured layer is bound to another data source, whose Table differs
 		{name: "Description", aspect: None},
 		{name: "Shared", aspect: SourceName},
 		{name: "Overrides", aspect: None},

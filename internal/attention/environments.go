@@ -33,7 +33,7 @@ type environmentRule func(Environment) []health.Finding
 // environmentRules returns the rules for environments, the most urgent first.
 func environmentRules() []environmentRule {
 	return []environmentRule{
-		failedRollback, reexposedData, dataProblems, pollError, poorHealth, rowFindings, keptPrivate, unlistedChanges,
+		failedRollback, reexposedData, dataProblems, pollError, poorHealth, rowFindings, failedCaptures, keptPrivate, unlistedChanges,
 		paused, failedDeployment, closedGates, onHold, waitingRevert, planning,
 	}
 }

@@ -38,6 +38,20 @@ func (l *Lease) Put(size int64, content io.Reader) (string, error) {
 	return l.store.put(l, size, content)
 }
 
+// Write stores what a function writes, and keeps the file. It is Put for content whose size is not known.
+func (l *Lease) Write(write func(io.Writer) error) (hash string, size int64, err error) {
+	hash, err = l.store.create(l, func(w *writer) error {
+		growing := &growingWriter{writer: w}
+		defer func() { w.store.redeem(w.left) }()
+		if err := write(growing); err != nil {
+			return err
+		}
+		size = growing.size
+		return w.file.Sync()
+	})
+	return hash, size, err
+}
+
 // Release gives up all files. A nil lease has none.
 func (l *Lease) Release() {
 	if l == nil {

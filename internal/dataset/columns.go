@@ -51,7 +51,7 @@ type columnBuild struct {
 	key  string
 	spec Spec
 
-	// These are set when the build starts.
+	// cancel is set when the build starts. done is closed when it has ended, or was dropped.
 	cancel context.CancelCauseFunc
 	done   chan struct{}
 }
@@ -103,16 +103,20 @@ func (c *Cache) indexColumnsOnDemand(key string, spec Spec, x *index.Index) {
 	})
 }
 
-func (c *Cache) queueColumn(b *columnBuild) {
+// queueColumn returns a channel that is closed when the build has ended. If the column is blocked, that is at once.
+func (c *Cache) queueColumn(b *columnBuild) <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	b.done = make(chan struct{})
 	until, blocked := c.columns.blocked[b.columnID]
 	if blocked && (until.IsZero() || time.Now().Before(until)) {
-		return
+		close(b.done)
+		return b.done
 	}
 	c.columns.blocked[b.columnID] = time.Time{}
 	c.columns.waiting = append(c.columns.waiting, b)
 	c.startColumn()
+	return b.done
 }
 
 // isWanted reports whether the data of a build are still kept. The caller holds the lock.
@@ -128,10 +132,11 @@ func (c *Cache) startColumn() {
 		q.waiting = slices.Delete(q.waiting, 0, 1)
 		if !c.isWanted(b) || !b.index.Retain() {
 			delete(q.blocked, b.columnID)
+			close(b.done)
 			continue
 		}
 		ctx, cancel := context.WithCancelCause(context.Background()) //nolint:forbidigo // it ends with the cache, not with a request
-		b.cancel, b.done = cancel, make(chan struct{})
+		b.cancel = cancel
 		q.running = b
 		go func() {
 			err := c.buildColumn(ctx, b)

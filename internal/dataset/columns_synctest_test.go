@@ -123,6 +123,21 @@ func TestColumnsAreBuiltOnceAndOneAtATime(t *testing.T) {
 	})
 }
 
+func TestNewFileInheritsTheColumnIndexesOfItsPredecessor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLab(t)
+		c := l.start(Config{ColumnScheduler: idleScheduler()})
+		old := l.commit(tableFile(0))
+		l.sortBy(l.open(c, old), "a")
+		next := l.commit(tableFile(1))
+		x := l.open(c, next)
+		c.InheritColumns(t.Context(), old, next)
+		l.expectColumns(c, ColumnStats{Open: 2, Built: 2})
+		l.sortBy(x, "a")
+		l.expectColumns(c, ColumnStats{Open: 2, Built: 2})
+	})
+}
+
 func TestDamagedColumnIndexIsRebuilt(t *testing.T) {
 	for name, harm := range map[string]func(path string, content []byte) error{
 		"deleted":      func(path string, _ []byte) error { return os.Remove(path) },

@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/gpkg"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
@@ -91,14 +92,19 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 		}
 	}()
 	read, groups := readerOf(j.Spec.Type), j.Spec.groups()
-	if read == nil {
-		return j.invalid("files of the type %s cannot be in the repository", j.Spec.Type)
-	}
 	to = &lockedDestination{to: to}
 	w := index.NewWriter(to, index.Options{
 		Dialect: j.Spec.Dialect, SRID: j.Spec.SRID, IDColumn: j.Spec.IDColumn, FileColumn: j.Spec.FileColumn, Several: len(groups) > 1,
 		Schemaless: j.Spec.Type == fileformat.GeoJSON,
 	})
+	if j.Spec.View != nil {
+		read = func(_ context.Context, in reader.Input, out reader.Sink) error {
+			return capturefile.Read(in.Stream(), j.Spec.View, out, w.SetKeyColumn)
+		}
+	}
+	if read == nil {
+		return j.invalid("files of the type %s cannot be in the repository", j.Spec.Type)
+	}
 	for _, group := range groups {
 		if err := j.readGroup(ctx, read, group, w, to); err != nil {
 			return err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -29,6 +30,8 @@ type Spec struct {
 	Files []catalog.DataFile
 	// FileColumn and IDColumn are as in index.Options.
 	FileColumn, IDColumn string
+	// View is set for a capture.
+	View *capturefile.View `json:",omitempty"`
 }
 
 // SpecOf returns how a layer reads a source with files of the repository. It leaves out what does not matter for the format,
@@ -37,6 +40,9 @@ func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
 	spec := Spec{Type: source.Type, Files: source.Files, FileColumn: source.Options.FileColumn, IDColumn: layer.IDColumn}
 	if len(spec.Files) == 0 {
 		spec.Files = []catalog.DataFile{source.Data}
+	}
+	if source.Type == fileformat.Capture {
+		return Spec{Options: reader.Options{Dialect: source.Dialect}, Type: spec.Type, Files: spec.Files, View: capturefile.ViewOf(layer)}
 	}
 	if source.Type == catalog.TypeGeoJSON {
 		spec.Dialect = max(source.Dialect, format.DialectDataFiles)

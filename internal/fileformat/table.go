@@ -10,6 +10,9 @@ const (
 	GeoPackage = "GeoPackage"
 )
 
+// Capture is the type of the data sources that stand for captured tables. No configuration can name it, so it has no Format.
+const Capture = "Capture"
+
 // formats is never modified. Digests, restrictions and index keys depend on its rows, so a new format or sidecar needs a
 // dialect that is not released yet.
 var formats = []Format{

@@ -93,13 +93,21 @@ func WriteCities(dir string) error {
 const ConnectionVariable = "DB_CONNECTION_STRING"
 
 // PostGISFiles returns all files of a new repository whose example layer reads the table public.cities of a database.
-func PostGISFiles() ([]File, error) {
+func PostGISFiles() ([]File, error) { return databaseFiles("") }
+
+// CapturedPostGISFiles is like PostGISFiles, but the table is captured.
+func CapturedPostGISFiles() ([]File, error) {
+	return databaseFiles(",\n      " + `"capture": { "every": "1m" }`)
+}
+
+// databaseFiles adds the JSON text in more to the data source, after its connection string.
+func databaseFiles(more string) ([]File, error) {
 	files, err := Files()
 	if err != nil {
 		return nil, err
 	}
 	sources := strings.NewReplacer(
-		`"files"`, `"main-db"`, `"GeoJSON"`, `"PostgreSQL"`, `"path": "data/`+CitiesFile+`"`, `"connectionString": "${`+ConnectionVariable+`}"`,
+		`"files"`, `"main-db"`, `"GeoJSON"`, `"PostgreSQL"`, `"path": "data/`+CitiesFile+`"`, `"connectionString": "${`+ConnectionVariable+`}"`+more,
 		"A file of this repository, in environments/common/data", "PostgreSQL with PostGIS",
 	)
 	layers := strings.NewReplacer(`"files"`, `"main-db"`, `"table": "cities"`, `"table": "public.cities"`,

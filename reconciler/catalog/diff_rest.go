@@ -41,6 +41,7 @@ func (d *differ) dataSources(before, after *Model) {
 				fields = append(fields, fieldChange{field: option.name, rule: changeFileOption})
 			}
 		}
+		fields = append(fields, d.captureChanges(earlier, source)...)
 		fields.check("description", earlier.Description != source.Description)
 		fields.extras(earlier.Extra, source.Extra)
 		d.modified(subject, append(fields, d.stated[ruleKey{KindDataSource, fold(source.ID)}]...))

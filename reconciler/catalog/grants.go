@@ -29,6 +29,9 @@ func (m *Model) layers() iter.Seq[*Layer] {
 // grants returns the exposure of the model: one grant for each layer, in their order. The model may be nil.
 func (m *Model) grants() []exposure.Grant { return m.grantsOver((*DataSource).withoutAuxiliaryFiles) }
 
+// Grants returns the exposure of the model, for the cluster's own packages.
+func (m *Model) Grants() []exposure.Grant { return m.grants() }
+
 // storedGrants is grants with each auxiliary file as a source of its own, because stored restrictions and digests list it
 // so. It serves to maintain those entries, and never to decide who sees what.
 func (m *Model) storedGrants() []exposure.Grant {

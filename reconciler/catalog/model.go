@@ -1,6 +1,9 @@
 package catalog
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"time"
+)
 
 // File is one file of a bundle: a slash-separated path from the repository's root and its bytes.
 type File struct {
@@ -83,6 +86,7 @@ type DataSource struct {
 	Files            []DataFile // all files that Path names, in the order of their names; each .shp is followed by its sidecars
 	Dialect          Dialect    // in which the files are read; zero without a Path
 	Options          FileOptions
+	Capture          *Capture `json:",omitempty"` // nil if its tables are served live
 	Description      string
 	Shared           bool     // it comes from shared-config.json
 	Overrides        Position // where shared-config.json defines the same id; zero if it does not
@@ -90,6 +94,14 @@ type DataSource struct {
 	Pos              Position
 	// Field is the path of the source in its file, such as dataSources[0], if it is in metadata.json or included.
 	Field string
+}
+
+// Capture says how the tables of a data source are captured.
+type Capture struct {
+	// Every is the interval of scheduled reads. With 0, tables are read only on request.
+	Every time.Duration
+	// ApproveAlways makes every change need approval.
+	ApproveAlways bool
 }
 
 // Layer returns the layer with the id, compared case-insensitively.

@@ -53,6 +53,9 @@ func namesOf(dialect Dialect) names {
 	if dialect >= format.DialectChecks {
 		n.layer = append(n.layer, "checks", expectedChangesKey)
 	}
+	if dialect >= format.DialectCaptures {
+		n.dataSource = append(n.dataSource, "capture")
+	}
 	return n
 }
 

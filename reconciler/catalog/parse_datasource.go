@@ -86,7 +86,7 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 	if !slices.Contains(p.sourceFiles, v.doc.file) {
 		s.Field = v.path()
 	}
-	var connection, file value
+	var connection, file, capture value
 	for name, member := range v.fields(p.known.dataSource) {
 		switch name {
 		case "id":
@@ -102,6 +102,8 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 			connection = member
 		case "path":
 			file = member
+		case "capture":
+			capture = member
 		case "x", "y", "wkt", "delimiter", "encoding", "fileColumn": // they depend on the type
 		case "description":
 			s.Description = member.text()
@@ -110,6 +112,9 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 		}
 	}
 	p.fileOptions(v, &s)
+	if capture.doc != nil {
+		p.capture(capture, &s)
+	}
 	if file.doc != nil {
 		p.readPath(file, &s)
 	}

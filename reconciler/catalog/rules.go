@@ -126,6 +126,10 @@ func Rules() []Rule {
 		{KindDataSource, "connectionString", RiskMedium, false, ""},
 		{KindDataSource, "path", RiskLow, false, ""}, // what changes in the data has a risk of its own
 		{KindDataSource, changeFileOption, RiskMedium, false, ""},
+		{KindDataSource, changeCaptureOn, RiskMedium, false, ""},
+		{KindDataSource, changeCaptureOff, RiskHigh, false, ""},
+		{KindDataSource, changeCaptureApproval, RiskHigh, false, ""},
+		{KindDataSource, changeCaptureSettings, RiskLow, false, ""},
 		{KindDataSource, "description", RiskLow, false, ""},
 		{KindDataSource, changeLabel, RiskLow, false, ""},
 		{KindDataSource, changeStated, RiskLow, false, ""},

@@ -52,7 +52,8 @@ func MetadataSchema() Schema {
 
 func dataSourceSchema(n names) Schema {
 	return object(n.dataSource, Schema{
-		"type": suggested(DataSourceTypes()), "delimiter": suggested([]string{",", ";", "tab", "|"}),
+		"capture": object(captureKeys(), Schema{"approval": suggested(captureApprovals())}),
+		"type":    suggested(DataSourceTypes()), "delimiter": suggested([]string{",", ";", "tab", "|"}),
 		"encoding": suggested([]string{"utf-8", "utf-16le", "windows-1252"}),
 	}, "id")
 }

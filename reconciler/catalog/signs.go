@@ -149,10 +149,13 @@ func ColumnsEmptied(names []string) Sign {
 
 // CountDropped returns the sign count-dropped if a layer shrinks by a fifth, and by five or more features. Otherwise it
 // returns nothing.
-func CountDropped(before, after int) []Sign {
+func CountDropped(before, after int) []Sign { return CountDroppedBy(20, before, after) }
+
+// CountDroppedBy is CountDropped for another percentage.
+func CountDroppedBy(percent, before, after int) []Sign {
 	const minDrop = 5
 	drop := before - after
-	if drop < minDrop || 5*drop < before {
+	if drop < minDrop || 100*drop < percent*before {
 		return nil
 	}
 	return []Sign{{Code: SignCountDropped, Message: fmt.Sprintf("the layer shrinks by %d%%, from %s features to %s", 100*drop/before, quantity.Number(before), quantity.Number(after))}}

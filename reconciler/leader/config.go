@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/internal/captures"
 	"github.com/honua-io/honua-gitops/reconciler/internal/rows"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
@@ -110,6 +111,8 @@ type Leader struct {
 	jobs *scheduler.Scheduler
 	// rows is nil without Config.WatchRows.
 	rows *rows.Watcher
+	// captures is nil without Config.Data or a registry.
+	captures *captures.Controller
 }
 
 // New checks the configuration.
@@ -132,6 +135,9 @@ func New(config Config) (*Leader, error) {
 		if err := l.openRowWatcher(); err != nil {
 			return nil, err
 		}
+	}
+	if err := l.openCaptures(); err != nil {
+		return nil, err
 	}
 	return l, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
+	"github.com/honua-io/honua-gitops/reconciler/internal/captures"
 )
 
 // Pauses of the loop.
@@ -68,6 +69,10 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 	if l.rows != nil {
 		t.workers.Go(func() { l.rows.Lead(ctx, term) })
 	}
+	if l.captures != nil {
+		t.captures = l.captures
+		t.workers.Go(func() { l.captures.Lead(ctx, term) })
+	}
 	t.run(ctx)
 	return nil
 }
@@ -95,6 +100,8 @@ type tenure struct {
 	// transferred is that of the Leader, which outlasts terms.
 	transferred *sync.Map
 	jobs        *scheduler.Scheduler
+	// captures may be nil.
+	captures *captures.Controller
 }
 
 func (t *tenure) run(ctx context.Context) {
@@ -144,6 +151,9 @@ func (t *tenure) look(ctx context.Context) time.Duration {
 	}
 	if actions.ClockLost {
 		t.Logger.ErrorContext(ctx, msgClockUntrust, "skew", actions.Skew)
+	}
+	if t.captures != nil {
+		t.captures.SetUpcoming(actions.upcoming)
 	}
 	for _, action := range actions.Begin {
 		t.start(ctx, action)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -104,11 +105,11 @@ func (n *Node) fail(err error) {
 // build makes a catalog without a look at the data sources, because an
 // unreachable source must not keep a node from serving when it starts or
 // catches up.
-func (n *Node) build(ctx context.Context, environment, digest, deployment string, model *catalog.Model) (*registry.Catalog, error) {
+func (n *Node) build(ctx context.Context, environment, digest, deployment string, model *catalog.Model, captures capture.Binding) (*registry.Catalog, error) {
 	ctx = scheduler.WithRequester(ctx, scheduler.Requester{Environment: environment, Priority: scheduler.Active})
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
 		Environment: environment, Digest: digest, ActivationLabel: deployment,
-		Model: model, Checks: registry.Structural,
+		Model: model, Bound: captures.Apply(model), Checks: registry.Structural,
 	})
 	if built == nil {
 		return nil, problemError(problems)

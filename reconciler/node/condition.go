@@ -41,7 +41,7 @@ func (n *Node) currentShortages() map[string]string {
 // CaughtUpWith reports whether this node serves the active versions of a state, or later ones.
 func (n *Node) CaughtUpWith(state *fsm.State) bool {
 	for env := range state.Environments() {
-		if s, _, _ := n.served(env.Name); nodecondition.Behind(s.Epoch, s.ActivationIndex, env.Active) {
+		if s, _, _ := n.served(env.Name); nodecondition.Behind(s.Epoch, s.ActivationIndex, env.Active) || n.lacksCapture(state, env) {
 			return false
 		}
 	}

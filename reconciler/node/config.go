@@ -74,6 +74,8 @@ type Config struct {
 	// InspectRows returns the findings about the rows of an environment's database layers if this node leads, and
 	// otherwise nil; optional.
 	InspectRows func(ctx context.Context, environment string) *pb.RowReport
+	// LastCaptureRead returns when this node last read a captured table as the leader, or zero; optional.
+	LastCaptureRead func(environment, table string) time.Time
 	// Backup returns the state of this node's scheduled backups; optional.
 	Backup func() *pb.BackupStatus
 	// Warnings returns what else people have to know of this node, each with the remedy; optional.

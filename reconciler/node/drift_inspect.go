@@ -98,7 +98,8 @@ func (n *Node) failsOnDataFile(environment string) func(registry.ProbeResult) bo
 		}
 		defer release()
 		source, _ := current.Model().DataSource(r.Source)
-		return source.Data.SHA256 != ""
+		s, _, _ := n.served(environment)
+		return source.Data.SHA256 != "" || s.captures[r.Source].SHA256 != ""
 	}
 }
 
@@ -199,10 +200,11 @@ func (n *Node) rebuild(ctx context.Context, s Serving, model *catalog.Model, fin
 		return false, nil
 	}
 	n.config.Versions.Forget(s.Environment, s.Digest)
-	built, err := n.build(ctx, s.Environment, s.Digest, s.DeploymentID, model)
+	built, err := n.build(ctx, s.Environment, s.Digest, s.DeploymentID, model, known.captures)
 	if err != nil {
 		return false, err
 	}
+	(&activation{built: built, captures: known.captures}).setTimes(known.times)
 	entry := known.Entry
 	entry.Phase, entry.Recovered, entry.Time = Resumed, false, n.timestamp()
 	if err := n.journal.Append(entry); err != nil {

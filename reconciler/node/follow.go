@@ -35,6 +35,7 @@ func (n *Node) Run(ctx context.Context) error {
 	workers.Go(func() { n.announce(ctx, next) })
 	workers.Go(func() { n.searchDrift(ctx) })
 	workers.Go(func() { n.followLayers(ctx) })
+	workers.Go(func() { n.followCaptures(ctx) })
 	workers.Go(func() { n.data.Run(ctx) })
 	workers.Go(func() { n.pruneRegularly(ctx) })
 	if err := n.follow(ctx); err != nil {

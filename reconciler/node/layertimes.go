@@ -47,7 +47,7 @@ func (n *Node) saveLayerTimes(ready []*activation) error {
 // setTimes tells the catalog of an activation when its layers last changed.
 func (a *activation) setTimes(times []fsm.LayerTime) {
 	a.times = times
-	if len(times) == 0 {
+	if len(times)+len(a.captures) == 0 {
 		return
 	}
 	byFingerprint := make(map[uint64]time.Time, len(times))
@@ -58,6 +58,7 @@ func (a *activation) setTimes(times []fsm.LayerTime) {
 	for id, fingerprint := range planning.LayerFingerprints(a.built.Model()) {
 		byID[id] = byFingerprint[fingerprint.Full]
 	}
+	addCaptureTimes(byID, a.built.Model(), a.captures)
 	a.built.SetUpdated(byID)
 }
 

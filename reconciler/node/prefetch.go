@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
+	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 )
 
@@ -24,7 +25,7 @@ func (n *Node) loadActive(ctx context.Context, state *fsm.State, env *fsm.Enviro
 	if env.Active.Kind == fsm.Rollback {
 		requester.Priority = scheduler.Rollback
 	}
-	err = n.loadData(scheduler.WithRequester(ctx, requester), model, fetch, nil)
+	err = n.loadData(scheduler.WithRequester(ctx, requester), capture.Published(state, env.Name).Apply(model), fetch, nil)
 	_, release, serves := n.config.Registry.Current(env.Name)
 	if serves {
 		release()
@@ -47,8 +48,7 @@ func (n *Node) noteLoaded(ctx context.Context, environment string, err error) bo
 		if known.problem == "" {
 			n.config.Logger.ErrorContext(ctx, msgReloadFailed, "environment", environment, "error", err)
 		}
-		known.problem = err.Error()
-		n.note(environment, known)
+		n.update(environment, func(s *serving) { s.problem = err.Error() })
 	}
 	return err == nil
 }
@@ -65,6 +65,7 @@ type prefetcher struct {
 
 type prefetch struct {
 	epoch, index uint64
+	captures     capture.Binding
 	cancel       context.CancelFunc
 	result       chan error
 }
@@ -83,6 +84,10 @@ func (p *prefetcher) ready(ctx context.Context, state *fsm.State, env *fsm.Envir
 	select {
 	case err := <-known.result:
 		delete(p.running, env.Name)
+		if err == nil && !known.captures.SameRows(capture.Published(state, env.Name)) { // one was published meanwhile
+			p.start(ctx, state, env)
+			return false
+		}
 		return p.node.noteLoaded(ctx, env.Name, err)
 	default:
 		return false
@@ -95,6 +100,7 @@ func (p *prefetcher) start(ctx context.Context, state *fsm.State, env *fsm.Envir
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	next := &prefetch{epoch: env.Active.Epoch, index: env.Active.Index, cancel: cancel, result: make(chan error, 1)}
+	next.captures = capture.Published(state, env.Name)
 	p.running[env.Name] = next
 	p.workers.Go(func() {
 		defer cancel()

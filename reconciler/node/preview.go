@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -13,19 +14,25 @@ import (
 // ErrNoPreview says that a deployment cannot be looked at before it is active.
 var ErrNoPreview = errors.New("there is no preview")
 
-// Preview builds the catalog of a deployment without activating it. It also returns the data sources that were left
+// Preview builds the catalog of a deployment, or of the layers of a capture, without activating it. It also returns the data sources that were left
 // out, because nobody has approved them yet. The caller releases the catalog.
 func (n *Node) Preview(ctx context.Context, id string) (*registry.Catalog, []registry.Withheld, error) {
+	state := n.config.Store.State()
+	if c := state.Capture(id); c != nil {
+		built, err := n.previewCapture(ctx, state, c)
+		return built, nil, err
+	}
 	deployment, allowed, withheld, err := n.previewed(id)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := n.loadData(ctx, allowed, n.data.Fetch, nil); errors.Is(err, errDataMissing) { // a failed import costs only its layer
+	bound := n.previewBinding(deployment).Preview(allowed)
+	if err := n.loadData(ctx, bound, n.data.Fetch, nil); errors.Is(err, errDataMissing) { // a failed import costs only its layer
 		return nil, nil, fmt.Errorf("%w: %w", ErrNoPreview, err)
 	}
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
 		Environment: deployment.Environment, Digest: deployment.Digest, ActivationLabel: "preview of " + id,
-		Model: allowed, Checks: registry.Structural,
+		Model: allowed, Bound: bound, Checks: registry.Structural,
 	})
 	if built == nil {
 		return nil, nil, fmt.Errorf("%w: %s", ErrNoPreview, problems[0].Message)
@@ -74,4 +81,31 @@ func (n *Node) previewed(id string) (*fsm.Deployment, *catalog.Model, []registry
 		}
 	}
 	return deployment, allowed, withheld, nil
+}
+
+// previewBinding returns the captures that would serve a deployment now.
+func (n *Node) previewBinding(d *fsm.Deployment) capture.Binding {
+	choice, _ := capture.ForDeployment(n.config.Versions, n.config.Store.State(), d) // previewed has read the version
+	return choice.Binding()
+}
+
+// previewCapture builds the layers that a capture would serve. Their filters and columns apply, so it shows nothing that
+// readers would not get. A capture that does not serve them has no preview (I27).
+func (n *Node) previewCapture(ctx context.Context, state *fsm.State, c *fsm.Capture) (*registry.Catalog, error) {
+	tables, err := capture.ReadersOf(n.config.Versions, state, c)
+	table := capture.Named(tables, c.Table)
+	if table == nil || !table.ServedBy(c) {
+		return nil, errors.Join(fmt.Errorf("%w: capture %s is not retained, or does not serve the present layers", ErrNoPreview, c.ID), err)
+	}
+	model := table.Model(c.Environment, capture.FileOf(c))
+	if err := n.loadData(ctx, model, n.data.Fetch, nil); errors.Is(err, errDataMissing) {
+		return nil, fmt.Errorf("%w: %w", ErrNoPreview, err)
+	}
+	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
+		Environment: c.Environment, Digest: c.SHA256, ActivationLabel: "preview of " + c.ID, Model: model,
+	})
+	if built == nil {
+		return nil, fmt.Errorf("%w: %s", ErrNoPreview, problems[0].Message)
+	}
+	return built, nil
 }

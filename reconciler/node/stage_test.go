@@ -41,7 +41,7 @@ func TestReasonsOfRefusals(t *testing.T) {
 	n := newLab(t).open()
 	defer func() { _ = n.Close() }()
 	lost := &catalog.Model{Services: []catalog.Service{{ID: "s", Layers: []catalog.Layer{{ID: "l", DataSource: "gone"}}}}}
-	if built, err := n.build(t.Context(), labEnvironment, "d", "d1", lost); err == nil || built != nil {
+	if built, err := n.build(t.Context(), labEnvironment, "d", "d1", lost, nil); err == nil || built != nil {
 		t.Errorf("a layer without a data source became %+v", built)
 	}
 }
@@ -108,11 +108,13 @@ func TestAnswerOfStagingNamesTheNode(t *testing.T) {
 		t.Errorf("%v, %v", answer, err)
 	}
 	digest := l.environment().Operation.Digest
-	if n.stages.has(labEnvironment, "other") || n.stages.take(labEnvironment, "other") != nil || !n.stages.has(labEnvironment, digest) {
+	other, _ := n.stages.take(labEnvironment, "other")
+	if n.stages.has(labEnvironment, "other", nil) || other != nil || !n.stages.has(labEnvironment, digest, nil) {
 		t.Error("the staged catalog is found by another digest, or not by its own")
 	}
-	n.stages.take(labEnvironment, digest).Release()
-	if n.stages.has(labEnvironment, digest) {
+	built, _ := n.stages.take(labEnvironment, digest)
+	built.Release()
+	if n.stages.has(labEnvironment, digest, nil) {
 		t.Error("it is there although it was taken")
 	}
 }

@@ -46,6 +46,8 @@ func compose(console string, events []*fsm.Event) message {
 	m := message{id: e.ID, event: e.Kind.String(), at: time.UnixMilli(e.At).UTC(), title: headline(e), why: why(e), command: command(e)}
 	switch {
 	case console == "":
+	case e.CaptureID != "":
+		m.link = console + "captures/" + url.PathEscape(e.CaptureID)
 	case e.DeploymentID != "":
 		m.link = console + "deployments/" + url.PathEscape(e.DeploymentID)
 	case e.Environment != "":
@@ -53,11 +55,17 @@ func compose(console string, events []*fsm.Event) message {
 	default:
 		m.link = console
 	}
+	if e.CaptureID != "" {
+		m.addCaptureFacts(e)
+		return m
+	}
 	m.add("Node", e.NodeID)
 	m.add("Environment", e.Environment)
 	m.add("Layers", quantity.List(strings.Fields(e.Layers), listed))
 	m.add("Deployment", e.DeploymentID)
-	m.add("Commit", strings.TrimSpace(short(e.Commit)+" "+e.Summary))
+	if e.Kind != fsm.EventDataAlert && e.Kind != fsm.EventDataCleared { // their summary is a table, which the reason names
+		m.add("Commit", strings.TrimSpace(short(e.Commit)+" "+e.Summary))
+	}
 	m.add("Author", e.Author)
 	m.add("Risk", e.Risk.String())
 	if e.Actor != fsm.Watcher {
@@ -291,7 +299,7 @@ func summary(console string, events []*fsm.Event) message {
 	urgent := slices.Clone(events)
 	slices.SortStableFunc(urgent, func(a, b *fsm.Event) int { return urgency(a.Kind) - urgency(b.Kind) })
 	for _, e := range urgent[:min(len(urgent), listed)] {
-		m.add(strings.Replace(title(e), ": ", " in ", 1), strings.TrimSpace(e.DeploymentID+" "+cmp.Or(e.Summary, e.Reason, minute(e.At))))
+		m.add(strings.Replace(title(e), ": ", " in ", 1), strings.TrimSpace(e.DeploymentID+e.CaptureID+" "+cmp.Or(e.Summary, e.Reason, minute(e.At))))
 		m.add("Withdrawn data is visible again", e.Reexposed)
 		if e.EarlierID != "" {
 			m.add("Starts automatically before it", e.EarlierID+" "+e.EarlierSummary)

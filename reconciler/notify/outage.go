@@ -6,6 +6,13 @@ import "github.com/honua-io/honua-gitops/fsm"
 type outageText struct{ title, why, command string }
 
 func outageTextOf(e *fsm.Event) (outageText, bool) {
+	switch {
+	case e.CaptureID != "":
+		return captureTextOf(e), true
+	case e.Kind == fsm.EventDataAlert && e.Summary != "":
+		why := "A captured table cannot be read. Readers still get the published capture."
+		return outageText{"Data alert: " + e.Environment, why, "honua capture list -e " + e.Environment}, true
+	}
 	switch e.Kind {
 	case fsm.EventNodeLost:
 		return outageText{

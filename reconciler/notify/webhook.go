@@ -32,6 +32,7 @@ type webhookData struct {
 	Environment       string     `json:"environment"`
 	NodeID            string     `json:"nodeId,omitempty"`
 	Layers            []string   `json:"layers,omitempty"`
+	CaptureID         string     `json:"captureId,omitempty"`
 	DeploymentID      string     `json:"deploymentId"`
 	Commit            string     `json:"commit"`
 	Author            string     `json:"author"`
@@ -70,7 +71,8 @@ func (s *sender) postWebhook(ctx context.Context, to *fsm.Notification, m *messa
 		data.Environment, data.DeploymentID, data.Commit, data.Author, data.Message = e.Environment, e.DeploymentID, e.Commit, e.Author, e.Summary
 		data.Risk, data.Actor, data.Reason, data.RequiredApprovers, data.Dropped = e.Risk.String(), e.Actor, e.Reason, e.Required, e.Count
 		data.RollbackTo, data.planSummary = e.RollbackTo, m.plan
-		if e.Kind == fsm.EventCompleted {
+		data.CaptureID = e.CaptureID
+		if e.Kind == fsm.EventCompleted && e.CaptureID == "" {
 			data.Reason, data.ApprovedBy = "", e.Reason
 		}
 		data.Until, data.AskedAgain = known(e.Until), e.AskedAgain

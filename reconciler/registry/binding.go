@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -110,6 +111,9 @@ func (b *binding) source(ctx context.Context) (*opened, error) {
 // tryOpen expands the connection string and opens the source. It has its own time limit, because other requests
 // still need the source if the first one is cancelled.
 func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
+	if b.spec.Type == fileformat.Capture && !isCommitted(&b.spec) {
+		return nil, fmt.Errorf("data source %q: %w", b.spec.ID, errNoCapture)
+	}
 	if b.driver == nil {
 		return nil, fmt.Errorf("data source %q: %w %q", b.spec.ID, ErrUnknownType, b.spec.Type)
 	}

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -31,6 +32,10 @@ type BuildInput struct {
 	OnlyChanged bool
 	// Active is the model with which OnlyChanged compares, if this registry lags and does not serve it yet.
 	Active *catalog.Model
+	// Bound is Model with captures in place of its captured tables. It is nil if the layers read what Model says.
+	Bound *catalog.Model
+	// Predecessor is a catalog of the same version with other captures, or nil. Nothing is checked then.
+	Predecessor *Catalog
 }
 
 // Build makes a catalog. It returns all problems at once; the catalog is nil if and only if one of them is an Error.
@@ -39,15 +44,19 @@ type BuildInput struct {
 func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalog.Problem) {
 	c := &Catalog{
 		environment: in.Environment, digest: in.Digest, label: in.ActivationLabel, checks: in.Checks, model: in.Model,
-		byID: make(map[string]*Layer), drained: make(chan struct{}), retire: r.retire,
+		bound: cmp.Or(in.Bound, in.Model), byID: make(map[string]*Layer), drained: make(chan struct{}), retire: r.retire,
 	}
 	c.users.Store(1)
 	c.extents.replaced = make(chan struct{})
-	bindings := newBinder(r, in.Model)
+	bindings := newBinder(r, c.bound)
 	problems := c.addLayers(bindings)
 	c.bindings = bindings.all
 	slices.SortStableFunc(c.bindings, func(a, b *binding) int { return a.index - b.index })
 	r.adopt(c)
+	if in.Predecessor != nil && !catalog.HasErrors(problems) {
+		c.continueFrom(in.Predecessor)
+		return c, problems
+	}
 	var unchanged map[*Layer]*Layer
 	current, release, ok := r.Current(in.Environment)
 	if ok {
@@ -73,8 +82,8 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 // addLayers connects each layer with its source. A validated model causes no problems here.
 func (c *Catalog) addLayers(bindings *binder) []catalog.Problem {
 	var problems []catalog.Problem
-	for s := range c.model.Services {
-		service := &c.model.Services[s]
+	for s := range c.bound.Services {
+		service := &c.bound.Services[s]
 		for l := range service.Layers {
 			layer := &Layer{catalog: c, definition: &service.Layers[l], index: layerIndex{s, l}, health: new(layerHealth)}
 			layer.binding = bindings.bind(layer.definition)

@@ -15,6 +15,7 @@ type Catalog struct {
 	label       string
 	checks      Checks
 	model       *catalog.Model
+	bound       *catalog.Model // what the layers read; see BuildInput.Bound
 	layers      []*Layer
 	byID        map[string]*Layer
 	bindings    []*binding

@@ -16,6 +16,8 @@ import (
 type Dataset struct {
 	Source *catalog.DataSource
 	Layer  *catalog.Layer
+	// Predecessor is the dataset from which the layer is served now. Only Prepare sets it, and it may be nil.
+	Predecessor *Dataset
 }
 
 // Importer is the Driver of all files of the repository. It serves them from indexes, which it keeps as a cache. Its Open
@@ -66,10 +68,16 @@ func (r *Registry) unserved(model *catalog.Model) []Dataset {
 		return datasets(model)
 	}
 	defer release()
-	return slices.DeleteFunc(datasets(model), func(d Dataset) bool {
+	unserved := slices.DeleteFunc(datasets(model), func(d Dataset) bool {
 		served := current.layerWith(d)
 		return served != nil && served.binding.open.Load() != nil && !served.Failing()
 	})
+	for i, d := range unserved {
+		if served := current.byID[d.Layer.ID]; served != nil && served.Committed() {
+			unserved[i].Predecessor = &Dataset{Source: &served.binding.spec, Layer: served.definition}
+		}
+	}
+	return unserved
 }
 
 // layerWith returns the layer that has the very same definition and files as a dataset, or nil.
@@ -126,12 +134,12 @@ func (r *Registry) Prune(keep []*catalog.Model, removed func(sha256 string) bool
 	r.mu.Lock()
 	for c := range r.live {
 		listed[c.environment] = c
-		kept = append(kept, datasets(c.model)...)
+		kept = append(kept, datasets(c.bound)...)
 	}
 	r.mu.Unlock()
 	for _, model := range keep {
 		c := listed[model.Environment]
-		isListed := func(d Dataset) bool { return c != nil && (c.model == model || c.layerWith(d) != nil) }
+		isListed := func(d Dataset) bool { return c != nil && (c.bound == model || c.layerWith(d) != nil) }
 		kept = append(kept, slices.DeleteFunc(datasets(model), isListed)...)
 	}
 	return r.config.Importer.Prune(kept, removed)

@@ -35,7 +35,7 @@ func (r *Registry) layersToCheck(c *Catalog, in BuildInput, unchanged map[*Layer
 		return c.layers
 	}
 	if in.Active != nil {
-		active := &Catalog{model: in.Active, byID: make(map[string]*Layer)}
+		active := &Catalog{bound: in.Active, byID: make(map[string]*Layer)}
 		active.addLayers(newBinder(r, in.Active))
 		unchanged = c.unchangedFrom(active)
 	}

@@ -22,5 +22,8 @@ func attributes(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 // tables fails for the same reason.
 func tables(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
+// captures fails for the same reason.
+func captures(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
 // denseTiles fails for the same reason.
 func denseTiles(ctx context.Context, b *bench) error { return postgis(ctx, b) }

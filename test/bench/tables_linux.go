@@ -28,6 +28,9 @@ type tableRun struct {
 	client *client.Client
 	// layers has the definitions of each environment's layers.
 	layers map[string][]string
+	// captured names the environment that captures its tables, if any.
+	captured string
+	nodes    []*node
 }
 
 // tables measures what plans and scheduled checks cost a database.
@@ -92,7 +95,11 @@ func (r *tableRun) commit() {
 	files := map[string]string{}
 	for environment, layers := range r.layers {
 		files["environments/"+environment+"/metadata.json"] = `{"services": [{"id": "maps", "title": "Maps", "layers": [` + strings.Join(layers, ",") + `]}]}`
-		files["environments/"+environment+"/datasources.json"] = `{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": "` + connection + `"}]}`
+		source := `"id": "gis", "type": "PostgreSQL", "connectionString": "` + connection + `"`
+		if environment == r.captured {
+			source += `, "capture": {}`
+		}
+		files["environments/"+environment+"/datasources.json"] = `{"datasources": [{` + source + `}]}`
 	}
 	r.repo.Commit(gitserver.Change{Files: gitserver.Texts(files)})
 }
@@ -108,6 +115,7 @@ func (r *tableRun) start(ctx context.Context, name string, registry section) (st
 	})
 	if err == nil {
 		host.Cleanup(cluster.stop)
+		r.nodes = cluster.nodes
 		r.client, err = cluster.client(0)
 	}
 	if err == nil {

@@ -53,3 +53,57 @@ func TestTablesAreComparedOnRequest(t *testing.T) {
 		'removed Dry well ; moved Old well moved by 111 km; changed Deep well population 60 → 90; added New well '`)
 	p.await("these features on the map", "document.querySelector('#map-changes').dataset.features === '4'")
 }
+
+// A broken load is found from the overview, reviewed on the map, rejected, and later approved and rolled back.
+func TestCaptureIsReviewedOnTheMap(t *testing.T) {
+	server := postgres.ForTest(t)
+	sql := func(text string) {
+		t.Helper()
+		if err := server.Run(t.Context(), "postgres", text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	sql(wellTables)
+	c := startApproved(t, 1)
+	c.Repo.AddTable("production", map[string]any{
+		"id": "wells", "title": "Wells", "datasource": "gis", "table": "wells", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326,
+	}, map[string]any{
+		"id": "gis", "type": "PostgreSQL", "capture": map[string]any{"approval": "always"},
+		"connectionString": server.Net(postgres.Admin, postgres.AdminPassword, "postgres"),
+	})
+	commit := c.Repo.Commit("Publish the wells")
+	c.CLI("deployment", "approve", waiting(t, c)).Expect(t, 0)
+	c.AwaitServed("production", commit)
+	c.AwaitSettled("production")
+	take := func() { c.CLI("capture", "take", "-e", "production", "--exit-code").Expect(t, 2) }
+
+	sql("DELETE FROM wells WHERE id < 3; UPDATE wells SET name = '<b>Old</b> well', geom = ST_Point(0, 0, 4326) WHERE id = 3")
+	p := openBrowser(t)
+	p.open(address(c.Nodes[0]) + "/ui/")
+	take()
+	p.shows("2 deleted rows are still served")
+	p.press("New rows of gis:wells")
+	p.await("the changes on the map", "document.querySelector('#map-changes')?.dataset.features === '3'")
+	p.shows("Old well → <b>Old</b> well")
+	p.shows("The data source asks for approval of every change.")
+	p.press("Reject")
+	p.fill("Reason", "half of the load is missing")
+	p.press("Reject")
+	p.shows("This capture was rejected")
+
+	take()
+	p.open(address(c.Nodes[0]) + "/ui/layers/production/wells")
+	p.shows("half of the load is missing")
+	p.shows("Dry well")
+	p.press("New rows of gis:wells")
+	p.press("Approve")
+	p.press("Approve anyway")
+	p.shows("This is what production serves.")
+	p.press("Roll back")
+	p.fill("Reason", "it was broken after all")
+	p.press("Roll back")
+	p.shows("This was served, and was rolled back.")
+	p.press("production")
+	p.shows("Captured tables")
+	p.shows("gis:wells")
+}

@@ -68,6 +68,7 @@ type round struct {
 	network *cell.Network
 	git     *gitserver.Server
 	repo    *repository
+	table   *table
 	leaders *leaders
 	doer    *faults.Doer
 	disks   faults.Disks
@@ -154,6 +155,11 @@ func (r *round) start(ctx context.Context) (err error) {
 		Adjust: r.adjust,
 	})
 	r.repo = &repository{repo: r.cluster.Repo, broken: map[string]string{}}
+	r.table, err = startTable(ctx)
+	if err != nil {
+		return err
+	}
+	r.table.define(r.cluster.Repo)
 	r.repo.CommitData() // so that every later version has one to be compared with
 	for _, n := range r.cluster.Nodes {
 		n.Start()
@@ -231,6 +237,7 @@ func (r *round) rage(ctx context.Context) error {
 	all.Go(func() {
 		errs[0] = clients.Run(working, clients.Config{
 			Nodes: r.cluster.Nodes, Environments: environments(), Repository: r.repo, Calls: r.calls, Begun: r.begun, Seed: r.Seed,
+			Table: r.table,
 		})
 		stop() // the first that fails ends the round
 	})

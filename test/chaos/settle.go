@@ -68,7 +68,7 @@ func (r *round) approve(ctx context.Context) error {
 			}
 			for i, who := range []string{"gina", "hugo"} {
 				call := history.Call{
-					Client: 8 + i, Kind: history.Approve, Environment: e.Name, Deployment: d.GetId(), Actor: who,
+					Client: 20 + i, Kind: history.Approve, Environment: e.Name, Deployment: d.GetId(), Actor: who,
 					RequestID: client.NewRequestID(time.Now()), Called: time.Since(r.begun),
 				}
 				_, err := r.cluster.Client().Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{

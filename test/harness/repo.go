@@ -25,10 +25,15 @@ type Repo struct {
 
 	t      testing.TB
 	layers map[string][]Layer
+	// tables has the layer and the data source of AddTable, by environment.
+	tables map[string]table
 	mu     sync.Mutex
 	// commits are the hashes of all commits made here, the oldest first.
 	commits []string
 }
+
+// table is a layer with a data source of its own.
+type table struct{ layer, source map[string]any }
 
 // Author is the author of all commits of a Repo.
 const Author = "Ada Lovelace"
@@ -36,7 +41,7 @@ const Author = "Ada Lovelace"
 // NewRepo makes a repository with a valid configuration of each environment: one layer, cities.
 func NewRepo(t testing.TB, dir string, environments ...string) *Repo {
 	t.Helper()
-	r := &Repo{Dir: dir, t: t, layers: map[string][]Layer{}}
+	r := &Repo{Dir: dir, t: t, layers: map[string][]Layer{}, tables: map[string]table{}}
 	r.must(os.MkdirAll(dir, 0o755))
 	r.Git("init", "-q", "-b", "main")
 	r.Write("README.md", "A configuration for tests.\n")
@@ -126,6 +131,9 @@ func (r *Repo) WriteMetadata(environment string, more ...Layer) {
 			"properties": []map[string]string{{"name": "name", "type": "string"}, {"name": "population", "type": "integer"}},
 		})
 	}
+	if t, has := r.tables[environment]; has {
+		layers = append(layers, t.layer)
+	}
 	r.writeJSON("environments/"+environment+"/metadata.json", map[string]any{
 		"services": []map[string]any{{"id": "gis-service", "title": "GIS Service", "layers": layers}},
 	})
@@ -134,9 +142,24 @@ func (r *Repo) WriteMetadata(environment string, more ...Layer) {
 // WriteSources writes an environment's one data source, without committing.
 func (r *Repo) WriteSources(environment, file string) {
 	r.t.Helper()
-	r.writeJSON("environments/"+environment+"/datasources.json", map[string]any{
-		"datasources": []map[string]string{{"id": "files", "type": "GeoJSON", "connectionString": file}},
-	})
+	r.writeSources(environment, map[string]any{"id": "files", "type": "GeoJSON", "connectionString": file})
+}
+
+func (r *Repo) writeSources(environment string, sources ...map[string]any) {
+	r.t.Helper()
+	if t, has := r.tables[environment]; has {
+		sources = append(sources, t.source)
+	}
+	r.writeJSON("environments/"+environment+"/datasources.json", map[string]any{"datasources": sources})
+}
+
+// AddTable gives an environment with the sample cities one more layer and data source, without committing. Later changes
+// keep both.
+func (r *Repo) AddTable(environment string, layer, source map[string]any) {
+	r.t.Helper()
+	r.tables[environment] = table{layer, source}
+	r.WriteMetadata(environment)
+	r.WriteSources(environment, "cities.geojson")
 }
 
 // WriteCities writes a data file for an environment's layers, and the data source that reads it, without committing. The
@@ -150,9 +173,7 @@ func (r *Repo) WriteCities(environment, name string, count int) string {
 	}
 	content = append(content, "]}\n"...)
 	r.Write(CitiesPath(environment), string(content))
-	r.writeJSON("environments/"+environment+"/datasources.json", map[string]any{
-		"datasources": []map[string]string{{"id": "files", "type": "GeoJSON", "path": "data/cities.geojson"}},
-	})
+	r.writeSources(environment, map[string]any{"id": "files", "type": "GeoJSON", "path": "data/cities.geojson"})
 	return fmt.Sprintf("%x", sha256.Sum256(content))
 }
 

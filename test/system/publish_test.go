@@ -86,20 +86,20 @@ CREATE TABLE people (id int, geom text, name text, national_id text)`)
 ASSERT NOT has_column_privilege('honua', 'people', 'national_id', 'SELECT'); END $$; DROP TABLE people`)
 	sql("REVOKE SELECT ON roads FROM honua; GRANT SELECT (code, geom, lanes, note) ON roads TO honua")
 	run := typeIn(t, dir, "DB="+server.Net("honua", readerPassword, "postgres"),
-		"DB_URL="+strings.Replace(server.URL("honua", readerPassword, "postgres"), "postgres://", "postgresql://", 1),
 		"CHECKS="+pages.One(t, "yaml table-checks").Text)
 	run("git init -q && git config user.name test && git config user.email test@example.org && honua init .", "")
 	sources := regexp.MustCompile(`Host=[^"]*`).ReplaceAllLiteralString(pages.One(t, "json datasources").Text, "${DB}")
 	must(t, os.WriteFile(filepath.Join(dir, "environments/production/datasources.json"), []byte(sources), 0o600))
 	const layers = "environments/production/layers/"
 	blocks := pages.Marked(t, "table")
-	onboard, validate, export := blocks[0].Commands()[0], blocks[1].Commands()[0], blocks[2].Commands()
+	onboard := blocks[0].Commands()[0]
+	validate := blocks[1].Commands()[0]
 	blocks[0].CheckOutput(t, onboard, run(onboard, `CREATE INDEX ON "public"."roads" USING gist ("geom")`))
 	run(onboard, "Skipped public.roads: it has the layer roads already")
 	run("cat "+layers+"roads.yaml", "idColumn: code")
 	run(`git add . && echo "$CHECKS" >> `+layers+"roads.yaml", "")
 	blocks[1].CheckOutput(t, validate, run("exec 2>&1; ! "+validate, "no spatial index"))
-	run("git checkout -q . && "+strings.Join(export, " && ")+" && git show HEAD:roads.geojson", `"code": "A1"`)
+	run("git checkout -q .", "")
 
 	const add = "honua layer add -e production --datasource gis 2>&1 --table "
 	run("! "+add+"road", `did you mean "public.roads"`)

@@ -9,6 +9,7 @@ import { jump } from './jump.js';
 import { tellNews } from './news.js';
 import { failed } from './parts.js';
 import * as audit from './views/audit.js';
+import * as capture from './views/capture.js';
 import * as cluster from './views/cluster.js';
 import * as commit from './views/commit.js';
 import * as compare from './views/compare.js';
@@ -27,6 +28,7 @@ const pages = [
   [/^\/ui\/$/, overview],
   [/^\/ui\/deployments$/, deployments],
   [/^\/ui\/deployments\/([^/]+)$/, deployment],
+  [/^\/ui\/captures\/([^/]+)$/, capture],
   [/^\/ui\/commits\/([^/]+)$/, commit],
   [/^\/ui\/environments\/([^/]+)$/, environment],
   [/^\/ui\/environments\/([^/]+)\/compare$/, compare],

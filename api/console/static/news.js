@@ -4,6 +4,7 @@ import { h } from './dom.js';
 import { live, may } from './live.js';
 import { outside } from './address.js';
 import { title } from './parts.js';
+import { awaitingCaptures, capturePath } from './views/captures.js';
 
 let known = null; // what was there before; nobody is told of that
 
@@ -13,6 +14,9 @@ function watched({ broken, decisions }) {
   for (const { list } of decisions()) {
     const mine = list.filter((d) => may('approver', d.environment));
     if (mine.length) found.set(`decision ${mine[0].commit} ${mine[0].digest}`, { text: `${title(mine[0])} waits for approval in ${mine.map((d) => d.environment).join(', ')}`, path: `/ui/deployments/${encodeURIComponent(mine[0].id)}` });
+  }
+  for (const c of awaitingCaptures().filter((capture) => may('approver', capture.environment))) {
+    found.set(`capture ${c.environment} ${c.table}`, { text: `A capture of ${c.table} waits for approval in ${c.environment}`, path: capturePath(c.id) });
   }
   for (const e of live.environments.values()) {
     if (broken(e)) found.set(`outage ${e.name}`, { text: `${e.name} cannot serve all its data`, path: `/ui/environments/${encodeURIComponent(e.name)}` });

@@ -438,6 +438,56 @@ tests:
         eval_time: 10m
         exp_alerts: []
 
+  - name: HonuaCaptureHeld fires
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_capture_approval_age_seconds{job="honua",instance="node1:5000",environment="production",table="gis:roads"}', values: '14000+60x30'}
+      - {series: 'honua_gitops_capture_approval_age_seconds{job="honua",instance="node2:5000",environment="production",table="gis:roads"}', values: '14000+60x30'}
+    alert_rule_test:
+      - alertname: HonuaCaptureHeld
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: 'warning', job: 'honua', environment: 'production', table: 'gis:roads'}
+            exp_annotations:
+              summary: 'New rows of gis:roads have been awaiting approval for more than four hours'
+              description: 'Readers of production still get the earlier rows, including deleted ones'
+              remedy: 'honua capture list -e production; then approve or reject the capture'
+
+  - name: HonuaCaptureHeld does not fire, a capture that is two hours old
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_capture_approval_age_seconds{job="honua",instance="node1:5000",environment="production",table="gis:roads"}', values: '0+60x120'}
+      - {series: 'honua_gitops_capture_approval_age_seconds{job="honua",instance="node2:5000",environment="production",table="gis:roads"}', values: '0+60x120'}
+    alert_rule_test:
+      - alertname: HonuaCaptureHeld
+        eval_time: 120m
+        exp_alerts: []
+
+  - name: HonuaCaptureFailed fires
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_capture_failed{job="honua",instance="node1:5000",environment="production",table="gis:roads"}', values: '0x5 1x20'}
+      - {series: 'honua_gitops_capture_failed{job="honua",instance="node2:5000",environment="production",table="gis:roads"}', values: '0x5 1x20'}
+    alert_rule_test:
+      - alertname: HonuaCaptureFailed
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: 'warning', job: 'honua', environment: 'production', table: 'gis:roads'}
+            exp_annotations:
+              summary: 'gis:roads cannot be captured'
+              description: 'The table cannot be read, or its rows fail a check. Readers of production still get the earlier rows'
+              remedy: 'honua capture list -e production names the cause'
+
+  - name: HonuaCaptureFailed does not fire, the table was read again
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_capture_failed{job="honua",instance="node1:5000",environment="production",table="gis:roads"}', values: '1x5 0x20'}
+      - {series: 'honua_gitops_capture_failed{job="honua",instance="node2:5000",environment="production",table="gis:roads"}', values: '1x5 0x20'}
+    alert_rule_test:
+      - alertname: HonuaCaptureFailed
+        eval_time: 10m
+        exp_alerts: []
+
   - name: HonuaEnvironmentUnhealthy fires
     interval: 1m
     input_series:

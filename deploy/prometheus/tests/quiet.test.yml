@@ -233,6 +233,10 @@ tests:
       - {alertname: HonuaDrift, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaRowFindings, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaRowFindings, eval_time: 23h, exp_alerts: []}
+      - {alertname: HonuaCaptureHeld, eval_time: 2h, exp_alerts: []}
+      - {alertname: HonuaCaptureHeld, eval_time: 23h, exp_alerts: []}
+      - {alertname: HonuaCaptureFailed, eval_time: 2h, exp_alerts: []}
+      - {alertname: HonuaCaptureFailed, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaEnvironmentUnhealthy, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaEnvironmentUnhealthy, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaOutOfSync, eval_time: 2h, exp_alerts: []}

@@ -103,7 +103,10 @@ func (r *Replicator) fetchMissing(ctx context.Context, reservation *fsm.Reservat
 	if len(missing) == 0 {
 		return nil
 	}
-	task := r.Track(reservation.Environment, 0)
+	var task *Task
+	if !reservation.ForCapture() { // progress is recorded for environments
+		task = r.Track(reservation.Environment, 0)
+	}
 	defer task.End()
 	return exceptNoHolder(r.Ensure(ctx, missing, task))
 }

@@ -39,6 +39,9 @@ func (w *workingSet) has(state *fsm.State, hash string) bool {
 				}
 			}
 		}
+		for capture := range state.CapturesInUse() {
+			w.files[capture.SHA256] = true
+		}
 	}
 	return w.files[hash]
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"runtime"
+	"slices"
 	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -55,6 +57,22 @@ func (x *Index) AttachedColumns() (count int, size int64) {
 		size += c.Size()
 	}
 	return len(x.indexed.open), size
+}
+
+// MissingColumnsOf returns the column indexes that another index has, and that this one could use but lacks.
+func (x *Index) MissingColumnsOf(other *Index) []Column {
+	other.indexed.mu.Lock()
+	columns := slices.Collect(maps.Keys(other.indexed.open))
+	other.indexed.mu.Unlock()
+	x.indexed.mu.Lock()
+	defer x.indexed.mu.Unlock()
+	return slices.DeleteFunc(columns, func(c Column) bool {
+		return x.indexed.open[c] != nil || !x.mayIndex(c)
+	})
+}
+
+func (x *Index) mayIndex(c Column) bool {
+	return x.Len() >= minIndexedFeatures && x.meta.Summary.byName[c.Name] != nil
 }
 
 // acquire returns a column index, which the caller releases, or nil. One whose file was changed or deleted is dropped.
@@ -123,7 +141,7 @@ func (x *Index) withColumns(query func(*columnLease) error) (err error) {
 
 // get returns the index of a column, or nil.
 func (l *columnLease) get(c Column) *columnIndex {
-	if l.data.Len() < minIndexedFeatures || l.data.meta.Summary.byName[c.Name] == nil {
+	if !l.data.mayIndex(c) {
 		return nil
 	}
 	found, asked := l.held[c]

@@ -67,6 +67,9 @@ type metadata struct {
 	// RemarkTopics classifies each of Remarks.First. An index of an earlier build has none.
 	RemarkTopics []remarkTopic `json:",omitempty"`
 
+	// KeyColumn is the column of the table from which a capture has its ids.
+	KeyColumn string `json:",omitempty"`
+
 	// These are set from format.DialectDefects on.
 	Defects    *defectTable `json:",omitempty"`
 	Schemaless bool         `json:",omitempty"`

@@ -59,6 +59,9 @@ type idCache struct {
 // IDs returns the ids that the features are served with in a layer with this idColumn. Unless the index was built for that
 // column, the first call reads all features.
 func (x *Index) IDs(column string) *IDs {
+	if x.meta.KeyColumn != "" {
+		column = ""
+	}
 	x.ids.mu.Lock()
 	defer x.ids.mu.Unlock()
 	if ids := x.ids.byColumn[column]; ids != nil {

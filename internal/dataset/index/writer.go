@@ -90,6 +90,10 @@ func (w *Writer) File(path string) {
 	w.fileMember = slices.Concat(rawjson.Quote(w.options.FileColumn), []byte(":"), rawjson.Quote(path))
 }
 
+// SetKeyColumn says that the features' own ids are the values of a table's column, which need not be a property. They are
+// then used whichever id column a layer names.
+func (w *Writer) SetKeyColumn(name string) { w.meta.KeyColumn = name }
+
 // Begin implements reader.Sink.
 func (w *Writer) Begin(schema reader.Schema) error {
 	w.meta.Summary.declare(schema.Columns)

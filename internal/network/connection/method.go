@@ -12,6 +12,14 @@ var readOnly = map[string]bool{
 
 	pb.BlobService_FetchBlob_FullMethodName: false,
 
+	pb.CaptureService_ListCapturedTables_FullMethodName: true,
+	pb.CaptureService_ListCaptures_FullMethodName:       true,
+	pb.CaptureService_GetCapture_FullMethodName:         true,
+	pb.CaptureService_TakeCaptures_FullMethodName:       false,
+	pb.CaptureService_ApproveCapture_FullMethodName:     false,
+	pb.CaptureService_RejectCapture_FullMethodName:      false,
+	pb.CaptureService_RollbackCapture_FullMethodName:    false,
+
 	pb.ClusterService_GetStatus_FullMethodName:          true,
 	pb.ClusterService_ListMembers_FullMethodName:        true,
 	pb.ClusterService_AddServer_FullMethodName:          false,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/aspect"
+	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -22,11 +23,15 @@ const baselineTimeout = time.Second
 func (w *Watcher) BeforeActivation(ctx context.Context, state *fsm.State, env *fsm.Environment) []string {
 	active, activeErr := w.config.Versions.Stored(state, env.Name, env.Base().Digest)
 	next, nextErr := w.config.Versions.Stored(state, env.Name, env.Operation.Digest)
-	if err := cmp.Or(activeErr, nextErr); err != nil {
+	choice, choiceErr := capture.ForOperation(w.config.Versions, state, env)
+	if err := cmp.Or(activeErr, nextErr, choiceErr); err != nil {
 		return []string{"the checks cannot be read: " + err.Error()}
 	}
 	timeout := time.Duration(fsm.PolicyInForce(state, env.Name).StagingTimeout) * time.Millisecond
-	return w.checkChanges(ctx, active.Model, next.Model, state.Restrictions(env.Name), cmp.Or(timeout, time.Minute))
+	if failures := w.checkCaptures(ctx, active.Model, choice, env.Name); len(failures) > 0 {
+		return failures
+	}
+	return w.checkChanges(ctx, active.Model, choice.Binding().Apply(next.Model), state.Restrictions(env.Name), cmp.Or(timeout, time.Minute))
 }
 
 func (w *Watcher) checkChanges(ctx context.Context, active, next *catalog.Model, restrictions []string, timeout time.Duration) []string {

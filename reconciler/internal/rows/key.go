@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -13,9 +15,14 @@ const keyTimeout = 5 * time.Second
 
 // withKey returns a record with the primary key that a layer without idColumn keeps. Unlike the baseline, the key outlasts
 // other changes of the layer: a commit that corrects a title must not publish a new primary key.
-func withKey(ctx context.Context, layer *registry.Layer, record fsm.LayerRows) fsm.LayerRows {
+func withKey(ctx context.Context, state *fsm.State, environment string, layer *registry.Layer, record fsm.LayerRows) fsm.LayerRows {
 	definition := layer.Definition()
 	detectsKey := layer.Remote() && definition.IDColumn == ""
+	if key := capturedKey(state, environment, definition); key != "" {
+		record.Key = key
+		record.KeyTable = definition.Table
+		return record
+	}
 	if detectsKey && record.Key != "" && record.KeyTable == definition.Table {
 		return record
 	}
@@ -31,4 +38,14 @@ func withKey(ctx context.Context, layer *registry.Layer, record fsm.LayerRows) f
 		record.KeyTable = definition.Table
 	}
 	return record
+}
+
+// capturedKey returns the key of a captured layer without idColumn, which it keeps if it becomes live, and otherwise "". The
+// data source of such a layer has the name of its captured table.
+func capturedKey(state *fsm.State, environment string, layer *catalog.Layer) string {
+	table := state.CapturedTable(environment, layer.DataSource)
+	if table == nil || layer.IDColumn != "" {
+		return ""
+	}
+	return capture.ScopeOf(state.Capture(table.Published())).Header.Key
 }

@@ -8,10 +8,14 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
-
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
+
+// captureDropPercent is where count-dropped starts for captures. It is lower than for files, because nobody has looked at
+// a load before.
+const captureDropPercent = 5
 
 // assess completes a comparison, and returns the signs of a broken export.
 func assess(ctx context.Context, result *pairing.Result, old, next *view) ([]pairing.Evidence, error) {
@@ -72,7 +76,11 @@ func addSigns(ctx context.Context, data *catalog.LayerData, p catalog.DataPair, 
 		change.Signs = nil
 		return
 	}
-	change.Signs = slices.Concat(change.Signs, catalog.CountDropped(old.count(), next.count())) // the first list is shared
+	dropped := catalog.CountDropped(old.count(), next.count())
+	if p.NewSource.Type == fileformat.Capture {
+		dropped = catalog.CountDroppedBy(captureDropPercent, old.count(), next.count())
+	}
+	change.Signs = slices.Concat(change.Signs, dropped) // the first list is shared
 	if !tooLarge || sameFile {
 		return
 	}

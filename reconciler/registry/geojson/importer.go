@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
@@ -12,6 +13,9 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
+
+// inheritLimit is how long an import waits for column indexes, well within the default staging timeout. Their builds continue.
+const inheritLimit = 15 * time.Second
 
 func specOf(d registry.Dataset) dataset.Spec { return dataset.SpecOf(*d.Source, d.Layer) }
 
@@ -23,7 +27,13 @@ func (*Driver) Identify(d registry.Dataset) (key string, size int64) {
 
 // Import implements registry.Importer.
 func (d *Driver) Import(ctx context.Context, set registry.Dataset, progress func(done int64)) error {
-	return d.indexes().Import(ctx, specOf(set), progress)
+	err := d.indexes().Import(ctx, specOf(set), progress)
+	if err == nil && set.Predecessor != nil {
+		ctx, cancel := context.WithTimeout(ctx, inheritLimit)
+		defer cancel()
+		d.indexes().InheritColumns(ctx, specOf(*set.Predecessor), specOf(set))
+	}
+	return err
 }
 
 // Prune implements registry.Importer.

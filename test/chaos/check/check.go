@@ -26,6 +26,8 @@ type Verdict struct {
 	Lost, Double int
 	// Deployments, Activations, Polls and Elections count what there was to check.
 	Deployments, Activations, Polls, Elections int
+	// Captures counts the published captures.
+	Captures int
 	// FastFailovers counts the elections that began without a timeout.
 	FastFailovers int
 	// Skipped counts the deployments that skipped a lagging voter, Excused the valid commits that a fault was allowed to fail.
@@ -38,7 +40,7 @@ func (v *Verdict) fail(promise, format string, args ...any) {
 	v.Findings = append(v.Findings, Finding{promise, fmt.Sprintf(format, args...)})
 }
 
-// minimumRate is how many calls of the eight clients have to be answered each second: a round with fewer shows
+// minimumRate is how many calls of the clients have to be answered each second: a round with fewer shows
 // nothing. minimumPolls is the same for the polls of one node.
 const (
 	minimumRate  = 2.0
@@ -51,6 +53,7 @@ func Run(e *Evidence) *Verdict {
 	v.count(e)
 	for _, check := range []func(*Verdict, *Evidence){
 		acknowledged, journals, digests, approvals, targets, records, goodCommits, deployedOnce, rewrites, held, logs, hashes, audits, sessions, dataFiles, ends, rates,
+		captures,
 	} {
 		check(v, e)
 	}
@@ -63,7 +66,7 @@ func (v *Verdict) count(e *Evidence) {
 		switch {
 		case c.Read():
 			v.Reads++
-		case c.Kind == history.Commit:
+		case c.Kind == history.Commit, c.Kind == history.ReadRows:
 		case c.Outcome == history.OK:
 			v.Acked++
 		case c.Outcome == history.Refused:

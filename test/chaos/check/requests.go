@@ -9,10 +9,15 @@ import (
 var primary = map[history.Kind]string{
 	history.Approve: "deployment.approve", history.Reject: "deployment.reject", history.Rollback: "environment.rollback",
 	history.Pause: "environment.pause", history.Resume: "environment.resume",
+	history.TakeCapture: "capture.take", history.ApproveCapture: "capture.approve", history.RejectCapture: "capture.reject",
+	history.RollbackCapture: "capture.rollback",
 }
 
 // always are the kinds of changes that always change something when they succeed.
-var always = map[history.Kind]bool{history.Reject: true, history.Rollback: true, history.Pause: true}
+var always = map[history.Kind]bool{
+	history.Reject: true, history.Rollback: true, history.Pause: true,
+	history.TakeCapture: true, history.RejectCapture: true, history.RollbackCapture: true,
+}
 
 // acknowledged checks I3: an acknowledged change is in the final state exactly once, and a change that was refused or
 // reported as not executed is not in it.

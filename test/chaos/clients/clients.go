@@ -1,6 +1,6 @@
 //go:build unix
 
-// Package clients runs eight clients that use a cluster as its operators do. It notes every call and its outcome.
+// Package clients runs clients that use a cluster as its operators do. It notes every call and its outcome.
 package clients
 
 import (
@@ -38,12 +38,13 @@ type Config struct {
 	Nodes        []*harness.Node
 	Environments []history.Environment
 	Repository   Repository
+	Table        Table
 	Calls        *history.Writer
 	Begun        time.Time
 	Seed         uint64
 }
 
-// Run runs the eight clients until the context ends.
+// Run runs the clients until the context ends.
 func Run(ctx context.Context, c Config) error {
 	work := []struct {
 		name string
@@ -59,6 +60,11 @@ func Run(ctx context.Context, c Config) error {
 		{"erin", 100 * time.Millisecond, 600 * time.Millisecond, (*worker).steer},
 		{"reader", 30 * time.Millisecond, 120 * time.Millisecond, (*worker).read},
 		{"reader", 30 * time.Millisecond, 120 * time.Millisecond, (*worker).read},
+		{"loader", 500 * time.Millisecond, 2 * time.Second, (*worker).load},
+		{cautiousApprover, 200 * time.Millisecond, 800 * time.Millisecond, (*worker).decideCapture},
+		{"ivan", 200 * time.Millisecond, 800 * time.Millisecond, (*worker).decideCapture},
+		{"judy", 4 * time.Second, 12 * time.Second, (*worker).rollbackCapture},
+		{"visitor", 50 * time.Millisecond, 150 * time.Millisecond, (*worker).readRows},
 	}
 	known := &known{}
 	var all sync.WaitGroup
@@ -94,12 +100,15 @@ type worker struct {
 	single []*client.Client
 	// paused is the environment that the client itself has paused.
 	paused string
+	// served is the number of rows that each node last served to the client.
+	served map[string]int
 	// reads are the reads that are under way.
 	reads errgroup.Group
 }
 
 func newWorker(c Config, number int, name string, known *known) (*worker, error) {
 	w := &worker{Config: c, number: number, name: name, random: rand.New(rand.NewPCG(c.Seed, uint64(number)+100)), known: known}
+	w.served = map[string]int{}
 	w.reads.SetLimit(maxReads)
 	var addresses []string
 	for i := range c.Nodes {

@@ -39,6 +39,22 @@ const (
 	// ReadEnvironment and ReadDeployment are linearizable reads.
 	ReadEnvironment Kind = "read environment"
 	ReadDeployment  Kind = "read deployment"
+
+	TakeCapture     Kind = "take capture"
+	ApproveCapture  Kind = "approve capture"
+	RejectCapture   Kind = "reject capture"
+	RollbackCapture Kind = "roll back capture"
+	// ReadRows is a request for the captured layer, whose answer differs from the node's previous one.
+	ReadRows Kind = "read rows"
+)
+
+// Every round captures one table.
+const (
+	TableEnvironment = "production"
+	TableLayer       = "places"
+	TableName        = "gis:places"
+	// MinApprovedRows separates the loads. A smaller one gets at most one of the two approvals that it needs.
+	MinApprovedRows = 600
 )
 
 // Outcome is how a call ended.
@@ -58,6 +74,8 @@ type Call struct {
 	Kind        Kind          `json:"kind"`
 	Environment string        `json:"environment"`
 	Deployment  string        `json:"deployment,omitempty"`
+	Capture     string        `json:"capture,omitempty"`
+	Rows        int           `json:"rows,omitempty"`
 	Actor       string        `json:"actor,omitempty"`
 	RequestID   string        `json:"requestId,omitempty"`
 	Reason      string        `json:"reason,omitempty"`

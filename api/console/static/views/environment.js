@@ -7,6 +7,7 @@ import { action, badge, commit, deploymentLink, facts, failed, healthBadge, paus
 import { entry, scheduled, stopped } from '../scheduled.js';
 import { final, ofNewest, onItsWay, outageNotice, standing, whyHeld } from '../standing.js';
 import { count, moment, number, riskOf, short, span, word } from '../text.js';
+import { awaitingCaptures, capturedTables, capturesNotice } from './captures.js';
 import { approvers, deploymentTable, pager } from './deployments.js';
 import { catalog, layerLink } from './layers.js';
 import { policySection } from './policy.js';
@@ -18,6 +19,7 @@ export function page([name], redraw) {
   const deployments = pager('DeploymentService', 'ListDeployments', { environment: name, pageSize: 20 }, 'deployments', redraw);
   const layers = catalog(name, redraw);
   const served = new Served(history, redraw);
+  const tables = capturedTables(redraw);
   let seen;
   let drift;
   return {
@@ -42,6 +44,7 @@ export function page([name], redraw) {
         open.length > 1 && !open.every(scheduled) && section('On its way', open.filter((d) => !scheduled(d)).map((d) => h('div.next', { 'data-key': d.id }, stateBadge(d), h('p', deploymentLink(d)), h('p.soft', waits(d))))),
         section('Served', served.draw(e, known), history.button()),
         section('Deployments', deploymentTable(deployments.rows, 'There is none yet.'), deployments.button()),
+        tables(e),
         section('Layers', layers.total ? h('details.diff', { open: layers.total <= 12 }, h('summary', `${count(layers.total, 'layer')} ${layers.total === 1 ? 'is' : 'are'} served`),
           h('ul.links', layers.layers.map((l) => h('li', { 'data-key': l.id }, h('a', { href: layerLink(l) }, l.title || l.id)))), layers.button()) : h('p.soft', 'None is served.')),
         policySection(e.policy),
@@ -66,6 +69,7 @@ function notices(e) {
     outageNotice(e),
     e.reexposed && h('p.notice.tone-bad', { 'data-key': 'reexposed' }, `An automatic rollback made withdrawn data visible again: ${e.reexposed}`),
     rowsNotice(e),
+    capturesNotice(awaitingCaptures([e])),
     e.pause && h('p.notice.tone-wait', { 'data-key': 'pause' }, paused(e)),
     e.pollError && h('p.notice.tone-bad', { 'data-key': 'poll' }, e.pollError),
     e.transfer && h('p.notice.tone-wait', { 'data-key': 'transfer' }, transferText(e.transfer)),

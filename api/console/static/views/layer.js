@@ -7,6 +7,7 @@ import { HonuaMap, written } from '../map.js';
 import { facts, failed, loaded, section } from '../parts.js';
 import { outageNotice, standing } from '../standing.js';
 import { number } from '../text.js';
+import { captureHistory, captureState, capturesNotice, layerCaptures } from './captures.js';
 import { rowsNotice } from './rows.js';
 
 export function page([environment, layer], redraw) {
@@ -15,6 +16,7 @@ export function page([environment, layer], redraw) {
   let items = loaded();
   const readActive = loaded();
   const readUsage = loaded();
+  const readCaptures = layerCaptures(layer, redraw);
   const first = `${base}/items?f=json&limit=20`;
   const view = { all: false, open: new Set() };
   let address = first;
@@ -27,7 +29,8 @@ export function page([environment, layer], redraw) {
     close: () => map?.destroy(),
     draw() {
       const e = live.environments.get(environment);
-      const digest = e?.activeDigest;
+      const captures = readCaptures(e);
+      const digest = `${e?.activeDigest} ${captures.find((capture) => capture.live)?.id}`;
       if (shown !== digest) { // nothing of another version stays on the page
         shown = digest;
         address = first;
@@ -49,6 +52,7 @@ export function page([environment, layer], redraw) {
           e && standing(e, active.value?.activations?.[0])),
         e && outageNotice(e, layer),
         e && rowsNotice(e, layer),
+        capturesNotice(captures.filter((capture) => captureState(capture) === 'AwaitingApproval')),
       ];
       if (collection.error) return [top(layer), failed(collection.error)];
       if (!collection.value || !page.value && !page.error) return [h('div.heading', h('h1', layer)), h('p.soft', 'Reading …')];
@@ -73,6 +77,7 @@ export function page([environment, layer], redraw) {
         ways.value && use(ways.value),
         section('Features', page.error ? failed(page.error) : rows(page.value?.features || [], { ...view, pick, redraw, change: (more) => { Object.assign(view, more); redraw(); } }),
           (link('prev') || link('next')) && h('div.buttons', { 'data-key': 'pages' }, turn('prev', 'Previous'), turn('next', 'Next'))),
+        captureHistory(captures),
       ];
     },
   };

@@ -5,6 +5,7 @@ import { badge, causeText, commit, deploymentLink, healthBadge, learn, productio
 import { newsButton } from '../news.js';
 import { activeOf, gated, given, nothingNewer, outageText, outages } from '../standing.js';
 import { attentionEntries, attentionItem, describe } from './attention.js';
+import { awaitingCaptures, captureItem } from './captures.js';
 import { pipelines } from './pipeline.js';
 import { summary } from './plan.js';
 import { count, healthOf, number, riskOf, short, stateOf } from '../text.js';
@@ -57,7 +58,7 @@ function urgency(e, waiting) {
   const states = waiting.map(stateOf);
   if (broken(e)) return 4;
   if (stateOf(e.currentDeployment) === 'Failed') return 3;
-  if (states.includes('AwaitingApproval')) return 2;
+  if (states.includes('AwaitingApproval') || awaitingCaptures([e]).length) return 2;
   return states.length || e.pause ? 1 : 0;
 }
 
@@ -80,7 +81,8 @@ export function decisions() {
 export const risks = [undefined, 'RISK_LEVEL_LOW', 'RISK_LEVEL_MEDIUM', 'RISK_LEVEL_HIGH', 'RISK_LEVEL_CRITICAL'];
 
 // waitingDecisions counts the decisions that this person may make.
-export const waitingDecisions = () => decisions().filter(({ list }) => list.some((d) => may('approver', d.environment))).length;
+export const waitingDecisions = () => decisions().filter(({ list }) => list.some((d) => may('approver', d.environment))).length
+  + awaitingCaptures().filter((capture) => may('approver', capture.environment)).length;
 
 // nextDecision returns another deployment that waits for this person, or undefined.
 export const nextDecision = (but) => decisions().flatMap(({ list }) => list).find((d) => d.id !== but && may('approver', d.environment));
@@ -113,7 +115,8 @@ function decision({ list, rollback }, planned) {
 // attention lists everything in all environments that a person has to decide or look at: problems first,
 // then what waits for approval.
 function attention() {
-  const items = [...attentionEntries().filter((entry) => !entry.informational).map(attentionItem), ...decisions().map((one, i) => decision(one, i < mostItems))];
+  const items = [...attentionEntries().filter((entry) => !entry.informational).map(attentionItem), ...decisions().map((one, i) => decision(one, i < mostItems)),
+    ...awaitingCaptures().map(captureItem)];
   if (!items.length) return null;
   const entries = (list) => h('ul', list.map((item) => h('li', item[0], h('span', item.slice(1)))));
   return h('section.attention', { 'data-key': 'attention', 'aria-label': 'Needs attention' }, h('h2', 'Needs attention'),

@@ -21,7 +21,7 @@ func (s *Session) Paint(state string) string {
 
 func colourOf(state string) string {
 	switch state {
-	case "Completed", "Healthy", "Synced", "yes", "alive":
+	case "Completed", "Published", "Healthy", "Synced", "yes", "alive":
 		return colourGreen
 	case "Failed", "Unhealthy", "no", "dead":
 		return colourRed

@@ -69,7 +69,7 @@ func (l Layout) Addresses() []string {
 func (l Layout) content() func() ([]scaffold.File, error) {
 	switch {
 	case l.postgis:
-		return scaffold.PostGISFiles
+		return scaffold.CapturedPostGISFiles
 	case l.record.Demo:
 		return scaffold.DemoFiles
 	}

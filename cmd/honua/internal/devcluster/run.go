@@ -29,6 +29,8 @@ type Config struct {
 	Contexts connection.Store
 	// Warning is printed with the suggested commands, unless it is empty.
 	Warning string
+	// SampleDatabase is the URL with which the user can change the sample table. It is empty for any other database.
+	SampleDatabase string
 }
 
 // Cluster runs a cluster on this machine.

@@ -54,6 +54,7 @@ func (c *Cluster) welcome(ctx context.Context, took time.Duration) {
 		fmt.Fprintf(&text, "%s\n\n", c.config.Warning)
 	}
 	text.WriteString(c.demoInvitation(ctx))
+	text.WriteString(c.captureInvitation(ctx))
 	nodesServe := quantity.Count(len(c.layout.nodes), "node serves", "nodes serve")
 	fmt.Fprintf(&text, "ready: %s %s after %s; Ctrl-C stops the cluster\n", nodesServe, c.served(ctx), seconds(took))
 	c.saying.Lock()

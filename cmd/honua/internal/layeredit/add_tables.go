@@ -59,6 +59,17 @@ func (e *Editor) AddTables(ctx context.Context, tables []string, o Options) ([]R
 	return b.results, b.skipped, e.writeLayers(ctx, b.files, b.results)
 }
 
+// IsLive reports whether a data source is a PostgreSQL database that some environment does not capture.
+func (e *Editor) IsLive(dataSource string) bool {
+	for _, environment := range e.environments {
+		source, _ := e.models[environment].DataSource(dataSource)
+		if source.Type == catalog.TypePostgreSQL && source.Capture == nil {
+			return true
+		}
+	}
+	return false
+}
+
 // newTableBatch lists the tables of the database as the first environment has it.
 func (e *Editor) newTableBatch(ctx context.Context, o Options) (*tableBatch, error) {
 	source, _ := e.models[e.environments[0]].DataSource(o.DataSource)

@@ -34,6 +34,11 @@ func (srv *Server) inspectRows(ctx context.Context, environment string) *pb.RowR
 	return srv.leader.InspectRows(ctx, environment)
 }
 
+// lastCaptureRead is like inspectRows.
+func (srv *Server) lastCaptureRead(environment, table string) time.Time {
+	return srv.leader.LastCaptureRead(environment, table)
+}
+
 // proposer gives the leader half access to the cluster.
 type proposer struct{ cluster *cluster.Node }
 

@@ -190,6 +190,29 @@ spec:
       for: 1m
       labels:
         severity: warning
+    - alert: HonuaCaptureHeld
+      annotations:
+        description: Readers of {{ $labels.environment }} still get the earlier rows,
+          including deleted ones
+        remedy: honua capture list -e {{ $labels.environment }}; then approve or reject
+          the capture
+        summary: New rows of {{ $labels.table }} have been awaiting approval for more
+          than four hours
+      expr: max by (job, environment, table) (honua_gitops_capture_approval_age_seconds)
+        > 4 * 3600
+      for: 5m
+      labels:
+        severity: warning
+    - alert: HonuaCaptureFailed
+      annotations:
+        description: The table cannot be read, or its rows fail a check. Readers of
+          {{ $labels.environment }} still get the earlier rows
+        remedy: honua capture list -e {{ $labels.environment }} names the cause
+        summary: '{{ $labels.table }} cannot be captured'
+      expr: max by (job, environment, table) (honua_gitops_capture_failed) == 1
+      for: 1m
+      labels:
+        severity: warning
     - alert: HonuaEnvironmentUnhealthy
       annotations:
         description: The active version failed its verification, and was not rolled

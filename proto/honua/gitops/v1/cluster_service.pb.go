@@ -1732,8 +1732,10 @@ type RestoreSnapshotResponse struct {
 	MissingData []string `protobuf:"bytes,5,rep,name=missing_data,json=missingData,proto3" json:"missing_data,omitempty"`
 	// One line for each environment whose restored policy is weaker than the one that was in effect.
 	WeakenedPolicies []string `protobuf:"bytes,6,rep,name=weakened_policies,json=weakenedPolicies,proto3" json:"weakened_policies,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// One line for each captured table, with the age of the capture that is served.
+	Captures      []string `protobuf:"bytes,30,rep,name=captures,proto3" json:"captures,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreSnapshotResponse) Reset() {
@@ -1804,6 +1806,13 @@ func (x *RestoreSnapshotResponse) GetMissingData() []string {
 func (x *RestoreSnapshotResponse) GetWeakenedPolicies() []string {
 	if x != nil {
 		return x.WeakenedPolicies
+	}
+	return nil
+}
+
+func (x *RestoreSnapshotResponse) GetCaptures() []string {
+	if x != nil {
+		return x.Captures
 	}
 	return nil
 }
@@ -1936,14 +1945,15 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x04size\x18\x03 \x01(\x04R\x04size\x12\x14\n" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x06 \x01(\tR\x05actor\"\xed\x01\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\"\x89\x02\n" +
 	"\x17RestoreSnapshotResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\"\n" +
 	"\fenvironments\x18\x03 \x01(\rR\fenvironments\x12#\n" +
 	"\rpublic_layers\x18\x04 \x03(\tR\fpublicLayers\x12!\n" +
 	"\fmissing_data\x18\x05 \x03(\tR\vmissingData\x12+\n" +
-	"\x11weakened_policies\x18\x06 \x03(\tR\x10weakenedPolicies*\x9b\x01\n" +
+	"\x11weakened_policies\x18\x06 \x03(\tR\x10weakenedPolicies\x12\x1a\n" +
+	"\bcaptures\x18\x1e \x03(\tR\bcaptures*\x9b\x01\n" +
 	"\x12GossipKeyOperation\x12$\n" +
 	" GOSSIP_KEY_OPERATION_UNSPECIFIED\x10\x00\x12 \n" +
 	"\x1cGOSSIP_KEY_OPERATION_INSTALL\x10\x01\x12\x1c\n" +

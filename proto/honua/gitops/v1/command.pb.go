@@ -474,6 +474,15 @@ type Payload struct {
 	//	*Payload_ObserveHead
 	//	*Payload_RecordPlanning
 	//	*Payload_ObserveOutages
+	//	*Payload_CreateCapture
+	//	*Payload_RecordRead
+	//	*Payload_RecompareCapture
+	//	*Payload_PublishCapture
+	//	*Payload_RecordCaptureImports
+	//	*Payload_RequestCapture
+	//	*Payload_ApproveCapture
+	//	*Payload_RejectCapture
+	//	*Payload_RollbackCapture
 	//	*Payload_ObserveRows
 	//	*Payload_RecordRemoval
 	Command       isPayload_Command `protobuf_oneof:"command"`
@@ -977,6 +986,87 @@ func (x *Payload) GetObserveOutages() *ObserveOutages {
 	return nil
 }
 
+func (x *Payload) GetCreateCapture() *CreateCapture {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_CreateCapture); ok {
+			return x.CreateCapture
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetRecordRead() *RecordRead {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RecordRead); ok {
+			return x.RecordRead
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetRecompareCapture() *RecompareCapture {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RecompareCapture); ok {
+			return x.RecompareCapture
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetPublishCapture() *PublishCapture {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_PublishCapture); ok {
+			return x.PublishCapture
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetRecordCaptureImports() *RecordCaptureImports {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RecordCaptureImports); ok {
+			return x.RecordCaptureImports
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetRequestCapture() *RequestCapture {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RequestCapture); ok {
+			return x.RequestCapture
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetApproveCapture() *ApproveCaptureCommand {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_ApproveCapture); ok {
+			return x.ApproveCapture
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetRejectCapture() *RejectCaptureCommand {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RejectCapture); ok {
+			return x.RejectCapture
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetRollbackCapture() *RollbackCaptureCommand {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RollbackCapture); ok {
+			return x.RollbackCapture
+		}
+	}
+	return nil
+}
+
 func (x *Payload) GetObserveRows() *ObserveRows {
 	if x != nil {
 		if x, ok := x.Command.(*Payload_ObserveRows); ok {
@@ -1203,6 +1293,42 @@ type Payload_ObserveOutages struct {
 	ObserveOutages *ObserveOutages `protobuf:"bytes,90,opt,name=observe_outages,json=observeOutages,proto3,oneof"`
 }
 
+type Payload_CreateCapture struct {
+	CreateCapture *CreateCapture `protobuf:"bytes,120,opt,name=create_capture,json=createCapture,proto3,oneof"`
+}
+
+type Payload_RecordRead struct {
+	RecordRead *RecordRead `protobuf:"bytes,121,opt,name=record_read,json=recordRead,proto3,oneof"`
+}
+
+type Payload_RecompareCapture struct {
+	RecompareCapture *RecompareCapture `protobuf:"bytes,122,opt,name=recompare_capture,json=recompareCapture,proto3,oneof"`
+}
+
+type Payload_PublishCapture struct {
+	PublishCapture *PublishCapture `protobuf:"bytes,123,opt,name=publish_capture,json=publishCapture,proto3,oneof"`
+}
+
+type Payload_RecordCaptureImports struct {
+	RecordCaptureImports *RecordCaptureImports `protobuf:"bytes,124,opt,name=record_capture_imports,json=recordCaptureImports,proto3,oneof"`
+}
+
+type Payload_RequestCapture struct {
+	RequestCapture *RequestCapture `protobuf:"bytes,125,opt,name=request_capture,json=requestCapture,proto3,oneof"`
+}
+
+type Payload_ApproveCapture struct {
+	ApproveCapture *ApproveCaptureCommand `protobuf:"bytes,126,opt,name=approve_capture,json=approveCapture,proto3,oneof"`
+}
+
+type Payload_RejectCapture struct {
+	RejectCapture *RejectCaptureCommand `protobuf:"bytes,127,opt,name=reject_capture,json=rejectCapture,proto3,oneof"`
+}
+
+type Payload_RollbackCapture struct {
+	RollbackCapture *RollbackCaptureCommand `protobuf:"bytes,128,opt,name=rollback_capture,json=rollbackCapture,proto3,oneof"`
+}
+
 type Payload_ObserveRows struct {
 	ObserveRows *ObserveRows `protobuf:"bytes,91,opt,name=observe_rows,json=observeRows,proto3,oneof"`
 }
@@ -1312,6 +1438,24 @@ func (*Payload_ObserveHead) isPayload_Command() {}
 func (*Payload_RecordPlanning) isPayload_Command() {}
 
 func (*Payload_ObserveOutages) isPayload_Command() {}
+
+func (*Payload_CreateCapture) isPayload_Command() {}
+
+func (*Payload_RecordRead) isPayload_Command() {}
+
+func (*Payload_RecompareCapture) isPayload_Command() {}
+
+func (*Payload_PublishCapture) isPayload_Command() {}
+
+func (*Payload_RecordCaptureImports) isPayload_Command() {}
+
+func (*Payload_RequestCapture) isPayload_Command() {}
+
+func (*Payload_ApproveCapture) isPayload_Command() {}
+
+func (*Payload_RejectCapture) isPayload_Command() {}
+
+func (*Payload_RollbackCapture) isPayload_Command() {}
 
 func (*Payload_ObserveRows) isPayload_Command() {}
 
@@ -4141,6 +4285,8 @@ type Activate struct {
 	Restrictions []string `protobuf:"bytes,6,rep,name=restrictions,proto3" json:"restrictions,omitempty"`
 	// From format 5 on: every layer of the bundle.
 	Layers []*LayerValue `protobuf:"bytes,7,rep,name=layers,proto3" json:"layers,omitempty"`
+	// From format 7 on: every captured table of the version.
+	Captures []*CaptureUse `protobuf:"bytes,30,rep,name=captures,proto3" json:"captures,omitempty"`
 	// From format 6 on: required for a manual rollback whose target has another policy than the one in effect (I24).
 	PolicyComparison *PolicyComparison `protobuf:"bytes,8,opt,name=policy_comparison,json=policyComparison,proto3" json:"policy_comparison,omitempty"`
 	// From format 6 on: the withdrawn rows and columns that an automatic rollback makes visible again, in words.
@@ -4224,6 +4370,13 @@ func (x *Activate) GetRestrictions() []string {
 func (x *Activate) GetLayers() []*LayerValue {
 	if x != nil {
 		return x.Layers
+	}
+	return nil
+}
+
+func (x *Activate) GetCaptures() []*CaptureUse {
+	if x != nil {
+		return x.Captures
 	}
 	return nil
 }
@@ -5526,6 +5679,8 @@ type RestoreBackup struct {
 	// Replace what the cluster has, and take another cluster's snapshot.
 	Force  bool   `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// From format 7 on: every captured table of the restored versions.
+	Captures []*CaptureUse `protobuf:"bytes,30,rep,name=captures,proto3" json:"captures,omitempty"`
 	// Set if data files were reserved for the backup: a majority of these has to hold them (I20).
 	Voters []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
 	// From format 5 on: restrictions that come into effect beside those of the cluster and of the backup.
@@ -5590,6 +5745,13 @@ func (x *RestoreBackup) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *RestoreBackup) GetCaptures() []*CaptureUse {
+	if x != nil {
+		return x.Captures
+	}
+	return nil
 }
 
 func (x *RestoreBackup) GetVoters() []string {
@@ -7550,7 +7712,7 @@ var File_honua_gitops_v1_command_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1dhonua/gitops/v1/command.proto\x12\x0fhonua.gitops.v1\"\xda\x02\n" +
+	"\x1dhonua/gitops/v1/command.proto\x12\x0fhonua.gitops.v1\x1a%honua/gitops/v1/capture_command.proto\"\xda\x02\n" +
 	"\bEnvelope\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x1d\n" +
 	"\n" +
@@ -7571,7 +7733,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xe6\x1c\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xb2\"\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -7630,7 +7792,17 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\robserve_gates\x18I \x01(\v2\x1d.honua.gitops.v1.ObserveGatesH\x00R\fobserveGates\x12A\n" +
 	"\fobserve_head\x18J \x01(\v2\x1c.honua.gitops.v1.ObserveHeadH\x00R\vobserveHead\x12J\n" +
 	"\x0frecord_planning\x18K \x01(\v2\x1f.honua.gitops.v1.RecordPlanningH\x00R\x0erecordPlanning\x12J\n" +
-	"\x0fobserve_outages\x18Z \x01(\v2\x1f.honua.gitops.v1.ObserveOutagesH\x00R\x0eobserveOutages\x12A\n" +
+	"\x0fobserve_outages\x18Z \x01(\v2\x1f.honua.gitops.v1.ObserveOutagesH\x00R\x0eobserveOutages\x12G\n" +
+	"\x0ecreate_capture\x18x \x01(\v2\x1e.honua.gitops.v1.CreateCaptureH\x00R\rcreateCapture\x12>\n" +
+	"\vrecord_read\x18y \x01(\v2\x1b.honua.gitops.v1.RecordReadH\x00R\n" +
+	"recordRead\x12P\n" +
+	"\x11recompare_capture\x18z \x01(\v2!.honua.gitops.v1.RecompareCaptureH\x00R\x10recompareCapture\x12J\n" +
+	"\x0fpublish_capture\x18{ \x01(\v2\x1f.honua.gitops.v1.PublishCaptureH\x00R\x0epublishCapture\x12]\n" +
+	"\x16record_capture_imports\x18| \x01(\v2%.honua.gitops.v1.RecordCaptureImportsH\x00R\x14recordCaptureImports\x12J\n" +
+	"\x0frequest_capture\x18} \x01(\v2\x1f.honua.gitops.v1.RequestCaptureH\x00R\x0erequestCapture\x12Q\n" +
+	"\x0fapprove_capture\x18~ \x01(\v2&.honua.gitops.v1.ApproveCaptureCommandH\x00R\x0eapproveCapture\x12N\n" +
+	"\x0ereject_capture\x18\x7f \x01(\v2%.honua.gitops.v1.RejectCaptureCommandH\x00R\rrejectCapture\x12U\n" +
+	"\x10rollback_capture\x18\x80\x01 \x01(\v2'.honua.gitops.v1.RollbackCaptureCommandH\x00R\x0frollbackCapture\x12A\n" +
 	"\fobserve_rows\x18[ \x01(\v2\x1c.honua.gitops.v1.ObserveRowsH\x00R\vobserveRows\x12G\n" +
 	"\x0erecord_removal\x18\\ \x01(\v2\x1e.honua.gitops.v1.RecordRemovalH\x00R\rrecordRemovalB\t\n" +
 	"\acommand\"!\n" +
@@ -7891,7 +8063,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x1a\n" +
 	"\bservices\x18\x06 \x01(\rR\bservices\x12#\n" +
 	"\rfailed_checks\x18\a \x03(\tR\ffailedChecks\x12\x18\n" +
-	"\alagging\x18\b \x03(\tR\alagging\"\xee\x02\n" +
+	"\alagging\x18\b \x03(\tR\alagging\"\xa7\x03\n" +
 	"\bActivate\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -7899,7 +8071,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06voters\x18\x04 \x03(\tR\x06voters\x12\x16\n" +
 	"\x06lifted\x18\x05 \x01(\fR\x06lifted\x12\"\n" +
 	"\frestrictions\x18\x06 \x03(\tR\frestrictions\x123\n" +
-	"\x06layers\x18\a \x03(\v2\x1b.honua.gitops.v1.LayerValueR\x06layers\x12N\n" +
+	"\x06layers\x18\a \x03(\v2\x1b.honua.gitops.v1.LayerValueR\x06layers\x127\n" +
+	"\bcaptures\x18\x1e \x03(\v2\x1b.honua.gitops.v1.CaptureUseR\bcaptures\x12N\n" +
 	"\x11policy_comparison\x18\b \x01(\v2!.honua.gitops.v1.PolicyComparisonR\x10policyComparison\x12\x1c\n" +
 	"\treexposed\x18\t \x01(\tR\treexposed\"x\n" +
 	"\x10PolicyComparison\x12%\n" +
@@ -8000,12 +8173,13 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x1a\n" +
 	"\bsequence\x18\x03 \x01(\rR\bsequence\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x12\x12\n" +
-	"\x04data\x18\x05 \x01(\fR\x04data\"\xd2\x01\n" +
+	"\x04data\x18\x05 \x01(\fR\x04data\"\x8b\x02\n" +
 	"\rRestoreBackup\x12\x1b\n" +
 	"\tupload_id\x18\x01 \x01(\tR\buploadId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x127\n" +
+	"\bcaptures\x18\x1e \x03(\v2\x1b.honua.gitops.v1.CaptureUseR\bcaptures\x12\x16\n" +
 	"\x06voters\x18\x05 \x03(\tR\x06voters\x12F\n" +
 	"\frestrictions\x18\x06 \x03(\v2\".honua.gitops.v1.RestrictionsValueR\frestrictions\"O\n" +
 	"\x11RestrictionsValue\x12 \n" +
@@ -8187,191 +8361,212 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
-	(RiskValue)(0),              // 0: honua.gitops.v1.RiskValue
-	(RoleValue)(0),              // 1: honua.gitops.v1.RoleValue
-	(DeliveryStep)(0),           // 2: honua.gitops.v1.DeliveryStep
-	(*Envelope)(nil),            // 3: honua.gitops.v1.Envelope
-	(*Caller)(nil),              // 4: honua.gitops.v1.Caller
-	(*Payload)(nil),             // 5: honua.gitops.v1.Payload
-	(*AddSessionKey)(nil),       // 6: honua.gitops.v1.AddSessionKey
-	(*EndSessionCommand)(nil),   // 7: honua.gitops.v1.EndSessionCommand
-	(*InitCluster)(nil),         // 8: honua.gitops.v1.InitCluster
-	(*PolicyValue)(nil),         // 9: honua.gitops.v1.PolicyValue
-	(*GateValue)(nil),           // 10: honua.gitops.v1.GateValue
-	(*EnvironmentValue)(nil),    // 11: honua.gitops.v1.EnvironmentValue
-	(*VerificationValue)(nil),   // 12: honua.gitops.v1.VerificationValue
-	(*SettingsValue)(nil),       // 13: honua.gitops.v1.SettingsValue
-	(*NotificationValue)(nil),   // 14: honua.gitops.v1.NotificationValue
-	(*SetSettings)(nil),         // 15: honua.gitops.v1.SetSettings
-	(*ObservePoll)(nil),         // 16: honua.gitops.v1.ObservePoll
-	(*RecordPlanning)(nil),      // 17: honua.gitops.v1.RecordPlanning
-	(*PlanningValue)(nil),       // 18: honua.gitops.v1.PlanningValue
-	(*PollFinding)(nil),         // 19: honua.gitops.v1.PollFinding
-	(*StoreData)(nil),           // 20: honua.gitops.v1.StoreData
-	(*RemoveData)(nil),          // 21: honua.gitops.v1.RemoveData
-	(*UploadChunk)(nil),         // 22: honua.gitops.v1.UploadChunk
-	(*ContributorValue)(nil),    // 23: honua.gitops.v1.ContributorValue
-	(*CreateDeployment)(nil),    // 24: honua.gitops.v1.CreateDeployment
-	(*CorrectionValue)(nil),     // 25: honua.gitops.v1.CorrectionValue
-	(*ReplanDeployment)(nil),    // 26: honua.gitops.v1.ReplanDeployment
-	(*LineageValue)(nil),        // 27: honua.gitops.v1.LineageValue
-	(*StoreManifest)(nil),       // 28: honua.gitops.v1.StoreManifest
-	(*ComponentValue)(nil),      // 29: honua.gitops.v1.ComponentValue
-	(*ObserveAncestry)(nil),     // 30: honua.gitops.v1.ObserveAncestry
-	(*ObserveHead)(nil),         // 31: honua.gitops.v1.ObserveHead
-	(*ObserveGates)(nil),        // 32: honua.gitops.v1.ObserveGates
-	(*SignatureValue)(nil),      // 33: honua.gitops.v1.SignatureValue
-	(*ParticipantValue)(nil),    // 34: honua.gitops.v1.ParticipantValue
-	(*BeginStaging)(nil),        // 35: honua.gitops.v1.BeginStaging
-	(*AnswerValue)(nil),         // 36: honua.gitops.v1.AnswerValue
-	(*RecordStaging)(nil),       // 37: honua.gitops.v1.RecordStaging
-	(*Activate)(nil),            // 38: honua.gitops.v1.Activate
-	(*PolicyComparison)(nil),    // 39: honua.gitops.v1.PolicyComparison
-	(*LayerValue)(nil),          // 40: honua.gitops.v1.LayerValue
-	(*FinishDeployment)(nil),    // 41: honua.gitops.v1.FinishDeployment
-	(*ExpireApproval)(nil),      // 42: honua.gitops.v1.ExpireApproval
-	(*ExpirePause)(nil),         // 43: honua.gitops.v1.ExpirePause
-	(*ServedValue)(nil),         // 44: honua.gitops.v1.ServedValue
-	(*ObserveNode)(nil),         // 45: honua.gitops.v1.ObserveNode
-	(*RegisterNode)(nil),        // 46: honua.gitops.v1.RegisterNode
-	(*ForgetNode)(nil),          // 47: honua.gitops.v1.ForgetNode
-	(*RequestPoll)(nil),         // 48: honua.gitops.v1.RequestPoll
-	(*ApproveCommand)(nil),      // 49: honua.gitops.v1.ApproveCommand
-	(*RejectCommand)(nil),       // 50: honua.gitops.v1.RejectCommand
-	(*CancelCommand)(nil),       // 51: honua.gitops.v1.CancelCommand
-	(*RetryCommand)(nil),        // 52: honua.gitops.v1.RetryCommand
-	(*RollbackCommand)(nil),     // 53: honua.gitops.v1.RollbackCommand
-	(*PauseCommand)(nil),        // 54: honua.gitops.v1.PauseCommand
-	(*ResumeCommand)(nil),       // 55: honua.gitops.v1.ResumeCommand
-	(*StoreBackup)(nil),         // 56: honua.gitops.v1.StoreBackup
-	(*RestoreBackup)(nil),       // 57: honua.gitops.v1.RestoreBackup
-	(*RestrictionsValue)(nil),   // 58: honua.gitops.v1.RestrictionsValue
-	(*RaiseFormat)(nil),         // 59: honua.gitops.v1.RaiseFormat
-	(*ImportHistory)(nil),       // 60: honua.gitops.v1.ImportHistory
-	(*ImportedDeployment)(nil),  // 61: honua.gitops.v1.ImportedDeployment
-	(*RecordDenials)(nil),       // 62: honua.gitops.v1.RecordDenials
-	(*DenialValue)(nil),         // 63: honua.gitops.v1.DenialValue
-	(*RecordFault)(nil),         // 64: honua.gitops.v1.RecordFault
-	(*GrantValue)(nil),          // 65: honua.gitops.v1.GrantValue
-	(*CreateTokenCommand)(nil),  // 66: honua.gitops.v1.CreateTokenCommand
-	(*RevokeTokenCommand)(nil),  // 67: honua.gitops.v1.RevokeTokenCommand
-	(*RecordActionCommand)(nil), // 68: honua.gitops.v1.RecordActionCommand
-	(*RecordDelivery)(nil),      // 69: honua.gitops.v1.RecordDelivery
-	(*ReportHealth)(nil),        // 70: honua.gitops.v1.ReportHealth
-	(*ObserveOutages)(nil),      // 71: honua.gitops.v1.ObserveOutages
-	(*RemindApproval)(nil),      // 72: honua.gitops.v1.RemindApproval
-	(*ChangeDelivery)(nil),      // 73: honua.gitops.v1.ChangeDelivery
-	(*CorrectTime)(nil),         // 74: honua.gitops.v1.CorrectTime
-	(*CommandResult)(nil),       // 75: honua.gitops.v1.CommandResult
-	(*ReserveData)(nil),         // 76: honua.gitops.v1.ReserveData
-	(*DataReference)(nil),       // 77: honua.gitops.v1.DataReference
-	(*RecordData)(nil),          // 78: honua.gitops.v1.RecordData
-	(*DetachData)(nil),          // 79: honua.gitops.v1.DetachData
-	(*RecordProgress)(nil),      // 80: honua.gitops.v1.RecordProgress
-	(*ServingFaultValue)(nil),   // 81: honua.gitops.v1.ServingFaultValue
-	(*ObserveRows)(nil),         // 82: honua.gitops.v1.ObserveRows
-	(*LayerRowsValue)(nil),      // 83: honua.gitops.v1.LayerRowsValue
-	(*RowFindingValue)(nil),     // 84: honua.gitops.v1.RowFindingValue
-	(*RecordRemoval)(nil),       // 85: honua.gitops.v1.RecordRemoval
-	nil,                         // 86: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	(RiskValue)(0),                 // 0: honua.gitops.v1.RiskValue
+	(RoleValue)(0),                 // 1: honua.gitops.v1.RoleValue
+	(DeliveryStep)(0),              // 2: honua.gitops.v1.DeliveryStep
+	(*Envelope)(nil),               // 3: honua.gitops.v1.Envelope
+	(*Caller)(nil),                 // 4: honua.gitops.v1.Caller
+	(*Payload)(nil),                // 5: honua.gitops.v1.Payload
+	(*AddSessionKey)(nil),          // 6: honua.gitops.v1.AddSessionKey
+	(*EndSessionCommand)(nil),      // 7: honua.gitops.v1.EndSessionCommand
+	(*InitCluster)(nil),            // 8: honua.gitops.v1.InitCluster
+	(*PolicyValue)(nil),            // 9: honua.gitops.v1.PolicyValue
+	(*GateValue)(nil),              // 10: honua.gitops.v1.GateValue
+	(*EnvironmentValue)(nil),       // 11: honua.gitops.v1.EnvironmentValue
+	(*VerificationValue)(nil),      // 12: honua.gitops.v1.VerificationValue
+	(*SettingsValue)(nil),          // 13: honua.gitops.v1.SettingsValue
+	(*NotificationValue)(nil),      // 14: honua.gitops.v1.NotificationValue
+	(*SetSettings)(nil),            // 15: honua.gitops.v1.SetSettings
+	(*ObservePoll)(nil),            // 16: honua.gitops.v1.ObservePoll
+	(*RecordPlanning)(nil),         // 17: honua.gitops.v1.RecordPlanning
+	(*PlanningValue)(nil),          // 18: honua.gitops.v1.PlanningValue
+	(*PollFinding)(nil),            // 19: honua.gitops.v1.PollFinding
+	(*StoreData)(nil),              // 20: honua.gitops.v1.StoreData
+	(*RemoveData)(nil),             // 21: honua.gitops.v1.RemoveData
+	(*UploadChunk)(nil),            // 22: honua.gitops.v1.UploadChunk
+	(*ContributorValue)(nil),       // 23: honua.gitops.v1.ContributorValue
+	(*CreateDeployment)(nil),       // 24: honua.gitops.v1.CreateDeployment
+	(*CorrectionValue)(nil),        // 25: honua.gitops.v1.CorrectionValue
+	(*ReplanDeployment)(nil),       // 26: honua.gitops.v1.ReplanDeployment
+	(*LineageValue)(nil),           // 27: honua.gitops.v1.LineageValue
+	(*StoreManifest)(nil),          // 28: honua.gitops.v1.StoreManifest
+	(*ComponentValue)(nil),         // 29: honua.gitops.v1.ComponentValue
+	(*ObserveAncestry)(nil),        // 30: honua.gitops.v1.ObserveAncestry
+	(*ObserveHead)(nil),            // 31: honua.gitops.v1.ObserveHead
+	(*ObserveGates)(nil),           // 32: honua.gitops.v1.ObserveGates
+	(*SignatureValue)(nil),         // 33: honua.gitops.v1.SignatureValue
+	(*ParticipantValue)(nil),       // 34: honua.gitops.v1.ParticipantValue
+	(*BeginStaging)(nil),           // 35: honua.gitops.v1.BeginStaging
+	(*AnswerValue)(nil),            // 36: honua.gitops.v1.AnswerValue
+	(*RecordStaging)(nil),          // 37: honua.gitops.v1.RecordStaging
+	(*Activate)(nil),               // 38: honua.gitops.v1.Activate
+	(*PolicyComparison)(nil),       // 39: honua.gitops.v1.PolicyComparison
+	(*LayerValue)(nil),             // 40: honua.gitops.v1.LayerValue
+	(*FinishDeployment)(nil),       // 41: honua.gitops.v1.FinishDeployment
+	(*ExpireApproval)(nil),         // 42: honua.gitops.v1.ExpireApproval
+	(*ExpirePause)(nil),            // 43: honua.gitops.v1.ExpirePause
+	(*ServedValue)(nil),            // 44: honua.gitops.v1.ServedValue
+	(*ObserveNode)(nil),            // 45: honua.gitops.v1.ObserveNode
+	(*RegisterNode)(nil),           // 46: honua.gitops.v1.RegisterNode
+	(*ForgetNode)(nil),             // 47: honua.gitops.v1.ForgetNode
+	(*RequestPoll)(nil),            // 48: honua.gitops.v1.RequestPoll
+	(*ApproveCommand)(nil),         // 49: honua.gitops.v1.ApproveCommand
+	(*RejectCommand)(nil),          // 50: honua.gitops.v1.RejectCommand
+	(*CancelCommand)(nil),          // 51: honua.gitops.v1.CancelCommand
+	(*RetryCommand)(nil),           // 52: honua.gitops.v1.RetryCommand
+	(*RollbackCommand)(nil),        // 53: honua.gitops.v1.RollbackCommand
+	(*PauseCommand)(nil),           // 54: honua.gitops.v1.PauseCommand
+	(*ResumeCommand)(nil),          // 55: honua.gitops.v1.ResumeCommand
+	(*StoreBackup)(nil),            // 56: honua.gitops.v1.StoreBackup
+	(*RestoreBackup)(nil),          // 57: honua.gitops.v1.RestoreBackup
+	(*RestrictionsValue)(nil),      // 58: honua.gitops.v1.RestrictionsValue
+	(*RaiseFormat)(nil),            // 59: honua.gitops.v1.RaiseFormat
+	(*ImportHistory)(nil),          // 60: honua.gitops.v1.ImportHistory
+	(*ImportedDeployment)(nil),     // 61: honua.gitops.v1.ImportedDeployment
+	(*RecordDenials)(nil),          // 62: honua.gitops.v1.RecordDenials
+	(*DenialValue)(nil),            // 63: honua.gitops.v1.DenialValue
+	(*RecordFault)(nil),            // 64: honua.gitops.v1.RecordFault
+	(*GrantValue)(nil),             // 65: honua.gitops.v1.GrantValue
+	(*CreateTokenCommand)(nil),     // 66: honua.gitops.v1.CreateTokenCommand
+	(*RevokeTokenCommand)(nil),     // 67: honua.gitops.v1.RevokeTokenCommand
+	(*RecordActionCommand)(nil),    // 68: honua.gitops.v1.RecordActionCommand
+	(*RecordDelivery)(nil),         // 69: honua.gitops.v1.RecordDelivery
+	(*ReportHealth)(nil),           // 70: honua.gitops.v1.ReportHealth
+	(*ObserveOutages)(nil),         // 71: honua.gitops.v1.ObserveOutages
+	(*RemindApproval)(nil),         // 72: honua.gitops.v1.RemindApproval
+	(*ChangeDelivery)(nil),         // 73: honua.gitops.v1.ChangeDelivery
+	(*CorrectTime)(nil),            // 74: honua.gitops.v1.CorrectTime
+	(*CommandResult)(nil),          // 75: honua.gitops.v1.CommandResult
+	(*ReserveData)(nil),            // 76: honua.gitops.v1.ReserveData
+	(*DataReference)(nil),          // 77: honua.gitops.v1.DataReference
+	(*RecordData)(nil),             // 78: honua.gitops.v1.RecordData
+	(*DetachData)(nil),             // 79: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),         // 80: honua.gitops.v1.RecordProgress
+	(*ServingFaultValue)(nil),      // 81: honua.gitops.v1.ServingFaultValue
+	(*ObserveRows)(nil),            // 82: honua.gitops.v1.ObserveRows
+	(*LayerRowsValue)(nil),         // 83: honua.gitops.v1.LayerRowsValue
+	(*RowFindingValue)(nil),        // 84: honua.gitops.v1.RowFindingValue
+	(*RecordRemoval)(nil),          // 85: honua.gitops.v1.RecordRemoval
+	nil,                            // 86: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	(*CreateCapture)(nil),          // 87: honua.gitops.v1.CreateCapture
+	(*RecordRead)(nil),             // 88: honua.gitops.v1.RecordRead
+	(*RecompareCapture)(nil),       // 89: honua.gitops.v1.RecompareCapture
+	(*PublishCapture)(nil),         // 90: honua.gitops.v1.PublishCapture
+	(*RecordCaptureImports)(nil),   // 91: honua.gitops.v1.RecordCaptureImports
+	(*RequestCapture)(nil),         // 92: honua.gitops.v1.RequestCapture
+	(*ApproveCaptureCommand)(nil),  // 93: honua.gitops.v1.ApproveCaptureCommand
+	(*RejectCaptureCommand)(nil),   // 94: honua.gitops.v1.RejectCaptureCommand
+	(*RollbackCaptureCommand)(nil), // 95: honua.gitops.v1.RollbackCaptureCommand
+	(*CaptureUse)(nil),             // 96: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
-	4,  // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
-	16, // 1: honua.gitops.v1.Payload.observe_poll:type_name -> honua.gitops.v1.ObservePoll
-	22, // 2: honua.gitops.v1.Payload.upload_chunk:type_name -> honua.gitops.v1.UploadChunk
-	24, // 3: honua.gitops.v1.Payload.create_deployment:type_name -> honua.gitops.v1.CreateDeployment
-	35, // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
-	37, // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
-	38, // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
-	41, // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
-	42, // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
-	45, // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
-	15, // 10: honua.gitops.v1.Payload.set_settings:type_name -> honua.gitops.v1.SetSettings
-	46, // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
-	47, // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
-	48, // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
-	49, // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
-	50, // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
-	51, // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
-	52, // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
-	53, // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
-	54, // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
-	55, // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
-	8,  // 21: honua.gitops.v1.Payload.init_cluster:type_name -> honua.gitops.v1.InitCluster
-	43, // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
-	62, // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
-	64, // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
-	66, // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
-	67, // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
-	68, // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
-	60, // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
-	56, // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
-	57, // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
-	59, // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
-	69, // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
-	70, // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
-	72, // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
-	73, // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
-	74, // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
-	6,  // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
-	7,  // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
-	20, // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
-	21, // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	76, // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
-	78, // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
-	79, // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
-	80, // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
-	26, // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
-	28, // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
-	30, // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
-	32, // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
-	31, // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
-	17, // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
-	71, // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
-	82, // 52: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
-	85, // 53: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
-	13, // 54: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,  // 55: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10, // 56: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,  // 57: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12, // 58: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11, // 59: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	86, // 60: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14, // 61: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13, // 62: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	19, // 63: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18, // 64: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	23, // 65: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,  // 66: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,  // 67: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	33, // 68: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	25, // 69: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	0,  // 70: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	27, // 71: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	25, // 72: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	23, // 73: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	29, // 74: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	34, // 75: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	36, // 76: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	40, // 77: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	39, // 78: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	36, // 79: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	81, // 80: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	44, // 81: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	58, // 82: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	61, // 83: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	63, // 84: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,  // 85: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	65, // 86: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,  // 87: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	77, // 88: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	83, // 89: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
-	84, // 90: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
-	91, // [91:91] is the sub-list for method output_type
-	91, // [91:91] is the sub-list for method input_type
-	91, // [91:91] is the sub-list for extension type_name
-	91, // [91:91] is the sub-list for extension extendee
-	0,  // [0:91] is the sub-list for field type_name
+	4,   // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
+	16,  // 1: honua.gitops.v1.Payload.observe_poll:type_name -> honua.gitops.v1.ObservePoll
+	22,  // 2: honua.gitops.v1.Payload.upload_chunk:type_name -> honua.gitops.v1.UploadChunk
+	24,  // 3: honua.gitops.v1.Payload.create_deployment:type_name -> honua.gitops.v1.CreateDeployment
+	35,  // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
+	37,  // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
+	38,  // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
+	41,  // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
+	42,  // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
+	45,  // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
+	15,  // 10: honua.gitops.v1.Payload.set_settings:type_name -> honua.gitops.v1.SetSettings
+	46,  // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
+	47,  // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
+	48,  // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
+	49,  // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
+	50,  // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
+	51,  // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
+	52,  // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
+	53,  // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
+	54,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
+	55,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
+	8,   // 21: honua.gitops.v1.Payload.init_cluster:type_name -> honua.gitops.v1.InitCluster
+	43,  // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
+	62,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
+	64,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
+	66,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
+	67,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
+	68,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
+	60,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
+	56,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
+	57,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
+	59,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
+	69,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
+	70,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
+	72,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
+	73,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
+	74,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
+	6,   // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
+	7,   // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
+	20,  // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
+	21,  // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
+	76,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
+	78,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
+	79,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	80,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	26,  // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
+	28,  // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
+	30,  // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
+	32,  // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
+	31,  // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
+	17,  // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
+	71,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
+	87,  // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
+	88,  // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
+	89,  // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
+	90,  // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
+	91,  // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
+	92,  // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
+	93,  // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
+	94,  // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
+	95,  // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
+	82,  // 61: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
+	85,  // 62: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
+	13,  // 63: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,   // 64: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10,  // 65: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,   // 66: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12,  // 67: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11,  // 68: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	86,  // 69: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14,  // 70: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13,  // 71: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	19,  // 72: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18,  // 73: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	23,  // 74: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,   // 75: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,   // 76: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	33,  // 77: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	25,  // 78: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	0,   // 79: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	27,  // 80: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	25,  // 81: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	23,  // 82: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	29,  // 83: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	34,  // 84: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	36,  // 85: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	40,  // 86: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	96,  // 87: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
+	39,  // 88: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	36,  // 89: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	81,  // 90: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	44,  // 91: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	96,  // 92: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
+	58,  // 93: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	61,  // 94: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	63,  // 95: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,   // 96: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	65,  // 97: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,   // 98: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	77,  // 99: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	83,  // 100: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	84,  // 101: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	102, // [102:102] is the sub-list for method output_type
+	102, // [102:102] is the sub-list for method input_type
+	102, // [102:102] is the sub-list for extension type_name
+	102, // [102:102] is the sub-list for extension extendee
+	0,   // [0:102] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -8379,6 +8574,7 @@ func file_honua_gitops_v1_command_proto_init() {
 	if File_honua_gitops_v1_command_proto != nil {
 		return
 	}
+	file_honua_gitops_v1_capture_command_proto_init()
 	file_honua_gitops_v1_command_proto_msgTypes[2].OneofWrappers = []any{
 		(*Payload_ObservePoll)(nil),
 		(*Payload_UploadChunk)(nil),
@@ -8431,6 +8627,15 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_ObserveHead)(nil),
 		(*Payload_RecordPlanning)(nil),
 		(*Payload_ObserveOutages)(nil),
+		(*Payload_CreateCapture)(nil),
+		(*Payload_RecordRead)(nil),
+		(*Payload_RecompareCapture)(nil),
+		(*Payload_PublishCapture)(nil),
+		(*Payload_RecordCaptureImports)(nil),
+		(*Payload_RequestCapture)(nil),
+		(*Payload_ApproveCapture)(nil),
+		(*Payload_RejectCapture)(nil),
+		(*Payload_RollbackCapture)(nil),
 		(*Payload_ObserveRows)(nil),
 		(*Payload_RecordRemoval)(nil),
 	}

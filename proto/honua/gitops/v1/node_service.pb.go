@@ -1743,6 +1743,7 @@ type GetNodeStatusResponse struct {
 	NotReady bool `protobuf:"varint,41,opt,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
 	// By environment, why the node cannot load the active version: short_of_disk or short_of_memory.
 	Shortages     map[string]string `protobuf:"bytes,42,rep,name=shortages,proto3" json:"shortages,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Captures      []*ServedCapture  `protobuf:"bytes,60,rep,name=captures,proto3" json:"captures,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1952,6 +1953,83 @@ func (x *GetNodeStatusResponse) GetShortages() map[string]string {
 	return nil
 }
 
+func (x *GetNodeStatusResponse) GetCaptures() []*ServedCapture {
+	if x != nil {
+		return x.Captures
+	}
+	return nil
+}
+
+// ServedCapture is what a node knows of one captured table.
+type ServedCapture struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Table       string                 `protobuf:"bytes,2,opt,name=table,proto3" json:"table,omitempty"`
+	CaptureId   string                 `protobuf:"bytes,3,opt,name=capture_id,json=captureId,proto3" json:"capture_id,omitempty"`
+	// When this node last read the table as the leader, in Unix milliseconds; 0 if it never did.
+	LastReadMs    int64 `protobuf:"varint,4,opt,name=last_read_ms,json=lastReadMs,proto3" json:"last_read_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServedCapture) Reset() {
+	*x = ServedCapture{}
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServedCapture) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServedCapture) ProtoMessage() {}
+
+func (x *ServedCapture) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServedCapture.ProtoReflect.Descriptor instead.
+func (*ServedCapture) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ServedCapture) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *ServedCapture) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *ServedCapture) GetCaptureId() string {
+	if x != nil {
+		return x.CaptureId
+	}
+	return ""
+}
+
+func (x *ServedCapture) GetLastReadMs() int64 {
+	if x != nil {
+		return x.LastReadMs
+	}
+	return 0
+}
+
 // ChangeKeyringRequest asks for one step; none only lists.
 type ChangeKeyringRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1965,7 +2043,7 @@ type ChangeKeyringRequest struct {
 
 func (x *ChangeKeyringRequest) Reset() {
 	*x = ChangeKeyringRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2055,7 @@ func (x *ChangeKeyringRequest) String() string {
 func (*ChangeKeyringRequest) ProtoMessage() {}
 
 func (x *ChangeKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2068,7 @@ func (x *ChangeKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeKeyringRequest.ProtoReflect.Descriptor instead.
 func (*ChangeKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ChangeKeyringRequest) GetOperation() string {
@@ -2024,7 +2102,7 @@ type ChangeKeyringResponse struct {
 
 func (x *ChangeKeyringResponse) Reset() {
 	*x = ChangeKeyringResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2036,7 +2114,7 @@ func (x *ChangeKeyringResponse) String() string {
 func (*ChangeKeyringResponse) ProtoMessage() {}
 
 func (x *ChangeKeyringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2049,7 +2127,7 @@ func (x *ChangeKeyringResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeKeyringResponse.ProtoReflect.Descriptor instead.
 func (*ChangeKeyringResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ChangeKeyringResponse) GetPrimary() string {
@@ -2075,7 +2153,7 @@ type InspectDriftRequest struct {
 
 func (x *InspectDriftRequest) Reset() {
 	*x = InspectDriftRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2087,7 +2165,7 @@ func (x *InspectDriftRequest) String() string {
 func (*InspectDriftRequest) ProtoMessage() {}
 
 func (x *InspectDriftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2100,7 +2178,7 @@ func (x *InspectDriftRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectDriftRequest.ProtoReflect.Descriptor instead.
 func (*InspectDriftRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *InspectDriftRequest) GetEnvironment() string {
@@ -2127,7 +2205,7 @@ type InspectDriftResponse struct {
 
 func (x *InspectDriftResponse) Reset() {
 	*x = InspectDriftResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2217,7 @@ func (x *InspectDriftResponse) String() string {
 func (*InspectDriftResponse) ProtoMessage() {}
 
 func (x *InspectDriftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2230,7 @@ func (x *InspectDriftResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectDriftResponse.ProtoReflect.Descriptor instead.
 func (*InspectDriftResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *InspectDriftResponse) GetNodeId() string {
@@ -2213,7 +2291,7 @@ type GetStateHashRequest struct {
 
 func (x *GetStateHashRequest) Reset() {
 	*x = GetStateHashRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2225,7 +2303,7 @@ func (x *GetStateHashRequest) String() string {
 func (*GetStateHashRequest) ProtoMessage() {}
 
 func (x *GetStateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2238,7 +2316,7 @@ func (x *GetStateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateHashRequest.ProtoReflect.Descriptor instead.
 func (*GetStateHashRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetStateHashRequest) GetIndex() uint64 {
@@ -2286,7 +2364,7 @@ type GetStateHashResponse struct {
 
 func (x *GetStateHashResponse) Reset() {
 	*x = GetStateHashResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2298,7 +2376,7 @@ func (x *GetStateHashResponse) String() string {
 func (*GetStateHashResponse) ProtoMessage() {}
 
 func (x *GetStateHashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2311,7 +2389,7 @@ func (x *GetStateHashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateHashResponse.ProtoReflect.Descriptor instead.
 func (*GetStateHashResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetStateHashResponse) GetHash() []byte {
@@ -2460,7 +2538,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
 	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\x12:\n" +
-	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xd3\t\n" +
+	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\x8f\n" +
+	"\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -2491,7 +2570,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\vlayer_files\x18( \x03(\v26.honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntryR\n" +
 	"layerFiles\x12\x1b\n" +
 	"\tnot_ready\x18) \x01(\bR\bnotReady\x12S\n" +
-	"\tshortages\x18* \x03(\v25.honua.gitops.v1.GetNodeStatusResponse.ShortagesEntryR\tshortages\x1a>\n" +
+	"\tshortages\x18* \x03(\v25.honua.gitops.v1.GetNodeStatusResponse.ShortagesEntryR\tshortages\x12:\n" +
+	"\bcaptures\x18< \x03(\v2\x1e.honua.gitops.v1.ServedCaptureR\bcaptures\x1a>\n" +
 	"\x10OwnSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
@@ -2500,7 +2580,14 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
 	"\x0eShortagesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"h\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x88\x01\n" +
+	"\rServedCapture\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
+	"\x05table\x18\x02 \x01(\tR\x05table\x12\x1d\n" +
+	"\n" +
+	"capture_id\x18\x03 \x01(\tR\tcaptureId\x12 \n" +
+	"\flast_read_ms\x18\x04 \x01(\x03R\n" +
+	"lastReadMs\"h\n" +
 	"\x14ChangeKeyringRequest\x12\x1c\n" +
 	"\toperation\x18\x01 \x01(\tR\toperation\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12 \n" +
@@ -2558,7 +2645,7 @@ func file_honua_gitops_v1_node_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_node_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*JoinRequest)(nil),           // 0: honua.gitops.v1.JoinRequest
 	(*JoinResponse)(nil),          // 1: honua.gitops.v1.JoinResponse
@@ -2584,21 +2671,22 @@ var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*GetNodeStatusRequest)(nil),  // 21: honua.gitops.v1.GetNodeStatusRequest
 	(*ServedContent)(nil),         // 22: honua.gitops.v1.ServedContent
 	(*GetNodeStatusResponse)(nil), // 23: honua.gitops.v1.GetNodeStatusResponse
-	(*ChangeKeyringRequest)(nil),  // 24: honua.gitops.v1.ChangeKeyringRequest
-	(*ChangeKeyringResponse)(nil), // 25: honua.gitops.v1.ChangeKeyringResponse
-	(*InspectDriftRequest)(nil),   // 26: honua.gitops.v1.InspectDriftRequest
-	(*InspectDriftResponse)(nil),  // 27: honua.gitops.v1.InspectDriftResponse
-	(*GetStateHashRequest)(nil),   // 28: honua.gitops.v1.GetStateHashRequest
-	(*GetStateHashResponse)(nil),  // 29: honua.gitops.v1.GetStateHashResponse
-	nil,                           // 30: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	nil,                           // 31: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	nil,                           // 32: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	nil,                           // 33: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	(*Caller)(nil),                // 34: honua.gitops.v1.Caller
-	(*ServingFaultValue)(nil),     // 35: honua.gitops.v1.ServingFaultValue
-	(*BackupStatus)(nil),          // 36: honua.gitops.v1.BackupStatus
-	(*DriftFinding)(nil),          // 37: honua.gitops.v1.DriftFinding
-	(*RowReport)(nil),             // 38: honua.gitops.v1.RowReport
+	(*ServedCapture)(nil),         // 24: honua.gitops.v1.ServedCapture
+	(*ChangeKeyringRequest)(nil),  // 25: honua.gitops.v1.ChangeKeyringRequest
+	(*ChangeKeyringResponse)(nil), // 26: honua.gitops.v1.ChangeKeyringResponse
+	(*InspectDriftRequest)(nil),   // 27: honua.gitops.v1.InspectDriftRequest
+	(*InspectDriftResponse)(nil),  // 28: honua.gitops.v1.InspectDriftResponse
+	(*GetStateHashRequest)(nil),   // 29: honua.gitops.v1.GetStateHashRequest
+	(*GetStateHashResponse)(nil),  // 30: honua.gitops.v1.GetStateHashResponse
+	nil,                           // 31: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	nil,                           // 32: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	nil,                           // 33: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	nil,                           // 34: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	(*Caller)(nil),                // 35: honua.gitops.v1.Caller
+	(*ServingFaultValue)(nil),     // 36: honua.gitops.v1.ServingFaultValue
+	(*BackupStatus)(nil),          // 37: honua.gitops.v1.BackupStatus
+	(*DriftFinding)(nil),          // 38: honua.gitops.v1.DriftFinding
+	(*RowReport)(nil),             // 39: honua.gitops.v1.RowReport
 }
 var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	3,  // 0: honua.gitops.v1.GetPeerStateRequest.caller:type_name -> honua.gitops.v1.PeerIdentity
@@ -2607,49 +2695,50 @@ var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	3,  // 3: honua.gitops.v1.RaftWelcome.from:type_name -> honua.gitops.v1.PeerIdentity
 	3,  // 4: honua.gitops.v1.GetPeerStateResponse.identity:type_name -> honua.gitops.v1.PeerIdentity
 	3,  // 5: honua.gitops.v1.GetPeerStateResponse.rival:type_name -> honua.gitops.v1.PeerIdentity
-	34, // 6: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
-	34, // 7: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
-	34, // 8: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
-	35, // 9: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	35, // 6: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
+	35, // 7: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
+	35, // 8: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
+	36, // 9: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
 	22, // 10: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
-	36, // 11: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
-	30, // 12: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	31, // 13: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	32, // 14: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	37, // 15: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
-	33, // 16: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	38, // 17: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	0,  // 18: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
-	2,  // 19: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
-	9,  // 20: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
-	11, // 21: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
-	13, // 22: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
-	15, // 23: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
-	7,  // 24: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
-	24, // 25: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
-	28, // 26: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
-	17, // 27: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
-	19, // 28: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
-	21, // 29: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
-	26, // 30: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
-	1,  // 31: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
-	6,  // 32: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
-	10, // 33: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
-	12, // 34: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
-	14, // 35: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
-	16, // 36: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
-	8,  // 37: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
-	25, // 38: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
-	29, // 39: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
-	18, // 40: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
-	20, // 41: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
-	23, // 42: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
-	27, // 43: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
-	31, // [31:44] is the sub-list for method output_type
-	18, // [18:31] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	37, // 11: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
+	31, // 12: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	32, // 13: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	33, // 14: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	24, // 15: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
+	38, // 16: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
+	34, // 17: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	39, // 18: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	0,  // 19: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
+	2,  // 20: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
+	9,  // 21: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
+	11, // 22: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
+	13, // 23: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
+	15, // 24: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
+	7,  // 25: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
+	25, // 26: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
+	29, // 27: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
+	17, // 28: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
+	19, // 29: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
+	21, // 30: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
+	27, // 31: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
+	1,  // 32: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
+	6,  // 33: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
+	10, // 34: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
+	12, // 35: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
+	14, // 36: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
+	16, // 37: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
+	8,  // 38: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
+	26, // 39: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
+	30, // 40: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
+	18, // 41: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
+	20, // 42: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
+	23, // 43: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
+	28, // 44: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
+	32, // [32:45] is the sub-list for method output_type
+	19, // [19:32] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_node_service_proto_init() }
@@ -2665,7 +2754,7 @@ func file_honua_gitops_v1_node_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_node_service_proto_rawDesc), len(file_honua_gitops_v1_node_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

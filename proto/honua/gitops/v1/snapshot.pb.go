@@ -63,9 +63,11 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_TRIAL        SnapshotKind = 31
 	SnapshotKind_SNAPSHOT_KIND_RESERVATION  SnapshotKind = 40
 	// Only in backups, and no part of the state.
-	SnapshotKind_SNAPSHOT_KIND_DATA_PART SnapshotKind = 126
-	SnapshotKind_SNAPSHOT_KIND_OUTAGE    SnapshotKind = 50
-	SnapshotKind_SNAPSHOT_KIND_TRAILER   SnapshotKind = 127
+	SnapshotKind_SNAPSHOT_KIND_DATA_PART      SnapshotKind = 126
+	SnapshotKind_SNAPSHOT_KIND_OUTAGE         SnapshotKind = 50
+	SnapshotKind_SNAPSHOT_KIND_CAPTURED_TABLE SnapshotKind = 70
+	SnapshotKind_SNAPSHOT_KIND_CAPTURE        SnapshotKind = 71
+	SnapshotKind_SNAPSHOT_KIND_TRAILER        SnapshotKind = 127
 )
 
 // Enum value maps for SnapshotKind.
@@ -98,37 +100,41 @@ var (
 		40:  "SNAPSHOT_KIND_RESERVATION",
 		126: "SNAPSHOT_KIND_DATA_PART",
 		50:  "SNAPSHOT_KIND_OUTAGE",
+		70:  "SNAPSHOT_KIND_CAPTURED_TABLE",
+		71:  "SNAPSHOT_KIND_CAPTURE",
 		127: "SNAPSHOT_KIND_TRAILER",
 	}
 	SnapshotKind_value = map[string]int32{
-		"SNAPSHOT_KIND_UNSPECIFIED":  0,
-		"SNAPSHOT_KIND_HEADER":       1,
-		"SNAPSHOT_KIND_META":         2,
-		"SNAPSHOT_KIND_ENVIRONMENT":  3,
-		"SNAPSHOT_KIND_DEPLOYMENT":   4,
-		"SNAPSHOT_KIND_ACTIVATION":   5,
-		"SNAPSHOT_KIND_BUNDLE":       6,
-		"SNAPSHOT_KIND_UPLOAD":       7,
-		"SNAPSHOT_KIND_NODE":         8,
-		"SNAPSHOT_KIND_HOLD":         9,
-		"SNAPSHOT_KIND_REQUEST":      10,
-		"SNAPSHOT_KIND_AUDIT":        11,
-		"SNAPSHOT_KIND_EVENT":        12,
-		"SNAPSHOT_KIND_DELIVERY":     13,
-		"SNAPSHOT_KIND_DATA_FILE":    14,
-		"SNAPSHOT_KIND_SESSION":      17,
-		"SNAPSHOT_KIND_TOKEN":        20,
-		"SNAPSHOT_KIND_RESTRICTIONS": 25,
-		"SNAPSHOT_KIND_LAYER_TIMES":  26,
-		"SNAPSHOT_KIND_ROLLBACK":     27,
-		"SNAPSHOT_KIND_LAYER_ROWS":   28,
-		"SNAPSHOT_KIND_REMOVED_NODE": 29,
-		"SNAPSHOT_KIND_MANIFEST":     30,
-		"SNAPSHOT_KIND_TRIAL":        31,
-		"SNAPSHOT_KIND_RESERVATION":  40,
-		"SNAPSHOT_KIND_DATA_PART":    126,
-		"SNAPSHOT_KIND_OUTAGE":       50,
-		"SNAPSHOT_KIND_TRAILER":      127,
+		"SNAPSHOT_KIND_UNSPECIFIED":    0,
+		"SNAPSHOT_KIND_HEADER":         1,
+		"SNAPSHOT_KIND_META":           2,
+		"SNAPSHOT_KIND_ENVIRONMENT":    3,
+		"SNAPSHOT_KIND_DEPLOYMENT":     4,
+		"SNAPSHOT_KIND_ACTIVATION":     5,
+		"SNAPSHOT_KIND_BUNDLE":         6,
+		"SNAPSHOT_KIND_UPLOAD":         7,
+		"SNAPSHOT_KIND_NODE":           8,
+		"SNAPSHOT_KIND_HOLD":           9,
+		"SNAPSHOT_KIND_REQUEST":        10,
+		"SNAPSHOT_KIND_AUDIT":          11,
+		"SNAPSHOT_KIND_EVENT":          12,
+		"SNAPSHOT_KIND_DELIVERY":       13,
+		"SNAPSHOT_KIND_DATA_FILE":      14,
+		"SNAPSHOT_KIND_SESSION":        17,
+		"SNAPSHOT_KIND_TOKEN":          20,
+		"SNAPSHOT_KIND_RESTRICTIONS":   25,
+		"SNAPSHOT_KIND_LAYER_TIMES":    26,
+		"SNAPSHOT_KIND_ROLLBACK":       27,
+		"SNAPSHOT_KIND_LAYER_ROWS":     28,
+		"SNAPSHOT_KIND_REMOVED_NODE":   29,
+		"SNAPSHOT_KIND_MANIFEST":       30,
+		"SNAPSHOT_KIND_TRIAL":          31,
+		"SNAPSHOT_KIND_RESERVATION":    40,
+		"SNAPSHOT_KIND_DATA_PART":      126,
+		"SNAPSHOT_KIND_OUTAGE":         50,
+		"SNAPSHOT_KIND_CAPTURED_TABLE": 70,
+		"SNAPSHOT_KIND_CAPTURE":        71,
+		"SNAPSHOT_KIND_TRAILER":        127,
 	}
 )
 
@@ -520,6 +526,7 @@ const (
 	RecordedEvent_RECORDED_EVENT_GIT_BACK        RecordedEvent = 18
 	RecordedEvent_RECORDED_EVENT_DATA_ALERT      RecordedEvent = 19
 	RecordedEvent_RECORDED_EVENT_DATA_CLEARED    RecordedEvent = 20
+	RecordedEvent_RECORDED_EVENT_CAPTURED        RecordedEvent = 21
 )
 
 // Enum value maps for RecordedEvent.
@@ -546,6 +553,7 @@ var (
 		18: "RECORDED_EVENT_GIT_BACK",
 		19: "RECORDED_EVENT_DATA_ALERT",
 		20: "RECORDED_EVENT_DATA_CLEARED",
+		21: "RECORDED_EVENT_CAPTURED",
 	}
 	RecordedEvent_value = map[string]int32{
 		"RECORDED_EVENT_UNSPECIFIED":     0,
@@ -569,6 +577,7 @@ var (
 		"RECORDED_EVENT_GIT_BACK":        18,
 		"RECORDED_EVENT_DATA_ALERT":      19,
 		"RECORDED_EVENT_DATA_CLEARED":    20,
+		"RECORDED_EVENT_CAPTURED":        21,
 	}
 )
 
@@ -597,6 +606,70 @@ func (x RecordedEvent) Number() protoreflect.EnumNumber {
 // Deprecated: Use RecordedEvent.Descriptor instead.
 func (RecordedEvent) EnumDescriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{7}
+}
+
+type RecordedCaptureState int32
+
+const (
+	RecordedCaptureState_RECORDED_CAPTURE_STATE_UNSPECIFIED       RecordedCaptureState = 0
+	RecordedCaptureState_RECORDED_CAPTURE_STATE_PENDING           RecordedCaptureState = 1
+	RecordedCaptureState_RECORDED_CAPTURE_STATE_AWAITING_APPROVAL RecordedCaptureState = 2
+	RecordedCaptureState_RECORDED_CAPTURE_STATE_PUBLISHED         RecordedCaptureState = 3
+	RecordedCaptureState_RECORDED_CAPTURE_STATE_REJECTED          RecordedCaptureState = 4
+	RecordedCaptureState_RECORDED_CAPTURE_STATE_SUPERSEDED        RecordedCaptureState = 5
+	RecordedCaptureState_RECORDED_CAPTURE_STATE_ROLLED_BACK       RecordedCaptureState = 6
+	RecordedCaptureState_RECORDED_CAPTURE_STATE_FAILED            RecordedCaptureState = 7
+)
+
+// Enum value maps for RecordedCaptureState.
+var (
+	RecordedCaptureState_name = map[int32]string{
+		0: "RECORDED_CAPTURE_STATE_UNSPECIFIED",
+		1: "RECORDED_CAPTURE_STATE_PENDING",
+		2: "RECORDED_CAPTURE_STATE_AWAITING_APPROVAL",
+		3: "RECORDED_CAPTURE_STATE_PUBLISHED",
+		4: "RECORDED_CAPTURE_STATE_REJECTED",
+		5: "RECORDED_CAPTURE_STATE_SUPERSEDED",
+		6: "RECORDED_CAPTURE_STATE_ROLLED_BACK",
+		7: "RECORDED_CAPTURE_STATE_FAILED",
+	}
+	RecordedCaptureState_value = map[string]int32{
+		"RECORDED_CAPTURE_STATE_UNSPECIFIED":       0,
+		"RECORDED_CAPTURE_STATE_PENDING":           1,
+		"RECORDED_CAPTURE_STATE_AWAITING_APPROVAL": 2,
+		"RECORDED_CAPTURE_STATE_PUBLISHED":         3,
+		"RECORDED_CAPTURE_STATE_REJECTED":          4,
+		"RECORDED_CAPTURE_STATE_SUPERSEDED":        5,
+		"RECORDED_CAPTURE_STATE_ROLLED_BACK":       6,
+		"RECORDED_CAPTURE_STATE_FAILED":            7,
+	}
+)
+
+func (x RecordedCaptureState) Enum() *RecordedCaptureState {
+	p := new(RecordedCaptureState)
+	*p = x
+	return p
+}
+
+func (x RecordedCaptureState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (RecordedCaptureState) Descriptor() protoreflect.EnumDescriptor {
+	return file_honua_gitops_v1_snapshot_proto_enumTypes[8].Descriptor()
+}
+
+func (RecordedCaptureState) Type() protoreflect.EnumType {
+	return &file_honua_gitops_v1_snapshot_proto_enumTypes[8]
+}
+
+func (x RecordedCaptureState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use RecordedCaptureState.Descriptor instead.
+func (RecordedCaptureState) EnumDescriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{8}
 }
 
 // RecordedRole orders roles.
@@ -639,11 +712,11 @@ func (x RecordedRole) String() string {
 }
 
 func (RecordedRole) Descriptor() protoreflect.EnumDescriptor {
-	return file_honua_gitops_v1_snapshot_proto_enumTypes[8].Descriptor()
+	return file_honua_gitops_v1_snapshot_proto_enumTypes[9].Descriptor()
 }
 
 func (RecordedRole) Type() protoreflect.EnumType {
-	return &file_honua_gitops_v1_snapshot_proto_enumTypes[8]
+	return &file_honua_gitops_v1_snapshot_proto_enumTypes[9]
 }
 
 func (x RecordedRole) Number() protoreflect.EnumNumber {
@@ -652,7 +725,7 @@ func (x RecordedRole) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RecordedRole.Descriptor instead.
 func (RecordedRole) EnumDescriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{8}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{9}
 }
 
 // SnapshotHeader says whose state it is and how new.
@@ -5723,6 +5796,7 @@ type EventRecord struct {
 	NodeId         string                 `protobuf:"bytes,21,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	Reexposed      string                 `protobuf:"bytes,22,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
 	Layers         string                 `protobuf:"bytes,30,opt,name=layers,proto3" json:"layers,omitempty"`
+	CaptureId      string                 `protobuf:"bytes,31,opt,name=capture_id,json=captureId,proto3" json:"capture_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -5918,6 +5992,633 @@ func (x *EventRecord) GetLayers() string {
 	return ""
 }
 
+func (x *EventRecord) GetCaptureId() string {
+	if x != nil {
+		return x.CaptureId
+	}
+	return ""
+}
+
+// CapturedTableRecord is a table of which an environment serves captures.
+type CapturedTableRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Sequence      uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Use           *TableUseRecord        `protobuf:"bytes,4,opt,name=use,proto3" json:"use,omitempty"`
+	Previous      *TableUseRecord        `protobuf:"bytes,5,opt,name=previous,proto3" json:"previous,omitempty"`
+	Waiting       string                 `protobuf:"bytes,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	AfterRollback bool                   `protobuf:"varint,7,opt,name=after_rollback,json=afterRollback,proto3" json:"after_rollback,omitempty"`
+	Requested     uint64                 `protobuf:"varint,8,opt,name=requested,proto3" json:"requested,omitempty"`
+	Requesters    []string               `protobuf:"bytes,9,rep,name=requesters,proto3" json:"requesters,omitempty"`
+	Answered      uint64                 `protobuf:"varint,10,opt,name=answered,proto3" json:"answered,omitempty"`
+	Answer        string                 `protobuf:"bytes,11,opt,name=answer,proto3" json:"answer,omitempty"`
+	AnswerError   string                 `protobuf:"bytes,12,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
+	Failure       string                 `protobuf:"bytes,13,opt,name=failure,proto3" json:"failure,omitempty"`
+	FailedSince   int64                  `protobuf:"varint,14,opt,name=failed_since,json=failedSince,proto3" json:"failed_since,omitempty"`
+	ReadAt        int64                  `protobuf:"varint,15,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
+	Failed        string                 `protobuf:"bytes,16,opt,name=failed,proto3" json:"failed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CapturedTableRecord) Reset() {
+	*x = CapturedTableRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CapturedTableRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CapturedTableRecord) ProtoMessage() {}
+
+func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CapturedTableRecord.ProtoReflect.Descriptor instead.
+func (*CapturedTableRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *CapturedTableRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *CapturedTableRecord) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CapturedTableRecord) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *CapturedTableRecord) GetUse() *TableUseRecord {
+	if x != nil {
+		return x.Use
+	}
+	return nil
+}
+
+func (x *CapturedTableRecord) GetPrevious() *TableUseRecord {
+	if x != nil {
+		return x.Previous
+	}
+	return nil
+}
+
+func (x *CapturedTableRecord) GetWaiting() string {
+	if x != nil {
+		return x.Waiting
+	}
+	return ""
+}
+
+func (x *CapturedTableRecord) GetAfterRollback() bool {
+	if x != nil {
+		return x.AfterRollback
+	}
+	return false
+}
+
+func (x *CapturedTableRecord) GetRequested() uint64 {
+	if x != nil {
+		return x.Requested
+	}
+	return 0
+}
+
+func (x *CapturedTableRecord) GetRequesters() []string {
+	if x != nil {
+		return x.Requesters
+	}
+	return nil
+}
+
+func (x *CapturedTableRecord) GetAnswered() uint64 {
+	if x != nil {
+		return x.Answered
+	}
+	return 0
+}
+
+func (x *CapturedTableRecord) GetAnswer() string {
+	if x != nil {
+		return x.Answer
+	}
+	return ""
+}
+
+func (x *CapturedTableRecord) GetAnswerError() string {
+	if x != nil {
+		return x.AnswerError
+	}
+	return ""
+}
+
+func (x *CapturedTableRecord) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *CapturedTableRecord) GetFailedSince() int64 {
+	if x != nil {
+		return x.FailedSince
+	}
+	return 0
+}
+
+func (x *CapturedTableRecord) GetReadAt() int64 {
+	if x != nil {
+		return x.ReadAt
+	}
+	return 0
+}
+
+func (x *CapturedTableRecord) GetFailed() string {
+	if x != nil {
+		return x.Failed
+	}
+	return ""
+}
+
+// TableUseRecord says how a version reads a captured table.
+type TableUseRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	CaptureId     string                 `protobuf:"bytes,1,opt,name=capture_id,json=captureId,proto3" json:"capture_id,omitempty"`
+	Every         int64                  `protobuf:"varint,2,opt,name=every,proto3" json:"every,omitempty"`
+	ApproveAlways bool                   `protobuf:"varint,3,opt,name=approve_always,json=approveAlways,proto3" json:"approve_always,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableUseRecord) Reset() {
+	*x = TableUseRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableUseRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableUseRecord) ProtoMessage() {}
+
+func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableUseRecord.ProtoReflect.Descriptor instead.
+func (*TableUseRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *TableUseRecord) GetCaptureId() string {
+	if x != nil {
+		return x.CaptureId
+	}
+	return ""
+}
+
+func (x *TableUseRecord) GetEvery() int64 {
+	if x != nil {
+		return x.Every
+	}
+	return 0
+}
+
+func (x *TableUseRecord) GetApproveAlways() bool {
+	if x != nil {
+		return x.ApproveAlways
+	}
+	return false
+}
+
+// CaptureRecord is one copy of a table's rows.
+type CaptureRecord struct {
+	state           protoimpl.MessageState   `protogen:"open.v1"`
+	Id              string                   `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Environment     string                   `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	Table           string                   `protobuf:"bytes,3,opt,name=table,proto3" json:"table,omitempty"`
+	Ordinal         uint64                   `protobuf:"varint,4,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
+	State           RecordedCaptureState     `protobuf:"varint,5,opt,name=state,proto3,enum=honua.gitops.v1.RecordedCaptureState" json:"state,omitempty"`
+	Sha256          string                   `protobuf:"bytes,6,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Size            int64                    `protobuf:"varint,7,opt,name=size,proto3" json:"size,omitempty"`
+	Rows            uint64                   `protobuf:"varint,8,opt,name=rows,proto3" json:"rows,omitempty"`
+	Scope           []byte                   `protobuf:"bytes,9,opt,name=scope,proto3" json:"scope,omitempty"`
+	Retained        bool                     `protobuf:"varint,10,opt,name=retained,proto3" json:"retained,omitempty"`
+	Serves          bool                     `protobuf:"varint,11,opt,name=serves,proto3" json:"serves,omitempty"`
+	Taken           int64                    `protobuf:"varint,12,opt,name=taken,proto3" json:"taken,omitempty"`
+	Created         int64                    `protobuf:"varint,13,opt,name=created,proto3" json:"created,omitempty"`
+	PublishedAt     int64                    `protobuf:"varint,14,opt,name=published_at,json=publishedAt,proto3" json:"published_at,omitempty"`
+	ChangedAt       int64                    `protobuf:"varint,15,opt,name=changed_at,json=changedAt,proto3" json:"changed_at,omitempty"`
+	DeploymentId    string                   `protobuf:"bytes,16,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	RollbackTo      string                   `protobuf:"bytes,17,opt,name=rollback_to,json=rollbackTo,proto3" json:"rollback_to,omitempty"`
+	Requesters      []string                 `protobuf:"bytes,18,rep,name=requesters,proto3" json:"requesters,omitempty"`
+	Comparison      *CaptureComparisonRecord `protobuf:"bytes,19,opt,name=comparison,proto3" json:"comparison,omitempty"`
+	Base            string                   `protobuf:"bytes,20,opt,name=base,proto3" json:"base,omitempty"`
+	PolicyDigest    string                   `protobuf:"bytes,21,opt,name=policy_digest,json=policyDigest,proto3" json:"policy_digest,omitempty"`
+	Revision        uint32                   `protobuf:"varint,22,opt,name=revision,proto3" json:"revision,omitempty"`
+	ApprovalReasons []string                 `protobuf:"bytes,23,rep,name=approval_reasons,json=approvalReasons,proto3" json:"approval_reasons,omitempty"`
+	Required        uint32                   `protobuf:"varint,24,opt,name=required,proto3" json:"required,omitempty"`
+	Approvals       []*ApprovalRecord        `protobuf:"bytes,25,rep,name=approvals,proto3" json:"approvals,omitempty"`
+	Overridden      bool                     `protobuf:"varint,26,opt,name=overridden,proto3" json:"overridden,omitempty"`
+	Imports         []string                 `protobuf:"bytes,27,rep,name=imports,proto3" json:"imports,omitempty"`
+	Message         string                   `protobuf:"bytes,28,opt,name=message,proto3" json:"message,omitempty"`
+	HeldSince       int64                    `protobuf:"varint,29,opt,name=held_since,json=heldSince,proto3" json:"held_since,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *CaptureRecord) Reset() {
+	*x = CaptureRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CaptureRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CaptureRecord) ProtoMessage() {}
+
+func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CaptureRecord.ProtoReflect.Descriptor instead.
+func (*CaptureRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *CaptureRecord) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetOrdinal() uint64 {
+	if x != nil {
+		return x.Ordinal
+	}
+	return 0
+}
+
+func (x *CaptureRecord) GetState() RecordedCaptureState {
+	if x != nil {
+		return x.State
+	}
+	return RecordedCaptureState_RECORDED_CAPTURE_STATE_UNSPECIFIED
+}
+
+func (x *CaptureRecord) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *CaptureRecord) GetRows() uint64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *CaptureRecord) GetScope() []byte {
+	if x != nil {
+		return x.Scope
+	}
+	return nil
+}
+
+func (x *CaptureRecord) GetRetained() bool {
+	if x != nil {
+		return x.Retained
+	}
+	return false
+}
+
+func (x *CaptureRecord) GetServes() bool {
+	if x != nil {
+		return x.Serves
+	}
+	return false
+}
+
+func (x *CaptureRecord) GetTaken() int64 {
+	if x != nil {
+		return x.Taken
+	}
+	return 0
+}
+
+func (x *CaptureRecord) GetCreated() int64 {
+	if x != nil {
+		return x.Created
+	}
+	return 0
+}
+
+func (x *CaptureRecord) GetPublishedAt() int64 {
+	if x != nil {
+		return x.PublishedAt
+	}
+	return 0
+}
+
+func (x *CaptureRecord) GetChangedAt() int64 {
+	if x != nil {
+		return x.ChangedAt
+	}
+	return 0
+}
+
+func (x *CaptureRecord) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetRollbackTo() string {
+	if x != nil {
+		return x.RollbackTo
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetRequesters() []string {
+	if x != nil {
+		return x.Requesters
+	}
+	return nil
+}
+
+func (x *CaptureRecord) GetComparison() *CaptureComparisonRecord {
+	if x != nil {
+		return x.Comparison
+	}
+	return nil
+}
+
+func (x *CaptureRecord) GetBase() string {
+	if x != nil {
+		return x.Base
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetPolicyDigest() string {
+	if x != nil {
+		return x.PolicyDigest
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetRevision() uint32 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *CaptureRecord) GetApprovalReasons() []string {
+	if x != nil {
+		return x.ApprovalReasons
+	}
+	return nil
+}
+
+func (x *CaptureRecord) GetRequired() uint32 {
+	if x != nil {
+		return x.Required
+	}
+	return 0
+}
+
+func (x *CaptureRecord) GetApprovals() []*ApprovalRecord {
+	if x != nil {
+		return x.Approvals
+	}
+	return nil
+}
+
+func (x *CaptureRecord) GetOverridden() bool {
+	if x != nil {
+		return x.Overridden
+	}
+	return false
+}
+
+func (x *CaptureRecord) GetImports() []string {
+	if x != nil {
+		return x.Imports
+	}
+	return nil
+}
+
+func (x *CaptureRecord) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *CaptureRecord) GetHeldSince() int64 {
+	if x != nil {
+		return x.HeldSince
+	}
+	return 0
+}
+
+// CaptureComparisonRecord is the leader's verdict on a capture.
+type CaptureComparisonRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Risk          RecordedRisk           `protobuf:"varint,1,opt,name=risk,proto3,enum=honua.gitops.v1.RecordedRisk" json:"risk,omitempty"`
+	Plan          []byte                 `protobuf:"bytes,2,opt,name=plan,proto3" json:"plan,omitempty"`
+	Signs         []string               `protobuf:"bytes,3,rep,name=signs,proto3" json:"signs,omitempty"`
+	Risks         []string               `protobuf:"bytes,4,rep,name=risks,proto3" json:"risks,omitempty"`
+	Summary       string                 `protobuf:"bytes,5,opt,name=summary,proto3" json:"summary,omitempty"`
+	Definition    string                 `protobuf:"bytes,6,opt,name=definition,proto3" json:"definition,omitempty"`
+	Invisible     bool                   `protobuf:"varint,7,opt,name=invisible,proto3" json:"invisible,omitempty"`
+	Covered       bool                   `protobuf:"varint,8,opt,name=covered,proto3" json:"covered,omitempty"`
+	ApproveAlways bool                   `protobuf:"varint,9,opt,name=approve_always,json=approveAlways,proto3" json:"approve_always,omitempty"`
+	Problems      []string               `protobuf:"bytes,10,rep,name=problems,proto3" json:"problems,omitempty"`
+	Removed       uint64                 `protobuf:"varint,11,opt,name=removed,proto3" json:"removed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CaptureComparisonRecord) Reset() {
+	*x = CaptureComparisonRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CaptureComparisonRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CaptureComparisonRecord) ProtoMessage() {}
+
+func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CaptureComparisonRecord.ProtoReflect.Descriptor instead.
+func (*CaptureComparisonRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *CaptureComparisonRecord) GetRisk() RecordedRisk {
+	if x != nil {
+		return x.Risk
+	}
+	return RecordedRisk_RECORDED_RISK_UNSPECIFIED
+}
+
+func (x *CaptureComparisonRecord) GetPlan() []byte {
+	if x != nil {
+		return x.Plan
+	}
+	return nil
+}
+
+func (x *CaptureComparisonRecord) GetSigns() []string {
+	if x != nil {
+		return x.Signs
+	}
+	return nil
+}
+
+func (x *CaptureComparisonRecord) GetRisks() []string {
+	if x != nil {
+		return x.Risks
+	}
+	return nil
+}
+
+func (x *CaptureComparisonRecord) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *CaptureComparisonRecord) GetDefinition() string {
+	if x != nil {
+		return x.Definition
+	}
+	return ""
+}
+
+func (x *CaptureComparisonRecord) GetInvisible() bool {
+	if x != nil {
+		return x.Invisible
+	}
+	return false
+}
+
+func (x *CaptureComparisonRecord) GetCovered() bool {
+	if x != nil {
+		return x.Covered
+	}
+	return false
+}
+
+func (x *CaptureComparisonRecord) GetApproveAlways() bool {
+	if x != nil {
+		return x.ApproveAlways
+	}
+	return false
+}
+
+func (x *CaptureComparisonRecord) GetProblems() []string {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
+func (x *CaptureComparisonRecord) GetRemoved() uint64 {
+	if x != nil {
+		return x.Removed
+	}
+	return 0
+}
+
 // OutageRecord follows a node or the Git server from its loss until people know that it is back.
 type OutageRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5932,7 +6633,7 @@ type OutageRecord struct {
 
 func (x *OutageRecord) Reset() {
 	*x = OutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5944,7 +6645,7 @@ func (x *OutageRecord) String() string {
 func (*OutageRecord) ProtoMessage() {}
 
 func (x *OutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5957,7 +6658,7 @@ func (x *OutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutageRecord.ProtoReflect.Descriptor instead.
 func (*OutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *OutageRecord) GetSubject() string {
@@ -6013,7 +6714,7 @@ type DeliveryRecord struct {
 
 func (x *DeliveryRecord) Reset() {
 	*x = DeliveryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6025,7 +6726,7 @@ func (x *DeliveryRecord) String() string {
 func (*DeliveryRecord) ProtoMessage() {}
 
 func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6038,7 +6739,7 @@ func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRecord.ProtoReflect.Descriptor instead.
 func (*DeliveryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DeliveryRecord) GetTarget() string {
@@ -6163,7 +6864,7 @@ type ClaimRecord struct {
 
 func (x *ClaimRecord) Reset() {
 	*x = ClaimRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6175,7 +6876,7 @@ func (x *ClaimRecord) String() string {
 func (*ClaimRecord) ProtoMessage() {}
 
 func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6188,7 +6889,7 @@ func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRecord.ProtoReflect.Descriptor instead.
 func (*ClaimRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ClaimRecord) GetFirst() uint64 {
@@ -6215,7 +6916,7 @@ type SetAsideRecord struct {
 
 func (x *SetAsideRecord) Reset() {
 	*x = SetAsideRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6227,7 +6928,7 @@ func (x *SetAsideRecord) String() string {
 func (*SetAsideRecord) ProtoMessage() {}
 
 func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6240,7 +6941,7 @@ func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideRecord.ProtoReflect.Descriptor instead.
 func (*SetAsideRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SetAsideRecord) GetEvent() *EventRecord {
@@ -6267,7 +6968,7 @@ type PostedRecord struct {
 
 func (x *PostedRecord) Reset() {
 	*x = PostedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6279,7 +6980,7 @@ func (x *PostedRecord) String() string {
 func (*PostedRecord) ProtoMessage() {}
 
 func (x *PostedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6292,7 +6993,7 @@ func (x *PostedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostedRecord.ProtoReflect.Descriptor instead.
 func (*PostedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *PostedRecord) GetDeploymentId() string {
@@ -6321,7 +7022,7 @@ type SessionRecord struct {
 
 func (x *SessionRecord) Reset() {
 	*x = SessionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6333,7 +7034,7 @@ func (x *SessionRecord) String() string {
 func (*SessionRecord) ProtoMessage() {}
 
 func (x *SessionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6346,7 +7047,7 @@ func (x *SessionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRecord.ProtoReflect.Descriptor instead.
 func (*SessionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SessionRecord) GetId() string {
@@ -6387,7 +7088,7 @@ type TokenRecord struct {
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6399,7 +7100,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6412,7 +7113,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *TokenRecord) GetId() string {
@@ -6488,7 +7189,7 @@ type GrantRecord struct {
 
 func (x *GrantRecord) Reset() {
 	*x = GrantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6500,7 +7201,7 @@ func (x *GrantRecord) String() string {
 func (*GrantRecord) ProtoMessage() {}
 
 func (x *GrantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6513,7 +7214,7 @@ func (x *GrantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRecord.ProtoReflect.Descriptor instead.
 func (*GrantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *GrantRecord) GetEnvironment() string {
@@ -6541,7 +7242,7 @@ type RestrictionsRecord struct {
 
 func (x *RestrictionsRecord) Reset() {
 	*x = RestrictionsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6553,7 +7254,7 @@ func (x *RestrictionsRecord) String() string {
 func (*RestrictionsRecord) ProtoMessage() {}
 
 func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6566,7 +7267,7 @@ func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
 func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RestrictionsRecord) GetEnvironment() string {
@@ -6594,7 +7295,7 @@ type LayerTimesRecord struct {
 
 func (x *LayerTimesRecord) Reset() {
 	*x = LayerTimesRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6606,7 +7307,7 @@ func (x *LayerTimesRecord) String() string {
 func (*LayerTimesRecord) ProtoMessage() {}
 
 func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6619,7 +7320,7 @@ func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimesRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimesRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *LayerTimesRecord) GetEnvironment() string {
@@ -6646,7 +7347,7 @@ type LayerTimeRecord struct {
 
 func (x *LayerTimeRecord) Reset() {
 	*x = LayerTimeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6658,7 +7359,7 @@ func (x *LayerTimeRecord) String() string {
 func (*LayerTimeRecord) ProtoMessage() {}
 
 func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6671,7 +7372,7 @@ func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimeRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *LayerTimeRecord) GetFingerprint() uint64 {
@@ -6700,7 +7401,7 @@ type DataCopyRecord struct {
 
 func (x *DataCopyRecord) Reset() {
 	*x = DataCopyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6712,7 +7413,7 @@ func (x *DataCopyRecord) String() string {
 func (*DataCopyRecord) ProtoMessage() {}
 
 func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6725,7 +7426,7 @@ func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
 func (*DataCopyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DataCopyRecord) GetNodeId() string {
@@ -6765,7 +7466,7 @@ type ReservationRecord struct {
 
 func (x *ReservationRecord) Reset() {
 	*x = ReservationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6777,7 +7478,7 @@ func (x *ReservationRecord) String() string {
 func (*ReservationRecord) ProtoMessage() {}
 
 func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6790,7 +7491,7 @@ func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
 func (*ReservationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ReservationRecord) GetEnvironment() string {
@@ -6854,7 +7555,7 @@ type DataReferenceRecord struct {
 
 func (x *DataReferenceRecord) Reset() {
 	*x = DataReferenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6866,7 +7567,7 @@ func (x *DataReferenceRecord) String() string {
 func (*DataReferenceRecord) ProtoMessage() {}
 
 func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6879,7 +7580,7 @@ func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
 func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *DataReferenceRecord) GetSha256() string {
@@ -6918,7 +7619,7 @@ type ProgressRecord struct {
 
 func (x *ProgressRecord) Reset() {
 	*x = ProgressRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6930,7 +7631,7 @@ func (x *ProgressRecord) String() string {
 func (*ProgressRecord) ProtoMessage() {}
 
 func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6943,7 +7644,7 @@ func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
 func (*ProgressRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ProgressRecord) GetNodeId() string {
@@ -7002,7 +7703,7 @@ type BackupDataPart struct {
 
 func (x *BackupDataPart) Reset() {
 	*x = BackupDataPart{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7014,7 +7715,7 @@ func (x *BackupDataPart) String() string {
 func (*BackupDataPart) ProtoMessage() {}
 
 func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7027,7 +7728,7 @@ func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
 func (*BackupDataPart) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *BackupDataPart) GetSha256() string {
@@ -7066,7 +7767,7 @@ type ServingFaultRecord struct {
 
 func (x *ServingFaultRecord) Reset() {
 	*x = ServingFaultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7078,7 +7779,7 @@ func (x *ServingFaultRecord) String() string {
 func (*ServingFaultRecord) ProtoMessage() {}
 
 func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7091,7 +7792,7 @@ func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultRecord.ProtoReflect.Descriptor instead.
 func (*ServingFaultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ServingFaultRecord) GetEnvironment() string {
@@ -7151,7 +7852,7 @@ type LayerOutageRecord struct {
 
 func (x *LayerOutageRecord) Reset() {
 	*x = LayerOutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7163,7 +7864,7 @@ func (x *LayerOutageRecord) String() string {
 func (*LayerOutageRecord) ProtoMessage() {}
 
 func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7176,7 +7877,7 @@ func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerOutageRecord.ProtoReflect.Descriptor instead.
 func (*LayerOutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *LayerOutageRecord) GetLayer() string {
@@ -7239,7 +7940,7 @@ type LayerRowsRecord struct {
 
 func (x *LayerRowsRecord) Reset() {
 	*x = LayerRowsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7251,7 +7952,7 @@ func (x *LayerRowsRecord) String() string {
 func (*LayerRowsRecord) ProtoMessage() {}
 
 func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7264,7 +7965,7 @@ func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsRecord.ProtoReflect.Descriptor instead.
 func (*LayerRowsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *LayerRowsRecord) GetEnvironment() string {
@@ -7342,7 +8043,7 @@ type RowFindingRecord struct {
 
 func (x *RowFindingRecord) Reset() {
 	*x = RowFindingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7354,7 +8055,7 @@ func (x *RowFindingRecord) String() string {
 func (*RowFindingRecord) ProtoMessage() {}
 
 func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7367,7 +8068,7 @@ func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingRecord.ProtoReflect.Descriptor instead.
 func (*RowFindingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RowFindingRecord) GetCode() string {
@@ -7402,7 +8103,7 @@ type RemovedNodeRecord struct {
 
 func (x *RemovedNodeRecord) Reset() {
 	*x = RemovedNodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7414,7 +8115,7 @@ func (x *RemovedNodeRecord) String() string {
 func (*RemovedNodeRecord) ProtoMessage() {}
 
 func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7427,7 +8128,7 @@ func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNodeRecord.ProtoReflect.Descriptor instead.
 func (*RemovedNodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RemovedNodeRecord) GetId() string {
@@ -7973,7 +8674,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06detail\x18\v \x01(\tR\x06detail\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\f \x01(\tR\trequestId\x12\x12\n" +
-	"\x04hash\x18\r \x01(\fR\x04hash\"\xb3\x05\n" +
+	"\x04hash\x18\r \x01(\fR\x04hash\"\xd2\x05\n" +
 	"\vEventRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x122\n" +
@@ -8001,7 +8702,89 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"askedAgain\x12\x17\n" +
 	"\anode_id\x18\x15 \x01(\tR\x06nodeId\x12\x1c\n" +
 	"\treexposed\x18\x16 \x01(\tR\treexposed\x12\x16\n" +
-	"\x06layers\x18\x1e \x01(\tR\x06layers\"n\n" +
+	"\x06layers\x18\x1e \x01(\tR\x06layers\x12\x1d\n" +
+	"\n" +
+	"capture_id\x18\x1f \x01(\tR\tcaptureId\"\x9b\x04\n" +
+	"\x13CapturedTableRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
+	"\bsequence\x18\x03 \x01(\x04R\bsequence\x121\n" +
+	"\x03use\x18\x04 \x01(\v2\x1f.honua.gitops.v1.TableUseRecordR\x03use\x12;\n" +
+	"\bprevious\x18\x05 \x01(\v2\x1f.honua.gitops.v1.TableUseRecordR\bprevious\x12\x18\n" +
+	"\awaiting\x18\x06 \x01(\tR\awaiting\x12%\n" +
+	"\x0eafter_rollback\x18\a \x01(\bR\rafterRollback\x12\x1c\n" +
+	"\trequested\x18\b \x01(\x04R\trequested\x12\x1e\n" +
+	"\n" +
+	"requesters\x18\t \x03(\tR\n" +
+	"requesters\x12\x1a\n" +
+	"\banswered\x18\n" +
+	" \x01(\x04R\banswered\x12\x16\n" +
+	"\x06answer\x18\v \x01(\tR\x06answer\x12!\n" +
+	"\fanswer_error\x18\f \x01(\tR\vanswerError\x12\x18\n" +
+	"\afailure\x18\r \x01(\tR\afailure\x12!\n" +
+	"\ffailed_since\x18\x0e \x01(\x03R\vfailedSince\x12\x17\n" +
+	"\aread_at\x18\x0f \x01(\x03R\x06readAt\x12\x16\n" +
+	"\x06failed\x18\x10 \x01(\tR\x06failed\"l\n" +
+	"\x0eTableUseRecord\x12\x1d\n" +
+	"\n" +
+	"capture_id\x18\x01 \x01(\tR\tcaptureId\x12\x14\n" +
+	"\x05every\x18\x02 \x01(\x03R\x05every\x12%\n" +
+	"\x0eapprove_always\x18\x03 \x01(\bR\rapproveAlways\"\xa8\a\n" +
+	"\rCaptureRecord\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
+	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x14\n" +
+	"\x05table\x18\x03 \x01(\tR\x05table\x12\x18\n" +
+	"\aordinal\x18\x04 \x01(\x04R\aordinal\x12;\n" +
+	"\x05state\x18\x05 \x01(\x0e2%.honua.gitops.v1.RecordedCaptureStateR\x05state\x12\x16\n" +
+	"\x06sha256\x18\x06 \x01(\tR\x06sha256\x12\x12\n" +
+	"\x04size\x18\a \x01(\x03R\x04size\x12\x12\n" +
+	"\x04rows\x18\b \x01(\x04R\x04rows\x12\x14\n" +
+	"\x05scope\x18\t \x01(\fR\x05scope\x12\x1a\n" +
+	"\bretained\x18\n" +
+	" \x01(\bR\bretained\x12\x16\n" +
+	"\x06serves\x18\v \x01(\bR\x06serves\x12\x14\n" +
+	"\x05taken\x18\f \x01(\x03R\x05taken\x12\x18\n" +
+	"\acreated\x18\r \x01(\x03R\acreated\x12!\n" +
+	"\fpublished_at\x18\x0e \x01(\x03R\vpublishedAt\x12\x1d\n" +
+	"\n" +
+	"changed_at\x18\x0f \x01(\x03R\tchangedAt\x12#\n" +
+	"\rdeployment_id\x18\x10 \x01(\tR\fdeploymentId\x12\x1f\n" +
+	"\vrollback_to\x18\x11 \x01(\tR\n" +
+	"rollbackTo\x12\x1e\n" +
+	"\n" +
+	"requesters\x18\x12 \x03(\tR\n" +
+	"requesters\x12H\n" +
+	"\n" +
+	"comparison\x18\x13 \x01(\v2(.honua.gitops.v1.CaptureComparisonRecordR\n" +
+	"comparison\x12\x12\n" +
+	"\x04base\x18\x14 \x01(\tR\x04base\x12#\n" +
+	"\rpolicy_digest\x18\x15 \x01(\tR\fpolicyDigest\x12\x1a\n" +
+	"\brevision\x18\x16 \x01(\rR\brevision\x12)\n" +
+	"\x10approval_reasons\x18\x17 \x03(\tR\x0fapprovalReasons\x12\x1a\n" +
+	"\brequired\x18\x18 \x01(\rR\brequired\x12=\n" +
+	"\tapprovals\x18\x19 \x03(\v2\x1f.honua.gitops.v1.ApprovalRecordR\tapprovals\x12\x1e\n" +
+	"\n" +
+	"overridden\x18\x1a \x01(\bR\n" +
+	"overridden\x12\x18\n" +
+	"\aimports\x18\x1b \x03(\tR\aimports\x12\x18\n" +
+	"\amessage\x18\x1c \x01(\tR\amessage\x12\x1d\n" +
+	"\n" +
+	"held_since\x18\x1d \x01(\x03R\theldSince\"\xdb\x02\n" +
+	"\x17CaptureComparisonRecord\x121\n" +
+	"\x04risk\x18\x01 \x01(\x0e2\x1d.honua.gitops.v1.RecordedRiskR\x04risk\x12\x12\n" +
+	"\x04plan\x18\x02 \x01(\fR\x04plan\x12\x14\n" +
+	"\x05signs\x18\x03 \x03(\tR\x05signs\x12\x14\n" +
+	"\x05risks\x18\x04 \x03(\tR\x05risks\x12\x18\n" +
+	"\asummary\x18\x05 \x01(\tR\asummary\x12\x1e\n" +
+	"\n" +
+	"definition\x18\x06 \x01(\tR\n" +
+	"definition\x12\x1c\n" +
+	"\tinvisible\x18\a \x01(\bR\tinvisible\x12\x18\n" +
+	"\acovered\x18\b \x01(\bR\acovered\x12%\n" +
+	"\x0eapprove_always\x18\t \x01(\bR\rapproveAlways\x12\x1a\n" +
+	"\bproblems\x18\n" +
+	" \x03(\tR\bproblems\x12\x18\n" +
+	"\aremoved\x18\v \x01(\x04R\aremoved\"n\n" +
 	"\fOutageRecord\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\x12\n" +
 	"\x04down\x18\x02 \x01(\bR\x04down\x12\x14\n" +
@@ -8120,7 +8903,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\"9\n" +
 	"\x11RemovedNodeRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index*\x97\x06\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index*\xd4\x06\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -8149,7 +8932,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x13SNAPSHOT_KIND_TRIAL\x10\x1f\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_RESERVATION\x10(\x12\x1b\n" +
 	"\x17SNAPSHOT_KIND_DATA_PART\x10~\x12\x18\n" +
-	"\x14SNAPSHOT_KIND_OUTAGE\x102\x12\x19\n" +
+	"\x14SNAPSHOT_KIND_OUTAGE\x102\x12 \n" +
+	"\x1cSNAPSHOT_KIND_CAPTURED_TABLE\x10F\x12\x19\n" +
+	"\x15SNAPSHOT_KIND_CAPTURE\x10G\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_TRAILER\x10\x7f*\x86\x02\n" +
 	"\rRecordedState\x12\x1e\n" +
 	"\x1aRECORDED_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
@@ -8186,7 +8971,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eRecordedAnswer\x12\x1f\n" +
 	"\x1bRECORDED_ANSWER_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13RECORDED_ANSWER_YES\x10\x01\x12\x16\n" +
-	"\x12RECORDED_ANSWER_NO\x10\x02*\x82\x05\n" +
+	"\x12RECORDED_ANSWER_NO\x10\x02*\x9f\x05\n" +
 	"\rRecordedEvent\x12\x1e\n" +
 	"\x1aRECORDED_EVENT_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17RECORDED_EVENT_APPROVAL\x10\x01\x12\x1b\n" +
@@ -8209,7 +8994,17 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x1eRECORDED_EVENT_GIT_UNREACHABLE\x10\x11\x12\x1b\n" +
 	"\x17RECORDED_EVENT_GIT_BACK\x10\x12\x12\x1d\n" +
 	"\x19RECORDED_EVENT_DATA_ALERT\x10\x13\x12\x1f\n" +
-	"\x1bRECORDED_EVENT_DATA_CLEARED\x10\x14*\x98\x01\n" +
+	"\x1bRECORDED_EVENT_DATA_CLEARED\x10\x14\x12\x1b\n" +
+	"\x17RECORDED_EVENT_CAPTURED\x10\x15*\xcd\x02\n" +
+	"\x14RecordedCaptureState\x12&\n" +
+	"\"RECORDED_CAPTURE_STATE_UNSPECIFIED\x10\x00\x12\"\n" +
+	"\x1eRECORDED_CAPTURE_STATE_PENDING\x10\x01\x12,\n" +
+	"(RECORDED_CAPTURE_STATE_AWAITING_APPROVAL\x10\x02\x12$\n" +
+	" RECORDED_CAPTURE_STATE_PUBLISHED\x10\x03\x12#\n" +
+	"\x1fRECORDED_CAPTURE_STATE_REJECTED\x10\x04\x12%\n" +
+	"!RECORDED_CAPTURE_STATE_SUPERSEDED\x10\x05\x12&\n" +
+	"\"RECORDED_CAPTURE_STATE_ROLLED_BACK\x10\x06\x12!\n" +
+	"\x1dRECORDED_CAPTURE_STATE_FAILED\x10\a*\x98\x01\n" +
 	"\fRecordedRole\x12\x1d\n" +
 	"\x19RECORDED_ROLE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14RECORDED_ROLE_VIEWER\x10\x01\x12\x1a\n" +
@@ -8229,8 +9024,8 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_snapshot_proto_rawDescData
 }
 
-var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 70)
+var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 74)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -8240,157 +9035,168 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(RecordedKind)(0),                 // 5: honua.gitops.v1.RecordedKind
 	(RecordedAnswer)(0),               // 6: honua.gitops.v1.RecordedAnswer
 	(RecordedEvent)(0),                // 7: honua.gitops.v1.RecordedEvent
-	(RecordedRole)(0),                 // 8: honua.gitops.v1.RecordedRole
-	(*SnapshotHeader)(nil),            // 9: honua.gitops.v1.SnapshotHeader
-	(*SnapshotTrailer)(nil),           // 10: honua.gitops.v1.SnapshotTrailer
-	(*MetaRecord)(nil),                // 11: honua.gitops.v1.MetaRecord
-	(*SettingsRecord)(nil),            // 12: honua.gitops.v1.SettingsRecord
-	(*NotificationRecord)(nil),        // 13: honua.gitops.v1.NotificationRecord
-	(*EnvironmentSettingsRecord)(nil), // 14: honua.gitops.v1.EnvironmentSettingsRecord
-	(*VerificationRecord)(nil),        // 15: honua.gitops.v1.VerificationRecord
-	(*PolicyRecord)(nil),              // 16: honua.gitops.v1.PolicyRecord
-	(*GateRecord)(nil),                // 17: honua.gitops.v1.GateRecord
-	(*EnvironmentRecord)(nil),         // 18: honua.gitops.v1.EnvironmentRecord
-	(*PlanningRecord)(nil),            // 19: honua.gitops.v1.PlanningRecord
-	(*FaultRecord)(nil),               // 20: honua.gitops.v1.FaultRecord
-	(*CountersRecord)(nil),            // 21: honua.gitops.v1.CountersRecord
-	(*HistogramRecord)(nil),           // 22: honua.gitops.v1.HistogramRecord
-	(*ActiveRecord)(nil),              // 23: honua.gitops.v1.ActiveRecord
-	(*PreviousPolicyRecord)(nil),      // 24: honua.gitops.v1.PreviousPolicyRecord
-	(*PauseRecord)(nil),               // 25: honua.gitops.v1.PauseRecord
-	(*OperationRecord)(nil),           // 26: honua.gitops.v1.OperationRecord
-	(*ParticipantRecord)(nil),         // 27: honua.gitops.v1.ParticipantRecord
-	(*OutcomeRecord)(nil),             // 28: honua.gitops.v1.OutcomeRecord
-	(*RollbackRecord)(nil),            // 29: honua.gitops.v1.RollbackRecord
-	(*DeploymentRecord)(nil),          // 30: honua.gitops.v1.DeploymentRecord
-	(*SignatureRecord)(nil),           // 31: honua.gitops.v1.SignatureRecord
-	(*CrossingRecord)(nil),            // 32: honua.gitops.v1.CrossingRecord
-	(*BaseRecord)(nil),                // 33: honua.gitops.v1.BaseRecord
-	(*ManifestRecord)(nil),            // 34: honua.gitops.v1.ManifestRecord
-	(*ComponentRecord)(nil),           // 35: honua.gitops.v1.ComponentRecord
-	(*TrialRecord)(nil),               // 36: honua.gitops.v1.TrialRecord
-	(*PeriodRecord)(nil),              // 37: honua.gitops.v1.PeriodRecord
-	(*EvidenceRecord)(nil),            // 38: honua.gitops.v1.EvidenceRecord
-	(*ReplacementRecord)(nil),         // 39: honua.gitops.v1.ReplacementRecord
-	(*ContributorRecord)(nil),         // 40: honua.gitops.v1.ContributorRecord
-	(*TransitionRecord)(nil),          // 41: honua.gitops.v1.TransitionRecord
-	(*ApprovalRecord)(nil),            // 42: honua.gitops.v1.ApprovalRecord
-	(*ActivationRecord)(nil),          // 43: honua.gitops.v1.ActivationRecord
-	(*BundleRecord)(nil),              // 44: honua.gitops.v1.BundleRecord
-	(*DataFileRecord)(nil),            // 45: honua.gitops.v1.DataFileRecord
-	(*BundleKey)(nil),                 // 46: honua.gitops.v1.BundleKey
-	(*UploadRecord)(nil),              // 47: honua.gitops.v1.UploadRecord
-	(*UploadKey)(nil),                 // 48: honua.gitops.v1.UploadKey
-	(*NodeRecord)(nil),                // 49: honua.gitops.v1.NodeRecord
-	(*ServedRecord)(nil),              // 50: honua.gitops.v1.ServedRecord
-	(*HoldRecord)(nil),                // 51: honua.gitops.v1.HoldRecord
-	(*RequestRecord)(nil),             // 52: honua.gitops.v1.RequestRecord
-	(*ResultRecord)(nil),              // 53: honua.gitops.v1.ResultRecord
-	(*RefusalRecord)(nil),             // 54: honua.gitops.v1.RefusalRecord
-	(*AuditEntryRecord)(nil),          // 55: honua.gitops.v1.AuditEntryRecord
-	(*EventRecord)(nil),               // 56: honua.gitops.v1.EventRecord
-	(*OutageRecord)(nil),              // 57: honua.gitops.v1.OutageRecord
-	(*DeliveryRecord)(nil),            // 58: honua.gitops.v1.DeliveryRecord
-	(*ClaimRecord)(nil),               // 59: honua.gitops.v1.ClaimRecord
-	(*SetAsideRecord)(nil),            // 60: honua.gitops.v1.SetAsideRecord
-	(*PostedRecord)(nil),              // 61: honua.gitops.v1.PostedRecord
-	(*SessionRecord)(nil),             // 62: honua.gitops.v1.SessionRecord
-	(*TokenRecord)(nil),               // 63: honua.gitops.v1.TokenRecord
-	(*GrantRecord)(nil),               // 64: honua.gitops.v1.GrantRecord
-	(*RestrictionsRecord)(nil),        // 65: honua.gitops.v1.RestrictionsRecord
-	(*LayerTimesRecord)(nil),          // 66: honua.gitops.v1.LayerTimesRecord
-	(*LayerTimeRecord)(nil),           // 67: honua.gitops.v1.LayerTimeRecord
-	(*DataCopyRecord)(nil),            // 68: honua.gitops.v1.DataCopyRecord
-	(*ReservationRecord)(nil),         // 69: honua.gitops.v1.ReservationRecord
-	(*DataReferenceRecord)(nil),       // 70: honua.gitops.v1.DataReferenceRecord
-	(*ProgressRecord)(nil),            // 71: honua.gitops.v1.ProgressRecord
-	(*BackupDataPart)(nil),            // 72: honua.gitops.v1.BackupDataPart
-	(*ServingFaultRecord)(nil),        // 73: honua.gitops.v1.ServingFaultRecord
-	(*LayerOutageRecord)(nil),         // 74: honua.gitops.v1.LayerOutageRecord
-	(*LayerRowsRecord)(nil),           // 75: honua.gitops.v1.LayerRowsRecord
-	(*RowFindingRecord)(nil),          // 76: honua.gitops.v1.RowFindingRecord
-	(*RemovedNodeRecord)(nil),         // 77: honua.gitops.v1.RemovedNodeRecord
-	nil,                               // 78: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	(RecordedCaptureState)(0),         // 8: honua.gitops.v1.RecordedCaptureState
+	(RecordedRole)(0),                 // 9: honua.gitops.v1.RecordedRole
+	(*SnapshotHeader)(nil),            // 10: honua.gitops.v1.SnapshotHeader
+	(*SnapshotTrailer)(nil),           // 11: honua.gitops.v1.SnapshotTrailer
+	(*MetaRecord)(nil),                // 12: honua.gitops.v1.MetaRecord
+	(*SettingsRecord)(nil),            // 13: honua.gitops.v1.SettingsRecord
+	(*NotificationRecord)(nil),        // 14: honua.gitops.v1.NotificationRecord
+	(*EnvironmentSettingsRecord)(nil), // 15: honua.gitops.v1.EnvironmentSettingsRecord
+	(*VerificationRecord)(nil),        // 16: honua.gitops.v1.VerificationRecord
+	(*PolicyRecord)(nil),              // 17: honua.gitops.v1.PolicyRecord
+	(*GateRecord)(nil),                // 18: honua.gitops.v1.GateRecord
+	(*EnvironmentRecord)(nil),         // 19: honua.gitops.v1.EnvironmentRecord
+	(*PlanningRecord)(nil),            // 20: honua.gitops.v1.PlanningRecord
+	(*FaultRecord)(nil),               // 21: honua.gitops.v1.FaultRecord
+	(*CountersRecord)(nil),            // 22: honua.gitops.v1.CountersRecord
+	(*HistogramRecord)(nil),           // 23: honua.gitops.v1.HistogramRecord
+	(*ActiveRecord)(nil),              // 24: honua.gitops.v1.ActiveRecord
+	(*PreviousPolicyRecord)(nil),      // 25: honua.gitops.v1.PreviousPolicyRecord
+	(*PauseRecord)(nil),               // 26: honua.gitops.v1.PauseRecord
+	(*OperationRecord)(nil),           // 27: honua.gitops.v1.OperationRecord
+	(*ParticipantRecord)(nil),         // 28: honua.gitops.v1.ParticipantRecord
+	(*OutcomeRecord)(nil),             // 29: honua.gitops.v1.OutcomeRecord
+	(*RollbackRecord)(nil),            // 30: honua.gitops.v1.RollbackRecord
+	(*DeploymentRecord)(nil),          // 31: honua.gitops.v1.DeploymentRecord
+	(*SignatureRecord)(nil),           // 32: honua.gitops.v1.SignatureRecord
+	(*CrossingRecord)(nil),            // 33: honua.gitops.v1.CrossingRecord
+	(*BaseRecord)(nil),                // 34: honua.gitops.v1.BaseRecord
+	(*ManifestRecord)(nil),            // 35: honua.gitops.v1.ManifestRecord
+	(*ComponentRecord)(nil),           // 36: honua.gitops.v1.ComponentRecord
+	(*TrialRecord)(nil),               // 37: honua.gitops.v1.TrialRecord
+	(*PeriodRecord)(nil),              // 38: honua.gitops.v1.PeriodRecord
+	(*EvidenceRecord)(nil),            // 39: honua.gitops.v1.EvidenceRecord
+	(*ReplacementRecord)(nil),         // 40: honua.gitops.v1.ReplacementRecord
+	(*ContributorRecord)(nil),         // 41: honua.gitops.v1.ContributorRecord
+	(*TransitionRecord)(nil),          // 42: honua.gitops.v1.TransitionRecord
+	(*ApprovalRecord)(nil),            // 43: honua.gitops.v1.ApprovalRecord
+	(*ActivationRecord)(nil),          // 44: honua.gitops.v1.ActivationRecord
+	(*BundleRecord)(nil),              // 45: honua.gitops.v1.BundleRecord
+	(*DataFileRecord)(nil),            // 46: honua.gitops.v1.DataFileRecord
+	(*BundleKey)(nil),                 // 47: honua.gitops.v1.BundleKey
+	(*UploadRecord)(nil),              // 48: honua.gitops.v1.UploadRecord
+	(*UploadKey)(nil),                 // 49: honua.gitops.v1.UploadKey
+	(*NodeRecord)(nil),                // 50: honua.gitops.v1.NodeRecord
+	(*ServedRecord)(nil),              // 51: honua.gitops.v1.ServedRecord
+	(*HoldRecord)(nil),                // 52: honua.gitops.v1.HoldRecord
+	(*RequestRecord)(nil),             // 53: honua.gitops.v1.RequestRecord
+	(*ResultRecord)(nil),              // 54: honua.gitops.v1.ResultRecord
+	(*RefusalRecord)(nil),             // 55: honua.gitops.v1.RefusalRecord
+	(*AuditEntryRecord)(nil),          // 56: honua.gitops.v1.AuditEntryRecord
+	(*EventRecord)(nil),               // 57: honua.gitops.v1.EventRecord
+	(*CapturedTableRecord)(nil),       // 58: honua.gitops.v1.CapturedTableRecord
+	(*TableUseRecord)(nil),            // 59: honua.gitops.v1.TableUseRecord
+	(*CaptureRecord)(nil),             // 60: honua.gitops.v1.CaptureRecord
+	(*CaptureComparisonRecord)(nil),   // 61: honua.gitops.v1.CaptureComparisonRecord
+	(*OutageRecord)(nil),              // 62: honua.gitops.v1.OutageRecord
+	(*DeliveryRecord)(nil),            // 63: honua.gitops.v1.DeliveryRecord
+	(*ClaimRecord)(nil),               // 64: honua.gitops.v1.ClaimRecord
+	(*SetAsideRecord)(nil),            // 65: honua.gitops.v1.SetAsideRecord
+	(*PostedRecord)(nil),              // 66: honua.gitops.v1.PostedRecord
+	(*SessionRecord)(nil),             // 67: honua.gitops.v1.SessionRecord
+	(*TokenRecord)(nil),               // 68: honua.gitops.v1.TokenRecord
+	(*GrantRecord)(nil),               // 69: honua.gitops.v1.GrantRecord
+	(*RestrictionsRecord)(nil),        // 70: honua.gitops.v1.RestrictionsRecord
+	(*LayerTimesRecord)(nil),          // 71: honua.gitops.v1.LayerTimesRecord
+	(*LayerTimeRecord)(nil),           // 72: honua.gitops.v1.LayerTimeRecord
+	(*DataCopyRecord)(nil),            // 73: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 74: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 75: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 76: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 77: honua.gitops.v1.BackupDataPart
+	(*ServingFaultRecord)(nil),        // 78: honua.gitops.v1.ServingFaultRecord
+	(*LayerOutageRecord)(nil),         // 79: honua.gitops.v1.LayerOutageRecord
+	(*LayerRowsRecord)(nil),           // 80: honua.gitops.v1.LayerRowsRecord
+	(*RowFindingRecord)(nil),          // 81: honua.gitops.v1.RowFindingRecord
+	(*RemovedNodeRecord)(nil),         // 82: honua.gitops.v1.RemovedNodeRecord
+	nil,                               // 83: honua.gitops.v1.SettingsRecord.IdentitiesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
-	12, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
-	25, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
-	14, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	78, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
-	13, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
-	16, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	15, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
+	13, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
+	26, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
+	15, // 2: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
+	83, // 3: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	14, // 4: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
+	17, // 5: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	16, // 6: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
 	4,  // 7: honua.gitops.v1.PolicyRecord.minimum_risk:type_name -> honua.gitops.v1.RecordedRisk
-	17, // 8: honua.gitops.v1.PolicyRecord.after:type_name -> honua.gitops.v1.GateRecord
-	23, // 9: honua.gitops.v1.EnvironmentRecord.active:type_name -> honua.gitops.v1.ActiveRecord
-	25, // 10: honua.gitops.v1.EnvironmentRecord.pause:type_name -> honua.gitops.v1.PauseRecord
-	26, // 11: honua.gitops.v1.EnvironmentRecord.operation:type_name -> honua.gitops.v1.OperationRecord
-	28, // 12: honua.gitops.v1.EnvironmentRecord.last_outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	18, // 8: honua.gitops.v1.PolicyRecord.after:type_name -> honua.gitops.v1.GateRecord
+	24, // 9: honua.gitops.v1.EnvironmentRecord.active:type_name -> honua.gitops.v1.ActiveRecord
+	26, // 10: honua.gitops.v1.EnvironmentRecord.pause:type_name -> honua.gitops.v1.PauseRecord
+	27, // 11: honua.gitops.v1.EnvironmentRecord.operation:type_name -> honua.gitops.v1.OperationRecord
+	29, // 12: honua.gitops.v1.EnvironmentRecord.last_outcome:type_name -> honua.gitops.v1.OutcomeRecord
 	3,  // 13: honua.gitops.v1.EnvironmentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	21, // 14: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
-	20, // 15: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
-	19, // 16: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
-	74, // 17: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
-	22, // 18: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
-	22, // 19: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
+	22, // 14: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
+	21, // 15: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
+	20, // 16: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
+	79, // 17: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
+	23, // 18: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
+	23, // 19: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
 	5,  // 20: honua.gitops.v1.ActiveRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	16, // 21: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	24, // 22: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
-	16, // 23: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	17, // 21: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	25, // 22: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
+	17, // 23: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	5,  // 24: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
 	2,  // 25: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	42, // 26: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	27, // 27: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	71, // 28: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	43, // 26: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	28, // 27: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	76, // 28: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
 	6,  // 29: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
 	6,  // 30: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
 	5,  // 31: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	28, // 32: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
-	40, // 33: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	29, // 32: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	41, // 33: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
 	4,  // 34: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
 	1,  // 35: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
 	2,  // 36: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	3,  // 37: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	41, // 38: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
-	16, // 39: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	16, // 40: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
-	42, // 41: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	31, // 42: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
-	27, // 43: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	32, // 44: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
-	33, // 45: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
-	38, // 46: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
+	42, // 38: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
+	17, // 39: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	17, // 40: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
+	43, // 41: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	32, // 42: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
+	28, // 43: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	33, // 44: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
+	34, // 45: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
+	39, // 46: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
 	4,  // 47: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
-	35, // 48: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
-	37, // 49: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
-	39, // 50: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	36, // 48: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
+	38, // 49: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
+	40, // 50: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
 	1,  // 51: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
 	1,  // 52: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
 	2,  // 53: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	5,  // 54: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	68, // 55: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
-	50, // 56: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	73, // 57: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
-	53, // 58: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	54, // 59: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	73, // 55: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	51, // 56: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	78, // 57: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
+	54, // 58: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	55, // 59: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
 	7,  // 60: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
 	4,  // 61: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	59, // 62: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	56, // 63: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	60, // 64: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	61, // 65: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	56, // 66: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	64, // 67: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	8,  // 68: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	67, // 69: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
-	70, // 70: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	71, // 71: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	76, // 72: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
-	73, // [73:73] is the sub-list for method output_type
-	73, // [73:73] is the sub-list for method input_type
-	73, // [73:73] is the sub-list for extension type_name
-	73, // [73:73] is the sub-list for extension extendee
-	0,  // [0:73] is the sub-list for field type_name
+	59, // 62: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
+	59, // 63: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
+	8,  // 64: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
+	61, // 65: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
+	43, // 66: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	4,  // 67: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	64, // 68: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	57, // 69: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	65, // 70: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	66, // 71: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	57, // 72: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	69, // 73: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	9,  // 74: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	72, // 75: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
+	75, // 76: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	76, // 77: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	81, // 78: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
+	79, // [79:79] is the sub-list for method output_type
+	79, // [79:79] is the sub-list for method input_type
+	79, // [79:79] is the sub-list for extension type_name
+	79, // [79:79] is the sub-list for extension extendee
+	0,  // [0:79] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -8403,8 +9209,8 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
-			NumEnums:      9,
-			NumMessages:   70,
+			NumEnums:      10,
+			NumMessages:   74,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

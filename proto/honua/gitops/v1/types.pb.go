@@ -371,6 +371,71 @@ func (Consistency) EnumDescriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{5}
 }
 
+type CaptureState int32
+
+const (
+	CaptureState_CAPTURE_STATE_UNSPECIFIED       CaptureState = 0
+	CaptureState_CAPTURE_STATE_PENDING           CaptureState = 1
+	CaptureState_CAPTURE_STATE_AWAITING_APPROVAL CaptureState = 2
+	// It is served, or was until a newer one.
+	CaptureState_CAPTURE_STATE_PUBLISHED   CaptureState = 3
+	CaptureState_CAPTURE_STATE_REJECTED    CaptureState = 4
+	CaptureState_CAPTURE_STATE_SUPERSEDED  CaptureState = 5
+	CaptureState_CAPTURE_STATE_ROLLED_BACK CaptureState = 6
+	CaptureState_CAPTURE_STATE_FAILED      CaptureState = 7
+)
+
+// Enum value maps for CaptureState.
+var (
+	CaptureState_name = map[int32]string{
+		0: "CAPTURE_STATE_UNSPECIFIED",
+		1: "CAPTURE_STATE_PENDING",
+		2: "CAPTURE_STATE_AWAITING_APPROVAL",
+		3: "CAPTURE_STATE_PUBLISHED",
+		4: "CAPTURE_STATE_REJECTED",
+		5: "CAPTURE_STATE_SUPERSEDED",
+		6: "CAPTURE_STATE_ROLLED_BACK",
+		7: "CAPTURE_STATE_FAILED",
+	}
+	CaptureState_value = map[string]int32{
+		"CAPTURE_STATE_UNSPECIFIED":       0,
+		"CAPTURE_STATE_PENDING":           1,
+		"CAPTURE_STATE_AWAITING_APPROVAL": 2,
+		"CAPTURE_STATE_PUBLISHED":         3,
+		"CAPTURE_STATE_REJECTED":          4,
+		"CAPTURE_STATE_SUPERSEDED":        5,
+		"CAPTURE_STATE_ROLLED_BACK":       6,
+		"CAPTURE_STATE_FAILED":            7,
+	}
+)
+
+func (x CaptureState) Enum() *CaptureState {
+	p := new(CaptureState)
+	*p = x
+	return p
+}
+
+func (x CaptureState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CaptureState) Descriptor() protoreflect.EnumDescriptor {
+	return file_honua_gitops_v1_types_proto_enumTypes[6].Descriptor()
+}
+
+func (CaptureState) Type() protoreflect.EnumType {
+	return &file_honua_gitops_v1_types_proto_enumTypes[6]
+}
+
+func (x CaptureState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CaptureState.Descriptor instead.
+func (CaptureState) EnumDescriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{6}
+}
+
 // StateTransition is one line of a deployment's history.
 type StateTransition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1671,9 +1736,12 @@ type Environment struct {
 	// What the available voters cannot serve of the active version, by cause.
 	Faults []*ServingFault `protobuf:"bytes,50,rep,name=faults,proto3" json:"faults,omitempty"`
 	// What two scheduled runs in a row found in the rows of database layers. It does not affect the health.
-	RowFindings   []*RowFinding `protobuf:"bytes,51,rep,name=row_findings,json=rowFindings,proto3" json:"row_findings,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RowFindings []*RowFinding `protobuf:"bytes,51,rep,name=row_findings,json=rowFindings,proto3" json:"row_findings,omitempty"`
+	// The number of captured tables, and those among them whose capture waits or has failed.
+	CapturedTables uint32           `protobuf:"varint,60,opt,name=captured_tables,json=capturedTables,proto3" json:"captured_tables,omitempty"`
+	HeldTables     []*CapturedTable `protobuf:"bytes,61,rep,name=held_tables,json=heldTables,proto3" json:"held_tables,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Environment) Reset() {
@@ -1947,6 +2015,20 @@ func (x *Environment) GetFaults() []*ServingFault {
 func (x *Environment) GetRowFindings() []*RowFinding {
 	if x != nil {
 		return x.RowFindings
+	}
+	return nil
+}
+
+func (x *Environment) GetCapturedTables() uint32 {
+	if x != nil {
+		return x.CapturedTables
+	}
+	return 0
+}
+
+func (x *Environment) GetHeldTables() []*CapturedTable {
+	if x != nil {
+		return x.HeldTables
 	}
 	return nil
 }
@@ -4044,6 +4126,466 @@ func (x *RowReport) GetUnread() []string {
 	return nil
 }
 
+// CapturedTable is a database table whose layers are served from captures.
+type CapturedTable struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The id of the data source, a colon, and the table.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The layers of the active version that read it. Only ListCapturedTables sets them.
+	Layers []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
+	// 0 if it is read only on request.
+	EverySeconds  uint64   `protobuf:"varint,4,opt,name=every_seconds,json=everySeconds,proto3" json:"every_seconds,omitempty"`
+	ApproveAlways bool     `protobuf:"varint,5,opt,name=approve_always,json=approveAlways,proto3" json:"approve_always,omitempty"`
+	Published     *Capture `protobuf:"bytes,6,opt,name=published,proto3" json:"published,omitempty"`
+	Waiting       *Capture `protobuf:"bytes,7,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// Set if the newest read ended in a Failed capture.
+	Failed *Capture `protobuf:"bytes,8,opt,name=failed,proto3" json:"failed,omitempty"`
+	// The finding capture_failed: why the table cannot be read.
+	Failure     string                 `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
+	FailedSince *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=failed_since,json=failedSince,proto3" json:"failed_since,omitempty"`
+	// Every capture needs approval until one is approved.
+	AfterRollback bool                   `protobuf:"varint,11,opt,name=after_rollback,json=afterRollback,proto3" json:"after_rollback,omitempty"`
+	LastReadAt    *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=last_read_at,json=lastReadAt,proto3" json:"last_read_at,omitempty"`
+	// The available nodes that do not serve the published capture yet.
+	LaggingNodes []string `protobuf:"bytes,13,rep,name=lagging_nodes,json=laggingNodes,proto3" json:"lagging_nodes,omitempty"`
+	// The newest TakeCapturesResponse.request that was followed by a read, and the result of that read.
+	Answered      uint64   `protobuf:"varint,14,opt,name=answered,proto3" json:"answered,omitempty"`
+	Answer        *Capture `protobuf:"bytes,15,opt,name=answer,proto3" json:"answer,omitempty"`
+	AnswerError   string   `protobuf:"bytes,16,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CapturedTable) Reset() {
+	*x = CapturedTable{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CapturedTable) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CapturedTable) ProtoMessage() {}
+
+func (x *CapturedTable) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CapturedTable.ProtoReflect.Descriptor instead.
+func (*CapturedTable) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *CapturedTable) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *CapturedTable) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CapturedTable) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *CapturedTable) GetEverySeconds() uint64 {
+	if x != nil {
+		return x.EverySeconds
+	}
+	return 0
+}
+
+func (x *CapturedTable) GetApproveAlways() bool {
+	if x != nil {
+		return x.ApproveAlways
+	}
+	return false
+}
+
+func (x *CapturedTable) GetPublished() *Capture {
+	if x != nil {
+		return x.Published
+	}
+	return nil
+}
+
+func (x *CapturedTable) GetWaiting() *Capture {
+	if x != nil {
+		return x.Waiting
+	}
+	return nil
+}
+
+func (x *CapturedTable) GetFailed() *Capture {
+	if x != nil {
+		return x.Failed
+	}
+	return nil
+}
+
+func (x *CapturedTable) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *CapturedTable) GetFailedSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.FailedSince
+	}
+	return nil
+}
+
+func (x *CapturedTable) GetAfterRollback() bool {
+	if x != nil {
+		return x.AfterRollback
+	}
+	return false
+}
+
+func (x *CapturedTable) GetLastReadAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LastReadAt
+	}
+	return nil
+}
+
+func (x *CapturedTable) GetLaggingNodes() []string {
+	if x != nil {
+		return x.LaggingNodes
+	}
+	return nil
+}
+
+func (x *CapturedTable) GetAnswered() uint64 {
+	if x != nil {
+		return x.Answered
+	}
+	return 0
+}
+
+func (x *CapturedTable) GetAnswer() *Capture {
+	if x != nil {
+		return x.Answer
+	}
+	return nil
+}
+
+func (x *CapturedTable) GetAnswerError() string {
+	if x != nil {
+		return x.AnswerError
+	}
+	return ""
+}
+
+// Capture is one copy of the rows of a table.
+type Capture struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	Table       string                 `protobuf:"bytes,3,opt,name=table,proto3" json:"table,omitempty"`
+	State       CaptureState           `protobuf:"varint,4,opt,name=state,proto3,enum=honua.gitops.v1.CaptureState" json:"state,omitempty"`
+	// Readers get this capture now.
+	Live bool `protobuf:"varint,5,opt,name=live,proto3" json:"live,omitempty"`
+	// Why it is Pending: paused, dry_run, deployment or importing; and the same in words.
+	WaitingCode string `protobuf:"bytes,6,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`
+	WaitingFor  string `protobuf:"bytes,7,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
+	// All rows of the table, also those that filters hide.
+	Rows   uint64 `protobuf:"varint,8,opt,name=rows,proto3" json:"rows,omitempty"`
+	Sha256 string `protobuf:"bytes,9,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Size   int64  `protobuf:"varint,10,opt,name=size,proto3" json:"size,omitempty"`
+	// The cluster has its rows. If it was published and serves the active layers too, a rollback can go to it.
+	Retained    bool                   `protobuf:"varint,11,opt,name=retained,proto3" json:"retained,omitempty"`
+	Serves      bool                   `protobuf:"varint,12,opt,name=serves,proto3" json:"serves,omitempty"`
+	TakenAt     *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=taken_at,json=takenAt,proto3" json:"taken_at,omitempty"`
+	CreatedAt   *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=created_at,json=createdAt,proto3" json:"created_at,omitempty"`
+	PublishedAt *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=published_at,json=publishedAt,proto3" json:"published_at,omitempty"`
+	// The deployment whose activation publishes it.
+	DeploymentId string `protobuf:"bytes,16,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// The earlier capture whose rows it publishes again.
+	RollbackTo  string   `protobuf:"bytes,17,opt,name=rollback_to,json=rollbackTo,proto3" json:"rollback_to,omitempty"`
+	RequestedBy []string `protobuf:"bytes,18,rep,name=requested_by,json=requestedBy,proto3" json:"requested_by,omitempty"`
+	// The capture with which it was compared. revision counts the comparisons.
+	BaseId   string    `protobuf:"bytes,19,opt,name=base_id,json=baseId,proto3" json:"base_id,omitempty"`
+	Revision uint32    `protobuf:"varint,20,opt,name=revision,proto3" json:"revision,omitempty"`
+	Risk     RiskLevel `protobuf:"varint,21,opt,name=risk,proto3,enum=honua.gitops.v1.RiskLevel" json:"risk,omitempty"`
+	Summary  string    `protobuf:"bytes,22,opt,name=summary,proto3" json:"summary,omitempty"`
+	Reasons  []string  `protobuf:"bytes,23,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	Problems []string  `protobuf:"bytes,24,rep,name=problems,proto3" json:"problems,omitempty"`
+	// The published features that it lacks. They are served for as long as it waits.
+	RemovedFeatures uint64 `protobuf:"varint,25,opt,name=removed_features,json=removedFeatures,proto3" json:"removed_features,omitempty"`
+	// Why it needs approval: risk, approval_always, after_rollback or rollback.
+	ApprovalReasons   []string    `protobuf:"bytes,26,rep,name=approval_reasons,json=approvalReasons,proto3" json:"approval_reasons,omitempty"`
+	RequiredApprovers uint32      `protobuf:"varint,27,opt,name=required_approvers,json=requiredApprovers,proto3" json:"required_approvers,omitempty"`
+	Approvals         []*Approval `protobuf:"bytes,28,rep,name=approvals,proto3" json:"approvals,omitempty"`
+	Overridden        bool        `protobuf:"varint,29,opt,name=overridden,proto3" json:"overridden,omitempty"`
+	// Why it ended as it did, or the reason of a rollback.
+	Message       string `protobuf:"bytes,30,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Capture) Reset() {
+	*x = Capture{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Capture) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Capture) ProtoMessage() {}
+
+func (x *Capture) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Capture.ProtoReflect.Descriptor instead.
+func (*Capture) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *Capture) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Capture) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *Capture) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *Capture) GetState() CaptureState {
+	if x != nil {
+		return x.State
+	}
+	return CaptureState_CAPTURE_STATE_UNSPECIFIED
+}
+
+func (x *Capture) GetLive() bool {
+	if x != nil {
+		return x.Live
+	}
+	return false
+}
+
+func (x *Capture) GetWaitingCode() string {
+	if x != nil {
+		return x.WaitingCode
+	}
+	return ""
+}
+
+func (x *Capture) GetWaitingFor() string {
+	if x != nil {
+		return x.WaitingFor
+	}
+	return ""
+}
+
+func (x *Capture) GetRows() uint64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *Capture) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
+}
+
+func (x *Capture) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *Capture) GetRetained() bool {
+	if x != nil {
+		return x.Retained
+	}
+	return false
+}
+
+func (x *Capture) GetServes() bool {
+	if x != nil {
+		return x.Serves
+	}
+	return false
+}
+
+func (x *Capture) GetTakenAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.TakenAt
+	}
+	return nil
+}
+
+func (x *Capture) GetCreatedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CreatedAt
+	}
+	return nil
+}
+
+func (x *Capture) GetPublishedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.PublishedAt
+	}
+	return nil
+}
+
+func (x *Capture) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *Capture) GetRollbackTo() string {
+	if x != nil {
+		return x.RollbackTo
+	}
+	return ""
+}
+
+func (x *Capture) GetRequestedBy() []string {
+	if x != nil {
+		return x.RequestedBy
+	}
+	return nil
+}
+
+func (x *Capture) GetBaseId() string {
+	if x != nil {
+		return x.BaseId
+	}
+	return ""
+}
+
+func (x *Capture) GetRevision() uint32 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *Capture) GetRisk() RiskLevel {
+	if x != nil {
+		return x.Risk
+	}
+	return RiskLevel_RISK_LEVEL_UNSPECIFIED
+}
+
+func (x *Capture) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *Capture) GetReasons() []string {
+	if x != nil {
+		return x.Reasons
+	}
+	return nil
+}
+
+func (x *Capture) GetProblems() []string {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
+func (x *Capture) GetRemovedFeatures() uint64 {
+	if x != nil {
+		return x.RemovedFeatures
+	}
+	return 0
+}
+
+func (x *Capture) GetApprovalReasons() []string {
+	if x != nil {
+		return x.ApprovalReasons
+	}
+	return nil
+}
+
+func (x *Capture) GetRequiredApprovers() uint32 {
+	if x != nil {
+		return x.RequiredApprovers
+	}
+	return 0
+}
+
+func (x *Capture) GetApprovals() []*Approval {
+	if x != nil {
+		return x.Approvals
+	}
+	return nil
+}
+
+func (x *Capture) GetOverridden() bool {
+	if x != nil {
+		return x.Overridden
+	}
+	return false
+}
+
+func (x *Capture) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 // The same values under another name.
 type ColumnChanges_Renamed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4055,7 +4597,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4067,7 +4609,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4109,7 +4651,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4121,7 +4663,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4292,7 +4834,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xe7\f\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xd1\r\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -4331,7 +4873,10 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06policy\x18) \x01(\v2 .honua.gitops.v1.EffectivePolicyR\x06policy\x12\x1c\n" +
 	"\treexposed\x18* \x01(\tR\treexposed\x125\n" +
 	"\x06faults\x182 \x03(\v2\x1d.honua.gitops.v1.ServingFaultR\x06faults\x12>\n" +
-	"\frow_findings\x183 \x03(\v2\x1b.honua.gitops.v1.RowFindingR\vrowFindings\"~\n" +
+	"\frow_findings\x183 \x03(\v2\x1b.honua.gitops.v1.RowFindingR\vrowFindings\x12'\n" +
+	"\x0fcaptured_tables\x18< \x01(\rR\x0ecapturedTables\x12?\n" +
+	"\vheld_tables\x18= \x03(\v2\x1e.honua.gitops.v1.CapturedTableR\n" +
+	"heldTables\"~\n" +
 	"\x0fEffectivePolicy\x12\x1f\n" +
 	"\vpolicy_json\x18\x01 \x01(\tR\n" +
 	"policyJson\x12\x16\n" +
@@ -4552,7 +5097,63 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\n" +
 	"checked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tcheckedAt\x127\n" +
 	"\bfindings\x18\x02 \x03(\v2\x1b.honua.gitops.v1.RowFindingR\bfindings\x12\x16\n" +
-	"\x06unread\x18\x03 \x03(\tR\x06unread*\x98\x02\n" +
+	"\x06unread\x18\x03 \x03(\tR\x06unread\"\x9b\x05\n" +
+	"\rCapturedTable\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06layers\x18\x03 \x03(\tR\x06layers\x12#\n" +
+	"\revery_seconds\x18\x04 \x01(\x04R\feverySeconds\x12%\n" +
+	"\x0eapprove_always\x18\x05 \x01(\bR\rapproveAlways\x126\n" +
+	"\tpublished\x18\x06 \x01(\v2\x18.honua.gitops.v1.CaptureR\tpublished\x122\n" +
+	"\awaiting\x18\a \x01(\v2\x18.honua.gitops.v1.CaptureR\awaiting\x120\n" +
+	"\x06failed\x18\b \x01(\v2\x18.honua.gitops.v1.CaptureR\x06failed\x12\x18\n" +
+	"\afailure\x18\t \x01(\tR\afailure\x12=\n" +
+	"\ffailed_since\x18\n" +
+	" \x01(\v2\x1a.google.protobuf.TimestampR\vfailedSince\x12%\n" +
+	"\x0eafter_rollback\x18\v \x01(\bR\rafterRollback\x12<\n" +
+	"\flast_read_at\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"lastReadAt\x12#\n" +
+	"\rlagging_nodes\x18\r \x03(\tR\flaggingNodes\x12\x1a\n" +
+	"\banswered\x18\x0e \x01(\x04R\banswered\x120\n" +
+	"\x06answer\x18\x0f \x01(\v2\x18.honua.gitops.v1.CaptureR\x06answer\x12!\n" +
+	"\fanswer_error\x18\x10 \x01(\tR\vanswerError\"\x99\b\n" +
+	"\aCapture\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
+	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x14\n" +
+	"\x05table\x18\x03 \x01(\tR\x05table\x123\n" +
+	"\x05state\x18\x04 \x01(\x0e2\x1d.honua.gitops.v1.CaptureStateR\x05state\x12\x12\n" +
+	"\x04live\x18\x05 \x01(\bR\x04live\x12!\n" +
+	"\fwaiting_code\x18\x06 \x01(\tR\vwaitingCode\x12\x1f\n" +
+	"\vwaiting_for\x18\a \x01(\tR\n" +
+	"waitingFor\x12\x12\n" +
+	"\x04rows\x18\b \x01(\x04R\x04rows\x12\x16\n" +
+	"\x06sha256\x18\t \x01(\tR\x06sha256\x12\x12\n" +
+	"\x04size\x18\n" +
+	" \x01(\x03R\x04size\x12\x1a\n" +
+	"\bretained\x18\v \x01(\bR\bretained\x12\x16\n" +
+	"\x06serves\x18\f \x01(\bR\x06serves\x125\n" +
+	"\btaken_at\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\atakenAt\x129\n" +
+	"\n" +
+	"created_at\x18\x0e \x01(\v2\x1a.google.protobuf.TimestampR\tcreatedAt\x12=\n" +
+	"\fpublished_at\x18\x0f \x01(\v2\x1a.google.protobuf.TimestampR\vpublishedAt\x12#\n" +
+	"\rdeployment_id\x18\x10 \x01(\tR\fdeploymentId\x12\x1f\n" +
+	"\vrollback_to\x18\x11 \x01(\tR\n" +
+	"rollbackTo\x12!\n" +
+	"\frequested_by\x18\x12 \x03(\tR\vrequestedBy\x12\x17\n" +
+	"\abase_id\x18\x13 \x01(\tR\x06baseId\x12\x1a\n" +
+	"\brevision\x18\x14 \x01(\rR\brevision\x12.\n" +
+	"\x04risk\x18\x15 \x01(\x0e2\x1a.honua.gitops.v1.RiskLevelR\x04risk\x12\x18\n" +
+	"\asummary\x18\x16 \x01(\tR\asummary\x12\x18\n" +
+	"\areasons\x18\x17 \x03(\tR\areasons\x12\x1a\n" +
+	"\bproblems\x18\x18 \x03(\tR\bproblems\x12)\n" +
+	"\x10removed_features\x18\x19 \x01(\x04R\x0fremovedFeatures\x12)\n" +
+	"\x10approval_reasons\x18\x1a \x03(\tR\x0fapprovalReasons\x12-\n" +
+	"\x12required_approvers\x18\x1b \x01(\rR\x11requiredApprovers\x127\n" +
+	"\tapprovals\x18\x1c \x03(\v2\x19.honua.gitops.v1.ApprovalR\tapprovals\x12\x1e\n" +
+	"\n" +
+	"overridden\x18\x1d \x01(\bR\n" +
+	"overridden\x12\x18\n" +
+	"\amessage\x18\x1e \x01(\tR\amessage*\x98\x02\n" +
 	"\x0fDeploymentState\x12 \n" +
 	"\x1cDEPLOYMENT_STATE_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18DEPLOYMENT_STATE_PENDING\x10\x01\x12&\n" +
@@ -4591,7 +5192,16 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\vConsistency\x12\x1b\n" +
 	"\x17CONSISTENCY_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18CONSISTENCY_LINEARIZABLE\x10\x01\x12\x15\n" +
-	"\x11CONSISTENCY_STALE\x10\x02BAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
+	"\x11CONSISTENCY_STALE\x10\x02*\xfd\x01\n" +
+	"\fCaptureState\x12\x1d\n" +
+	"\x19CAPTURE_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
+	"\x15CAPTURE_STATE_PENDING\x10\x01\x12#\n" +
+	"\x1fCAPTURE_STATE_AWAITING_APPROVAL\x10\x02\x12\x1b\n" +
+	"\x17CAPTURE_STATE_PUBLISHED\x10\x03\x12\x1a\n" +
+	"\x16CAPTURE_STATE_REJECTED\x10\x04\x12\x1c\n" +
+	"\x18CAPTURE_STATE_SUPERSEDED\x10\x05\x12\x1d\n" +
+	"\x19CAPTURE_STATE_ROLLED_BACK\x10\x06\x12\x18\n" +
+	"\x14CAPTURE_STATE_FAILED\x10\aBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 
 var (
 	file_honua_gitops_v1_types_proto_rawDescOnce sync.Once
@@ -4605,8 +5215,8 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_types_proto_rawDescData
 }
 
-var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -4614,115 +5224,131 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(SyncStatus)(0),               // 3: honua.gitops.v1.SyncStatus
 	(RiskLevel)(0),                // 4: honua.gitops.v1.RiskLevel
 	(Consistency)(0),              // 5: honua.gitops.v1.Consistency
-	(*StateTransition)(nil),       // 6: honua.gitops.v1.StateTransition
-	(*Approval)(nil),              // 7: honua.gitops.v1.Approval
-	(*NodeProgress)(nil),          // 8: honua.gitops.v1.NodeProgress
-	(*Deployment)(nil),            // 9: honua.gitops.v1.Deployment
-	(*GateStatus)(nil),            // 10: honua.gitops.v1.GateStatus
-	(*Contribution)(nil),          // 11: honua.gitops.v1.Contribution
-	(*CommitSignature)(nil),       // 12: honua.gitops.v1.CommitSignature
-	(*Activation)(nil),            // 13: honua.gitops.v1.Activation
-	(*Hold)(nil),                  // 14: honua.gitops.v1.Hold
-	(*Pause)(nil),                 // 15: honua.gitops.v1.Pause
-	(*Environment)(nil),           // 16: honua.gitops.v1.Environment
-	(*EffectivePolicy)(nil),       // 17: honua.gitops.v1.EffectivePolicy
-	(*Planning)(nil),              // 18: honua.gitops.v1.Planning
-	(*Operation)(nil),             // 19: honua.gitops.v1.Operation
-	(*Outcome)(nil),               // 20: honua.gitops.v1.Outcome
-	(*ServedBy)(nil),              // 21: honua.gitops.v1.ServedBy
-	(*DriftFinding)(nil),          // 22: honua.gitops.v1.DriftFinding
-	(*PlanChange)(nil),            // 23: honua.gitops.v1.PlanChange
-	(*FieldChange)(nil),           // 24: honua.gitops.v1.FieldChange
-	(*ColumnChanges)(nil),         // 25: honua.gitops.v1.ColumnChanges
-	(*DataChange)(nil),            // 26: honua.gitops.v1.DataChange
-	(*ExportSign)(nil),            // 27: honua.gitops.v1.ExportSign
-	(*Plan)(nil),                  // 28: honua.gitops.v1.Plan
-	(*PlanReason)(nil),            // 29: honua.gitops.v1.PlanReason
-	(*AuditRecord)(nil),           // 30: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 31: honua.gitops.v1.BackupStatus
-	(*DataProgress)(nil),          // 32: honua.gitops.v1.DataProgress
-	(*DataTransfer)(nil),          // 33: honua.gitops.v1.DataTransfer
-	(*ServingFault)(nil),          // 34: honua.gitops.v1.ServingFault
-	(*RowFinding)(nil),            // 35: honua.gitops.v1.RowFinding
-	(*RowReport)(nil),             // 36: honua.gitops.v1.RowReport
-	(*ColumnChanges_Renamed)(nil), // 37: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 38: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 39: honua.gitops.v1.ColumnChanges.ChangedEntry
-	(*timestamppb.Timestamp)(nil), // 40: google.protobuf.Timestamp
+	(CaptureState)(0),             // 6: honua.gitops.v1.CaptureState
+	(*StateTransition)(nil),       // 7: honua.gitops.v1.StateTransition
+	(*Approval)(nil),              // 8: honua.gitops.v1.Approval
+	(*NodeProgress)(nil),          // 9: honua.gitops.v1.NodeProgress
+	(*Deployment)(nil),            // 10: honua.gitops.v1.Deployment
+	(*GateStatus)(nil),            // 11: honua.gitops.v1.GateStatus
+	(*Contribution)(nil),          // 12: honua.gitops.v1.Contribution
+	(*CommitSignature)(nil),       // 13: honua.gitops.v1.CommitSignature
+	(*Activation)(nil),            // 14: honua.gitops.v1.Activation
+	(*Hold)(nil),                  // 15: honua.gitops.v1.Hold
+	(*Pause)(nil),                 // 16: honua.gitops.v1.Pause
+	(*Environment)(nil),           // 17: honua.gitops.v1.Environment
+	(*EffectivePolicy)(nil),       // 18: honua.gitops.v1.EffectivePolicy
+	(*Planning)(nil),              // 19: honua.gitops.v1.Planning
+	(*Operation)(nil),             // 20: honua.gitops.v1.Operation
+	(*Outcome)(nil),               // 21: honua.gitops.v1.Outcome
+	(*ServedBy)(nil),              // 22: honua.gitops.v1.ServedBy
+	(*DriftFinding)(nil),          // 23: honua.gitops.v1.DriftFinding
+	(*PlanChange)(nil),            // 24: honua.gitops.v1.PlanChange
+	(*FieldChange)(nil),           // 25: honua.gitops.v1.FieldChange
+	(*ColumnChanges)(nil),         // 26: honua.gitops.v1.ColumnChanges
+	(*DataChange)(nil),            // 27: honua.gitops.v1.DataChange
+	(*ExportSign)(nil),            // 28: honua.gitops.v1.ExportSign
+	(*Plan)(nil),                  // 29: honua.gitops.v1.Plan
+	(*PlanReason)(nil),            // 30: honua.gitops.v1.PlanReason
+	(*AuditRecord)(nil),           // 31: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 32: honua.gitops.v1.BackupStatus
+	(*DataProgress)(nil),          // 33: honua.gitops.v1.DataProgress
+	(*DataTransfer)(nil),          // 34: honua.gitops.v1.DataTransfer
+	(*ServingFault)(nil),          // 35: honua.gitops.v1.ServingFault
+	(*RowFinding)(nil),            // 36: honua.gitops.v1.RowFinding
+	(*RowReport)(nil),             // 37: honua.gitops.v1.RowReport
+	(*CapturedTable)(nil),         // 38: honua.gitops.v1.CapturedTable
+	(*Capture)(nil),               // 39: honua.gitops.v1.Capture
+	(*ColumnChanges_Renamed)(nil), // 40: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 41: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 42: honua.gitops.v1.ColumnChanges.ChangedEntry
+	(*timestamppb.Timestamp)(nil), // 43: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	40, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	43, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	40, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
-	32, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
+	43, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	33, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	40, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	40, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	40, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
-	6,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
+	43, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	43, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	43, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	7,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
-	7,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	40, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
-	8,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	40, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
-	12, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
-	11, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
-	10, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	40, // 22: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
-	40, // 23: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	40, // 24: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	40, // 25: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	40, // 26: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	9,  // 27: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
+	8,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
+	43, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	9,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
+	43, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	13, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
+	12, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
+	11, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
+	43, // 22: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
+	43, // 23: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	43, // 24: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	43, // 25: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	43, // 26: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	10, // 27: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
 	2,  // 28: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
 	3,  // 29: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	40, // 30: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
-	15, // 31: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
-	14, // 32: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	21, // 33: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	19, // 34: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	20, // 35: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
-	9,  // 36: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	33, // 37: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
-	18, // 38: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
-	17, // 39: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
-	34, // 40: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
-	35, // 41: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
-	40, // 42: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
-	1,  // 43: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	7,  // 44: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	40, // 45: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	40, // 46: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	40, // 47: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	26, // 48: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	24, // 49: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	37, // 50: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	38, // 51: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	39, // 52: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 53: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	25, // 54: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	27, // 55: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	40, // 56: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
-	4,  // 57: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	23, // 58: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	23, // 59: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	23, // 60: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	29, // 61: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	4,  // 62: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	40, // 63: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	32, // 64: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	40, // 65: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
-	35, // 66: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
-	67, // [67:67] is the sub-list for method output_type
-	67, // [67:67] is the sub-list for method input_type
-	67, // [67:67] is the sub-list for extension type_name
-	67, // [67:67] is the sub-list for extension extendee
-	0,  // [0:67] is the sub-list for field type_name
+	43, // 30: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	16, // 31: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
+	15, // 32: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
+	22, // 33: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	20, // 34: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	21, // 35: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	10, // 36: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
+	34, // 37: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	19, // 38: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
+	18, // 39: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
+	35, // 40: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
+	36, // 41: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
+	38, // 42: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
+	43, // 43: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	1,  // 44: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	8,  // 45: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	43, // 46: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	43, // 47: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	43, // 48: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	27, // 49: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	25, // 50: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	40, // 51: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	41, // 52: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	42, // 53: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 54: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	26, // 55: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	28, // 56: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	43, // 57: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
+	4,  // 58: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	24, // 59: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	24, // 60: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	24, // 61: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	30, // 62: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	4,  // 63: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	43, // 64: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	33, // 65: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	43, // 66: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
+	36, // 67: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
+	39, // 68: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
+	39, // 69: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
+	39, // 70: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
+	43, // 71: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
+	43, // 72: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
+	39, // 73: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
+	6,  // 74: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
+	43, // 75: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
+	43, // 76: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
+	43, // 77: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
+	4,  // 78: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
+	8,  // 79: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
+	80, // [80:80] is the sub-list for method output_type
+	80, // [80:80] is the sub-list for method input_type
+	80, // [80:80] is the sub-list for extension type_name
+	80, // [80:80] is the sub-list for extension extendee
+	0,  // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -4736,8 +5362,8 @@ func file_honua_gitops_v1_types_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
-			NumEnums:      6,
-			NumMessages:   34,
+			NumEnums:      7,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

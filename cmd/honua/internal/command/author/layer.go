@@ -20,6 +20,8 @@ import (
 type layersView struct {
 	Layers  []layeredit.Result  `json:"layers"`
 	Skipped []layeredit.Skipped `json:"skipped,omitempty"`
+	// liveSource is the PostgreSQL data source of the new layers, unless it is captured.
+	liveSource string
 }
 
 // layerAddFlags are the flags of `layer add`.
@@ -173,6 +175,9 @@ func editLayers(ctx context.Context, o layerAddFlags, given layeredit.Settings, 
 			answer.Layers, err = editor.Update(ctx, o.update, given, o.Columns)
 		case o.DataSource != "":
 			answer.Layers, answer.Skipped, err = editor.AddTables(ctx, o.tables, o.Options)
+			if len(answer.Layers) > 0 && editor.IsLive(o.DataSource) {
+				answer.liveSource = o.DataSource
+			}
 		default:
 			answer.Layers, err = editor.Add(ctx, args, o.Options)
 		}
@@ -221,9 +226,17 @@ func printLayers(w io.Writer, answer layersView, updated bool) error {
 	for _, skipped := range answer.Skipped {
 		fmt.Fprintf(&out, "Skipped %s: %s\n", terminal.Sanitize(skipped.Table), terminal.Sanitize(skipped.Reason))
 	}
+	if answer.liveSource != "" {
+		fmt.Fprintf(&out, captureHint, terminal.Sanitize(answer.liveSource))
+	}
 	_, err := io.WriteString(w, out.String())
 	return err
 }
+
+const captureHint = `
+Readers will see every change of these rows at once. To hold back broken loads for review, add
+"capture": { "every": "1h" } to the data source %s.
+`
 
 // printRow prints nothing if there are no values.
 func printRow(out *strings.Builder, label string, values ...string) {

@@ -37,6 +37,8 @@ type restoredView struct {
 	MissingData []string `json:"missingData,omitempty"`
 	// WeakenedPolicies describes the environments whose policy is weaker than before the restore.
 	WeakenedPolicies []string `json:"weakenedPolicies,omitempty"`
+	// Captures says for each captured table how old the rows are that it is served from.
+	Captures []string `json:"captures,omitempty"`
 	// PublicLayers are those of environments that served nothing before, as environment/layer.
 	PublicLayers []string `json:"publicLayers,omitempty"`
 }
@@ -111,12 +113,13 @@ func restoreSnapshot(ctx context.Context, s *cli.Session, path string, tries int
 	shown.MissingData = answer.GetMissingData()
 	shown.WeakenedPolicies = answer.GetWeakenedPolicies()
 	shown.PublicLayers = answer.GetPublicLayers()
+	shown.Captures = answer.GetCaptures()
 	return s.Print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s is restored at index %d: epoch %d, %s activated again\n", path, shown.AppliedIndex, shown.Epoch, cli.Count(int(shown.Environments), "environment"))
 		if len(shown.PublicLayers) > 0 {
 			fmt.Fprintf(w, "These layers are public, even if they were made private after the backup: %s\n", terminal.Sanitize(strings.Join(shown.PublicLayers, ", ")))
 		}
-		for _, line := range slices.Concat(shown.WeakenedPolicies, shown.MissingData) {
+		for _, line := range slices.Concat(shown.WeakenedPolicies, shown.MissingData, shown.Captures) {
 			fmt.Fprintln(w, terminal.Sanitize(line))
 		}
 		return err

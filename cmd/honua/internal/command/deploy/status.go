@@ -57,10 +57,11 @@ func NewStatusCommand(s *cli.Session) *cobra.Command {
 
 // overview is the answer of `status`.
 type overview struct {
-	Cluster          view.ClusterStatus `json:"cluster"`
-	Environments     []view.Environment `json:"environments"`
-	Freeze           *view.Pause        `json:"freeze"`
-	AwaitingApproval []view.Deployment  `json:"awaitingApproval"`
+	Cluster                  view.ClusterStatus `json:"cluster"`
+	Environments             []view.Environment `json:"environments"`
+	Freeze                   *view.Pause        `json:"freeze"`
+	AwaitingApproval         []view.Deployment  `json:"awaitingApproval"`
+	CapturesAwaitingApproval []*view.Capture    `json:"capturesAwaitingApproval,omitempty"`
 	// BeginsByItself are the deployments that need no more decision, and wait for a time or another deployment.
 	BeginsByItself []view.Deployment `json:"beginsByItself"`
 	// Stale means that the environments are shown as one node knows them, for example because there is no leader.
@@ -97,6 +98,11 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 	o.Cluster = view.NewClusterStatus(status)
 	o.Environments, o.Freeze = list.Environments, list.Freeze
 	for _, e := range o.Environments {
+		for _, t := range e.HeldTables {
+			if t.Waiting != nil && t.Waiting.State == "AwaitingApproval" {
+				o.CapturesAwaitingApproval = append(o.CapturesAwaitingApproval, t.Waiting)
+			}
+		}
 		for _, d := range e.Waiting {
 			switch {
 			case d.State == "AwaitingApproval":
@@ -146,6 +152,7 @@ func printOverview(s *cli.Session, w io.Writer, o overview) error {
 			fmt.Fprintf(w, "    %s\n", person)
 		}
 	}
+	printAwaitingCaptures(w, o.CapturesAwaitingApproval)
 	printPending(w, o.BeginsByItself)
 	cli.PrintLines(w, "\nInformation:\n", "  - ", cli.AttentionLines(o.AttentionEntries, true))
 	cli.PrintLines(w, "\nNeeds attention:\n", "  ! ", o.Attention)

@@ -19,6 +19,9 @@ import (
 // devDatabase is the connection string of the database that `make dev-postgis` starts.
 const devDatabase = "Host=127.0.0.1;Port=15432;Database=honua;Username=honua;Password=honua;SSL Mode=Disable"
 
+// devDatabaseOwner is the URL with which psql can change that database.
+const devDatabaseOwner = "postgres://postgres:not-a-secret@127.0.0.1:15432/honua" //nolint:gosec // a sample on loopback
+
 // restartAfter is the pause before a node that died is started again.
 const restartAfter = 3 * time.Second
 
@@ -47,7 +50,8 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 			if err != nil {
 				return err
 			}
-			if err := useDatabase(o.PostGIS); err != nil {
+			sample, err := useDatabase(o.PostGIS)
+			if err != nil {
 				return err
 			}
 			executable, err := os.Executable()
@@ -57,6 +61,7 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 			return devcluster.New(layout, devcluster.Config{
 				Executable: executable, Out: s.Out, Restart: devcluster.RestartPolicy{Never: noRestart, After: restartAfter},
 				Contexts: connection.NewStore(s.Env), Warning: s.ElsewhereWarning(layout.Addresses()),
+				SampleDatabase: sample,
 			}).Run(cmd.Context())
 		},
 	}
@@ -93,9 +98,10 @@ func (l *environmentList) Set(names string) error {
 
 // useDatabase passes the address of the development database to the nodes, unless the environment names another
 // database.
-func useDatabase(wanted bool) error {
+// It then returns the URL with which that database can be changed.
+func useDatabase(wanted bool) (sample string, err error) {
 	if _, set := os.LookupEnv(scaffold.ConnectionVariable); set || !wanted {
-		return nil
+		return "", nil
 	}
-	return os.Setenv(scaffold.ConnectionVariable, devDatabase)
+	return devDatabaseOwner, os.Setenv(scaffold.ConnectionVariable, devDatabase)
 }

@@ -1,0 +1,212 @@
+package admin
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+const (
+	// capturePoll limits how long ListCapturedTables waits for a change.
+	capturePoll = 5 * time.Second
+	// captureNodeTimeout limits how long it waits for the nodes.
+	captureNodeTimeout = time.Second
+)
+
+// captures is the CaptureService.
+type captures struct {
+	pb.UnimplementedCaptureServiceServer
+	*core
+
+	// versions has the active versions, whose layers name the tables.
+	versions *planning.Versions
+}
+
+// ListCapturedTables returns each table with its published and its waiting capture.
+func (s *captures) ListCapturedTables(ctx context.Context, r *pb.ListCapturedTablesRequest) (*pb.ListCapturedTablesResponse, error) {
+	var c check
+	c.optionalName("environment", r.GetEnvironment())
+	if err := c.err(); err != nil {
+		return nil, err
+	}
+	state, err := s.readEnvironment(ctx, r.GetEnvironment(), r.GetConsistency())
+	if err != nil {
+		return nil, err
+	}
+	listed := func(env *fsm.Environment) bool {
+		return !env.Retired && identityOf(ctx).sees(env.Name) && (r.GetEnvironment() == "" || env.Name == r.GetEnvironment())
+	}
+	if r.GetAfterIndex() > 0 {
+		state = s.awaitChange(ctx, state, func(env *fsm.Environment) bool { return listed(env) && env.Changed > r.GetAfterIndex() })
+	}
+	answer := &pb.ListCapturedTablesResponse{AppliedIndex: state.Index()}
+	for env := range state.Environments() {
+		if listed(env) {
+			answer.Tables = append(answer.Tables, s.tableMessages(state, env)...)
+		}
+	}
+	if r.GetAskNodes() && s.Nodes != nil && len(answer.GetTables()) > 0 {
+		s.addNodeFacts(ctx, state, answer.GetTables())
+	}
+	return answer, nil
+}
+
+// readEnvironment returns a state after it has checked that the caller may read an environment, unless the name is empty.
+func (s *captures) readEnvironment(ctx context.Context, name string, consistency pb.Consistency) (*fsm.State, error) {
+	if name == "" {
+		return s.read(ctx, consistency)
+	}
+	if _, err := s.mayRead(ctx, name); err != nil {
+		return nil, err
+	}
+	state, err := s.read(ctx, consistency)
+	if err == nil {
+		_, err = findEnvironment(state, name)
+	}
+	return state, err
+}
+
+// awaitChange returns the first state in which an environment has changed, or the newest one after capturePoll.
+func (s *captures) awaitChange(ctx context.Context, state *fsm.State, changed func(*fsm.Environment) bool) *fsm.State {
+	ctx, cancel := context.WithTimeout(ctx, capturePoll)
+	defer cancel()
+	for !slices.ContainsFunc(slices.Collect(state.Environments()), changed) {
+		next, err := s.Store.Wait(ctx, state.Index()+1)
+		if err != nil {
+			break
+		}
+		state = next
+	}
+	return state
+}
+
+func (s *captures) activeTables(state *fsm.State, env *fsm.Environment) []*capture.Table {
+	defer s.versions.Prune(state)
+	tables, _ := capture.Active(s.versions, state, env) // without the version, tables are known by their names alone
+	return tables
+}
+
+func (s *captures) tableMessages(state *fsm.State, env *fsm.Environment) (list []*pb.CapturedTable) {
+	active := s.activeTables(state, env)
+	for t := range state.CapturedTables(env.Name) {
+		if t.Use == nil && t.Previous != nil && t.Waiting == "" && t.Requested == t.Answered {
+			continue // only a rollback needs it
+		}
+		m := capturedTableMessage(state, t)
+		if table := capture.Named(active, t.Name); table != nil {
+			for _, layer := range table.Layers {
+				m.Layers = append(m.Layers, layer.ID)
+			}
+		}
+		list = append(list, m)
+	}
+	return list
+}
+
+// addNodeFacts adds what is not replicated: the reads that changed nothing, and which captures each node serves.
+func (s *captures) addNodeFacts(ctx context.Context, state *fsm.State, tables []*pb.CapturedTable) {
+	ctx, cancel := context.WithTimeout(ctx, captureNodeTimeout)
+	defer cancel()
+	nodes := slices.DeleteFunc(slices.Collect(state.Nodes()), func(n *fsm.Node) bool { return !n.Available })
+	answers := make([]*pb.GetNodeStatusResponse, len(nodes))
+	var asking sync.WaitGroup
+	for i, n := range nodes {
+		asking.Go(func() { answers[i], _ = s.Nodes.NodeStatus(ctx, n.ID) }) // status reports a node that does not answer
+	}
+	asking.Wait()
+	for i, answer := range answers {
+		served := map[[2]string]*pb.ServedCapture{}
+		for _, c := range answer.GetCaptures() {
+			served[[2]string{c.GetEnvironment(), c.GetTable()}] = c
+		}
+		for _, t := range tables {
+			own := served[[2]string{t.GetEnvironment(), t.GetName()}]
+			if own.GetLastReadMs() > milliseconds(t.GetLastReadAt()) {
+				t.LastReadAt = timestamp(own.GetLastReadMs())
+			}
+			if answer != nil && own.GetCaptureId() != t.GetPublished().GetId() {
+				t.LaggingNodes = append(t.LaggingNodes, nodes[i].ID)
+			}
+		}
+	}
+}
+
+// findTable returns the name of the captured table that a layer reads. A table's own name is accepted too.
+func (s *captures) findTable(state *fsm.State, environment, layer string) (string, error) {
+	env := state.Environment(environment)
+	tables := s.activeTables(state, env)
+	if table, _ := capture.TableOf(tables, layer); table != nil {
+		return table.Name, nil
+	}
+	if state.CapturedTable(environment, layer) != nil {
+		return layer, nil
+	}
+	var known []string
+	for _, table := range tables {
+		for _, l := range table.Layers {
+			known = append(known, l.ID)
+		}
+	}
+	p := unknown("captured layer", layer, nearest(layer, slices.Values(known))).(*problem) //nolint:errorlint // it is never wrapped
+	p.reason = "not_captured"
+	return "", p
+}
+
+// ListCaptures returns the history of the table that a layer reads.
+func (s *captures) ListCaptures(ctx context.Context, r *pb.ListCapturesRequest) (*pb.ListCapturesResponse, error) {
+	var c check
+	c.name("environment", r.GetEnvironment())
+	c.name("layer", r.GetLayer())
+	if err := c.err(); err != nil {
+		return nil, err
+	}
+	state, err := s.readEnvironment(ctx, r.GetEnvironment(), r.GetConsistency())
+	if err != nil {
+		return nil, err
+	}
+	table, err := s.findTable(state, r.GetEnvironment(), r.GetLayer())
+	if err != nil {
+		return nil, err
+	}
+	answer := &pb.ListCapturesResponse{AppliedIndex: state.Index()}
+	for one := range state.Captures(r.GetEnvironment(), table) {
+		answer.Captures = append(answer.Captures, captureMessage(state, one))
+	}
+	return answer, nil
+}
+
+// GetCapture returns a capture with its plan.
+func (s *captures) GetCapture(ctx context.Context, r *pb.GetCaptureRequest) (*pb.GetCaptureResponse, error) {
+	var c check
+	c.name("id", r.GetId())
+	if err := c.err(); err != nil {
+		return nil, err
+	}
+	state, err := s.read(ctx, r.GetConsistency())
+	if err != nil {
+		return nil, err
+	}
+	found := state.Capture(r.GetId())
+	if found == nil {
+		return nil, unknown("capture", r.GetId(), nil)
+	}
+	if _, err := s.mayRead(ctx, found.Environment); err != nil {
+		return nil, err
+	}
+	answer := &pb.GetCaptureResponse{Capture: captureMessage(state, found), AppliedIndex: state.Index()}
+	if len(found.Comparison.Plan) > 0 {
+		plan, err := content.DecodePlan(found.Comparison.Plan)
+		if err != nil {
+			return nil, s.readFailed(err)
+		}
+		answer.Plan = catalogMessage(plan)
+	}
+	return answer, nil
+}

@@ -1,0 +1,82 @@
+package view
+
+import pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+
+// CapturedTable is a database table whose layers are served from captures.
+type CapturedTable struct {
+	Environment string   `json:"environment"`
+	Table       string   `json:"table"`
+	Layers      []string `json:"layers"`
+	// EverySeconds is 0 if the table is read only on request.
+	EverySeconds  uint64   `json:"everySeconds"`
+	ApproveAlways bool     `json:"approveAlways"`
+	AfterRollback bool     `json:"afterRollback"`
+	Published     *Capture `json:"published"`
+	Waiting       *Capture `json:"waiting"`
+	// Failed is the capture of the newest read if that failed, and Failure why the table cannot be read.
+	Failed       *Capture `json:"failed"`
+	Failure      string   `json:"failure"`
+	LastReadAt   *Time    `json:"lastReadAt"`
+	LaggingNodes []string `json:"laggingNodes"`
+}
+
+// Capture is one copy of the rows of a table.
+type Capture struct {
+	ID          string `json:"id"`
+	Environment string `json:"environment"`
+	Table       string `json:"table"`
+	State       string `json:"state"`
+	// Live means that readers get it now.
+	Live              bool       `json:"live"`
+	WaitingCode       string     `json:"waitingCode,omitempty"`
+	WaitingFor        string     `json:"waitingFor,omitempty"`
+	Rows              uint64     `json:"rows"`
+	SHA256            string     `json:"sha256"`
+	Size              int64      `json:"size"`
+	Retained          bool       `json:"retained"`
+	TakenAt           *Time      `json:"takenAt"`
+	PublishedAt       *Time      `json:"publishedAt"`
+	DeploymentID      string     `json:"deploymentId,omitempty"`
+	RollbackTo        string     `json:"rollbackTo,omitempty"`
+	RequestedBy       []string   `json:"requestedBy"`
+	BaseID            string     `json:"baseId"`
+	Revision          uint32     `json:"revision"`
+	Risk              string     `json:"risk"`
+	Summary           string     `json:"summary"`
+	Reasons           []string   `json:"reasons"`
+	Problems          []string   `json:"problems"`
+	RemovedFeatures   uint64     `json:"removedFeatures"`
+	ApprovalReasons   []string   `json:"approvalReasons"`
+	RequiredApprovers uint32     `json:"requiredApprovers"`
+	Approvals         []Approval `json:"approvals"`
+	Overridden        bool       `json:"overridden"`
+	Message           string     `json:"message"`
+}
+
+// NewCapturedTable converts a table.
+func NewCapturedTable(t *pb.CapturedTable) CapturedTable {
+	return CapturedTable{
+		Environment: t.GetEnvironment(), Table: t.GetName(), Layers: texts(t.GetLayers()),
+		EverySeconds: t.GetEverySeconds(), ApproveAlways: t.GetApproveAlways(), AfterRollback: t.GetAfterRollback(),
+		Published: NewCapture(t.GetPublished()), Waiting: NewCapture(t.GetWaiting()), Failed: NewCapture(t.GetFailed()),
+		Failure: t.GetFailure(), LastReadAt: moment(t.GetLastReadAt()), LaggingNodes: texts(t.GetLaggingNodes()),
+	}
+}
+
+// NewCapture converts a capture. It returns nil for nil.
+func NewCapture(c *pb.Capture) *Capture {
+	if c == nil {
+		return nil
+	}
+	return &Capture{
+		ID: c.GetId(), Environment: c.GetEnvironment(), Table: c.GetTable(), State: Name(c.GetState()), Live: c.GetLive(),
+		WaitingCode: c.GetWaitingCode(), WaitingFor: c.GetWaitingFor(),
+		Rows: c.GetRows(), SHA256: c.GetSha256(), Size: c.GetSize(), Retained: c.GetRetained(),
+		TakenAt: moment(c.GetTakenAt()), PublishedAt: moment(c.GetPublishedAt()),
+		DeploymentID: c.GetDeploymentId(), RollbackTo: c.GetRollbackTo(), RequestedBy: texts(c.GetRequestedBy()),
+		BaseID: c.GetBaseId(), Revision: c.GetRevision(), Risk: Name(c.GetRisk()), Summary: c.GetSummary(),
+		Reasons: texts(c.GetReasons()), Problems: texts(c.GetProblems()), RemovedFeatures: c.GetRemovedFeatures(),
+		ApprovalReasons: texts(c.GetApprovalReasons()), RequiredApprovers: c.GetRequiredApprovers(),
+		Approvals: each(c.GetApprovals(), newApproval), Overridden: c.GetOverridden(), Message: c.GetMessage(),
+	}
+}

@@ -1,0 +1,97 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// activateCaptures gives every table of an environment the capture that serves the version which is being activated (I27).
+// Only the leader can read versions, so the command carries its choice.
+func (c *change) activateCaptures(env *Environment, op *Operation, command *pb.Activate) error {
+	if c.meta.Format < format.Captures {
+		return nil
+	}
+	uses := map[string]*pb.CaptureUse{}
+	for _, use := range command.GetCaptures() {
+		if err := c.checkCaptureUse(env, op, use, command.GetVoters()); err != nil {
+			return err
+		}
+		uses[use.GetTable()] = use
+	}
+	for known := range c.capturedTables.all(env.Name + "\x00") {
+		t := *known
+		use := uses[t.Name]
+		if use != nil && use.GetCaptureId() == t.Waiting {
+			capture := *c.captures.get(t.Waiting)
+			c.audit("capture.publish", env.Name, capture.ID, "", capture.auditDetail()+" deployment="+op.TargetID)
+			c.markPublished(&t, &capture)
+		}
+		published := c.captures.get(t.Published())
+		if op.Automatic && published != nil && published.DeploymentID == op.DeploymentID && published.ID != use.GetCaptureId() {
+			c.undoCapture(published.ID, "deployment "+op.DeploymentID+" was rolled back")
+		}
+		c.useTable(&t, use)
+	}
+	return nil
+}
+
+func (c *change) checkCaptureUse(env *Environment, op *Operation, use *pb.CaptureUse, voters []string) error {
+	t := c.capturedTables.get(join(env.Name, use.GetTable()))
+	capture := c.captures.get(use.GetCaptureId())
+	if t == nil || capture == nil || !capture.Retained || capture.Environment != env.Name || capture.Table != t.Name {
+		return refuse(ClassAborted, "no_capture", "table %s has no capture %q", use.GetTable(), use.GetCaptureId())
+	}
+	switch {
+	case t.Sequence != use.GetSequence():
+		return staleTable(t)
+	case capture.State == CapturePublished:
+		return nil
+	case capture.State != CapturePending || capture.DeploymentID != op.TargetID:
+		return refuse(ClassPrecondition, "not_approved", "capture %s is %s", capture.ID, capture.State)
+	case !c.captureCurrent(capture, capture.Comparison.Definition):
+		return refuse(ClassAborted, ReasonCaptureOutdated, "capture %s has to be compared again", capture.ID)
+	case !c.replicated(capture.SHA256, voters):
+		return refuse(ClassPrecondition, "data_missing", "no majority of the voters has the file of capture %s", capture.ID)
+	}
+	return nil
+}
+
+// useTable records how the new active version reads a table. use is nil if it does not capture the table. The record goes
+// once neither this version nor the one before it needs it.
+func (c *change) useTable(t *CapturedTable, use *pb.CaptureUse) {
+	t.Previous = t.Use
+	t.Use = nil
+	if use != nil {
+		t.Use = &TableUse{CaptureID: use.GetCaptureId(), Every: use.GetEveryMs(), ApproveAlways: use.GetApproveAlways()}
+	} else {
+		t.Failed = ""
+		t.Failure = ""
+		t.FailedSince = 0
+		t.answer(t.Requested, "", "the table is no longer captured")
+	}
+	for known := range c.capturesOf(t.Environment, t.Name) {
+		if serves := slices.Contains(use.GetServing(), known.ID); serves != known.Serves {
+			capture := *known
+			capture.Serves = serves
+			c.captures.put(&capture)
+		}
+	}
+	if waiting := c.captures.get(t.Waiting); waiting != nil && waiting.DeploymentID == "" && !waiting.Serves {
+		c.endCapture(t, CaptureSuperseded, "it does not serve the new version")
+	}
+	if t.Use == nil && t.Previous == nil && t.Waiting == "" {
+		c.dropTable(t)
+		return
+	}
+	c.decideTable(t)
+}
+
+func (c *change) dropTable(t *CapturedTable) {
+	for capture := range c.capturesOf(t.Environment, t.Name) {
+		c.releaseCapture(capture)
+		c.captures.drop(capture.ID)
+	}
+	c.capturedTables.drop(join(t.Environment, t.Name))
+}

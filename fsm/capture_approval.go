@@ -1,0 +1,215 @@
+package fsm
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Reasons for the approval of a capture, beside ReasonRisk and ReasonAfterRollback.
+const (
+	reasonApproveAlways = "approval_always"
+	reasonRollback      = "rollback"
+)
+
+// captureApprovalReasons says why a capture needs approval: nil if it does not.
+func captureApprovalReasons(p *Policy, t *CapturedTable, comparison *CaptureComparison) []string {
+	if comparison.Covered || comparison.Invisible {
+		return nil
+	}
+	threshold := High
+	if p.MinimumRisk != RiskNone {
+		threshold = min(threshold, p.MinimumRisk)
+	}
+	var reasons []string
+	if comparison.Risk >= threshold {
+		reasons = append(reasons, ReasonRisk)
+	}
+	if comparison.ApproveAlways || (t.Use != nil && t.Use.ApproveAlways) {
+		reasons = append(reasons, reasonApproveAlways)
+	}
+	if t.AfterRollback {
+		reasons = append(reasons, ReasonAfterRollback)
+	}
+	return reasons
+}
+
+// judgeCapture sets the state of a capture from its new comparison, and stores it. announced is the capture of which
+// people know: the one that it replaces, or itself before the comparison. It may be nil.
+func (c *change) judgeCapture(env *Environment, t *CapturedTable, capture, announced *Capture) {
+	defer c.captures.put(capture)
+	policy := policyInForce(c.meta.Settings, env, env.Name)
+	samePolicy := capture.PolicyDigest == policy.Digest()
+	capture.Base = t.Published()
+	capture.PolicyDigest = policy.Digest()
+	capture.Revision++
+	if problems := capture.Comparison.Problems; len(problems) > 0 && capture.RollbackTo == "" {
+		c.failCapture(t, capture, problems[0])
+		return
+	}
+
+	switch {
+	case capture.RollbackTo == "":
+		capture.ApprovalReasons = captureApprovalReasons(policy, t, &capture.Comparison)
+	case policy.RollbackRequiresApproval:
+		capture.ApprovalReasons = []string{reasonRollback}
+	default:
+		capture.ApprovalReasons = nil
+	}
+	newReason := capture.hasNewReason(announced)
+	if newReason || !samePolicy {
+		capture.Approvals = nil
+		capture.Overridden = false
+	}
+	capture.Required = 0
+	if len(capture.ApprovalReasons) > 0 {
+		capture.Required = max(1, policy.MinimumApprovers)
+	}
+	if capture.approved() {
+		capture.State = CapturePending
+		return
+	}
+	capture.State = CaptureAwaitingApproval
+	capture.HeldSince = c.now()
+	if announced != nil && announced.State == CaptureAwaitingApproval {
+		capture.HeldSince = announced.HeldSince
+	}
+	if newReason || announced.State != CaptureAwaitingApproval {
+		reason := capture.explanation()
+		c.audit("capture.await_approval", env.Name, capture.ID, strings.Join(capture.ApprovalReasons, ", "), shorten(reason))
+		c.emitCapture(capture, Event{Kind: EventApproval, Reason: reason, Required: capture.Required})
+	}
+}
+
+func (c *change) failCapture(t *CapturedTable, capture *Capture, problem string) {
+	capture.State = CaptureFailed
+	capture.Message = problem
+	capture.Imports = nil
+	if t.Waiting == capture.ID {
+		t.Waiting = ""
+	}
+	if capture.DeploymentID != "" {
+		return // the deployment's failure is announced
+	}
+	announced := c.captures.get(t.Failed)
+	t.Failed = capture.ID
+	if capture.hasNewReason(announced) {
+		c.audit("capture.fail", t.Environment, capture.ID, "", shorten(problem))
+		c.emitCapture(capture, Event{Kind: EventFailed, Reason: problem})
+	}
+}
+
+// hasNewReason reports whether a capture needs approval for a reason that another one, which may be nil, did not have.
+func (c *Capture) hasNewReason(earlier *Capture) bool {
+	if earlier == nil {
+		return true
+	}
+	if c.RollbackTo != "" {
+		return false // it is approved as a rollback, whatever it changes
+	}
+	known := slices.Concat(earlier.ApprovalReasons, earlier.Comparison.Signs)
+	isNew := func(reason string) bool { return !slices.Contains(known, reason) }
+	return c.Comparison.Risk > earlier.Comparison.Risk || slices.ContainsFunc(c.ApprovalReasons, isNew) ||
+		slices.ContainsFunc(c.Comparison.Signs, isNew)
+}
+
+func (c *Capture) explanation() string {
+	if c.RollbackTo != "" {
+		return c.Message
+	}
+	text := orText(strings.Join(c.Comparison.Risks, "; "), c.Comparison.Summary)
+	if c.Comparison.Removed > 0 { // first, because the text of an event is cut
+		text = "deleted rows that are still served: " + strconv.FormatUint(c.Comparison.Removed, 10) + "; " + text
+	}
+	return text
+}
+
+func (c *Capture) approved() bool { return c.Overridden || uint32(len(c.Approvals)) >= c.Required }
+
+// approveCapture counts one approver of exactly this capture and comparison (I27). An override replaces missing approvals,
+// and ignores a pause.
+func (c *change) approveCapture(command *pb.ApproveCaptureCommand) (Result, error) {
+	known := c.captures.get(command.GetCaptureId())
+	repeated := known != nil && !command.GetOverride() && approvedBy(known.Approvals, c.actor())
+	if repeated && (known.State.Waiting() || known.State == CapturePublished) {
+		return captureResult(known), nil
+	}
+	capture, t, env, err := c.waitingCapture(command.GetCaptureId())
+	if err != nil {
+		return Result{}, err
+	}
+	if seen := command.GetExpectedRevision(); seen != 0 && seen != capture.Revision {
+		return Result{}, refuse(ClassPrecondition, "changed", "capture %s was compared again since you looked at it: look again", capture.ID)
+	}
+	comment := strings.TrimSpace(command.GetComment())
+	if command.GetOverride() {
+		err = c.overrideCapture(capture, comment)
+	} else {
+		err = c.countCaptureApproval(env, capture, comment)
+	}
+	if err != nil {
+		return Result{}, err
+	}
+	if capture.approved() && capture.State == CaptureAwaitingApproval {
+		capture.State = CapturePending
+		c.emitCapture(capture, Event{Kind: EventApproved, Reason: comment})
+	}
+	c.captures.put(capture)
+	c.decideTable(t)
+	return captureResult(capture), nil
+}
+
+func (c *change) overrideCapture(capture *Capture, reason string) error {
+	if reason == "" {
+		return refuse(ClassInvalid, "no_reason", "an override needs a reason")
+	}
+	capture.Overridden = true
+	c.audit("capture.override", capture.Environment, capture.ID, reason, capture.auditDetail())
+	return nil
+}
+
+func (c *change) countCaptureApproval(env *Environment, capture *Capture, comment string) error {
+	if capture.State != CaptureAwaitingApproval {
+		return refuse(ClassPrecondition, "wrong_state", "capture %s is %s, not AwaitingApproval", capture.ID, capture.State)
+	}
+	if err := c.identified(); err != nil {
+		return err
+	}
+	if policyInForce(c.meta.Settings, env, env.Name).ForbidAuthorApproval && c.requestedCapture(capture) {
+		return refuse(ClassDenied, "initiator", "%s asked for capture %s, and policy forbids approving one's own work", c.actor(), capture.ID)
+	}
+	capture.Approvals = append(slices.Clip(capture.Approvals), Approval{Approver: c.actor(), At: c.now(), Comment: comment})
+	c.audit("capture.approve", env.Name, capture.ID, comment, capture.auditDetail())
+	return nil
+}
+
+// requestedCapture reports whether the caller asked for a capture, or contributed to the deployment that did.
+func (c *change) requestedCapture(capture *Capture) bool {
+	if d := c.deployments.get(capture.DeploymentID); d != nil {
+		if involved, _ := c.involved(d, c.actor()); involved {
+			return true
+		}
+	}
+	return slices.ContainsFunc(capture.Requesters, func(name string) bool { return strings.EqualFold(name, c.actor()) })
+}
+
+func (c *Capture) auditDetail() string { return "table=" + c.Table + " sha256=" + c.SHA256 }
+
+// rejectCapture ends a waiting capture. Scheduled reads do not propose its rows again.
+func (c *change) rejectCapture(command *pb.RejectCaptureCommand) (Result, error) {
+	reason := strings.TrimSpace(command.GetReason())
+	if reason == "" {
+		return Result{}, refuse(ClassInvalid, "no_reason", "a rejection needs a reason")
+	}
+	capture, t, env, err := c.waitingCapture(command.GetCaptureId())
+	if err != nil {
+		return Result{}, err
+	}
+	c.audit("capture.reject", env.Name, capture.ID, reason, capture.auditDetail())
+	c.emitCapture(capture, Event{Kind: EventRejected, Reason: reason})
+	c.endCapture(t, CaptureRejected, "rejected by "+c.actor()+": "+reason)
+	c.decideTable(t)
+	return captureResult(capture), nil
+}

@@ -1,0 +1,148 @@
+package fsm
+
+import (
+	"slices"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// Reasons why an approved capture is not published yet, beside ReasonPaused and ReasonDryRun.
+const (
+	// ReasonCaptureOutdated means that the published capture, the policy or a layer has changed since the comparison.
+	ReasonCaptureOutdated = "capture_outdated"
+	// ReasonImporting means that an available voter cannot serve the capture yet.
+	ReasonImporting = "importing"
+)
+
+// recordCaptureImports records that a node can serve some waiting captures.
+func (c *change) recordCaptureImports(command *pb.RecordCaptureImports) (Result, error) {
+	if err := c.checkIncarnation(command.GetNodeId(), command.GetIncarnation()); err != nil {
+		return Result{}, err
+	}
+	for _, id := range command.GetCaptureIds() {
+		known := c.captures.get(id)
+		if known == nil || !known.State.Waiting() || slices.Contains(known.Imports, command.GetIncarnation()) {
+			continue
+		}
+		capture := *known
+		capture.Imports = append(slices.Clip(known.Imports), command.GetIncarnation())
+		c.captures.put(&capture)
+		c.touchByName(capture.Environment)
+	}
+	return Result{}, nil
+}
+
+// CaptureCurrent reports whether a waiting capture was compared with the published one, under the policy in effect, and
+// for the layers that definition identifies.
+func (s *State) CaptureCurrent(capture *Capture, definition string) bool {
+	return newChange(s, Entry{}, nil).captureCurrent(capture, definition)
+}
+
+func (c *change) captureCurrent(capture *Capture, definition string) bool {
+	t := c.capturedTables.get(join(capture.Environment, capture.Table))
+	policy := policyInForce(c.meta.Settings, c.environments.get(capture.Environment), capture.Environment)
+	return capture.Base == t.Published() && capture.PolicyDigest == policy.Digest() && capture.Comparison.Definition == definition
+}
+
+// ImportDeadline returns the time from which a capture is published without the voters that have not imported it.
+func (s *State) ImportDeadline(capture *Capture) int64 {
+	return capture.Created + PolicyInForce(s, capture.Environment).stagingTimeout()
+}
+
+// MayPublishCapture returns nil if a command would publish its capture at a time, or else the refusal.
+func (s *State) MayPublishCapture(command *pb.PublishCapture, now int64) *Refusal {
+	_, _, err := newChange(s, Entry{}, nil).publishable(command, now)
+	return AsRefusal(err)
+}
+
+func (c *change) publishable(command *pb.PublishCapture, now int64) (*Capture, *CapturedTable, error) {
+	_, fenced, err := c.fencedTable(command.GetFence())
+	if err != nil {
+		return nil, nil, err
+	}
+	capture, t, env, err := c.waitingCapture(fenced.Waiting)
+	if err != nil {
+		return nil, nil, err
+	}
+	paused := env.Pause != nil || c.meta.Freeze != nil
+	isRollback := capture.RollbackTo != ""
+	switch {
+	case capture.DeploymentID != "" || !capture.Serves:
+		err = refuse(ClassPrecondition, "other_version", "capture %s is not for the active version", capture.ID)
+	case !c.captureCurrent(capture, command.GetDefinition()):
+		err = refuse(ClassAborted, ReasonCaptureOutdated, "capture %s has to be compared again", capture.ID)
+	case !capture.approved():
+		err = refuse(ClassPrecondition, "not_approved", "capture %s has %d of %d approvals", capture.ID, len(capture.Approvals), capture.Required)
+	case paused && !isRollback && !capture.Overridden:
+		err = refuse(ClassPrecondition, ReasonPaused, "environment %q is paused", env.Name)
+	case c.meta.Settings.DryRun && !isRollback:
+		err = refuse(ClassPrecondition, ReasonDryRun, "GitOps.DryRun is on: nothing is published")
+	case !c.replicated(capture.SHA256, command.GetVoters()):
+		err = refuse(ClassPrecondition, "data_missing", "no majority of the voters has the file of capture %s", capture.ID)
+	case now < c.base.ImportDeadline(capture):
+		err = c.checkImports(capture, command.GetVoters())
+	}
+	return capture, t, err
+}
+
+func (c *change) checkImports(capture *Capture, voters []string) error {
+	for _, id := range voters {
+		if n := c.nodes.get(id); n != nil && n.Available && !slices.Contains(capture.Imports, n.Incarnation) {
+			return refuse(ClassPrecondition, ReasonImporting, "node %q is importing capture %s", id, capture.ID)
+		}
+	}
+	return nil
+}
+
+// publishCapture makes the waiting capture the one that readers get (I27). Only a publication that a person decided has an
+// audit record: hourly reads of many tables would push the decisions out of the log.
+func (c *change) publishCapture(command *pb.PublishCapture) (Result, error) {
+	capture, t, err := c.publishable(command, c.now())
+	if err != nil {
+		return Result{}, err
+	}
+	switch {
+	case capture.RollbackTo != "":
+		c.undoCapture(t.Published(), "rolled back to "+capture.RollbackTo+": "+capture.Message)
+		t.AfterRollback = true
+		c.audit("capture.publish", t.Environment, capture.ID, capture.Message, capture.auditDetail())
+		c.emitCapture(capture, Event{Kind: EventRolledBack, Actor: capture.Requesters[0], Reason: capture.Message})
+	case capture.Required > 0 || capture.Overridden:
+		c.audit("capture.publish", t.Environment, capture.ID, "", capture.auditDetail())
+		c.emitCapture(capture, Event{Kind: EventCompleted, Reason: capture.Comparison.Summary})
+	default:
+		c.emitCapture(capture, Event{Kind: EventCaptured, Reason: capture.Comparison.Summary})
+	}
+	c.markPublished(t, capture)
+	use := *t.Use
+	use.CaptureID = capture.ID
+	t.Use = &use
+	c.decideTable(t)
+	return captureResult(capture), nil
+}
+
+// markPublished ends the wait of a capture that is about to replace the published one.
+func (c *change) markPublished(t *CapturedTable, capture *Capture) {
+	capture.State = CapturePublished
+	capture.PublishedAt = c.now()
+	capture.ChangedAt = c.now()
+	capture.Imports = nil
+	if before := c.captures.get(t.Published()); before != nil && capture.Comparison.Invisible {
+		capture.ChangedAt = before.ChangedAt
+	}
+	if capture.Required > 0 && capture.RollbackTo == "" {
+		t.AfterRollback = false
+	}
+	t.Waiting = ""
+	c.captures.put(capture)
+}
+
+// undoCapture marks a published capture as rolled back, so that no rollback chooses it by itself.
+func (c *change) undoCapture(id, message string) {
+	if known := c.captures.get(id); known != nil {
+		capture := *known
+		capture.State = CaptureRolledBack
+		capture.Message = message
+		c.captures.put(&capture)
+	}
+}

@@ -1,0 +1,100 @@
+package fsm
+
+import (
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// restoreCaptures keeps the present captures through a restore, as it keeps tokens, and drops the waiting ones. A table
+// takes a capture of the backup only if the command chooses it, or if the table has no present record.
+func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
+	if c.meta.Format < format.Captures {
+		return nil
+	}
+	saved := c.base
+	uses := map[string]*pb.CaptureUse{}
+	for _, use := range chosen {
+		uses[join(use.GetEnvironment(), use.GetTable())] = use
+	}
+	c.capturedTables.clear()
+	c.captures.clear()
+	for _, from := range []*State{before, saved} {
+		c.adoptTables(from)
+	}
+	for _, use := range chosen {
+		if err := c.adoptChosen(before, saved, use); err != nil {
+			return err
+		}
+	}
+	for capture := range saved.captures.all("") { // last, so that the files of adopted captures stay on record
+		if capture.Retained {
+			c.unreferFile(capture.SHA256)
+		}
+	}
+	for known := range c.capturedTables.all("") {
+		t := *known
+		c.endCapture(&t, CaptureSuperseded, "a backup was restored")
+		t.answer(t.Requested, "", "a backup was restored")
+		c.useTable(&t, uses[join(t.Environment, t.Name)])
+	}
+	return nil
+}
+
+// adoptTables copies the tables of a state that have no record yet, with their captures.
+func (c *change) adoptTables(from *State) {
+	for t := range from.capturedTables.all("") {
+		if c.environments.get(t.Environment) == nil || c.capturedTables.get(join(t.Environment, t.Name)) != nil {
+			continue
+		}
+		c.capturedTables.put(t)
+		for capture := range from.capturesOf(t.Environment, t.Name) {
+			c.adoptCapture(from, *capture)
+		}
+	}
+}
+
+// adoptChosen makes sure that the table and the capture of a use are on record.
+func (c *change) adoptChosen(before, saved *State, use *pb.CaptureUse) error {
+	t := &CapturedTable{Environment: use.GetEnvironment(), Name: use.GetTable()}
+	if present := before.CapturedTable(t.Environment, t.Name); present != nil && present.Sequence != use.GetSequence() {
+		return staleTable(t)
+	}
+	if c.environments.get(t.Environment) == nil {
+		return refuse(ClassInvalid, "unknown_environment", "the backup has no environment %q", t.Environment)
+	}
+	if c.capturedTables.get(join(t.Environment, t.Name)) == nil {
+		c.capturedTables.put(t)
+	}
+	id := use.GetCaptureId()
+	if id == "" {
+		return nil
+	}
+	usable := func(capture *Capture) bool {
+		return capture != nil && capture.Retained && capture.State == CapturePublished && capture.Environment == t.Environment && capture.Table == t.Name
+	}
+	if present := c.captures.get(id); usable(saved.Capture(id)) && (present == nil || !present.Retained) {
+		c.adoptCapture(saved, *saved.Capture(id))
+	}
+	if !usable(c.captures.get(id)) {
+		return refuse(ClassAborted, "no_capture", "table %s has no published capture %q", t.Name, id)
+	}
+	return nil
+}
+
+// adoptCapture copies a capture of another state. Its file stays retained, unless an operator removed it.
+func (c *change) adoptCapture(from *State, capture Capture) {
+	defer c.captures.put(&capture)
+	if !capture.Retained {
+		return
+	}
+	if c.dataFiles.get(capture.SHA256) == nil {
+		f := *from.dataFiles.get(capture.SHA256)
+		f.Refs = 0
+		f.Reservations = 0
+		c.dataFiles.put(&f)
+	}
+	capture.Retained = false
+	if c.dataFiles.get(capture.SHA256).RemovedAtMs == 0 {
+		c.referToCapture(&capture)
+	}
+}

@@ -1,0 +1,156 @@
+package fsm
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+)
+
+// Beside the captures that it needs, a table retains the files of its newest published ones, and of one for each day of
+// the last week. Records without a file stay as its history.
+const (
+	keepCaptures       = 10
+	keepCaptureDays    = 7
+	keepCaptureRecords = 50
+)
+
+// needs reports whether a capture is served or waits.
+func (t *CapturedTable) needs(id string) bool { return id == t.Published() || id == t.Waiting }
+
+// servedBefore reports whether a capture is the last one that served the previous version.
+func (t *CapturedTable) servedBefore(id string) bool {
+	return t.Previous != nil && t.Previous.CaptureID == id
+}
+
+// retainCaptures releases the files and drops the records that a table no longer keeps.
+func (c *change) retainCaptures(t *CapturedTable) {
+	var records, published int
+	var days []int64
+	for capture := range c.capturesOf(t.Environment, t.Name) {
+		records++
+		keep := t.needs(capture.ID) || t.servedBefore(capture.ID)
+		if capture.Retained && capture.PublishedAt != 0 {
+			published++
+			day := capture.PublishedAt / captureDay
+			lastOfDay := !slices.Contains(days, day) && day >= c.now()/captureDay-keepCaptureDays
+			days = append(days, day)
+			keep = keep || published <= keepCaptures || lastOfDay
+		}
+		if keep {
+			continue
+		}
+		c.releaseCapture(capture)
+		// A rejection is remembered for longer, because it keeps its rows from being proposed again.
+		if records > 2*keepCaptureRecords || (records > keepCaptureRecords && capture.State != CaptureRejected) {
+			c.captures.drop(capture.ID)
+		}
+	}
+}
+
+// referToCapture counts a new capture as a user of its file, which is on record.
+func (c *change) referToCapture(capture *Capture) {
+	f := *c.dataFiles.get(capture.SHA256)
+	f.Refs++
+	c.dataFiles.put(&f)
+	capture.Retained = true
+}
+
+// releaseCapture gives up the file of a capture, and the parts of its record that are of no use without it.
+func (c *change) releaseCapture(known *Capture) {
+	if !known.Retained {
+		return
+	}
+	capture := *known
+	capture.Retained = false
+	capture.Scope = nil
+	capture.Comparison.Plan = nil
+	c.captures.put(&capture)
+	c.unreferFile(capture.SHA256)
+}
+
+func (c *change) unreferFile(hash string) {
+	if known := c.dataFiles.get(hash); known != nil && known.RemovedAtMs == 0 {
+		f := *known
+		f.Refs -= min(f.Refs, 1)
+		c.putIfUsed(&f)
+	}
+}
+
+// capturesInUse yields the captures that are served or wait.
+func (t *tables) capturesInUse() iter.Seq[*Capture] {
+	return func(yield func(*Capture) bool) {
+		for table := range t.capturedTables.all("") {
+			for _, id := range []string{table.Published(), table.Waiting} {
+				if capture := t.captures.get(id); capture != nil && !yield(capture) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// evictCaptures releases the earlier captures for which a quota has no room. Those of previous versions have the first
+// claim, and then the newer before the older.
+func (c *change) evictCaptures(q *quota) {
+	rank := func(capture *Capture) int {
+		if c.capturedTables.get(join(capture.Environment, capture.Table)).servedBefore(capture.ID) {
+			return 0
+		}
+		return 1
+	}
+	for _, capture := range slices.SortedStableFunc(c.captures.all(""), func(a, b *Capture) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Ordinal, a.Ordinal))
+	}) {
+		switch {
+		case !capture.Retained || q.counted[capture.SHA256]:
+		case q.used+capture.Size <= q.limit:
+			q.add(capture.SHA256, capture.Size)
+		default:
+			c.releaseCapture(capture)
+		}
+	}
+}
+
+// removeCaptures prepares the removal of a data file. If that is a capture, the table's earlier captures are removed too,
+// because they are likely to have the same rows. The caller removes the file itself.
+func (c *change) removeCaptures(hash, reason string) error {
+	inUse := map[string]bool{}
+	for capture := range c.capturesInUse() {
+		if capture.SHA256 == hash {
+			return refuse(ClassPrecondition, "data_in_use",
+				"the file is in use: capture %s of table %s is %s (correct the table, and run honua capture take)", capture.ID, capture.Table, capture.State)
+		}
+		inUse[capture.SHA256] = true
+	}
+	var earlier []string
+	for t := range c.capturedTables.all("") {
+		found := false
+		for capture := range c.capturesOf(t.Environment, t.Name) {
+			found = found || capture.SHA256 == hash
+			if found && capture.Retained && capture.SHA256 != hash && !inUse[capture.SHA256] {
+				earlier = append(earlier, capture.SHA256)
+			}
+		}
+	}
+	slices.Sort(earlier)
+	earlier = slices.Compact(earlier)
+	for _, other := range earlier {
+		known := c.dataFiles.get(other)
+		c.releaseFile(other)
+		c.dataFiles.put(&DataFile{
+			SHA256: other, Path: known.Path, Size: known.Size,
+			RemovedBy: c.actor(), RemovedAtMs: c.now(), Reason: reason, RemovedIndex: c.entry.Index,
+		})
+		c.audit("data.remove", "", other, reason, known.Path)
+	}
+	for capture := range c.captures.all("") {
+		if capture.SHA256 == hash || slices.Contains(earlier, capture.SHA256) {
+			c.releaseCapture(capture)
+			c.touchByName(capture.Environment)
+		}
+	}
+	return nil
+}
+
+// CapturesInUse yields the captures of all environments that are served or wait.
+func (s *State) CapturesInUse() iter.Seq[*Capture] { return s.capturesInUse() }

@@ -1,0 +1,114 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// rollbackCapture proposes the rows of an earlier capture again, as a new capture. That waits like any other while the
+// nodes import it, and for approvals if the policy says so. Message is its id.
+func (c *change) rollbackCapture(command *pb.RollbackCaptureCommand) (Result, error) {
+	env, err := c.environment(command.GetEnvironment())
+	if err != nil {
+		return Result{}, err
+	}
+	reason := strings.TrimSpace(command.GetReason())
+	known := c.capturedTables.get(join(env.Name, command.GetTable()))
+	switch from := command.GetFromId(); {
+	case reason == "":
+		return Result{}, refuse(ClassInvalid, "no_reason", "a rollback needs a reason")
+	case known == nil || known.Use == nil:
+		return Result{}, refuse(ClassNotFound, "not_captured", "environment %q does not capture table %s", env.Name, command.GetTable())
+	case from != "" && from != known.Published():
+		return Result{}, refuse(ClassAborted, "active_changed", "table %s serves %s, not %s, so nothing was rolled back", known.Name, known.Published(), from)
+	}
+	t := *known
+	if err := c.mayReplaceWaiting(env, &t); err != nil {
+		return Result{}, err
+	}
+	target, err := c.captureRollbackTarget(&t, command.GetToId())
+	if err != nil {
+		return Result{}, err
+	}
+	capture := c.newCapture(&t, target.SHA256)
+	capture.Size = target.Size
+	capture.Rows = target.Rows
+	capture.Scope = target.Scope
+	capture.Taken = target.Taken
+	capture.Serves = true
+	capture.RollbackTo = target.ID
+	capture.Requesters = []string{c.actor()}
+	capture.Message = reason
+	c.referToCapture(capture)
+	c.endCapture(&t, CaptureSuperseded, "superseded by the rollback "+capture.ID)
+	t.Waiting = capture.ID
+	c.audit("capture.rollback", env.Name, capture.ID, reason, "table="+t.Name+" from="+t.Published()+" to="+target.ID)
+	c.judgeCapture(env, &t, capture, nil)
+	c.decideTable(&t)
+	return captureResult(capture), nil
+}
+
+// mayReplaceWaiting refuses a rollback while another one waits, or while the nodes stage the waiting capture.
+func (c *change) mayReplaceWaiting(env *Environment, t *CapturedTable) error {
+	waiting := c.captures.get(t.Waiting)
+	switch {
+	case waiting == nil:
+	case waiting.RollbackTo != "":
+		return refuse(ClassAborted, "busy", "table %s is being rolled back already: %s is %s", t.Name, waiting.ID, waiting.State)
+	case env.Operation != nil && env.Operation.TargetID == waiting.DeploymentID:
+		return refuse(ClassAborted, "busy", "deployment %s is replacing the capture of table %s: wait for it, or cancel it", waiting.DeploymentID, t.Name)
+	}
+	return nil
+}
+
+// captureRollbackTarget returns the named capture, or else the newest one with other rows that no rollback undid or skipped.
+func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, error) {
+	var current string
+	if published := c.captures.get(t.Published()); published != nil {
+		current = published.SHA256
+	}
+	if id != "" {
+		return c.namedRollbackTarget(t, id, current)
+	}
+	undone := []string{current}
+	skipTo := "" // the target of a rollback: the captures between the two were skipped
+	for capture := range c.capturesOf(t.Environment, t.Name) {
+		if capture.ID == skipTo {
+			skipTo = ""
+		}
+		switch {
+		case capture.PublishedAt == 0:
+			continue
+		case capture.State == CaptureRolledBack || skipTo != "":
+			undone = append(undone, capture.SHA256)
+		case capture.Retained && capture.Serves && !slices.Contains(undone, capture.SHA256):
+			return capture, nil
+		}
+		if skipTo == "" {
+			skipTo = capture.RollbackTo
+		}
+	}
+	return nil, refuse(ClassPrecondition, "no_target", "table %s has no earlier capture that is retained and serves its layers", t.Name)
+}
+
+func (c *change) namedRollbackTarget(t *CapturedTable, id, currentHash string) (*Capture, error) {
+	target := c.captures.get(id)
+	switch {
+	case target == nil:
+		return nil, refuse(ClassNotFound, "unknown_capture", "there is no capture %q", id)
+	case target.Environment != t.Environment || target.Table != t.Name:
+		return nil, refuse(ClassPrecondition, "other_table", "capture %s is of table %s in environment %q", id, target.Table, target.Environment)
+	case target.PublishedAt == 0:
+		return nil, refuse(ClassPrecondition, "never_published", "capture %s was never published", id)
+	case target.SHA256 == currentHash:
+		return nil, refuse(ClassPrecondition, "active", "capture %s has the rows that are served", id)
+	case !target.Retained:
+		return nil, refuse(ClassPrecondition, "no_content", "the rows of capture %s are no longer retained", id)
+	case !target.Serves:
+		return nil, refuse(ClassPrecondition, "does_not_serve",
+			"capture %s lacks columns that the layers need, or was taken when they showed less: roll the environment back instead", id)
+	}
+	return target, nil
+}

@@ -1,0 +1,81 @@
+package capture
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Scope describes what a capture was taken from, and for whom. The replicated state stores it as JSON, so the names of its
+// fields never change.
+type Scope struct {
+	// Database does not change when the database moves to other hosts. Connection does.
+	Database   string             `json:"database"`
+	Connection string             `json:"connection"`
+	Header     capturefile.Header `json:"header"`
+	Grants     []scopeGrant       `json:"grants"`
+}
+
+// scopeGrant is what one layer showed when the capture was taken.
+type scopeGrant struct {
+	Audience string           `json:"audience,omitempty"`
+	Columns  exposure.Columns `json:"columns"`
+	Rows     exposure.Rows    `json:"rows,omitempty"`
+}
+
+// Scope returns the encoded scope of a capture that is taken for the table now.
+func (t *Table) Scope(header capturefile.Header) []byte {
+	s := Scope{
+		Database:   connstring.DigestWithoutHosts(t.Source.ConnectionString),
+		Connection: connstring.Digest(t.Source.ConnectionString),
+		Header:     header,
+	}
+	for _, g := range t.grants {
+		s.Grants = append(s.Grants, scopeGrant{Audience: g.Audience, Columns: g.Columns, Rows: g.Rows})
+	}
+	encoded, _ := json.Marshal(s) // strings and integers always have JSON
+	return encoded
+}
+
+// ScopeOf returns the scope of a capture, which may be nil. If there is none, it is the zero value, which serves nothing.
+func ScopeOf(c *fsm.Capture) Scope {
+	var s Scope
+	if c == nil || json.Unmarshal(c.Scope, &s) != nil {
+		return Scope{}
+	}
+	return s
+}
+
+// Moved reports whether a capture was read from other hosts than the table's data source names now.
+func (t *Table) Moved(c *fsm.Capture) bool {
+	return ScopeOf(c).Connection != connstring.Digest(t.Source.ConnectionString)
+}
+
+// ServedBy reports whether a capture may serve the table's layers (I27): it comes from the same database and table, has the
+// columns that they need, and no audience gains anything over the version for which it was taken. Otherwise, deleting secret
+// rows and then removing the filter would publish them from an old capture.
+func (t *Table) ServedBy(c *fsm.Capture) bool {
+	if c == nil || !c.Retained || c.Table != t.Name {
+		return false
+	}
+	s := ScopeOf(c)
+	lacksColumns := slices.ContainsFunc(t.Layers, func(layer *catalog.Layer) bool { return !s.Header.Has(layer) })
+	if s.Database != connstring.DigestWithoutHosts(t.Source.ConnectionString) || lacksColumns {
+		return false
+	}
+	source := []exposure.Source{{Location: exposure.Database(s.Database), Table: "table", Names: []string{"table"}}}
+	var before, after []exposure.Grant
+	for _, g := range s.Grants {
+		before = append(before, exposure.Grant{Audience: g.Audience, Sources: source, Columns: g.Columns, Rows: g.Rows})
+	}
+	for _, g := range t.grants {
+		g.Sources = source
+		after = append(after, g)
+	}
+	return len(exposure.NewChange(before, after, nil).Gains()) == 0
+}

@@ -1,0 +1,129 @@
+// Package capture decides which captured tables a version has, and which captures serve it (I27). It is pure. The leader,
+// the nodes and the API all use it, so that deployments, rollbacks and restores apply one test.
+package capture
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/aspect"
+	"github.com/honua-io/honua-gitops/internal/exposure"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Table is a captured table as one version reads it.
+type Table struct {
+	Name     string
+	Source   *catalog.DataSource
+	Settings catalog.Capture
+	// Layers are sorted by id, so that their order in the configuration does not matter.
+	Layers []*catalog.Layer
+
+	grants []exposure.Grant
+}
+
+// Name returns the name under which the cluster records the table of a layer.
+func Name(layer *catalog.Layer) string { return layer.DataSource + ":" + layer.Table }
+
+// Definition identifies everything in the version on which the verdict about a capture depends.
+func (t *Table) Definition() string {
+	parts := []any{t.Source.ConnectionString, t.Settings.ApproveAlways}
+	for _, layer := range t.Layers {
+		parts = append(parts, aspect.Only(*layer, aspect.All&^aspect.Labels))
+	}
+	return planning.Digest(parts...)
+}
+
+// inherited returns the capture settings that a layer has beside those of its data source, or nil.
+type inherited func(layer *catalog.Layer) *catalog.Capture
+
+// tablesOf returns the captured tables of a model, sorted by name. The model may be nil.
+func tablesOf(model *catalog.Model, also inherited) []*Table {
+	if model == nil {
+		return nil
+	}
+	sources := map[string]*catalog.DataSource{}
+	for i := range model.DataSources {
+		if source := &model.DataSources[i]; source.Type == catalog.TypePostgreSQL {
+			sources[source.ID] = source
+		}
+	}
+	byName := map[string]*Table{}
+	byLayer := map[string]*Table{}
+	for _, layer := range layersOf(model) {
+		source := sources[layer.DataSource]
+		if source == nil {
+			continue
+		}
+		if settings := stricter(source.Capture, also(layer)); settings != nil && byName[Name(layer)] == nil {
+			byName[Name(layer)] = &Table{Name: Name(layer), Source: source, Settings: *settings}
+		}
+	}
+	if len(byName) == 0 {
+		return nil
+	}
+	for _, layer := range layersOf(model) {
+		if t := byName[Name(layer)]; t != nil {
+			t.Layers = append(t.Layers, layer)
+			byLayer[layer.ID] = t
+		}
+	}
+	for _, grant := range model.Grants() {
+		if t := byLayer[grant.Layer]; t != nil {
+			t.grants = append(t.grants, grant)
+		}
+	}
+	for _, t := range byName {
+		slices.SortFunc(t.Layers, func(a, b *catalog.Layer) int { return strings.Compare(a.ID, b.ID) })
+	}
+	return slices.SortedFunc(maps.Values(byName), func(a, b *Table) int { return strings.Compare(a.Name, b.Name) })
+}
+
+func layersOf(model *catalog.Model) (layers []*catalog.Layer) {
+	for s := range model.Services {
+		for l := range model.Services[s].Layers {
+			layers = append(layers, &model.Services[s].Layers[l])
+		}
+	}
+	return layers
+}
+
+// stricter returns a version's own settings, with the protection of inherited ones. Either may be nil.
+func stricter(own, other *catalog.Capture) *catalog.Capture {
+	if own == nil || other == nil {
+		return cmp.Or(own, other)
+	}
+	return &catalog.Capture{Every: own.Every, ApproveAlways: own.ApproveAlways || other.ApproveAlways}
+}
+
+func settingsOf(use *fsm.TableUse) *catalog.Capture {
+	if use == nil {
+		return nil
+	}
+	return &catalog.Capture{Every: time.Duration(use.Every) * time.Millisecond, ApproveAlways: use.ApproveAlways}
+}
+
+// TableOf returns the table of a layer, or nil. Layer ids are case-insensitive.
+func TableOf(tables []*Table, layerID string) (*Table, *catalog.Layer) {
+	for _, t := range tables {
+		for _, layer := range t.Layers {
+			if strings.EqualFold(layer.ID, layerID) {
+				return t, layer
+			}
+		}
+	}
+	return nil, nil
+}
+
+// Named returns the table with a name, or nil.
+func Named(tables []*Table, name string) *Table {
+	if at := slices.IndexFunc(tables, func(t *Table) bool { return t.Name == name }); at >= 0 {
+		return tables[at]
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package capturefile_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"errors"
+	"io"
+	"slices"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/readertest"
+)
+
+// point is POINT(1 2) as WKB.
+const point = "\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\xf0\x3f\x00\x00\x00\x00\x00\x00\x00\x40"
+
+// version1 is the uncompressed layout of version 1, written by hand. Clusters store it, so it must stay readable.
+const version1 = `{"version":1,"columns":[{"name":"id","type":"id"},{"name":"geom","type":"geometry","layerSrid":4326,"srid":4326},` +
+	`{"name":"name","type":"string","natural":true},{"name":"zone","type":"integer","natural":true}],"key":"id","all":true}` + "\n" +
+	"\x017\x15" + point + "\x05\"Elm\"\x013" +
+	"\x018\x00\x00\x014"
+
+func compress(t testing.TB, content string) []byte {
+	t.Helper()
+	encoder, err := zstd.NewWriter(nil, zstd.WithWindowSize(1<<20))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return encoder.EncodeAll([]byte(content), nil)
+}
+
+func read(t testing.TB, file []byte, view capturefile.View) *readertest.Result {
+	t.Helper()
+	return readertest.Read(t, func(_ context.Context, _ reader.Input, out reader.Sink) error {
+		return capturefile.Read(bytes.NewReader(file), &view, out, func(string) {})
+	}, reader.Input{File: readertest.File("capture", file)})
+}
+
+func TestWriterProducesVersion1(t *testing.T) {
+	var file bytes.Buffer
+	w, err := capturefile.NewWriter(&file, capturefile.Header{Version: capturefile.Version, Key: "id", All: true, Columns: []capturefile.Column{
+		{Name: "id", Type: capturefile.TypeID}, {Name: "geom", Type: capturefile.TypeGeometry, LayerSRID: 4326, SRID: 4326},
+		{Name: "name", Type: "string", Natural: true}, {Name: "zone", Type: "integer", Natural: true},
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, cell := range []string{"7", point, `"Elm"`, "3", "8", "", "", "4"} {
+		err = errors.Join(err, w.Cell([]byte(cell)))
+	}
+	if err := errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	decoder, err := zstd.NewReader(&file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer decoder.Close()
+	if content, err := io.ReadAll(decoder); err != nil || string(content) != version1 {
+		t.Errorf("%v\n%s", err, hex.Dump(content))
+	}
+}
+
+func TestReadProjectsTheColumnsOfALayer(t *testing.T) {
+	name := []capturefile.Column{{Name: "name", Type: "string"}}
+	all := []string{`{"name":"Elm","zone":3}`, `{"name":null,"zone":4}`}
+	for title, test := range map[string]struct {
+		view capturefile.View
+		want []string
+	}{
+		"all columns":     {capturefile.View{}, all},
+		"listed columns":  {capturefile.View{Properties: name}, []string{`{"name":"Elm"}`, `{"name":null}`}},
+		"filtered column": {capturefile.View{Properties: name, Unlisted: []string{"zone"}}, all},
+	} {
+		test.view.GeometryColumn = "geom"
+		test.view.SRID = 4326
+		got := read(t, compress(t, version1), test.view)
+		got.Says("")
+		sameRows := slices.Equal(got.IDs, []string{"7", "8"}) && slices.Equal(got.Geometries, []string{"Point [1,2]", ""})
+		if !sameRows || !slices.Equal(got.Properties, test.want) {
+			t.Errorf("%s: %q %q %q", title, got.IDs, got.Geometries, got.Properties)
+		}
+	}
+}
+
+func TestDamagedCaptureIsRefused(t *testing.T) {
+	whole := compress(t, version1)
+	for title, file := range map[string][]byte{
+		"empty":           nil,
+		"truncated file":  whole[:len(whole)-5],
+		"incomplete row":  compress(t, version1[:len(version1)-2]),
+		"oversized value": compress(t, version1+"\xff\xff\xff\xff\x03"),
+		"later version":   compress(t, `{"version":2}`+"\n"),
+		"no geometry":     compress(t, `{"version":1}`+"\n"),
+	} {
+		if got := read(t, file, capturefile.View{GeometryColumn: "geom", SRID: 4326}); !errors.Is(got.Err, capturefile.ErrFormat) {
+			t.Errorf("%s: %v", title, got.Err)
+		}
+	}
+}

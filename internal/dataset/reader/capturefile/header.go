@@ -1,0 +1,127 @@
+// Package capturefile reads and writes captures: copies of the rows of a database table.
+//
+// A capture is one Zstandard stream. It starts with the Header as a line of JSON. Each row follows as one cell for each
+// column: a varint length, and that many bytes. An empty cell is null. A geometry is WKB, and any other value is the JSON
+// that the live table would serve. Equal rows give equal bytes.
+//
+// Clusters store these files, so a change of the layout needs a new Version and a new format.
+package capturefile
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// Version is the version of the layout.
+const Version = 1
+
+// The values of Column.Type that are no property type.
+const (
+	TypeID       = "id"
+	TypeGeometry = "geometry"
+)
+
+// Header describes the columns of a capture. It has no values of rows.
+type Header struct {
+	Version int      `json:"version"`
+	Columns []Column `json:"columns"`
+	// Key is the column of the ids of layers that name none.
+	Key string `json:"key,omitempty"`
+	// All means that the capture has every column that features can show.
+	All bool `json:"all,omitempty"`
+	// RowSecurity means that row-level security applied to the read.
+	RowSecurity bool `json:"rowSecurity,omitempty"`
+}
+
+// Column is a column of the table in one representation. A column that layers read as several types occurs several times.
+type Column struct {
+	Name string `json:"name"`
+	// Type is TypeID, TypeGeometry or one of catalog.PropertyTypes.
+	Type string `json:"type"`
+	// Natural means that Type is the one that the column has if no layer declares another.
+	Natural bool `json:"natural,omitempty"`
+	// LayerSRID is the srid of the layers that read a geometry, and SRID the CRS in which it is stored.
+	LayerSRID int `json:"layerSrid,omitempty"`
+	SRID      int `json:"srid,omitempty"`
+}
+
+// View is the part of a capture that one layer needs.
+type View struct {
+	// IDColumn is empty for the table's key.
+	IDColumn       string
+	GeometryColumn string
+	SRID           int
+	// Properties are the listed ones. Without any, the layer needs all columns.
+	Properties []Column
+	// Unlisted are the other columns that the layer's filter and checks read.
+	Unlisted []string
+}
+
+// ViewOf returns what a layer needs of its table.
+func ViewOf(layer *catalog.Layer) *View {
+	v := &View{IDColumn: layer.IDColumn, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID}
+	if len(layer.Properties) == 0 {
+		return v
+	}
+	known := []string{layer.GeometryColumn}
+	for _, p := range layer.Properties {
+		v.Properties = append(v.Properties, Column{Name: p.Name, Type: p.Type})
+		known = append(known, p.Name)
+	}
+	read := geo.UnlistedInFilter(layer)
+	for _, check := range layer.Checks {
+		read = slices.Concat(read, check.Unique, cql.PropertyNames(check.Every))
+	}
+	slices.Sort(read)
+	v.Unlisted = slices.DeleteFunc(slices.Compact(read), func(name string) bool {
+		return slices.Contains(known, name) || name == "geometry" // as checks call it
+	})
+	return v
+}
+
+// Has reports whether a capture has all columns that a layer needs.
+func (h *Header) Has(layer *catalog.Layer) bool {
+	_, complete := h.project(ViewOf(layer))
+	return complete
+}
+
+// projection has the positions of a view's columns in a row.
+type projection struct {
+	id, geometry int
+	properties   []int
+}
+
+// project finds the columns of a view. An unlisted column that is missing is left out: the filter or check then says so.
+func (h *Header) project(v *View) (p projection, complete bool) {
+	idName := v.IDColumn
+	if idName == "" {
+		idName = h.Key
+	}
+	p.id = slices.Index(h.Columns, Column{Name: idName, Type: TypeID})
+	p.geometry = slices.IndexFunc(h.Columns, func(c Column) bool {
+		return c.Type == TypeGeometry && c.Name == v.GeometryColumn && c.LayerSRID == v.SRID
+	})
+	complete = p.id >= 0 && p.geometry >= 0 && (h.All || len(v.Properties) > 0)
+	add := func(matches func(Column) bool) {
+		if at := slices.IndexFunc(h.Columns, matches); at >= 0 {
+			p.properties = append(p.properties, at)
+		} else {
+			complete = false
+		}
+	}
+	for _, wanted := range v.Properties {
+		add(func(c Column) bool { return c.Name == wanted.Name && c.Type == wanted.Type })
+	}
+	for _, name := range v.Unlisted {
+		add(func(c Column) bool { return c.Name == name && c.Natural })
+	}
+	for at, c := range h.Columns {
+		if len(v.Properties) == 0 && c.Natural {
+			p.properties = append(p.properties, at)
+		}
+	}
+	return p, complete
+}

@@ -1,0 +1,120 @@
+package capturefile
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// ErrFormat means that a file is no capture that this build can read.
+var ErrFormat = errors.New("not a valid capture")
+
+// maxCellBytes is the limit of a value in PostgreSQL, and maxHeaderBytes is more than its 1,600 columns need.
+const (
+	maxCellBytes   = 1 << 30
+	maxHeaderBytes = 1 << 20
+)
+
+// Read passes the rows of a capture to a sink, as the layer with a view reads them. It calls idColumn with the name of the
+// column that has the ids.
+func Read(from io.Reader, v *View, out reader.Sink, idColumn func(string)) error {
+	decoder, err := zstd.NewReader(from, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(windowBytes))
+	if err != nil {
+		return err
+	}
+	defer decoder.Close()
+	in := bufio.NewReaderSize(decoder, maxHeaderBytes)
+	h, err := readHeader(in)
+	if err != nil {
+		return err
+	}
+	p, _ := h.project(v)
+	if p.id < 0 || p.geometry < 0 {
+		return fmt.Errorf("%w: it lacks the id or the geometry of the layer", ErrFormat)
+	}
+	idColumn(h.Columns[p.id].Name)
+	schema := reader.Schema{System: reader.System{EPSG: h.Columns[p.geometry].SRID}}
+	var keys [][]byte
+	for _, at := range p.properties {
+		c := h.Columns[at]
+		schema.Columns = append(schema.Columns, catalog.Property{Name: c.Name, Type: c.Type})
+		keys = append(keys, append(rawjson.Quote(c.Name), ':'))
+	}
+	if err := out.Begin(schema); err != nil {
+		return err
+	}
+	return readRows(in, len(h.Columns), p, keys, out)
+}
+
+func readHeader(in *bufio.Reader) (h Header, err error) {
+	line, err := in.ReadSlice('\n')
+	if err == nil {
+		err = json.Unmarshal(line, &h)
+	}
+	if err != nil {
+		return h, fmt.Errorf("%w: %w", ErrFormat, err)
+	}
+	if h.Version != Version {
+		return h, fmt.Errorf("%w: its version is %d", ErrFormat, h.Version)
+	}
+	return h, nil
+}
+
+func readRows(in *bufio.Reader, width int, p projection, keys [][]byte, out reader.Sink) error {
+	cells := make([][]byte, width)
+	var feature reader.Feature
+	for {
+		if _, err := in.Peek(1); errors.Is(err, io.EOF) {
+			return nil
+		}
+		for i := range cells {
+			var err error
+			cells[i], err = readCell(in, cells[i])
+			if err != nil {
+				return fmt.Errorf("%w: %w", ErrFormat, err)
+			}
+		}
+		feature.ID = cells[p.id]
+		feature.WKB = cells[p.geometry]
+		object := append(feature.Properties[:0], '{')
+		for i, at := range p.properties {
+			if i > 0 {
+				object = append(object, ',')
+			}
+			object = rawjson.AppendOrNull(append(object, keys[i]...), cells[at])
+		}
+		feature.Properties = append(object, '}')
+		if err := out.Add(&feature); err != nil {
+			return err
+		}
+	}
+}
+
+// readCell reuses a buffer. It grows that only as far as the file has bytes.
+func readCell(in *bufio.Reader, buffer []byte) ([]byte, error) {
+	size, err := binary.ReadUvarint(in)
+	switch {
+	case err != nil:
+		return nil, err
+	case size > maxCellBytes:
+		return nil, fmt.Errorf("a value has %d bytes", size)
+	case size <= batchBytes:
+		buffer = slices.Grow(buffer[:0], int(size))[:size]
+		_, err = io.ReadFull(in, buffer)
+		return buffer, err
+	}
+	large := bytes.NewBuffer(buffer[:0])
+	_, err = io.CopyN(large, in, int64(size))
+	return large.Bytes(), err
+}

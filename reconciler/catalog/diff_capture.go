@@ -1,0 +1,51 @@
+package catalog
+
+import "github.com/honua-io/honua-gitops/internal/syntax/duration"
+
+// The changes of a data source's capture settings.
+const (
+	changeCaptureOn       = "capture on"
+	changeCaptureOff      = "capture off"
+	changeCaptureApproval = "capture approval removed"
+	changeCaptureSettings = "capture settings"
+)
+
+// captureDifferences is the warning of a plan that turns capture on.
+const captureDifferences = ": its layers will be served from captures, like files. Text is then compared and sorted by code point, " +
+	"not by the database's collation, and coordinates are converted from WGS 84. See \"What differs\" in the guide to captured tables"
+
+// captureChanges returns how the capture settings of a data source change.
+func (d *differ) captureChanges(before, after *DataSource) fieldList {
+	old, next := before.Capture, after.Capture
+	change := fieldChange{field: "capture", rule: changeCaptureSettings, before: old.text(), after: next.text()}
+	switch {
+	case change.before == change.after:
+		return nil
+	case old == nil:
+		change.rule = changeCaptureOn
+		change.detail = "its layers are served from reviewed captures, and no longer live"
+		d.plan.Warnings = append(d.plan.Warnings, after.ID+captureDifferences)
+	case next == nil:
+		change.rule = changeCaptureOff
+		change.detail = "changes of its tables reach readers without review"
+	case old.ApproveAlways && !next.ApproveAlways:
+		change.rule = changeCaptureApproval
+		change.detail = "changes of its tables no longer always need approval"
+	}
+	return fieldList{change}
+}
+
+// text returns the settings in words. c may be nil.
+func (c *Capture) text() string {
+	if c == nil {
+		return "off"
+	}
+	text := "on request"
+	if c.Every > 0 {
+		text = "every " + duration.Format(c.Every)
+	}
+	if c.ApproveAlways {
+		text += ", always approved by a person"
+	}
+	return text
+}

@@ -1,0 +1,384 @@
+package captures_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/reconciler/internal/captures"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/test/wait"
+)
+
+const production = "production"
+
+func voters() []string { return []string{"n1", "n2", "n3"} }
+
+// version is a configuration with the layers a and b, on tables of the same names.
+type version struct {
+	serial   int
+	filtered bool
+	// capture are the settings of the data source, as JSON.
+	capture string
+}
+
+func (v version) files() []catalog.File {
+	filter := ""
+	if v.filtered {
+		filter = `, "filter": "secret = false"`
+	}
+	layer := func(id string) string {
+		return fmt.Sprintf(`{"id": %q, "title": "%d", "datasource": "db", "table": %[1]q, "geometryColumn": "geom", "geometryType": "Point",
+			"srid": 4326, "properties": [{"name": "name", "type": "string"}]%[3]s}`, id, v.serial, filter)
+	}
+	return []catalog.File{
+		{Path: "environments/production/datasources.json", Content: []byte(
+			`{"datasources": [{"id": "db", "type": "PostgreSQL", "connectionString": "Host=db;Database=gis", "capture": ` + v.capture + `}]}`)},
+		{Path: "environments/production/metadata.json", Content: []byte(
+			`{"services": [{"id": "s", "title": "S", "layers": [` + layer("a") + "," + layer("b") + `]}]}`)},
+	}
+}
+
+// cluster has the product's state machine, controller, importer and comparison. Raft is one log, the nodes report every file
+// and import at once, and the test plays the leader's part in deployments.
+type cluster struct {
+	t        *testing.T
+	db       *database
+	store    *fsm.Store
+	blobs    *blobstore.Store
+	comparer *compare.Comparer
+	versions *planning.Versions
+
+	controller *captures.Controller
+	stopLeader func()
+	// byDigest has the versions that were committed.
+	byDigest map[string]version
+
+	mu       sync.Mutex
+	term     uint64
+	requests int
+	// observe is called for each entry while the log is locked, and may be nil.
+	observe func(before, after *fsm.State, payload *pb.Payload, who string, result fsm.Result)
+}
+
+func inCluster(t *testing.T, test func(*cluster)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		c := &cluster{t: t, db: newDatabase(), store: fsm.NewStore(fsm.New()), versions: planning.NewVersions(nil), byDigest: map[string]version{}, term: 1}
+		var err error
+		c.blobs, err = blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")})
+		c.must(err)
+		sources, err := registry.New(registry.Config{
+			Drivers: map[string]registry.Driver{catalog.TypePostgreSQL: c.db}, LookupEnv: os.LookupEnv, ReadFile: os.ReadFile,
+			Logger: slog.New(slog.DiscardHandler),
+		})
+		c.must(err)
+		c.comparer = &compare.Comparer{Registry: sources}
+		c.initialise()
+		var nodes sync.WaitGroup
+		ctx, cancel := context.WithCancel(t.Context())
+		nodes.Go(func() { c.runNodes(ctx) })
+		defer wait.Done(t, nodes.Wait)
+		defer cancel()
+		c.elect()
+		defer func() { c.stopLeader() }()
+		test(c)
+	})
+}
+
+func (c *cluster) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *cluster) initialise() {
+	policy := &pb.PolicyValue{MinimumApprovers: 2, MinimumRisk: pb.RiskValue_RISK_VALUE_CRITICAL, AutoRollback: true}
+	c.must(c.lead(&pb.InitCluster{ClusterId: "id", ClusterName: "test", Settings: &pb.SettingsValue{
+		RepositoryUrl: "file:///config", PollIntervalMs: 30_000,
+		Environments: []*pb.EnvironmentValue{{Name: production, Branch: "main", Policy: policy}},
+	}}).Err())
+	for _, id := range voters() {
+		c.must(c.lead(&pb.RegisterNode{NodeId: id, Incarnation: id, Voter: true}).Err())
+		c.must(c.lead(&pb.ObserveNode{NodeId: id, Incarnation: id, Available: true, Format: format.Captures}).Err())
+	}
+	c.must(c.lead(&pb.RaiseFormat{Format: format.Captures}).Err())
+}
+
+// elect ends the leader's term, wherever it is, and starts one that remembers nothing.
+func (c *cluster) elect() {
+	c.mu.Lock()
+	c.term++
+	term := c.term
+	c.mu.Unlock()
+	if c.stopLeader != nil {
+		c.stopLeader()
+	}
+	var err error
+	c.controller, err = captures.New(captures.Config{
+		Store: c.store, Proposer: c, Voters: voters, Files: c, Comparer: c.comparer, Versions: c.versions, Now: time.Now,
+		Logger: slog.New(slog.DiscardHandler),
+	})
+	c.must(err)
+	ctx, cancel := context.WithCancel(c.t.Context())
+	var leading sync.WaitGroup
+	controller := c.controller
+	leading.Go(func() { controller.Lead(ctx, term) })
+	c.stopLeader = func() {
+		cancel()
+		wait.Done(c.t, leading.Wait)
+	}
+}
+
+func (c *cluster) Blobs() *blobstore.Store                         { return c.blobs }
+func (c *cluster) File(_ context.Context, hash string) io.WriterTo { return c.blobs.File(hash) }
+
+// Propose takes a moment, so that other things can happen between a decision and its entry.
+func (c *cluster) Propose(ctx context.Context, term uint64, payload *pb.Payload) (fsm.Result, error) {
+	time.Sleep(10 * time.Millisecond)
+	if err := ctx.Err(); err != nil {
+		return fsm.Result{}, err
+	}
+	return c.apply(term, "", payload), nil
+}
+
+func (c *cluster) apply(term uint64, who string, payload *pb.Payload) fsm.Result {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := time.Now().UnixMilli()
+	before := c.store.State()
+	header := fsm.Header{Format: before.Meta().Format, Proposer: "n1", Term: term, ProposedAt: now}
+	if term == 0 {
+		header.Term = c.term
+	}
+	if who != "" {
+		c.requests++
+		header.RequestID = fmt.Sprint("request-", c.requests)
+		header.IssuedAt = now
+		header.Caller = &pb.Caller{Identity: who, Authentication: "token"}
+	}
+	data, encodeErr := fsm.Encode(header, payload)
+	result, err := c.store.Apply(fsm.Entry{Index: before.Index() + 1, Term: c.term, Data: data})
+	if err := errors.Join(encodeErr, err); err != nil {
+		panic(err)
+	}
+	if c.observe != nil {
+		c.observe(before, c.store.State(), payload, who, result)
+	}
+	return result
+}
+
+func payloadOf(command proto.Message) *pb.Payload {
+	payload := &pb.Payload{}
+	fields := payload.ProtoReflect().Descriptor().Fields()
+	for i := range fields.Len() {
+		if fields.Get(i).Message() == command.ProtoReflect().Descriptor() {
+			payload.ProtoReflect().Set(fields.Get(i), protoreflect.ValueOfMessage(command.ProtoReflect()))
+		}
+	}
+	return payload
+}
+
+func (c *cluster) lead(command proto.Message) fsm.Result { return c.apply(0, "", payloadOf(command)) }
+func (c *cluster) ask(who string, command proto.Message) fsm.Result {
+	return c.apply(0, who, payloadOf(command))
+}
+
+// runNodes reports the files and imports of all nodes.
+func (c *cluster) runNodes(ctx context.Context) {
+	for ctx.Err() == nil {
+		changed := c.store.Changed()
+		for _, id := range voters() {
+			c.report(id)
+		}
+		select {
+		case <-changed:
+			time.Sleep(20 * time.Millisecond)
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (c *cluster) report(id string) {
+	state := c.store.State()
+	held := &pb.RecordData{NodeId: id, Incarnation: id, Index: state.Index()}
+	for f := range state.DataFiles() {
+		if f.Complete() && !slices.Contains(state.Holders(f), id) {
+			held.Held = append(held.Held, f.SHA256)
+		}
+	}
+	if len(held.GetHeld()) > 0 {
+		c.lead(held)
+	}
+	for waiting := range state.CapturesInUse() {
+		if waiting.State.Waiting() && !slices.Contains(waiting.Imports, id) {
+			c.lead(&pb.RecordCaptureImports{NodeId: id, Incarnation: id, CaptureIds: []string{waiting.ID}})
+		}
+	}
+}
+
+func (c *cluster) environment() *fsm.Environment { return c.store.State().Environment(production) }
+
+func (c *cluster) table(name string) *fsm.CapturedTable {
+	return c.store.State().CapturedTable(production, "db:"+name)
+}
+
+// waiting returns the waiting capture of a table, or nil.
+func (c *cluster) waiting(name string) *fsm.Capture {
+	if t := c.table(name); t != nil {
+		return c.store.State().Capture(t.Waiting)
+	}
+	return nil
+}
+
+// served returns the rows of the published capture of a table.
+func (c *cluster) served(name string) []row {
+	rows, _ := c.db.file(capture.FileOf(c.store.State().Capture(c.table(name).Published())).SHA256)
+	return rows
+}
+
+// commit creates a deployment, which needs approval if it is critical.
+func (c *cluster) commit(v version, critical bool) string {
+	encoded, digest, err := content.Encode(content.Bundle{Dialect: format.DialectCaptures, Files: v.files()})
+	c.must(err)
+	c.mu.Lock()
+	c.byDigest[digest] = v
+	c.mu.Unlock()
+	c.must(c.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}).Err())
+	m := &pb.CreateDeployment{
+		Environment: production, ExpectedSequence: c.environment().Sequence, IdStem: time.Now().UTC().Format("production-20060102-150405"),
+		Commit: fmt.Sprintf("%040d", v.serial), Digest: digest, Branch: "main", Risk: pb.RiskValue_RISK_VALUE_LOW,
+	}
+	if critical {
+		m.Risk = pb.RiskValue_RISK_VALUE_CRITICAL
+	}
+	return c.lead(m).DeploymentID
+}
+
+// advance takes the next step of a deployment or rollback, if it can, as the leader's planner does. A deployment fails its
+// verification if broken is set.
+func (c *cluster) advance(broken bool) {
+	state := c.store.State()
+	env := state.Environment(production)
+	op := env.Operation
+	if op == nil {
+		c.beginWaiting(state, env)
+		return
+	}
+	c.controller.SetUpcoming(map[string]string{production: ""})
+	choice, err := capture.ForOperation(c.versions, state, env)
+	c.must(err)
+	var answers []*pb.AnswerValue
+	for _, id := range voters() {
+		answers = append(answers, &pb.AnswerValue{NodeId: id, Incarnation: id, Accepted: !broken || op.Phase != fsm.Verifying || op.Kind != fsm.Deploy})
+	}
+	switch {
+	case op.Phase == fsm.Verifying:
+		c.lead(&pb.FinishDeployment{Environment: production, ExpectedSequence: env.Sequence, Operation: op.ID, Answers: answers})
+	case len(choice.Missing()) > 0:
+	case op.Phase == fsm.PhaseNone:
+		c.begin(env, op.DeploymentID)
+	case op.Phase == fsm.Staging:
+		c.lead(&pb.RecordStaging{Environment: production, ExpectedSequence: env.Sequence, Operation: op.ID, Answers: answers})
+	default:
+		time.Sleep(10 * time.Millisecond) // the choice may be outdated when it arrives
+		c.lead(&pb.Activate{Environment: production, ExpectedSequence: env.Sequence, Operation: op.ID, Voters: voters(), Captures: choice.Uses()})
+	}
+}
+
+func (c *cluster) beginWaiting(state *fsm.State, env *fsm.Environment) {
+	upcoming := ""
+	for _, id := range env.Waiting {
+		d := state.Deployment(id)
+		refusal := state.MayBegin(d)
+		if refusal != nil && refusal.Reason == fsm.ReasonStalePlan { // planning it again needs Git
+			c.ask("ann", &pb.CancelCommand{DeploymentId: id, Reason: "not now"})
+		}
+		if d.State == fsm.Pending && refusal == nil {
+			upcoming = id
+		}
+	}
+	c.controller.SetUpcoming(map[string]string{production: upcoming})
+	if upcoming == "" {
+		return
+	}
+	choice, err := capture.ForDeployment(c.versions, state, state.Deployment(upcoming))
+	c.must(err)
+	if len(choice.Missing()) == 0 {
+		c.begin(env, upcoming)
+	}
+}
+
+func (c *cluster) begin(env *fsm.Environment, id string) {
+	m := &pb.BeginStaging{Environment: production, ExpectedSequence: env.Sequence, DeploymentId: id, Voters: voters()}
+	for _, node := range voters() {
+		m.Participants = append(m.Participants, &pb.ParticipantValue{NodeId: node, Incarnation: node})
+	}
+	c.lead(m)
+}
+
+// settle lets deployments and captures go as far as they can within seconds.
+func (c *cluster) settle() {
+	for range 12 {
+		c.advance(false)
+		time.Sleep(500 * time.Millisecond)
+	}
+}
+
+// deploy activates a version.
+func (c *cluster) deploy(v version) {
+	c.t.Helper()
+	id := c.commit(v, false)
+	c.settle()
+	if d := c.store.State().Deployment(id); d.State != fsm.Completed {
+		c.t.Fatalf("the deployment is %s: %s", d.State, d.Error)
+	}
+}
+
+func (c *cluster) take(name string) {
+	c.ask("loader", &pb.RequestCapture{Environment: production, Tables: []string{"db:" + name}})
+}
+
+func (c *cluster) backup() []byte {
+	var file bytes.Buffer
+	c.must(fsm.WriteSnapshot(&file, c.store.State()))
+	return file.Bytes()
+}
+
+func (c *cluster) restore(file []byte) fsm.Result {
+	saved, err := fsm.ReadSnapshot(bytes.NewReader(file))
+	c.must(err)
+	m := &pb.RestoreBackup{UploadId: "upload", Digest: bundle.Digest(file), Reason: "a drill"}
+	parts := slices.Collect(slices.Chunk(file, fsm.MaxChunk))
+	for i, part := range parts {
+		c.ask("ann", &pb.StoreBackup{UploadId: "upload", Digest: m.GetDigest(), Sequence: uint32(i), Total: uint32(len(parts)), Data: part})
+	}
+	choice, err := capture.ForRestore(c.versions, c.store.State(), saved, saved.Environment(production))
+	c.must(err)
+	m.Captures = choice.Uses()
+	return c.ask("ann", m)
+}

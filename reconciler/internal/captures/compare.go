@@ -1,0 +1,199 @@
+package captures
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	"github.com/honua-io/honua-gitops/internal/scheduler"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+// These keep a comparison within the size of a command.
+const (
+	maxTexts     = 20
+	maxTextBytes = 1000
+)
+
+// compare judges new rows of a table by what its layers serve now. An error is trouble of this machine, and no verdict.
+func (t *tenure) compare(ctx context.Context, state *fsm.State, on *target, rows rowSet) (*pb.CaptureComparison, error) {
+	if len(rows.misfits) > 0 {
+		return &pb.CaptureComparison{Definition: on.definition, Problems: bounded(rows.misfits), Signs: bounded(rows.misfits)}, nil
+	}
+	ctx = scheduler.WithRequester(ctx, scheduler.Requester{Environment: on.environment, Priority: scheduler.Staging})
+	var changes []catalog.LayerData
+	covered := on.owner != ""
+	for _, layer := range on.Layers {
+		change, isNew := t.compareLayer(ctx, state, on, layer, rows)
+		if change.ImportError != nil {
+			return nil, change.ImportError
+		}
+		if lostRowSecurity(state, on, rows) {
+			change.Change.Signs = append(change.Change.Signs, catalog.Sign{
+				Code: catalog.SignHiddenRowsAppear, Message: "the table had row-level security and has lost it",
+			})
+		}
+		covered = covered && isNew && len(change.Change.Signs) == 0
+		changes = append(changes, change)
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	plan, problems := planning.Capture(state, on.environment, changes)
+	encoded, err := content.EncodePlan(plan)
+	if err != nil {
+		return nil, err
+	}
+	m := &pb.CaptureComparison{
+		Risk: uint32(plan.Risk), Plan: encoded, Definition: on.definition, Covered: covered, ApproveAlways: on.Settings.ApproveAlways,
+	}
+	describe(m, plan, problems, changes)
+	return m, nil
+}
+
+// lostRowSecurity reports whether the published capture was read under row-level security, and the new rows were not. A load
+// that recreates a table drops its policies.
+func lostRowSecurity(state *fsm.State, on *target, rows rowSet) bool {
+	published := capture.ScopeOf(state.Capture(on.record(state).Published()))
+	return published.Header.RowSecurity && !rows.header.RowSecurity
+}
+
+// compareLayer checks and compares one layer. isNew means that it is not captured now, so that there is nothing to compare with.
+func (t *tenure) compareLayer(ctx context.Context, state *fsm.State, on *target, layer *catalog.Layer, rows rowSet) (_ catalog.LayerData, isNew bool) {
+	after := on.Model(on.environment, rows.file, layer)
+	oldTable, old := capture.TableOf(on.active, layer.ID)
+	var published *fsm.Capture
+	if oldTable != nil {
+		published = state.Capture(state.CapturedTable(on.environment, oldTable.Name).Published())
+	}
+	if published == nil {
+		change := t.models(ctx, nil, after)
+		change.Change.Signs = firstSigns(change.Change, oldTable != nil)
+		return change, oldTable == nil
+	}
+	if on.owner == "" {
+		return t.models(ctx, oldTable.Model(on.environment, capture.FileOf(published), old), after), false
+	}
+	oldHeader := capture.ScopeOf(published).Header
+	was, is := alignLayers(old, layer, &oldHeader, &rows.header)
+	change := t.models(ctx, oldTable.Model(on.environment, capture.FileOf(published), was), on.Model(on.environment, rows.file, is))
+	checked := t.models(ctx, nil, after)
+	change.Problems = checked.Problems
+	change.FailedChecks = checked.FailedChecks
+	if checked.ImportError != nil {
+		change.ImportError = checked.ImportError
+	}
+	return change, false
+}
+
+// firstSigns returns the signs of a layer's first capture. lost means that a restore has left it without a published one.
+func firstSigns(change catalog.DataChange, lost bool) []catalog.Sign {
+	switch {
+	case lost:
+		return []catalog.Sign{{Code: catalog.SignNotCompared, Message: "there is no published capture to compare with"}}
+	case change.After != nil && *change.After == 0:
+		return []catalog.Sign{{Code: catalog.SignCountDropped, Message: "the layer has no features"}}
+	}
+	return nil
+}
+
+// models compares two models of one layer. before may be nil.
+func (t *tenure) models(ctx context.Context, before, after *catalog.Model) catalog.LayerData {
+	changes := t.config.Comparer.Models(ctx, before, after, func(sha256 string) io.WriterTo {
+		if blobs := t.config.Files.Blobs(); blobs.Has(sha256) { // the state may not know it yet
+			return blobs.File(sha256)
+		}
+		return t.config.Files.File(ctx, sha256)
+	})
+	if len(changes) > 0 {
+		return changes[0]
+	}
+	unchanged := catalog.DataChange{Compared: true, Columns: &catalog.ColumnChanges{}}
+	return catalog.LayerData{Layer: &after.Services[0].Layers[0], SameData: true, Change: unchanged}
+}
+
+// alignLayers returns two definitions of a layer that show the same rows and columns, so that what a commit itself hides or
+// reveals raises no sign. If the captures lack the columns for that, each side keeps its own.
+func alignLayers(old, next *catalog.Layer, oldHeader, nextHeader *capturefile.Header) (was, is *catalog.Layer) {
+	common := commonProperties(old, next, oldHeader, nextHeader)
+	for _, filter := range []string{old.Filter, next.Filter} {
+		was, is = new(*old), new(*next)
+		for _, side := range []*catalog.Layer{was, is} {
+			side.Filter = filter
+			side.Properties = common
+			side.Checks = nil
+		}
+		if len(common) > 0 && oldHeader.Has(was) && nextHeader.Has(is) {
+			return was, is
+		}
+	}
+	return old, next
+}
+
+func commonProperties(old, next *catalog.Layer, oldHeader, nextHeader *capturefile.Header) []catalog.Property {
+	shown := func(layer *catalog.Layer, h *capturefile.Header) (properties []catalog.Property) {
+		for _, p := range layer.Properties {
+			properties = append(properties, catalog.Property{Name: p.Name, Type: p.Type})
+		}
+		for _, c := range h.Columns {
+			if c.Natural && len(layer.Properties) == 0 {
+				properties = append(properties, catalog.Property{Name: c.Name, Type: c.Type})
+			}
+		}
+		return properties
+	}
+	before := shown(old, oldHeader)
+	return slices.DeleteFunc(shown(next, nextHeader), func(p catalog.Property) bool {
+		return !slices.ContainsFunc(before, func(b catalog.Property) bool { return b.Name == p.Name && b.Type == p.Type })
+	})
+}
+
+// describe adds to a comparison what the state machine and the notifications need of its plan.
+func describe(m *pb.CaptureComparison, plan catalog.Plan, problems []catalog.Problem, changes []catalog.LayerData) {
+	seen := map[string]int{}
+	sign := func(subject, code string) { // a layer can have several reasons with one code, such as failed checks
+		key := subject + " " + code
+		seen[key]++
+		m.Signs = append(m.Signs, fmt.Sprintf("%s %d", key, seen[key]))
+	}
+	for _, reason := range plan.Reasons {
+		sign(reason.Subject, reason.Code)
+		m.Risks = append(m.Risks, reason.String())
+	}
+	for _, problem := range problems {
+		sign(problem.Field, problem.Code)
+		m.Problems = append(m.Problems, problem.Message)
+	}
+	m.Risks = bounded(m.GetRisks())
+	m.Problems = bounded(m.GetProblems())
+	m.Invisible = plan.Risk <= catalog.RiskLow
+	var summaries []string
+	for _, c := range changes {
+		m.Invisible = m.GetInvisible() && c.Change.Invisible()
+		m.Removed = max(m.GetRemoved(), uint64(c.Change.Removed))
+		summaries = append(summaries, c.Layer.ID+": "+c.Change.String())
+	}
+	m.Summary = truncate(strings.Join(summaries, "; "))
+}
+
+func bounded(texts []string) (kept []string) {
+	for _, text := range texts[:min(len(texts), maxTexts)] {
+		kept = append(kept, truncate(text))
+	}
+	return kept
+}
+
+func truncate(text string) string {
+	if len(text) <= maxTextBytes {
+		return strings.ToValidUTF8(text, "")
+	}
+	return strings.ToValidUTF8(text[:maxTextBytes], "") + "…"
+}

@@ -1,0 +1,137 @@
+package captures_test
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"sync"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// row is a place. Filtered layers hide the secret ones.
+type row struct {
+	id     int
+	secret bool
+}
+
+// places returns rows with the ids 1 to count, of which every tenth is secret.
+func places(count int) (rows []row) {
+	for id := 1; id <= count; id++ {
+		rows = append(rows, row{id: id, secret: id%10 == 0})
+	}
+	return rows
+}
+
+// database is a driver with one source, whose tables are in memory.
+type database struct {
+	registry.Source // readers never reach it
+
+	mu     sync.Mutex
+	tables map[string][]row
+	// err fails every read.
+	err   error
+	reads map[string]int
+	// files has the rows of each file that was written, and unfiltered whether a layer without a filter asked for it.
+	files      map[string][]row
+	unfiltered map[string]bool
+	// onRead is told of each read, and may be nil.
+	onRead func(layer *catalog.Layer)
+}
+
+func newDatabase() *database {
+	return &database{
+		tables: map[string][]row{"a": places(100), "b": places(100)}, reads: map[string]int{},
+		files: map[string][]row{}, unfiltered: map[string]bool{},
+	}
+}
+
+func (d *database) Open(context.Context, registry.Spec) (registry.Source, error) { return d, nil }
+func (d *database) Close() error                                                 { return nil }
+
+func (d *database) locked(do func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	do()
+}
+
+func (d *database) load(table string, rows []row) { d.locked(func() { d.tables[table] = rows }) }
+func (d *database) fail(err error)                { d.locked(func() { d.err = err }) }
+
+func (d *database) rows(table string) (rows []row) {
+	d.locked(func() { rows = slices.Clone(d.tables[table]) })
+	return rows
+}
+
+func (d *database) readsOf(table string) (count int) {
+	d.locked(func() { count = d.reads[table] })
+	return count
+}
+
+func (d *database) file(hash string) (rows []row, unfiltered bool) {
+	d.locked(func() {
+		rows = d.files[hash]
+		unfiltered = d.unfiltered[hash]
+	})
+	return rows, unfiltered
+}
+
+func (d *database) Capture(_ context.Context, request capturefile.Request, to io.Writer) (capturefile.Result, error) {
+	layer := request.Layers[0]
+	if d.onRead != nil {
+		d.onRead(layer)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.reads[layer.Table]++
+	rows, exists := d.tables[layer.Table]
+	switch {
+	case d.err != nil:
+		return capturefile.Result{}, d.err
+	case !exists:
+		return capturefile.Result{Misfits: map[string][]geo.Finding{layer.ID: {{Message: "found no table"}}}}, nil
+	}
+	header := capturefile.Header{Version: capturefile.Version, Key: "id", Columns: []capturefile.Column{
+		{Name: "id", Type: capturefile.TypeID},
+		{Name: "geom", Type: capturefile.TypeGeometry, LayerSRID: geo.WGS84, SRID: geo.WGS84},
+		{Name: "name", Type: "string", Natural: true},
+		{Name: "secret", Type: "boolean", Natural: true},
+	}}
+	sum := sha256.New()
+	if err := writeRows(io.MultiWriter(to, sum), header, layer.Table, rows); err != nil {
+		return capturefile.Result{}, err
+	}
+	hash := hex.EncodeToString(sum.Sum(nil))
+	d.files[hash] = slices.Clone(rows)
+	d.unfiltered[hash] = d.unfiltered[hash] || layer.Filter == ""
+	return capturefile.Result{Header: header, Rows: uint64(len(rows))}, nil
+}
+
+func writeRows(to io.Writer, header capturefile.Header, table string, rows []row) error {
+	w, err := capturefile.NewWriter(to, header)
+	if err != nil {
+		return err
+	}
+	for _, r := range rows {
+		point := binary.LittleEndian.AppendUint32([]byte{1}, 1)
+		point = binary.LittleEndian.AppendUint64(point, math.Float64bits(10+float64(r.id%13)/100))
+		point = binary.LittleEndian.AppendUint64(point, math.Float64bits(50+float64(r.id%7)/100))
+		for _, cell := range [][]byte{
+			[]byte(strconv.Itoa(r.id)), point, fmt.Appendf(nil, `"%s %d"`, table, r.id), []byte(strconv.FormatBool(r.secret)),
+		} {
+			if err := w.Cell(cell); err != nil {
+				return err
+			}
+		}
+	}
+	return w.Close()
+}

@@ -1,0 +1,178 @@
+package captures
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// maxAttempts limits how often the result of one read is proposed, if the table's record changes meanwhile.
+const maxAttempts = 10
+
+// record puts the result of a read into the log, unless it changes nothing.
+func (t *tenure) record(ctx context.Context, r *reading, rows rowSet) (err error) {
+	defer t.endReservation(ctx, r.target, rows)
+	for range maxAttempts {
+		state := t.config.Store.State()
+		on := t.refreshed(state, r.target)
+		if on == nil {
+			return nil
+		}
+		err = t.recordOnce(ctx, state, on, r.request, rows)
+		if refusal := fsm.AsRefusal(err); refusal == nil || (refusal.Class != fsm.ClassAborted && refusal.Reason != "capture_waits") {
+			return err
+		}
+	}
+	return err
+}
+
+func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, request uint64, rows rowSet) error {
+	record := on.record(state)
+	m := &pb.CreateCapture{
+		Fence: on.fence(state), Request: request, DeploymentId: on.owner, Sha256: rows.file.SHA256, Size: rows.file.Size,
+		Rows: rows.count, Scope: on.Scope(rows.header), TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(),
+	}
+	if known := t.knownCapture(state, on, m); known != nil {
+		return t.recordKnown(ctx, state, on, request, known)
+	}
+	if len(rows.misfits) == 0 && record.Waiting == "" && record.Failed == "" { // the nodes fetch it while it is compared
+		if err := t.reserve(ctx, on, rows); err != nil {
+			return err
+		}
+	}
+	var err error
+	m.Comparison, err = t.compare(ctx, state, on, rows)
+	if err != nil {
+		return err
+	}
+	if obstacle := state.CaptureObstacle(m, t.config.Now().UnixMilli()); obstacle != nil {
+		return t.recordKnown(ctx, state, on, request, obstacle)
+	}
+	if len(m.GetComparison().GetProblems()) == 0 {
+		if err := t.replicate(ctx, on, rows); err != nil {
+			return err
+		}
+	}
+	m.Voters = t.config.Voters()
+	if err := t.propose(ctx, &pb.Payload{Command: &pb.Payload_CreateCapture{CreateCapture: m}}); err != nil {
+		return err
+	}
+	t.logOutcome(ctx, on, m.GetComparison())
+	return nil
+}
+
+// knownCapture returns the capture that makes a comparison of new rows needless, or nil.
+func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture) *fsm.Capture {
+	record := on.record(state)
+	published := state.Capture(record.Published())
+	failed := state.Capture(record.Failed)
+	switch {
+	case m.GetSha256() == "":
+		return nil
+	case on.owner != "":
+	case published != nil && published.SHA256 == m.GetSha256() && on.ServedBy(published):
+		return published
+	case failed != nil && failed.SHA256 == m.GetSha256() && failed.Comparison.Definition == on.definition:
+		return failed
+	}
+	return state.CaptureObstacle(m, t.config.Now().UnixMilli())
+}
+
+// recordKnown records a read without new rows, if it answers a request, or ends a wait or a finding.
+func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, request uint64, known *fsm.Capture) error {
+	record := on.record(state)
+	endsWait := known.ID == record.Published() && state.Capture(record.Waiting).Scheduled()
+	endsFinding := record.Failure != "" || record.AnswerError != "" || (record.Failed != "" && record.Failed != known.ID)
+	if request == 0 && !endsWait && !endsFinding {
+		return nil
+	}
+	m := &pb.RecordRead{Fence: on.fence(state), Request: request, CaptureId: known.ID}
+	return t.propose(ctx, &pb.Payload{Command: &pb.Payload_RecordRead{RecordRead: m}})
+}
+
+// recordFailure answers a request with an error, and raises the finding if the read before failed too. It records no capture
+// (I17). A deployment has no time for a second try: its finding is raised at once, to say why it waits.
+func (t *tenure) recordFailure(ctx context.Context, r *reading, cause error) {
+	on := r.target
+	t.config.Logger.WarnContext(ctx, "a table cannot be captured", "environment", on.environment, "table", on.Name, "error", cause)
+	state := t.config.Store.State()
+	if t.refreshed(state, on) == nil {
+		return
+	}
+	m := &pb.RecordRead{Fence: on.fence(state), Request: r.request, Error: truncate(cause.Error()), Repeated: r.failures > 0 || on.owner != ""}
+	if r.request == 0 && (!m.GetRepeated() || on.record(state).Failure == m.GetError()) {
+		return
+	}
+	if err := t.propose(ctx, &pb.Payload{Command: &pb.Payload_RecordRead{RecordRead: m}}); err != nil {
+		t.config.Logger.DebugContext(ctx, "a failed read was not recorded", "table", on.Name, "error", err) // the next one is
+	}
+}
+
+func (t *tenure) logOutcome(ctx context.Context, on *target, comparison *pb.CaptureComparison) {
+	state := t.config.Store.State()
+	log := t.config.Logger.With("environment", on.environment, "table", on.Name)
+	waiting := state.Capture(on.record(state).Waiting)
+	switch {
+	case len(comparison.GetProblems()) > 0:
+		log.ErrorContext(ctx, "capture failed", "problem", comparison.GetProblems()[0])
+	case waiting != nil && waiting.State == fsm.CaptureAwaitingApproval:
+		log.WarnContext(ctx, "capture awaits approval", "capture", waiting.ID, "changes", comparison.GetSummary())
+	}
+}
+
+func (rows rowSet) references(on *target) []bundle.Reference {
+	return []bundle.Reference{{SHA256: rows.file.SHA256, Size: rows.file.Size, Path: "capture of " + on.Name}}
+}
+
+// reserve makes room for a file, after which the nodes fetch it.
+func (t *tenure) reserve(ctx context.Context, on *target, rows rowSet) error {
+	name := fsm.CaptureReservation(on.environment, on.Name)
+	if r := t.config.Store.State().Reservation(name); r != nil && r.Digest == rows.file.SHA256 {
+		return nil
+	}
+	return t.propose(ctx, fsm.ReserveData(name, rows.file.SHA256, "capture", rows.references(on))[0])
+}
+
+// replicate returns when a majority of the voters has a file (I20).
+func (t *tenure) replicate(ctx context.Context, on *target, rows rowSet) error {
+	if err := t.reserve(ctx, on, rows); err != nil {
+		return err
+	}
+	errSlow := errors.New("its capture did not reach a majority of the voters within an hour")
+	ctx, cancel := context.WithTimeoutCause(ctx, fsm.MaxDataWorkMs*time.Millisecond, errSlow)
+	defer cancel()
+	for {
+		changed := t.config.Store.Changed()
+		state := t.config.Store.State()
+		if state.DataReplicated(rows.file.SHA256, t.config.Voters()) {
+			return nil
+		}
+		if refusal := state.NoRoomFor(rows.references(on), t.config.Voters()); refusal != nil {
+			return refusal
+		}
+		if state.Reservation(fsm.CaptureReservation(on.environment, on.Name)) == nil {
+			return fmt.Errorf("the reservation for its capture has ended: %w", context.Canceled)
+		}
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-changed:
+		}
+	}
+}
+
+// endReservation releases the room of a file that has not become a capture. If that fails, the end of the term does it.
+func (t *tenure) endReservation(ctx context.Context, on *target, rows rowSet) {
+	name := fsm.CaptureReservation(on.environment, on.Name)
+	if t.config.Store.State().Reservation(name) == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), retryPause)
+	defer cancel()
+	_ = t.propose(ctx, fsm.ReserveData(name, rows.file.SHA256, "", nil)[0])
+}

@@ -1,0 +1,195 @@
+package captures
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+const (
+	// settleTime is how long a table with fewer rows has to stay as it is, so that a load in progress raises no alarm.
+	settleTime = time.Minute
+	// maxSettleTime ends that wait for a table that never rests.
+	maxSettleTime = time.Hour
+	// lockRetry is the pause after a read that met a lock. A lock counts as a failure after maxLockTime, or after
+	// maxRequestLockTime if somebody waits for the read.
+	lockRetry          = 2 * time.Second
+	maxLockTime        = time.Hour
+	maxRequestLockTime = 5 * time.Minute
+	// firstRetry is the pause after a failed read. It doubles up to maxRetry.
+	firstRetry = 15 * time.Second
+	maxRetry   = 4 * time.Minute
+)
+
+// tracked is what one leader remembers of a table.
+type tracked struct {
+	reading *reading
+	// deciding means that a decision about the waiting capture is under way. After a failure, the next waits until decideAfter.
+	deciding    bool
+	decideAfter time.Time
+
+	// last is the target of the last read that has ended, and started when that began.
+	last    *target
+	started time.Time
+	// retryAt is when the table is read again, because that read had no result. It is zero otherwise.
+	retryAt  time.Time
+	failures int
+	// lockedSince is when reads began to meet a lock, and request the newest request that one of them served.
+	lockedSince time.Time
+	request     uint64
+	// settling is set while the table may be in the middle of a load.
+	settling *settling
+}
+
+// reading is a read that is under way.
+type reading struct {
+	target *target
+	// request is the newest request that it answers, or 0.
+	request uint64
+	// failures counts the reads that failed before it, and failLock means that a lock is one more failure.
+	failures int
+	failLock bool
+	settling *settling
+	cancel   context.CancelFunc
+}
+
+// settling describes the scheduled reads in a row that found fewer rows than are published, or a table that does not fit.
+type settling struct {
+	since time.Time
+	// rows is -1 for a table that does not fit, so that its return counts as growth.
+	rows int64
+	// drops counts the reads that found even fewer rows than the one before.
+	drops int
+}
+
+// settle returns the new state of a wait after a read with too few rows, or nil if that read counts. s may be nil.
+func (s *settling) settle(rows int64, now time.Time) *settling {
+	switch {
+	case s == nil:
+		return &settling{since: now, rows: rows}
+	case rows == s.rows || now.Sub(s.since) >= maxSettleTime:
+		return nil
+	case rows > s.rows:
+		return &settling{since: s.since, rows: rows}
+	case s.drops == 0: // a load may have begun since the read before
+		return &settling{since: s.since, rows: rows, drops: 1}
+	}
+	return nil
+}
+
+// readIfDue starts the next read of a table, or cancels one that is of no use any more.
+func (t *tenure) readIfDue(ctx context.Context, state *fsm.State, on *target, table *tracked) {
+	if table.reading != nil {
+		if !table.reading.target.sameRead(on) {
+			table.reading.cancel()
+		}
+		return
+	}
+	if table.last != nil && !table.last.sameRead(on) {
+		table.retryAt = time.Time{}
+		table.settling = nil
+	}
+	now := t.config.Now()
+	due, ok := table.dueAt(state, on)
+	if !ok {
+		return
+	}
+	if due.After(now) {
+		t.wakeAt(due)
+		return
+	}
+	readCtx, cancel := context.WithCancel(ctx)
+	r := &reading{target: on, failures: table.failures, settling: table.settling, cancel: cancel}
+	lockLimit := maxLockTime
+	if record := on.record(state); record.Requested > record.Answered {
+		r.request = record.Requested
+		lockLimit = maxRequestLockTime
+	} else if record.AnswerError != "" { // also if that read was another leader's
+		r.failures = max(r.failures, 1)
+	}
+	r.failLock = !table.lockedSince.IsZero() && now.Sub(table.lockedSince) >= lockLimit
+	table.reading = r
+	t.start(ctx, func() func() {
+		defer cancel()
+		settling, err := t.read(readCtx, r)
+		if readCtx.Err() != nil {
+			return func() { table.reading = nil }
+		}
+		return func() { table.ended(now, t.config.Now(), settling, err) }
+	})
+}
+
+// dueAt returns when a table is read next, or false if only a change of the state can make it due. The zero time means now.
+func (table *tracked) dueAt(state *fsm.State, on *target) (time.Time, bool) {
+	record := on.record(state)
+	waiting := state.Capture(record.Waiting)
+	published := state.Capture(record.Published())
+	readForTarget := table.last != nil && table.last.sameRead(on)
+	switch {
+	case record.Requested > max(record.Answered, table.request):
+		return time.Time{}, true
+	case record.Requested > record.Answered:
+		return table.retryAt, true
+	case waiting != nil && waiting.DeploymentID == on.owner && (on.owner != "" || isAboutToBePublished(state, waiting)):
+		return time.Time{}, false
+	case waiting != nil && waiting.RollbackTo != "":
+		return time.Time{}, false
+	case !table.retryAt.IsZero():
+		return table.retryAt, true
+	case on.owner != "" || (published == nil && waiting == nil): // the version has no rows to serve
+		if readForTarget {
+			return table.started.Add(maxRetry), true
+		}
+		return time.Time{}, true
+	case published != nil && published.Required > 0 && published.RollbackTo == "" && table.lastRead(record).UnixMilli() < published.PublishedAt:
+		return time.Time{}, true // the table may have changed while people decided
+	case !readForTarget && (record.Failure != "" || record.AnswerError != "" || (published != nil && on.Moved(published))):
+		return time.Time{}, true
+	}
+	return table.lastRead(record).Add(on.Settings.Every), on.Settings.Every > 0
+}
+
+func (table *tracked) lastRead(record *fsm.CapturedTable) time.Time {
+	if table.last != nil {
+		return table.started
+	}
+	return time.UnixMilli(record.ReadAt)
+}
+
+// isAboutToBePublished reports whether a capture waits only for the nodes. A newer one would make them start over.
+func isAboutToBePublished(state *fsm.State, c *fsm.Capture) bool {
+	paused := state.Environment(c.Environment).Pause != nil || state.Meta().Freeze != nil || state.Settings().DryRun
+	return c.State == fsm.CapturePending && !paused
+}
+
+// ended records the outcome of the read that was under way.
+func (table *tracked) ended(started, now time.Time, settling *settling, err error) {
+	r := table.reading
+	table.reading = nil
+	table.last = r.target
+	table.started = started
+	table.request = r.request
+	table.retryAt = time.Time{}
+	if errors.Is(err, registry.ErrLocked) && !r.failLock {
+		if table.lockedSince.IsZero() {
+			table.lockedSince = now
+		}
+		table.retryAt = now.Add(lockRetry)
+		return
+	}
+	table.lockedSince = time.Time{}
+	table.settling = settling
+	switch {
+	case err != nil:
+		table.retryAt = now.Add(min(firstRetry<<min(table.failures, 8), maxRetry))
+		table.failures++
+	case settling != nil:
+		table.retryAt = now.Add(settleTime)
+		table.failures = 0
+	default:
+		table.failures = 0
+	}
+}

@@ -1,0 +1,152 @@
+package captures
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// target is a table of one version, for which captures are taken.
+type target struct {
+	*capture.Table
+
+	environment string
+	// owner is the deployment that will activate the version. It is empty for the active version.
+	owner string
+	// active are the captured tables of the active version, with which a capture is compared.
+	active []*capture.Table
+	// definition identifies what a comparison depends on, beside the table's published capture and the policy.
+	definition string
+}
+
+// tableTargets are the versions that need one table. At least one is set.
+type tableTargets struct {
+	active *target
+	// upcoming is a version that is about to be activated, and that the published capture does not serve.
+	upcoming *target
+	// staged is how the environment's operation reads the table, or nil.
+	staged *capture.Table
+}
+
+// read returns the version for which the table is read. Scheduled reads rest while a deployment needs the table.
+func (t tableTargets) read() *target { return cmp.Or(t.upcoming, t.active) }
+
+// environmentTargets caches the targets of an environment until it changes.
+type environmentTargets struct {
+	changed  uint64
+	upcoming string
+	tables   []tableTargets
+}
+
+func (t *tenure) targetsOf(ctx context.Context, state *fsm.State, env *fsm.Environment) []tableTargets {
+	upcoming := t.upcomingIn(env.Name)
+	known := t.targets[env.Name]
+	if known == nil || known.changed != env.Changed || known.upcoming != upcoming {
+		tables, err := findTargets(t.config.Versions, state, env, upcoming)
+		if err != nil {
+			t.config.Logger.WarnContext(ctx, "the captured tables of a version cannot be determined", "environment", env.Name, "error", err)
+		}
+		known = &environmentTargets{changed: env.Changed, upcoming: upcoming, tables: tables}
+		t.targets[env.Name] = known
+	}
+	return known.tables
+}
+
+// findTargets returns the tables that an environment needs. upcoming is a deployment that could start, or "".
+func findTargets(versions *planning.Versions, state *fsm.State, env *fsm.Environment, upcoming string) ([]tableTargets, error) {
+	if env.Retired {
+		return nil, nil
+	}
+	active, err := capture.Active(versions, state, env)
+	if err != nil {
+		return nil, err
+	}
+	var found []tableTargets
+	for _, table := range active {
+		found = append(found, tableTargets{active: &target{Table: table, environment: env.Name, active: active, definition: table.Definition()}})
+	}
+	owner, choice, err := nextVersion(versions, state, env, upcoming)
+	for _, table := range choice.Tables {
+		at := slices.IndexFunc(found, func(t tableTargets) bool { return t.read().Name == table.Name })
+		chosen := choice.Captures[table.Name]
+		needsCapture := chosen == nil || chosen.State.Waiting()
+		if at < 0 && !needsCapture {
+			continue
+		}
+		if at < 0 {
+			at = len(found)
+			found = append(found, tableTargets{})
+		}
+		if env.Operation != nil {
+			found[at].staged = table
+		}
+		if needsCapture {
+			found[at].upcoming = newOwnedTarget(state, env.Name, table, owner, active)
+		}
+	}
+	return found, err
+}
+
+// nextVersion returns the deployment whose version is activated next, if one is approved and may start, and its captures.
+func nextVersion(versions *planning.Versions, state *fsm.State, env *fsm.Environment, upcoming string) (string, capture.Choice, error) {
+	op := env.Operation
+	d := state.Deployment(upcoming)
+	switch {
+	case op != nil && !op.Gated && op.Phase != fsm.Verifying:
+		choice, err := capture.ForOperation(versions, state, env)
+		return op.TargetID, choice, err
+	case op == nil && d != nil && d.State == fsm.Pending:
+		choice, err := capture.ForDeployment(versions, state, d)
+		return d.ID, choice, err
+	}
+	return "", capture.Choice{}, nil
+}
+
+func newOwnedTarget(state *fsm.State, environment string, table *capture.Table, owner string, active []*capture.Table) *target {
+	parts := []any{table.Definition()}
+	for _, layer := range table.Layers {
+		if before, _ := capture.TableOf(active, layer.ID); before != nil {
+			parts = append(parts, before.Definition(), state.CapturedTable(environment, before.Name).Published())
+		}
+	}
+	return &target{Table: table, environment: environment, owner: owner, active: active, definition: planning.Digest(parts...)}
+}
+
+// record returns the table's record in a state. It is never nil.
+func (t *target) record(state *fsm.State) *fsm.CapturedTable {
+	return cmp.Or(state.CapturedTable(t.environment, t.Name), &fsm.CapturedTable{})
+}
+
+func (t *target) fence(state *fsm.State) *pb.CaptureFence {
+	return &pb.CaptureFence{
+		Environment: t.environment, Table: t.Name, Sequence: t.record(state).Sequence,
+		Activation: state.Environment(t.environment).LastActivation,
+	}
+}
+
+// refreshed returns the target as a newer state has it, or nil if its version no longer reads the table in the same way.
+func (t *tenure) refreshed(state *fsm.State, old *target) *target {
+	env := state.Environment(old.environment)
+	if env == nil {
+		return nil
+	}
+	tables, _ := findTargets(t.config.Versions, state, env, old.owner) // step logs the error
+	for _, targets := range tables {
+		for _, now := range []*target{targets.active, targets.upcoming} {
+			if now != nil && now.sameRead(old) {
+				return now
+			}
+		}
+	}
+	return nil
+}
+
+// sameRead reports whether a read for one target is valid for the other.
+func (t *target) sameRead(other *target) bool {
+	return t == other || (t.Name == other.Name && t.owner == other.owner && t.Definition() == other.Definition())
+}

@@ -1,0 +1,60 @@
+package rows
+
+import (
+	"context"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/dataset/checks"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+)
+
+// checkCaptures runs the new checks of captured layers on the published captures that a deployment keeps. The database is
+// not asked. A capture that was taken for the deployment has passed its checks already.
+func (w *Watcher) checkCaptures(ctx context.Context, active *catalog.Model, choice capture.Choice, environment string) (failures []string) {
+	for _, table := range choice.Tables {
+		chosen := choice.Captures[table.Name]
+		if chosen == nil || chosen.State != fsm.CapturePublished {
+			continue
+		}
+		model := table.Model(environment, capture.FileOf(chosen))
+		layers, release := compare.Bind(ctx, w.config.Registry, model, model.Services[0].Layers)
+		for _, layer := range table.Layers {
+			if hasNewCheck(active, layer) {
+				failures = append(failures, checkCapture(ctx, layers[layer.ID], table.Name)...)
+			}
+		}
+		release()
+	}
+	return failures
+}
+
+func hasNewCheck(active *catalog.Model, layer *catalog.Layer) bool {
+	var before catalog.Layer
+	if active != nil {
+		before, _ = active.Layer(layer.ID)
+	}
+	for _, check := range layer.Checks {
+		if !before.HasCheck(check) || capture.Name(&before) != capture.Name(layer) {
+			return true
+		}
+	}
+	return false
+}
+
+func checkCapture(ctx context.Context, layer *registry.Layer, table string) (failures []string) {
+	x, err := geojson.IndexOf(ctx, layer)
+	if x == nil {
+		return []string{checks.NotEvaluated(layer.Definition(), 0, err).Problem.Error()}
+	}
+	defer x.Close()
+	for _, failure := range checks.Run(ctx, x, layer.Definition(), table) {
+		if failure.Problem.Severity == catalog.Error {
+			failures = append(failures, failure.Problem.Error())
+		}
+	}
+	return failures
+}

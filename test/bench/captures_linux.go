@@ -1,0 +1,226 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/postgres"
+)
+
+// captureRun serves one table twice: captured in bulkEnvironment, and live in urgentEnvironment.
+type captureRun struct {
+	*tableRun
+
+	name string
+	// samples has the results of all rounds, by their names.
+	samples map[string][]float64
+}
+
+// effort is the duration of a job, and the CPU time of all processes but the database's.
+type effort struct{ wall, cpu time.Duration }
+
+// captures measures captured tables of two sizes.
+func captures(ctx context.Context, b *bench) (err error) {
+	server, end, err := startDatabase(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, end()) }()
+	r := &tableRun{bench: b, server: server, captured: bulkEnvironment}
+	r.admin, err = pgx.Connect(ctx, server.URL(postgres.Admin, postgres.AdminPassword, "postgres"))
+	if err != nil {
+		return err
+	}
+	defer r.admin.Close(ctx)
+	if _, err := r.admin.Exec(ctx, "CREATE EXTENSION postgis; CREATE TABLE unrelated (n integer)"); err != nil {
+		return err
+	}
+	var took []float64
+	for _, rows := range []int{b.rows / 10, b.rows} {
+		run := &captureRun{tableRun: r, name: fmt.Sprint("captures/", rows), samples: map[string][]float64{}}
+		if err := run.measure(ctx, rows); err != nil {
+			return err
+		}
+		took = append(took, median(run.samples["take"]))
+	}
+	b.add("captures/ten-times-the-rows", "times", atMost(12), took[1]/took[0])
+	return nil
+}
+
+func (r *captureRun) measure(ctx context.Context, rows int) error {
+	if err := r.create(ctx, "parcels", rows); err != nil {
+		return err
+	}
+	if _, err := r.admin.Exec(ctx, "CREATE INDEX ON parcels (zone); CREATE INDEX ON parcels (name); ANALYZE parcels"); err != nil {
+		return err
+	}
+	syscall.Sync() // or writing the table to disk would stall the nodes' logs later
+	layer := []string{tableLayer("parcels", "parcels", "")}
+	r.layers = map[string][]string{bulkEnvironment: layer, urgentEnvironment: layer}
+	stop, err := r.start(ctx, fmt.Sprint("captures", rows), nil)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	if err := r.pages(ctx, "cold"); err != nil { // the first use builds the column indexes
+		return err
+	}
+	if err := awaitColumns(ctx, r.nodes[0]); err != nil {
+		return err
+	}
+	peak := r.watchMemory(ctx)
+	for round := 0; round < r.rounds && err == nil; round++ {
+		err = r.round(ctx, round)
+	}
+	r.add(r.name+"/anonymous-memory", "MB", atMost(300), peak())
+	if err != nil {
+		return err
+	}
+	for _, result := range []struct {
+		name, unit string
+		goal       goal
+	}{
+		{"ogr2ogr", "ms", goal{}}, {"take", "ms", goal{}},
+		{"take-to-ogr2ogr", "times", atMost(1.5)}, {"take-cpu-to-ogr2ogr", "times", atMost(2)},
+		{"unchanged-cpu-to-ogr2ogr", "times", atMost(1.0 / 3)},
+		{"first-filtered-live-to-captured", "times", atLeast(2)}, {"first-sorted-live-to-captured", "times", atLeast(2)},
+		{"later-filtered-live-to-captured", "times", atLeast(2)}, {"later-sorted-live-to-captured", "times", atLeast(2)},
+	} {
+		r.add(r.name+"/"+result.name, result.unit, result.goal, r.samples[result.name]...)
+	}
+	return nil
+}
+
+func (r *captureRun) sample(name string, value float64) {
+	r.samples[name] = append(r.samples[name], value)
+}
+
+// round changes 1 % of the rows, captures the table twice, and exports it once.
+func (r *captureRun) round(ctx context.Context, round int) error {
+	if _, err := r.admin.Exec(ctx, "UPDATE parcels SET name = name || 'a' WHERE id % 100 = $1", round); err != nil {
+		return err
+	}
+	if _, err := r.admin.Exec(ctx, "VACUUM ANALYZE parcels"); err != nil {
+		return err
+	}
+	export, err := r.export(ctx)
+	if err != nil {
+		return err
+	}
+	changed, err := r.take(ctx, "Published")
+	if err != nil {
+		return err
+	}
+	for _, when := range []string{"first", "later", "later", "later"} {
+		if err := r.pages(ctx, when); err != nil {
+			return err
+		}
+	}
+	if _, err := r.admin.Exec(ctx, "INSERT INTO unrelated VALUES (1)"); err != nil {
+		return err
+	}
+	unchanged, err := r.take(ctx, "Unchanged")
+	r.sample("ogr2ogr", milliseconds(export.wall))
+	r.sample("take", milliseconds(changed.wall))
+	r.sample("take-to-ogr2ogr", changed.wall.Seconds()/export.wall.Seconds())
+	r.sample("take-cpu-to-ogr2ogr", changed.cpu.Seconds()/export.cpu.Seconds())
+	r.sample("unchanged-cpu-to-ogr2ogr", unchanged.cpu.Seconds()/export.cpu.Seconds())
+	return err
+}
+
+// export copies the table into a GeoPackage.
+func (r *captureRun) export(ctx context.Context) (effort, error) {
+	file := filepath.Join(r.scratch, "export.gpkg")
+	source := fmt.Sprintf("PG:host=127.0.0.1 port=%d dbname=postgres user=%s password=%s", r.server.Port, postgres.Admin, postgres.AdminPassword)
+	command := exec.CommandContext(ctx, "ogr2ogr", "-f", "GPKG", file, source, "parcels")
+	begun := time.Now()
+	if out, err := command.CombinedOutput(); err != nil {
+		return effort{}, fmt.Errorf("ogr2ogr: %w: %s", err, out)
+	}
+	return effort{time.Since(begun), command.ProcessState.UserTime() + command.ProcessState.SystemTime()}, os.Remove(file)
+}
+
+// take runs `honua capture take`, which returns once all nodes serve the result.
+func (r *captureRun) take(ctx context.Context, outcome string) (effort, error) {
+	before, err := r.nodesCPU()
+	if err != nil {
+		return effort{}, err
+	}
+	begun := time.Now()
+	command := exec.CommandContext(ctx, r.program, "capture", "take", "-e", bulkEnvironment, "--address", r.nodes[0].grpc, "-o", "json")
+	out, err := command.CombinedOutput()
+	took := time.Since(begun)
+	if err != nil || !bytes.Contains(out, []byte(`"outcome": "`+outcome+`"`)) {
+		return effort{}, errors.Join(fmt.Errorf("%w: the capture is not %s: %s", errAnswer, outcome, out), err)
+	}
+	after, err := r.nodesCPU()
+	if err != nil {
+		return effort{}, err
+	}
+	tables, err := r.client.Captures().ListCapturedTables(ctx, &pb.ListCapturedTablesRequest{AskNodes: true})
+	if err == nil && len(tables.GetTables()[0].GetLaggingNodes()) > 0 {
+		err = fmt.Errorf("%w: not all nodes serve the capture", errAnswer)
+	}
+	return effort{took, after - before}, err
+}
+
+func (r *captureRun) nodesCPU() (total time.Duration, err error) {
+	for _, n := range r.nodes {
+		own, err := cpuOf(n.PID)
+		if err != nil {
+			return 0, err
+		}
+		total += own
+	}
+	return total, nil
+}
+
+// pages asks the live and the captured layer for a filtered and a sorted page.
+func (r *captureRun) pages(ctx context.Context, when string) error {
+	for name, query := range map[string]string{"filtered": "filter=" + url.QueryEscape("zone = 3"), "sorted": "sortby=-name"} {
+		var took []float64
+		for _, environment := range []string{urgentEnvironment, bulkEnvironment} {
+			_, ms, err := fetch(ctx, http.DefaultClient, r.nodes[0], "/environments/"+environment+"/ogc/collections/parcels/items?limit=100&"+query)
+			if err != nil {
+				return err
+			}
+			took = append(took, ms)
+		}
+		r.sample(when+"-"+name+"-live-to-captured", took[0]/took[1])
+	}
+	return nil
+}
+
+// watchMemory samples the anonymous memory of each node with its children. peak ends that, and returns the most.
+func (r *captureRun) watchMemory(ctx context.Context) (peak func() float64) {
+	ctx, stop := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	seen := []float64{0}
+	watching.Go(func() {
+		for harness.Pause(ctx, 100*time.Millisecond) {
+			for _, n := range r.nodes {
+				seen = append(seen, anonymousOf(n.PID))
+			}
+		}
+	})
+	return func() float64 {
+		stop()
+		watching.Wait()
+		return slices.Max(seen)
+	}
+}

@@ -1,0 +1,219 @@
+//go:build system
+
+package captures
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/test/harness"
+	"github.com/honua-io/honua-gitops/test/postgres"
+	"github.com/honua-io/honua-gitops/test/wait"
+)
+
+// held is in every row that nobody approves, so that readers can tell.
+const held = "HELD"
+
+// readers poll layers on all nodes. They record every held row, and every error of a node that was not killed.
+type readers struct {
+	t *testing.T
+	// restarting is locked while a node is down.
+	restarting sync.RWMutex
+	workers    sync.WaitGroup
+	stop       context.CancelFunc
+}
+
+func (m *team) startReaders(layers ...string) *readers {
+	ctx, stop := context.WithCancel(m.t.Context())
+	r := &readers{t: m.t, stop: stop}
+	for _, n := range m.Nodes {
+		r.workers.Go(func() {
+			for i := 0; harness.Pause(ctx, 20*time.Millisecond); i++ {
+				layer := layers[i%len(layers)]
+				r.restarting.RLock()
+				body, count, err := items(ctx, n, layer)
+				r.restarting.RUnlock()
+				if ctx.Err() == nil && (err != nil || count < 45 || strings.Contains(body, held)) {
+					m.t.Errorf("a reader of %s on %s got %d features (%v): %.300s", layer, n.ID, count, err, body)
+					return
+				}
+			}
+		})
+	}
+	m.t.Cleanup(r.close)
+	return r
+}
+
+func (r *readers) close() {
+	r.stop()
+	wait.Done(r.t, r.workers.Wait)
+}
+
+// overwrite replaces a table as a nightly job does. It drops the table first, so a file with fewer rows is a load that
+// failed halfway.
+func (m *team) overwrite(table string, rows int, name string) {
+	m.t.Helper()
+	text := "id,name,status,x,y\n"
+	for i := 1; i <= rows; i++ {
+		text += fmt.Sprintf("%d,%s %d,open,%g,%g\n", i, name, i, 10+float64(i)/1000, 50+float64(i%7)/100)
+	}
+	file := filepath.Join(m.t.TempDir(), "load.csv")
+	m.must(os.WriteFile(file, []byte(text), 0o600))
+	load := exec.CommandContext(m.t.Context(), "ogr2ogr", "-overwrite", "-f", "PostgreSQL",
+		m.ogrConnection(), file, "-nln", table, "-a_srs", "EPSG:4326",
+		"-lco", "GEOMETRY_NAME=geom", "-lco", "FID=id", "-nlt", "POINT", "-oo", "AUTODETECT_TYPE=YES",
+		"-oo", "X_POSSIBLE_NAMES=x", "-oo", "Y_POSSIBLE_NAMES=y", "-oo", "KEEP_GEOM_COLUMNS=NO")
+	if out, err := load.CombinedOutput(); err != nil {
+		m.t.Fatalf("ogr2ogr: %v\n%s", err, out)
+	}
+}
+
+func (m *team) ogrConnection() string {
+	return fmt.Sprintf("PG:host=127.0.0.1 port=%d dbname=postgres user=%s password=%s", m.server.Port, postgres.Admin, postgres.AdminPassword)
+}
+
+func (m *team) killLeader(r *readers) {
+	m.t.Helper()
+	r.restarting.Lock()
+	defer r.restarting.Unlock()
+	leader := m.Leader()
+	leader.Kill()
+	leader.Start()
+	leader.AwaitReady()
+	m.Leader()
+}
+
+// awaitReadAfter waits for a read of a table that begins from now on.
+func (m *team) awaitReadAfter(table string, at time.Time) view.CapturedTable {
+	m.t.Helper()
+	return m.awaitTable(table, func(t view.CapturedTable) bool { return t.LastReadAt != nil && t.LastReadAt.After(at) })
+}
+
+// I27, I28: a year of a team with 60 tables. Readers never get a held row or an error, and good loads need no person.
+func TestYearOfCapturedTables(t *testing.T) {
+	t.Parallel()
+	const staging = "staging"
+	policy := unattended()
+	policy["MinimumApprovers"] = 2
+	policy["ForbidAuthorApproval"] = true
+	policy["After"] = harness.Section{"Environment": staging, "HealthyFor": "00:00:01"}
+	m := newTeam(t, harness.Options{
+		Environments: []string{staging, production}, Policies: map[string]harness.Section{staging: unattended(), production: policy},
+	})
+	m.sources(`"gis"`, `{"every": "1h"}`, `"fast"`, `{"every": "1m"}`)
+	m.Repo.Write("environments/staging/datasources.json", fmt.Sprintf(
+		`{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": %q}, {"id": "fast", "type": "PostgreSQL", "connectionString": %[1]q}]}`,
+		m.server.Net("honua", "${file:"+m.secret+"}", "postgres")))
+	m.sql("DO $$ BEGIN FOR n IN 1..61 LOOP CALL fill('t' || n, 50); END LOOP; END $$; UPDATE t5 SET status = 'secret', name = 'HELD' WHERE id > 48")
+	for n := 1; n <= 59; n++ {
+		m.define(fmt.Sprint("t", n), fmt.Sprint("gis:t", n), named)
+	}
+	m.define("t5", "gis:t5", named+`, filter: "status = 'open'"`)
+	m.define("t60", "fast:t60", named)
+	m.start()
+	readers := m.startReaders("t1", "t2", "t3", "t4", "t5", "t6", "t7", "t60")
+
+	// A scheduled read will meet this load halfway.
+	m.sql("TRUNCATE t60; CALL fill('t60', 20)")
+	halfway := time.Now()
+
+	m.overwrite("t1", 52, "place")
+	m.sql("DO $$ BEGIN FOR n IN 10..59 LOOP CALL fill('t' || n, 51); END LOOP; END $$")
+	m.honua(0, "gis:t59: production-", "capture", "take", "-e", production, "--exit-code", "--async=false", "t1", "t10", "t30", "t59")
+	m.serves("t1", 52, "place 52")
+
+	m.overwrite("t1", 20, held)
+	m.take("t1", "AwaitingApproval")
+	m.sql("TRUNCATE t2")
+	m.take("t2", "AwaitingApproval")
+	m.sql("ALTER TABLE t3 RENAME name TO title; UPDATE t3 SET title = 'HELD'")
+	m.take("t3", "Failed")
+	m.take("t11", "Published")
+
+	m.awaitReadAfter("fast:t60", halfway)
+	m.sql("CALL fill('t60', 55)")
+	m.killLeader(readers)
+	m.awaitTable("gis:t1", awaitsApproval)
+	m.overwrite("t1", 53, "place")
+	m.take("t1", "Published")
+	m.sql("CALL fill('t2', 50); ALTER TABLE t3 RENAME title TO name; UPDATE t3 SET name = 'place ' || id")
+	m.take("t2", "Unchanged")
+	m.take("t3", "Unchanged")
+
+	// A load in one transaction never looks empty: the read waits for its lock.
+	commit := m.server.Begin(t, "postgres", "TRUNCATE t4; CALL fill('t4', 51)")
+	m.honua(0, "requested", "capture", "take", "t4", "-e", production, "--async")
+	m.take("t12", "Published")
+	commit()
+	m.awaitServes("t4", 51, "place 51")
+
+	m.approveBusyTable(readers)
+	m.changeLayersBehindAGate()
+
+	m.must(m.server.Stop())
+	m.take("t8", "Failed")
+	m.awaitTable("gis:t8", func(t view.CapturedTable) bool { return t.Failure != "" })
+	m.honua(2, "table gis:t8 cannot be captured", "status", "--exit-code")
+	m.killLeader(readers)
+	m.must(m.server.Start(t.Context()))
+	m.honua(0, "gis:t59: unchanged", "capture", "take", "-e", production, "--exit-code")
+	m.serves("t60", 55, "place 55")
+	readers.close()
+
+	for table, want := range map[string][]string{
+		"gis:t1": {"approval"}, "gis:t2": {"approval"}, "gis:t3": {"failed"}, "gis:t4": nil, "gis:t10": nil,
+		"gis:t6": {"approval", "approved", "completed"}, "gis:t8": {"data-alert", "data-cleared"},
+	} {
+		harness.Eventually(t, harness.DeployWithin, func() error {
+			if got := m.notified(table); !slices.Equal(got, want) {
+				return fmt.Errorf("the notifications about %s are %q, want %q", table, got, want)
+			}
+			return nil
+		})
+	}
+	if slices.Contains(m.notified("fast:t60"), "approval") {
+		t.Error("a good load needed a person, because a scheduled read met it halfway")
+	}
+	m.AwaitEqualStates()
+	m.CheckJournals(production)
+}
+
+// approveBusyTable has two people approve a capture while its table goes on changing, and the leader dies between them.
+func (m *team) approveBusyTable(r *readers) {
+	m.sql("DELETE FROM t6 WHERE id > 45")
+	c := m.take("t6", "AwaitingApproval", "--approver", "loader")
+	m.honua(4, "forbids approving", "capture", "approve", c.ID, "--approver", "loader")
+	m.sql("UPDATE t6 SET name = 'first edit' WHERE id = 1")
+	m.honua(2, "1 of 2", "capture", "approve", c.ID, "--approver", "ann", "--exit-code")
+	m.killLeader(r)
+	m.sql("UPDATE t6 SET name = 'second edit' WHERE id = 2")
+	m.serves("t6", 50, `"place 1"`)
+	m.honua(0, "is published", "capture", "approve", c.ID, "--approver", "bob")
+	m.awaitServes("t6", 45, "second edit") // the table is read again at once
+}
+
+// changeLayersBehindAGate removes a filter and swaps a table, in a commit that waits at a gate while loads are published.
+func (m *team) changeLayersBehindAGate() {
+	m.honua(0, "", "environment", "pause", "staging", "--reason", "the gate stays closed")
+	m.sql("DELETE FROM t5 WHERE status = 'secret'; CALL fill('t61', 51)")
+	m.define("t5", "gis:t5", named)
+	m.define("t7", "gis:t61", named)
+	commit := m.Repo.Commit("Remove a filter, and swap a table")
+	m.honua(2, "staging", "environment", "sync", production, "--exit-code")
+	m.sql("UPDATE t7 SET name = 'at the gate' WHERE id = 1")
+	m.take("t7", "Published")
+	m.honua(1, "no captured layer", "capture", "take", "gis:t61", "-e", production)
+	m.honua(0, "", "environment", "resume", "staging")
+	m.awaitDeployed(commit)
+	m.serves("t5", 48, "place 48")
+	m.serves("t7", 51, `"place 1"`)
+}
