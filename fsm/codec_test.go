@@ -54,6 +54,7 @@ func recordKinds() []recordKind {
 		kindOf(outageCodec, &pb.OutageRecord{}),
 		kindOf(capturedTableCodec, &pb.CapturedTableRecord{}),
 		kindOf(captureCodec, &pb.CaptureRecord{}),
+		kindOf(settingsFileCodec, &pb.SettingsFileRecord{}),
 	}
 }
 

@@ -118,6 +118,10 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.PublishCapture, (*change).publishCapture).since(format.Captures).awaitedByNodes()
 	case *pb.Payload_RecordRemoval:
 		return decided(m.RecordRemoval, (*change).recordRemoval).since(format.RecordedRemovals)
+	case *pb.Payload_RecordSettingsFile:
+		return decided(m.RecordSettingsFile, (*change).recordSettingsFile).since(format.SettingsByKey).upTo(MaxSettingsBytes)
+	case *pb.Payload_FollowSettingsFiles:
+		return decided(m.FollowSettingsFiles, (*change).followSettingsFiles).since(format.SettingsByKey).upTo(MaxSettingsBytes)
 	case *pb.Payload_RemindApproval:
 		return decided(m.RemindApproval, (*change).remindApproval).since(format.Notifications)
 	case *pb.Payload_ReplanDeployment:
@@ -143,6 +147,8 @@ func commandOf(payload *pb.Payload) command {
 		c := asked(m.SetSettings, (*change).setSettings).upTo(MaxSettingsBytes)
 		c.decision = len(m.SetSettings.GetSupporters()) > 0 // the leader half follows the files of these nodes
 		return c
+	case *pb.Payload_RemoveEnvironment:
+		return asked(m.RemoveEnvironment, (*change).removeEnvironment).since(format.EnvironmentRemoval).awaitedByNodes()
 	case *pb.Payload_RequestPoll:
 		return asked(m.RequestPoll, (*change).requestPoll)
 	case *pb.Payload_Approve:

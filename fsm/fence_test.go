@@ -30,7 +30,7 @@ var callers = map[protoreflect.Name]bool{
 	"RetryCommand": true, "RollbackCommand": true, "PauseCommand": true, "ResumeCommand": true, "RecordDenials": true,
 	"CreateTokenCommand": true, "RevokeTokenCommand": true, "RecordActionCommand": true,
 	"ImportHistory": true, "StoreBackup": true, "RestoreBackup": true, "ChangeDelivery": true, "RemoveData": true,
-	"ReserveData": true, "RecordData": true, "RecordProgress": true,
+	"ReserveData": true, "RecordData": true, "RecordProgress": true, "RemoveEnvironment": true,
 	"RecordCaptureImports": true, "RequestCapture": true, "ApproveCaptureCommand": true, "RejectCaptureCommand": true, "RollbackCaptureCommand": true,
 }
 

@@ -17,6 +17,8 @@ func (c *change) registerNode(command *pb.RegisterNode) (Result, error) {
 	known := c.nodes.get(n.ID)
 	if known != nil && known.Incarnation == command.GetIncarnation() {
 		*n = *known
+	} else {
+		c.settingsFiles.drop(n.ID)
 	}
 	n.Incarnation, n.Voter, n.Version = command.GetIncarnation(), command.GetVoter(), command.GetVersion()
 	n.RaftAddress, n.GRPCAddress = command.GetRaftAddress(), command.GetGrpcAddress()
@@ -39,6 +41,7 @@ func (c *change) forgetNode(command *pb.ForgetNode) (Result, error) {
 	}
 	known := c.nodes.get(command.GetNodeId())
 	c.nodes.drop(known.ID)
+	c.settingsFiles.drop(known.ID)
 	c.assessAll(known, nil)
 	c.audit("node.forget", "", command.GetNodeId(), command.GetReason(), "")
 	return Result{}, nil

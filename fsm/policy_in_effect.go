@@ -34,33 +34,48 @@ func versionPolicy(settings *Settings, d *Deployment) *Policy {
 	return policyInForce(settings, nil, d.Environment)
 }
 
-// rollbackWeakens reports whether an operation is a manual rollback whose target has a weaker policy (I24). Only the leader
-// can read whole policies, so the command carries its verdict. That is refused if the settings or the format changed since.
-func (c *change) rollbackWeakens(env *Environment, target *Deployment, verdict *pb.PolicyComparison) (bool, error) {
+// policyAfterRollback returns the policy that a manual rollback leaves in effect instead of its target's, or nil (I24). Only
+// the leader can read whole policies, so the command carries its verdict. That is refused if the settings or the format
+// changed since.
+func (c *change) policyAfterRollback(env *Environment, target *Deployment, verdict *pb.PolicyComparison) (*PreviousPolicy, error) {
 	if op := env.Operation; c.meta.Format < format.RetainedPolicy || op.Kind != Rollback || op.Automatic {
-		return false, nil
+		return nil, nil
 	}
 	current := policyInForce(c.meta.Settings, env, env.Name)
 	next := versionPolicy(c.meta.Settings, target)
-	if current.same(next) {
-		return false, nil
+	switch {
+	case current.same(next):
+		return nil, nil
+	case verdict.GetCurrentDigest() != current.Digest() || verdict.GetTargetDigest() != next.Digest():
+		return nil, refuse(ClassAborted, "stale_base", "the policy of %s was not compared with the one in effect", target.ID)
+	case verdict.GetRestore():
+		return nil, nil
 	}
-	if verdict.GetCurrentDigest() != current.Digest() || verdict.GetTargetDigest() != next.Digest() {
-		return false, refuse(ClassAborted, "stale_base", "the policy of %s was not compared with the one in effect", target.ID)
+	retained := env.Active.policyInEffect()
+	if verdict.GetStricter() != nil && c.meta.Format >= format.StricterPolicy {
+		retained.Policy = policyOf(verdict.GetStricter())
 	}
-	return !verdict.GetRestore(), nil
+	return retained, nil
+}
+
+// policyInEffect returns the policy of an activation with its source. a may be nil.
+func (a *Active) policyInEffect() *PreviousPolicy {
+	if a == nil {
+		return &PreviousPolicy{}
+	}
+	return &PreviousPolicy{Policy: a.Policy, Commit: a.PolicySource()}
 }
 
 // carryPolicy decides the policy of a new activation, which starts with that of its content (I24).
-func (c *change) carryPolicy(before, active *Active, op *Operation, keepCurrent bool) {
+func (c *change) carryPolicy(before, active *Active, op *Operation, retained *PreviousPolicy) {
 	switch {
 	case c.meta.Format < format.RetainedPolicy || before == nil:
 	case op.Kind == Deploy:
-		active.PreviousPolicy = &PreviousPolicy{Policy: before.Policy, Commit: before.PolicySource()}
+		active.PreviousPolicy = before.policyInEffect()
 	case op.Automatic && before.PreviousPolicy != nil:
 		active.retainPolicy(before.PreviousPolicy.Policy, before.PreviousPolicy.Commit)
-	case keepCurrent:
-		active.retainPolicy(before.Policy, before.PolicySource())
+	case retained != nil:
+		active.retainPolicy(retained.Policy, retained.Commit)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -107,5 +108,22 @@ func TestRollbackOutcomesAreBoundedAndSurviveARestore(t *testing.T) {
 	}
 	if got := outcome(interrupted); got == nil || got.OK {
 		t.Errorf("interrupted: %+v", got)
+	}
+}
+
+func TestI24RollbackInstallsTheStricterPolicyFromFormat7(t *testing.T) {
+	for enabled, want := range map[uint32]string{fsm.SixthFormat: "current", format.StricterPolicy: "combined"} {
+		l := newLab(t)
+		l.raise(enabled)
+		l.deploy("production", "c1", namedPolicy("target"))
+		l.deploy("production", "c2", namedPolicy("current"))
+		l.stageRollback()
+		verdict := comparison("current", "target", false)
+		verdict.Stricter = &pb.PolicyValue{Canonical: []byte("combined")}
+		l.ok(l.activateCompared(verdict))
+		l.ok(l.finish("production", "a", "b", "c"))
+		l.wantPolicy(want, "c2", true)
+		l.ok(l.restore(l.bringBackup(l.save(), 1<<16), false))
+		l.wantPolicy(want, "c2", true)
 	}
 }

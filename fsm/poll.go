@@ -56,6 +56,9 @@ func (c *change) pollEnvironment(env *Environment, command *pb.ObservePoll, find
 	if env.PollErrorCode != "" {
 		return nil
 	}
+	if command.GetGeneration() >= env.AwaitedPoll {
+		env.AwaitedPoll = 0
+	}
 	c.observeTag(env, command.GetTag(), command.GetHead())
 	env.LastPoll = c.now()
 	env.Counters.Total++

@@ -73,6 +73,10 @@ type Environment struct {
 	AilingAnnounced bool
 	// Skipped are the voters that were left behind by the last activation. Formats before 6 have none.
 	Skipped []string
+	// AwaitedPoll is the generation of the poll that has to succeed after a restore before a deployment begins, or 0 (I21).
+	AwaitedPoll uint64
+	// Removed means that an admin has told the nodes to stop serving the environment. The next activation ends that.
+	Removed bool
 }
 
 var environmentCodec = codec[Environment]{
@@ -116,6 +120,8 @@ var environmentCodec = codec[Environment]{
 	listField(50, layerOutageCodec, func(e *Environment) *[]LayerOutage { return &e.LayerOutages }),
 	flagField(51, func(e *Environment) *bool { return &e.AilingAnnounced }),
 	textsField(52, func(e *Environment) *[]string { return &e.Skipped }),
+	numberField(53, func(e *Environment) *uint64 { return &e.AwaitedPoll }),
+	flagField(54, func(e *Environment) *bool { return &e.Removed }),
 }
 
 var faultCodec = codec[Fault]{
@@ -182,7 +188,7 @@ type Active struct {
 	// PolicyRetained is set.
 	Policy *Policy
 	// PolicyRetained means that a rollback did not restore the content's own policy (I24). PolicyCommit is then the commit
-	// that Policy comes from.
+	// that Policy, or its stricter part, comes from.
 	PolicyRetained bool
 	PolicyCommit   string
 	// PreviousPolicy is what an automatic rollback returns to. Only deployments have it, from format 6 on.

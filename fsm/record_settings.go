@@ -22,6 +22,7 @@ var metaCodec = codec[Meta]{
 	textField(17, func(m *Meta) *string { return &m.DefaultEnvironment }),
 	numberField(18, func(m *Meta) *int64 { return &m.TermBegan }),
 	numberField(19, func(m *Meta) *uint32 { return &m.ShortTerms }),
+	numberField(20, func(m *Meta) *uint64 { return &m.SettingsRevision }),
 }
 
 // Settings are the shared settings, which are the same on all nodes.

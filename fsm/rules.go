@@ -85,6 +85,9 @@ func (r rules) mayBegin(env *Environment, d *Deployment) error {
 	if env.Head != "" && d.AncestryUnknown(env) {
 		return refuse(ClassPrecondition, ReasonAncestry, "the branch has moved, and may have dropped commit %s", short(d.Commit))
 	}
+	if env.AwaitedPoll != 0 && !d.Overridden {
+		return refuse(ClassPrecondition, ReasonAncestry, "no poll has succeeded since the restore, and the branch may have dropped commit %s", short(d.Commit))
+	}
 	if r.planStale(d) {
 		return refuse(ClassPrecondition, ReasonStalePlan, "another version became active since deployment %s was planned", d.ID)
 	}

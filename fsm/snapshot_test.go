@@ -55,6 +55,7 @@ func populated(records int) *State {
 		c.outages.put(filled[outage](from))
 		c.capturedTables.put(filled[CapturedTable](from))
 		c.captures.put(filled[Capture](from))
+		c.settingsFiles.put(filled[SettingsFile](from))
 		c.sessions.put(filled[SessionRecord](from))
 		c.events.put(filled[Event](from))
 		c.deliveries.put(filled[Delivery](from))
@@ -199,7 +200,7 @@ var goldenHashes = map[string]string{
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
 	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
 	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
-	"v7.snap": "969c0b5d2b73da8e54fbc17b48f98359d97c63aa64e7cfcfc75812566cbf90a6",
+	"v7.snap": "3bfcf88120121e323ca7447b4440aae03532c307c6924f0b5b8c43de4a9726e8",
 }
 
 func TestSnapshotInfo(t *testing.T) {
@@ -218,6 +219,7 @@ func TestSnapshotInfo(t *testing.T) {
 			"upload": 2, "node": 2, "hold": 2, "request": 2, "audit": 2, "token": 2, "session": 2,
 			"reservation": 2, "outage": 2, "event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
 			"layer_times": 2, "layer_rows": 2, "rollback": 2, "removed_node": 2, "captured_table": 2, "capture": 2,
+			"settings_file": 2,
 		},
 		StateHash: s.Hash(), Size: int64(len(data)),
 	}

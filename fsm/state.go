@@ -42,6 +42,9 @@ type Meta struct {
 	// TermBegan is the time of the first entry of Term. For ShortTerms, see State.ShortTerms. Both are 0 before format 6.
 	TermBegan  int64
 	ShortTerms uint32
+	// SettingsRevision counts the changes of the settings since the nodes' files are followed key by key. While it is 0, a
+	// majority of equal files replaces the settings as a whole.
+	SettingsRevision uint64
 }
 
 // State is everything that the cluster has decided. It is immutable.

@@ -29,6 +29,7 @@ type tables struct {
 	reservations table[Reservation]
 	outages      table[outage]
 
+	settingsFiles  table[SettingsFile]
 	capturedTables table[CapturedTable]
 	captures       table[Capture]
 }
@@ -135,6 +136,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[outage] { return &t.outages }, schema[outage]{
 		id: 50, kind: pb.SnapshotKind_SNAPSHOT_KIND_OUTAGE, codec: outageCodec,
 		key: func(o *outage) string { return o.Subject },
+	}),
+	declare(func(t *tables) *table[SettingsFile] { return &t.settingsFiles }, schema[SettingsFile]{
+		id: 51, kind: pb.SnapshotKind_SNAPSHOT_KIND_SETTINGS_FILE, codec: settingsFileCodec,
+		key: func(f *SettingsFile) string { return f.NodeID },
 	}),
 	declare(func(t *tables) *table[CapturedTable] { return &t.capturedTables }, schema[CapturedTable]{
 		id: 70, kind: pb.SnapshotKind_SNAPSHOT_KIND_CAPTURED_TABLE, codec: capturedTableCodec,

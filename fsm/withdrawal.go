@@ -124,3 +124,18 @@ func (c *change) uncorrect(env *Environment, d Deployment) error {
 	c.deployments.put(&d)
 	return err
 }
+
+// awaitPoll asks for a poll after a restore, and lets no deployment begin until that has succeeded. What the backup knows
+// of the branches is out of date (I21).
+func (c *change) awaitPoll() {
+	if c.meta.Format < format.PollAfterRestore {
+		return
+	}
+	c.meta.PollGeneration++
+	for _, known := range slices.Collect(c.environments.all("")) {
+		env := *known
+		env.PollRequested = c.meta.PollGeneration
+		env.AwaitedPoll = c.meta.PollGeneration
+		c.environments.put(&env)
+	}
+}

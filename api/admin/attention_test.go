@@ -126,14 +126,14 @@ func TestLostRollbackTargetNeedsAttention(t *testing.T) {
 func TestWaitingRevertSuggestsARollback(t *testing.T) {
 	a := serve(t)
 	var ids []string
-	for _, word := range []string{"first", "second"} {
-		id := a.node.Create("production", word)
+	for _, word := range []string{"first", "second", "third"} {
+		id := a.node.Create("production", `{"services": [], "x-title": "`+word+`"}`)
 		a.node.Call(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
 		a.node.Stage("production", id)
 		a.node.Finish("production")
 		ids = append(ids, id)
 	}
-	a.node.Create("production", "third")
+	a.node.Create("production", `{"services": []}`)
 	if got := a.entry(t, health.RollbackAvailable.Code); got != nil {
 		t.Errorf("a new version waits: %v", got)
 	}

@@ -32,7 +32,7 @@ func (n *noted) Propose(_ context.Context, requestID string, _ int64, caller *pb
 func TestCommandsAreWhole(t *testing.T) {
 	proposed := &noted{}
 	a := serve(t, func(c *Config) { c.Proposer = proposed })
-	a.node.Raise(fsm.ThirdFormat)
+	a.node.Raise(fsm.SixthFormat)
 	id := a.node.Create("production", "roads")
 	const other = filled.Other
 	ofDeployment := filled.Names{"deployment_id": "Id"}
@@ -116,7 +116,7 @@ func TestMessagesAreWhole(t *testing.T) {
 			"error_message": "Error", "activation_index": "Activation", "required_approvers": "Required", "state_history": "History",
 			"health": other, "sync_status": other, "policy_digest": other, "contributors": other, "contributions": other, "nodes": other,
 			"approval_expires_at": other, "waiting_code": other, "waiting_for": other, "may_begin_at": other,
-			"plan_id": other, "plan_stale": other, "asked_again": other, "gate": other,
+			"plan_id": other, "plan_stale": other, "asked_again": other, "gate": other, "notices": other,
 		}},
 		"environment": {environmentMessage(state, environment), environment, filled.Names{
 			"last_successful_deployment_id": "LastCompletedID", "last_updated": "LastPoll", "awaiting_approval": "Gated", "operation_id": "Operation",

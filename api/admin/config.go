@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -63,6 +64,8 @@ type Config struct {
 	Compare Compare
 	// Data has the data files. Nil: only those in the state can be compared, saved and restored.
 	Data DataStore
+	// Versions caches the parsed versions. It may be nil.
+	Versions *planning.Versions
 	// Ephemeral means that this node is a read replica that lacks the files of older versions, and so takes no backups.
 	Ephemeral bool
 	// Debug collects the files of a support bundle about this node. It may be nil.

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"iter"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -76,7 +77,9 @@ func (s *deployments) GetDeployment(ctx context.Context, r *pb.GetDeploymentRequ
 	if _, err := s.mayRead(ctx, d.Environment); err != nil {
 		return nil, err
 	}
-	return &pb.GetDeploymentResponse{Deployment: deploymentMessage(state, d), AppliedIndex: state.Index()}, nil
+	m := deploymentMessage(state, d)
+	m.Notices = noticeMessages(s.notices(ctx, state).Of(d))
+	return &pb.GetDeploymentResponse{Deployment: m, AppliedIndex: state.Index()}, nil
 }
 
 // PlanDeployment returns the plan of a deployment. For an environment, it is
@@ -120,7 +123,7 @@ func (s *deployments) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRe
 	if err != nil {
 		return nil, s.readFailed(err)
 	}
-	plan.Warnings = append(planWarnings(state, d), plan.Warnings...)
+	plan.Warnings = slices.Concat(s.notices(ctx, state).Texts(d), planWarnings(state, d), plan.Warnings)
 	answer := &pb.PlanDeploymentResponse{
 		Plan: planMessage(d, plan), Deployment: deploymentMessage(state, d), AppliedIndex: state.Index(), Commits: commitMessages(state, d, plan),
 	}

@@ -12,7 +12,7 @@ type environments struct {
 	*core
 }
 
-// ListEnvironments returns all environments of the settings, by name.
+// ListEnvironments returns all environments of the settings, and those that are retired and still served, by name.
 func (s *environments) ListEnvironments(ctx context.Context, r *pb.ListEnvironmentsRequest) (*pb.ListEnvironmentsResponse, error) {
 	visible, err := s.mayRead(ctx, "")
 	if err != nil {
@@ -28,6 +28,7 @@ func (s *environments) ListEnvironments(ctx context.Context, r *pb.ListEnvironme
 			answer.Environments = append(answer.Environments, environmentStatus(state, e))
 		}
 	}
+	answer.RetiredEnvironments = retiredEnvironments(state, visible)
 	return answer, nil
 }
 

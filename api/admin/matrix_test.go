@@ -80,13 +80,14 @@ func cells(id, capture string) map[string]cell {
 		pb.ClusterService_SaveSnapshot_FullMethodName:    {request: &pb.SaveSnapshotRequest{}, scope: everywhere, stream: true},
 		pb.ClusterService_RestoreSnapshot_FullMethodName: {request: &pb.RestoreSnapshotRequest{}, scope: everywhere, stream: true},
 
-		pb.CaptureService_ListCapturedTables_FullMethodName: {request: &pb.ListCapturedTablesRequest{Environment: env}},
-		pb.CaptureService_ListCaptures_FullMethodName:       {request: &pb.ListCapturesRequest{Environment: env, Layer: "db:roads"}},
-		pb.CaptureService_GetCapture_FullMethodName:         {request: &pb.GetCaptureRequest{Id: capture}},
-		pb.CaptureService_TakeCaptures_FullMethodName:       {request: &pb.TakeCapturesRequest{Environment: env}},
-		pb.CaptureService_ApproveCapture_FullMethodName:     {request: &pb.ApproveCaptureRequest{Id: capture}},
-		pb.CaptureService_RejectCapture_FullMethodName:      {request: &pb.RejectCaptureRequest{Id: capture, Reason: "r"}},
-		pb.CaptureService_RollbackCapture_FullMethodName:    {request: &pb.RollbackCaptureRequest{Environment: env, Layer: "db:roads", Reason: "r"}},
+		pb.CaptureService_ListCapturedTables_FullMethodName:   {request: &pb.ListCapturedTablesRequest{Environment: env}},
+		pb.CaptureService_ListCaptures_FullMethodName:         {request: &pb.ListCapturesRequest{Environment: env, Layer: "db:roads"}},
+		pb.CaptureService_GetCapture_FullMethodName:           {request: &pb.GetCaptureRequest{Id: capture}},
+		pb.CaptureService_TakeCaptures_FullMethodName:         {request: &pb.TakeCapturesRequest{Environment: env}},
+		pb.CaptureService_ApproveCapture_FullMethodName:       {request: &pb.ApproveCaptureRequest{Id: capture}},
+		pb.CaptureService_RejectCapture_FullMethodName:        {request: &pb.RejectCaptureRequest{Id: capture, Reason: "r"}},
+		pb.CaptureService_RollbackCapture_FullMethodName:      {request: &pb.RollbackCaptureRequest{Environment: env, Layer: "db:roads", Reason: "r"}},
+		pb.RetirementService_RemoveEnvironment_FullMethodName: {request: &pb.RemoveEnvironmentRequest{Environment: env}, scope: everywhere},
 
 		pb.RollbackService_GetRollback_FullMethodName: {request: &pb.GetRollbackRequest{Environment: env, OperationId: 1}},
 

@@ -50,6 +50,8 @@ var methods = map[string]access{
 	pb.EnvironmentService_ResumeEnvironment_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_Resume{}}),
 	pb.EnvironmentService_ImportEnvironment_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_ImportHistory{}}),
 
+	pb.RetirementService_RemoveEnvironment_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_RemoveEnvironment{}}),
+
 	pb.ClusterService_GetStatus_FullMethodName:          {least: Viewer},
 	pb.ClusterService_ListMembers_FullMethodName:        {least: Viewer},
 	pb.ClusterService_AddServer_FullMethodName:          {least: Admin, everywhere: true},

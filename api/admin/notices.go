@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/attention"
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/nodecondition"
+	"github.com/honua-io/honua-gitops/internal/sharedsettings"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -61,6 +62,10 @@ func (v serverView) problems() (found []health.Finding, reachable bool) {
 	}
 	keys, known := v.ownFile()
 	switch {
+	case v.state.Meta().SettingsRevision > 0:
+		if pending := sharedsettings.Pending(v.state, v.member.ID); len(pending) > 0 {
+			report(health.SettingsDiffer.With(quantity.List(pending, shownKeys)))
+		}
 	case v.followed() || (known && len(keys) == 0):
 	case known:
 		report(health.SettingsDiffer.With(quantity.List(keys, shownKeys)))
@@ -177,8 +182,11 @@ func (v serverView) followed() bool {
 
 // overruled returns the keys in which an admin has overruled the node's file.
 // This is no fault of the node, but the next change of the file would also undo
-// what the admin decided.
+// what the admin decided. That ends once files are followed key by key.
 func (v serverView) overruled() []string {
+	if v.state.Meta().SettingsRevision > 0 {
+		return nil
+	}
 	if keys, known := v.ownFile(); known && v.node != nil && v.followed() {
 		return keys
 	}

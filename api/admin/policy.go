@@ -25,7 +25,7 @@ func weakenedByRestore(before, after *fsm.State) (lines []string) {
 		if e.Retired || before.Settings().Environment(e.Name) == nil {
 			continue
 		}
-		if how := planning.Weakening(fsm.PolicyInForce(before, e.Name), fsm.PolicyInForce(after, e.Name)); how != "" {
+		if how := planning.Weakening(fsm.PolicyInForce(before, e.Name), fsm.PolicyInForce(after, e.Name), after.Now()); how != "" {
 			lines = append(lines, e.Name+": the backup's policy "+how)
 		}
 	}

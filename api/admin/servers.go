@@ -111,7 +111,9 @@ func (v serverView) message() *pb.Server {
 		m.GrpcAddress, m.HttpAddress, m.GossipAddress = n.GRPCAddress, n.HTTPAddress, n.GossipAddress
 		m.Version, m.Incarnation, m.Format = n.Version, n.Incarnation, n.Format
 		for _, served := range n.Serves {
-			m.Serves = append(m.Serves, servedBy(v.state, n, served.Environment))
+			if e := v.state.Environment(served.Environment); e == nil || !e.Removed {
+				m.Serves = append(m.Serves, servedBy(v.state, n, served.Environment))
+			}
 		}
 	}
 	if a := v.answer; a != nil {

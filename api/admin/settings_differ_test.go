@@ -124,7 +124,7 @@ func TestNoticesOfASettingsFile(t *testing.T) {
 			asked: true, answer: &pb.GetNodeStatusResponse{SettingsDigest: tt.digest, Settings: encoded},
 		}
 		m := v.message()
-		said := strings.Contains(strings.Join(m.GetNotices(), "; "), "in "+key+"; make the files equal")
+		said := strings.Contains(strings.Join(m.GetNotices(), "; "), "in "+key+"; make the change")
 		if said != tt.notice || m.GetHealthy() == tt.notice || !slices.Equal(m.GetOverruledKeys(), tt.overruled) {
 			t.Errorf("%s: %v", tt.name, m)
 		}

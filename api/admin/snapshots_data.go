@@ -48,7 +48,7 @@ const releaseTimeout = 5 * time.Second
 
 // restoreWithData brings the data files of a backup to a majority of the voters (I20), and only the rest into the log.
 // It completes the command, and then calls restore.
-func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHeader, file io.Reader, command *pb.RestoreBackup, restore func() error) error {
+func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHeader, file io.Reader, command *pb.RestoreBackup, restore func(saved *fsm.State) error) error {
 	lease := s.Data.Blobs().Lease()
 	defer lease.Release()
 	saved, err := readBackup(h, file, lease)
@@ -87,7 +87,7 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 	if err != nil {
 		return err
 	}
-	return restore()
+	return restore(saved)
 }
 
 // maxRestoreRestrictions bounds the restrictions that a restore adds, in bytes, because they travel in one log entry.

@@ -72,6 +72,9 @@ func (c *Client) Cluster() pb.ClusterServiceClient { return pb.NewClusterService
 // DataFiles returns the service for the data files that came with commits.
 func (c *Client) DataFiles() pb.DataServiceClient { return pb.NewDataServiceClient(c) }
 
+// Retirement returns the service that removes retired environments.
+func (c *Client) Retirement() pb.RetirementServiceClient { return pb.NewRetirementServiceClient(c) }
+
 // Rollbacks returns the service that looks up rollbacks.
 func (c *Client) Rollbacks() pb.RollbackServiceClient { return pb.NewRollbackServiceClient(c) }
 

@@ -207,7 +207,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	at, prefix := x.at, h.originOf(r).Path
 	data = pageData{
-		Form: data.Form, Chips: chips(r.URL.Query()), Others: h.others(prefix, at.environment), WebClosed: !about.web, Catalog: about.catalog, Terms: about.terms,
+		Form: data.Form, Chips: chips(r.URL.Query()), WebClosed: !about.web, Catalog: about.catalog, Terms: about.terms,
 		Route: at.route, Environment: at.environment, Collection: at.collection, Layer: cmp.Or(x.title, at.collection),
 		Home: prefix + h.config.Mount + at.prefix, Inner: h.config.Mount + at.prefix,
 		Assets: prefix + h.config.Pages.Assets, BaseMap: h.config.Pages.BaseMap, Attribution: h.config.Pages.Attribution, StreetsURL: h.config.Pages.StreetsURL,
@@ -221,6 +221,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		data.IDColumn = about.idColumn
 	}
 	x.offerSignIn(&data, w, r)
+	data.Others = x.otherEnvironments(w, prefix)
 	if x.view.private {
 		data.Usages = PrivateUsages(h.originOf(r).URL()+h.config.Mount+at.prefix, x.collection)
 	} else if x.collection != "" {
@@ -442,20 +443,6 @@ func (h *Handler) countAll(r *http.Request) any {
 		return nil
 	})
 	return count
-}
-
-// others returns the landing pages of the environments besides one.
-func (h *Handler) others(prefix, environment string) []crumb {
-	var found []crumb
-	if h.config.Mount != "" { // a preview has only one
-		return nil
-	}
-	for _, name := range h.config.Environments {
-		if name != environment {
-			found = append(found, crumb{name, prefix + "/environments/" + url.PathEscape(name) + "/ogc"})
-		}
-	}
-	return found
 }
 
 // featureTitle returns the first text of a feature, or its id.

@@ -102,7 +102,6 @@ func TestPageOfFeatures(t *testing.T) {
 	}
 	b.get("/ogc/collections/towns/items/1?f=html").shows(t, "<title>town 0 · Honua</title>")
 	b.get("/ogc/collections/towns/items?f=html&size=many").shows(t, `value="many"`, `aria-invalid="true"`, "All features")
-	b.get("/ogc?f=html").shows(t, "/environments/staging/ogc")
 }
 
 // People see the aliases of properties, and the name for filters as a hint.

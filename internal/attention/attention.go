@@ -20,9 +20,11 @@ type Cluster struct {
 	Now    time.Time
 	Status *pb.GetStatusResponse
 	// Freeze is the pause of all environments, or nil.
-	Freeze        *pb.Pause
-	Nodes         []Node
-	Environments  []Environment
+	Freeze       *pb.Pause
+	Nodes        []Node
+	Environments []Environment
+	// Retired are the environments that are still served, although the settings or a restored backup lack them.
+	Retired       []*pb.Environment
 	Notifications []*pb.Notification
 	// ShortTerms is the number of leaders in a row that lasted less than five minutes.
 	ShortTerms int
@@ -46,6 +48,7 @@ func Entries(c Cluster) []*pb.AttentionEntry {
 		unfinishedUpgrade(c),
 		freeze(c),
 		environmentEntries(c),
+		retiredEntries(c),
 		notificationEntries(c),
 		twoVoters(c),
 	)

@@ -20,8 +20,10 @@ type Environment struct {
 	DataProblems []health.Finding
 	// FailedRollback is the last rollback if it failed and nothing has succeeded since, or nil.
 	FailedRollback *FailedRollback
-	// RollbackTarget is the deployment to which a rollback would go without approval, or nil.
-	RollbackTarget *RollbackTarget
+	// UnrestoredControls are the keys in which the policy in effect is weaker than the active version's.
+	UnrestoredControls []string
+	// Notices are about the waiting deployments.
+	Notices []health.Finding
 
 	// explained means that an entry of a node already says why the environment is degraded.
 	explained bool
@@ -33,8 +35,8 @@ type environmentRule func(Environment) []health.Finding
 // environmentRules returns the rules for environments, the most urgent first.
 func environmentRules() []environmentRule {
 	return []environmentRule{
-		failedRollback, reexposedData, dataProblems, pollError, poorHealth, rowFindings, failedCaptures, keptPrivate, unlistedChanges,
-		paused, failedDeployment, closedGates, onHold, waitingRevert, planning,
+		failedRollback, reexposedData, weakerPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
+		keptPrivate, unlistedChanges, paused, failedDeployment, closedGates, onHold, notices, planning,
 	}
 }
 
@@ -71,6 +73,13 @@ func environmentEntries(c Cluster) []*pb.AttentionEntry {
 			f.DeploymentID = g.first.DeploymentID
 		}
 		entries[i] = environmentEntry(f, g.environments)
+	}
+	return entries
+}
+
+func retiredEntries(c Cluster) (entries []*pb.AttentionEntry) {
+	for _, e := range c.Retired {
+		entries = append(entries, environmentEntry(health.EnvironmentRetired.With(e.GetName()), []string{e.GetName()}))
 	}
 	return entries
 }
@@ -116,6 +125,8 @@ func (e Environment) withPlaceholders() Environment {
 }
 
 func dataProblems(e Environment) []health.Finding { return e.DataProblems }
+
+func notices(e Environment) []health.Finding { return e.Notices }
 
 // pollUnknown stands for the code of a poll error that an earlier release does not return.
 const pollUnknown = "unknown"

@@ -2,10 +2,10 @@ package attention
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/health"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // FailedRollback is a rollback whose target was not activated.
@@ -16,12 +16,6 @@ type FailedRollback struct {
 	TargetID string
 	At       time.Time
 	Cause    string
-}
-
-// RollbackTarget identifies the previous version of an environment.
-type RollbackTarget struct {
-	DeploymentID string
-	Digest       string
 }
 
 func failedRollback(e Environment) []health.Finding {
@@ -48,18 +42,9 @@ func reexposedData(e Environment) []health.Finding {
 	return []health.Finding{health.DataReexposed.With(e.GetReexposed())}
 }
 
-// waitingRevert points out that a rollback is quicker than a `git revert` that waits for approval.
-func waitingRevert(e Environment) []health.Finding {
-	target := e.RollbackTarget
-	if target == nil {
+func weakerPolicy(e Environment) []health.Finding {
+	if len(e.UnrestoredControls) == 0 {
 		return nil
 	}
-	for _, d := range e.GetWaiting() {
-		if d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL && d.GetDigest() == target.Digest {
-			f := health.RollbackAvailable.With(short(d.GetCommit()), e.GetName(), target.DeploymentID)
-			f.DeploymentID = d.GetId()
-			return []health.Finding{f}
-		}
-	}
-	return nil
+	return []health.Finding{health.PolicyDiffers.With(strings.Join(e.UnrestoredControls, ", "), e.GetName())}
 }

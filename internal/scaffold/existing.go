@@ -17,11 +17,8 @@ const emptyMetadata = `{
 
 // Extend adds the environments and the policy to a folder with other files, and returns the paths of the new files. It writes
 // no example, and leaves alone each environment and a policy that exist.
-func Extend(dir string) (added []string, err error) {
-	all, err := Files()
-	if err != nil {
-		return nil, err
-	}
+// It fails if it would have to leave alone the settings of an environment that is to be private.
+func Extend(dir string, all []File, private []string) (added []string, err error) {
 	root, err := os.OpenRoot(dir) // links in somebody's repository must not lead the files elsewhere
 	if err != nil {
 		return nil, err
@@ -37,6 +34,12 @@ func Extend(dir string) (added []string, err error) {
 		folder, name := path.Split(f.Path)
 		return !slices.Contains([]string{"metadata.json", "appsettings.json", "deployment-policy.yaml"}, name) || exists(f.Path) || exists(folder+"metadata")
 	})
+	for _, environment := range private {
+		settings := settingsPath(environment)
+		if !slices.ContainsFunc(missing, func(f File) bool { return f.Path == settings }) {
+			return nil, fmt.Errorf(`%s exists already: to make it private, set "Ogc": {"Access": "private"} in %s`, environment, settings)
+		}
+	}
 	if len(missing) == 0 {
 		return nil, fmt.Errorf("%s is not empty: name a new folder, or publish a file in the configuration that it has with `honua layer add FILE`", dir)
 	}

@@ -2,6 +2,7 @@
 package scaffold
 
 import (
+	"bytes"
 	"embed"
 	"errors"
 	"fmt"
@@ -71,6 +72,26 @@ func Files() ([]File, error) {
 		)
 	}
 	return files, err
+}
+
+// PrivateFiles is Files with some environments private.
+func PrivateFiles(private []string) ([]File, error) {
+	files, err := Files()
+	if err != nil {
+		return nil, err
+	}
+	for _, environment := range slices.Compact(slices.Sorted(slices.Values(private))) {
+		i := slices.IndexFunc(files, func(f File) bool { return f.Path == settingsPath(environment) })
+		if i < 0 {
+			return nil, fmt.Errorf("there is no environment %q to make private: choose from %s", environment, strings.Join(Environments(), ", "))
+		}
+		files[i].Content = bytes.Replace(files[i].Content, []byte("{\n"), []byte("{\n  \"Ogc\": { \"Access\": \"private\" },\n"), 1)
+	}
+	return files, nil
+}
+
+func settingsPath(environment string) string {
+	return "environments/" + environment + "/appsettings.json"
 }
 
 // WriteCities writes the sample data into dir, unless the file exists.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
 )
@@ -24,6 +25,19 @@ func truncate(text string, limit int) string {
 	return strings.ToValidUTF8(text, "\uFFFD")
 }
 
+// maxPollSilence is the longest time without a line about polls at the default log level, unless polls are rarer.
+const maxPollSilence = 10 * time.Minute
+
+// announcePoll logs a poll. At the default level it logs the first ones and then ever fewer, so that an operator sees that
+// polling works, and an idle log stays short.
+func (p *poller) announcePoll(ctx context.Context) {
+	p.Logger.DebugContext(ctx, sprintf(msgPolling, p.watcher.branch))
+	if now := p.Now(); !now.Before(p.announceAt) {
+		p.Logger.InfoContext(ctx, sprintf(msgWatcherPolling, p.watcher.branch))
+		p.announceAt = now.Add(min(now.Sub(p.tenure.begun)/2, maxPollSilence))
+	}
+}
+
 // announceHead logs the messages about the branch's head.
 func (p *poller) announceHead(ctx context.Context, head string) {
 	if p.head == "" {
@@ -36,6 +50,7 @@ func (p *poller) announceHead(ctx context.Context, head string) {
 		p.Logger.DebugContext(ctx, msgNothing)
 	default:
 		p.Logger.InfoContext(ctx, sprintf(msgDetected, p.head, head))
+		p.Logger.InfoContext(ctx, sprintf(msgWatcherDetected, p.head, head))
 	}
 	p.head = head
 }

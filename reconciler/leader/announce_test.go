@@ -26,7 +26,7 @@ func TestNewLeaderAnnouncesChangesFromTheRecordedHead(t *testing.T) {
 	for _, head := range []string{"c2", "c2", "c3"} {
 		p.announceHead(t.Context(), head)
 	}
-	if lines := strings.Split(log.String(), "\n"); len(lines) != 3 || !strings.Contains(lines[0], sprintf(msgDetected, "c1", "c2")) || !strings.Contains(lines[1], sprintf(msgDetected, "c2", "c3")) {
+	if lines := strings.Split(log.String(), "\n"); len(lines) != 5 || !strings.Contains(lines[0], sprintf(msgDetected, "c1", "c2")) || !strings.Contains(lines[2], sprintf(msgDetected, "c2", "c3")) {
 		t.Error(log)
 	}
 }

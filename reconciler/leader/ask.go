@@ -166,9 +166,5 @@ func (t *tenure) status(ctx context.Context, id string) (*pb.GetNodeStatusRespon
 	if err != nil {
 		return nil, err
 	}
-	known := ""
-	if settings := t.Store.State().Settings(); settings != nil {
-		known = settings.FileDigest
-	}
-	return node.GetNodeStatus(ctx, &pb.GetNodeStatusRequest{SettingsDigest: known})
+	return node.GetNodeStatus(ctx, &pb.GetNodeStatusRequest{SettingsDigest: knownFile(t.Store.State(), id)})
 }

@@ -42,6 +42,30 @@ func (in *Inputs) headPending(env *fsm.Environment) bool {
 	return sighting.Head != "" && in.State.FormatEnabled(format.Withdrawals) && (sighting.Head != env.Head || len(sighting.untagged(in.State)) > 0)
 }
 
+// firstPolls has the environments for which this leader has recorded a poll under the present settings, whether it
+// succeeded or not. A nil value stands for all environments.
+type firstPolls map[pollScope]bool
+
+// pollScope is one environment of a branch, or all of them if environment is empty.
+type pollScope struct{ branch, environment string }
+
+func (f firstPolls) add(poll *pb.ObservePoll) {
+	if len(poll.GetEnvironments()) == 0 {
+		f[pollScope{branch: poll.GetBranch()}] = true
+	}
+	for _, environment := range poll.GetEnvironments() {
+		f[pollScope{poll.GetBranch(), environment}] = true
+	}
+}
+
+// headCurrent reports whether the state has all that this leader can learn about a waiting deployment's branch. Before its
+// first poll has ended, it knows at most the head: any other commit may have been withdrawn while nobody was watching (I21).
+func (in *Inputs) headCurrent(env *fsm.Environment, waiting *fsm.Deployment) bool {
+	polled := in.polled == nil || in.polled[pollScope{branch: env.Branch}] || in.polled[pollScope{env.Branch, env.Name}]
+	isHead := in.sightings[env.Name].Head == waiting.Commit
+	return (polled || isHead) && !in.headPending(env)
+}
+
 // planHeads records what polls have seen, with one command for all environments that see the same head.
 func planHeads(in Inputs, d *Decisions) {
 	commands := map[string]*pb.ObserveHead{}

@@ -50,6 +50,7 @@ func (r *rig) look(p *Planner, uptime time.Duration, silence time.Duration) (key
 func TestPlannerBeginsEachActionOnce(t *testing.T) {
 	r, p := newRig(t), NewPlanner()
 	r.create("c1", "one")
+	p.Seen(map[string]Sighting{"prod": {Head: "c1"}})
 	op := r.store.State().Index() + 1
 	for i, want := range []string{"env/prod", "", fmt.Sprintf("ask/prod/%d/a/false ask/prod/%[1]d/b/false ask/prod/%[1]d/c/false", op), ""} {
 		keys, actions := r.look(p, 0, 500*time.Millisecond)
@@ -87,4 +88,24 @@ func TestPlannerFollowsItsCandidates(t *testing.T) {
 	p.Refused(compared, &fsm.Refusal{Reason: "too_large", Message: "it is too large"})
 	_, actions := r.look(p, 0, 0)
 	prototest.Has(t, actions.Begin[0].Proposal, `create_deployment { reason_code: "too_large" problems: "it is too large" }`)
+}
+
+func TestI21NewLeaderStartsNothingUntilItsFirstPollIsRecorded(t *testing.T) {
+	for _, code := range []string{"", "unavailable"} {
+		r, p := newRig(t), NewPlanner()
+		r.create("c1", "one")
+		if keys, _ := r.look(p, 0, 0); len(keys) > 0 {
+			t.Fatalf("before the poll: %q", keys)
+		}
+		p.Polled(Poll{Branch: "main", Head: "c2", Code: code}, nil)
+		keys, actions := r.look(p, 0, 0)
+		if strings.Join(keys, " ") != "poll/main" {
+			t.Fatalf("before the poll is recorded: %q", keys)
+		}
+		r.apply(actions.Begin[0].Proposal)
+		p.Executed(actions.Begin[0].Proposal)
+		if keys, _ := r.look(p, 0, 0); !slices.Contains(keys, "env/prod") {
+			t.Errorf("after a poll with the code %q: %q", code, keys)
+		}
+	}
 }

@@ -52,6 +52,8 @@ type poller struct {
 	head  string
 	// begun and answered are the times at which the head was asked for last, and at which the answer came.
 	begun, answered time.Time
+	// announceAt is when a poll is next logged at the default level.
+	announceAt time.Time
 }
 
 func (t *tenure) newPoller(ctx context.Context, settings *fsm.Settings, branch string) *poller {
@@ -179,7 +181,7 @@ func (p *poller) poll(ctx context.Context, poll *Poll, expected bool) ([]*Candid
 	if r, ok := p.repository.(preparer); ok && expected {
 		r.Prepare()
 	}
-	p.Logger.DebugContext(ctx, sprintf(msgPolling, poll.Branch))
+	p.announcePoll(ctx)
 	p.begun = time.Now()
 	head, tag, err := resolve(ctx, p.repository)
 	p.answered = time.Now()

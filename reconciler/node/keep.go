@@ -37,6 +37,10 @@ func (v *views) keepForeign(ctx context.Context, path string) error {
 	if err := errors.Join(v.node.files.Rename(path, kept), v.node.files.SyncDirectory(filepath.Dir(path))); err != nil {
 		return fmt.Errorf("it holds a history that this cluster does not know, and cannot be set aside: %w", err)
 	}
+	if len(found) > 0 && !json.Valid(bytes.TrimPrefix(found, []byte("\uFEFF"))) {
+		v.node.config.Logger.WarnContext(ctx, msgGarbled, "file", path, "kept_as", kept)
+		return nil
+	}
 	v.node.config.Logger.WarnContext(ctx, msgKept, "file", path, "kept_as", kept, "command", "honua environment import "+kept)
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
@@ -24,7 +25,8 @@ func planOf(state *fsm.State, e *fsm.Event) catalog.Plan {
 	if err != nil {
 		return catalog.Plan{} // the message says what matters without it
 	}
-	plan.Warnings = append(gateWarnings(d), plan.Warnings...)
+	notices := planning.NewNotices(state, nil, func(string) bool { return false }) // a target may be for one environment only
+	plan.Warnings = slices.Concat(notices.Texts(d), gateWarnings(d), plan.Warnings)
 	return plan.WithoutFilters()
 }
 

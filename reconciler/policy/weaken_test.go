@@ -40,6 +40,7 @@ func TestI24WeakenedNamesEachRelaxedControl(t *testing.T) {
 		{office, `allowedHours: {start: "08:00", end: "17:00"}`, "allowedHours", ""},
 		{office, `allowedHours: {start: "09:00", end: "18:00"}`, "allowedHours", ""},
 		{night, "", "allowedHours", ""},
+		{night, `allowedHours: {start: "01:00", end: "05:00"}`, "", "allowedHours"},
 		{office, night, "allowedHours", "allowedHours"},
 		{monday, monday + ", " + night, "allowedHours", "allowedHours"}, // Monday night ends on Tuesday
 		{office, office + ", timeZone: Asia/Tokyo", "timeZone", "timeZone"},

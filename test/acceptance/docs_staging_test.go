@@ -25,7 +25,7 @@ func TestDocumentedStaging(t *testing.T) {
 		Adjust:       func(_ *harness.Node, s harness.Section) { settings = s },
 	})
 	node := c.Nodes[0]
-	shell := pages.Shell{Dir: clone, Env: append(typist(harness.Programs(t)), "ORIGIN="+origin, "SETTINGS="+node.SettingsFile(),
+	shell := pages.Shell{Dir: clone, Env: append(typist(harness.Programs(t)), "ORIGIN="+origin,
 		"HONUA_ADDRESS="+node.GRPC, "HONUA_CA="+c.CAFile(), "HONUA_CERT="+c.Admin().Cert, "HONUA_KEY="+c.Admin().Key)}
 	check := func(err error) {
 		t.Helper()
@@ -40,13 +40,13 @@ func TestDocumentedStaging(t *testing.T) {
 		t.Logf("$ %s\n%s", command, out)
 		return strings.TrimSpace(out)
 	}
-	run(`honua init . && git init -q --bare "$ORIGIN" && git remote add origin "$ORIGIN" && git push -u origin main`)
+	run(`honua init . --private staging && mkdir -p prod .git/info && echo /prod >> .git/info/exclude && git init -q --bare "$ORIGIN" && git remote add origin "$ORIGIN" && git push -u origin main`)
 	run(`mkdir data && printf 'name,lon,lat\nHarbour,8.5,47.5\nPier,9,48\n' > data/stations.csv`)
 	node.Start()
 	c.Leader()
 	run("honua deployment approve " + awaitState(t, c, production, run("git rev-parse HEAD"), "AwaitingApproval").ID)
 
-	files := map[string]string{"json staging": "environments/staging/appsettings.json", "yaml after": ".gitops/deployment-policy.yaml"}
+	files := map[string]string{"yaml after": ".gitops/deployment-policy.yaml"}
 	for _, block := range pages.Of(t, "docs/guides/staging.md") {
 		if file := files[block.Info]; file != "" {
 			check(os.WriteFile(filepath.Join(clone, file), []byte(block.Text), 0o600))
@@ -54,7 +54,7 @@ func TestDocumentedStaging(t *testing.T) {
 			pages.Merge(settings, pages.Settings(t, block))
 			text, err := json.Marshal(settings)
 			check(err)
-			check(os.WriteFile(node.SettingsFile(), text, 0o600))
+			check(os.WriteFile(filepath.Join(clone, "prod", "settings.json"), text, 0o600))
 		}
 		for _, command := range block.Commands() {
 			block.CheckOutput(t, command, run(command))

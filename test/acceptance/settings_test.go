@@ -33,12 +33,11 @@ func TestSettingsOfTheClusterAreAppliedFromAFile(t *testing.T) {
 	c.CLI("settings", "apply", both, "--reason", "a second environment").Expect(t, 0)
 	c.AwaitServed("staging", commit)
 	c.CLI("settings", "apply", both, "--exit-code").Expect(t, 0) // nothing changes any more
-	// The settings overrule the nodes' own files. The nodes still work, and status and health report it.
-	status := c.CLI("cluster", "status").Expect(t, 0).Out
-	if line := "! node1, node2, node3: honua settings apply has overruled the settings file in GitOps.Environments.staging; "; !strings.Contains(status, line) {
-		t.Errorf("cluster status does not say %q:\n%s", line, status)
+	// Files that merely differ from the settings in effect are no warning.
+	if status := c.CLI("cluster", "status").Expect(t, 0).Out; strings.Contains(status, "settings") {
+		t.Errorf("cluster status mentions the settings:\n%s", status)
 	}
-	if r, err := c.Nodes[0].Get(t.Context(), "/health/ready"); err != nil || r.Code != 200 || !strings.Contains(string(r.Body), `"code":"settings-overruled"`) {
+	if r, err := c.Nodes[0].Get(t.Context(), "/health/ready"); err != nil || r.Code != 200 || strings.Contains(string(r.Body), "settings") {
 		t.Errorf("%v: %d %s", err, r.Code, r.Body)
 	}
 

@@ -32,7 +32,10 @@ type book struct {
 	// environment.
 	heads map[string]bool
 	// polls counts the successful polls of each branch since the last change.
-	polls map[string]int
+	polls     map[string]int
+	questions headQuestions
+	// restoredInFormat is the format in which the last restore happened; 0 if there was none.
+	restoredInFormat uint32
 }
 
 // compareEvery is how many entries a node that shares nothing applies between
@@ -68,6 +71,7 @@ func newBook(w *world) *book {
 			trials: map[string]trials{}, policies: map[string]policyModel{}, gateDecided: map[string]int64{},
 		},
 		activations: map[string][]activation{}, performed: map[string]activation{}, heads: map[string]bool{}, polls: map[string]int{},
+		questions: headQuestions{asked: map[branchAt]bool{}, answered: map[branchAt]bool{}},
 	}
 }
 
@@ -262,6 +266,9 @@ func (b *book) resumed(n *node) {
 			b.w.broken("I1", "the journal of %s activates %s %d after %d", n.id, e.Environment, a.index, last[e.Environment].index)
 		}
 		last[e.Environment] = a
+		if e.Phase == "Removed" {
+			delete(last, e.Environment)
+		}
 	}
 	for name, a := range last {
 		if served := n.registry[name]; served != a.digest && !n.disturbed {

@@ -43,6 +43,10 @@ func (b *book) observe(index uint64, entry *logEntry, prev, next *fsm.State, res
 		t.restored()
 		return
 	}
+	if m := p.payload.GetRemoveEnvironment(); m != nil {
+		t.removed(m.GetEnvironment())
+		return
+	}
 	if p.payload.GetCorrectTime() != nil {
 		t.corrected()
 		return

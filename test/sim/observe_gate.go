@@ -113,6 +113,7 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 	if env.Head != "" && t.b.w.offBranch(env, d) {
 		t.broken("I21", "deployment %s begins, and its commit has left the branch", d.ID)
 	}
+	t.headConfirmed(env, d)
 	p := fsm.PolicyInForce(t.prev, env.Name)
 	if p.After != nil {
 		t.passes(env, d, p.After)

@@ -5,16 +5,21 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/planning"
 )
 
 // policyRunEvery says which runs are about policies: those whose seed is two more than a multiple of it.
 const policyRunEvery = 48
 
 // aboutPolicies reports whether this run is long and has few outages, but many policy changes, rollbacks and restores.
-func (w *world) aboutPolicies() bool { return w.config.Seed%policyRunEvery == 2 }
+func (w *world) aboutPolicies() bool {
+	return w.config.Seed%policyRunEvery == 2 || w.planted(KeepWholePolicy) || w.planted(TrustBackup)
+}
 
 // policyModel is the policy in effect for one environment, as it follows from the commands alone. Policies are normalised
 // JSON, and "" stands for that of the settings.
@@ -25,6 +30,9 @@ type policyModel struct {
 	// beforeDeployment is what an automatic rollback returns to. It is nil unless a deployment was activated in format 6.
 	beforeDeployment *string
 }
+
+// gateDemand begins the demands of a gate.
+const gateDemand = "after staging for "
 
 // demands lists everything that a policy demands. One policy weakens another if it lacks one of its demands. This shares
 // no code with the leader's comparison.
@@ -38,15 +46,23 @@ func (t *transition) demands(environment, policy string) []string {
 	}
 	var list []string
 	for key, value := range values {
-		if value == true || value == "approve" || key == "after" {
+		if value == true || value == "approve" {
 			list = append(list, fmt.Sprint(key, value))
 		}
 	}
 	for n := range int(values["minimumApprovers"].(float64)) {
 		list = append(list, fmt.Sprint("approver ", n))
 	}
-	if gate, _ := values["after"].(map[string]any); gate["feeds"] == nil {
+	gate, _ := values["after"].(map[string]any)
+	if gate["feeds"] == nil {
 		list = append(list, "no feeds")
+	}
+	healthyFor, _ := gate["healthyFor"].(string)
+	wait, _ := time.ParseDuration(healthyFor) // 0 if there is none
+	for _, ms := range gateWaits {
+		if gate != nil && ms <= wait.Milliseconds() {
+			list = append(list, fmt.Sprint(gateDemand, ms))
+		}
 	}
 	risks := []string{"Low", "Medium", "High", "Critical"}
 	threshold := slices.Index(risks, values["minimumRiskLevelForApproval"].(string))
@@ -71,6 +87,8 @@ func (t *transition) activatePolicy(environment string, op *fsm.Operation) {
 		if next.current != w.library.policyIn[op.Digest] {
 			w.count("policies: retained by an automatic rollback")
 		}
+	case t.prev.FormatEnabled(format.StricterPolicy):
+		next.current = t.stricterPolicy(environment, before.current, next.current)
 	case t.weakens(environment, before.current, next.current):
 		w.count("policies: retained by a manual rollback")
 		next.current = before.current
@@ -79,6 +97,45 @@ func (t *transition) activatePolicy(environment string, op *fsm.Operation) {
 	}
 	next.retained = next.current != w.library.policyIn[op.Digest]
 	t.b.policies[environment] = next
+}
+
+// stricterPolicy checks the policy after a manual rollback, and returns it. It must demand exactly what the current policy
+// or the target's demands. Only a gate that could never open is left out, and that must be reported (I24).
+func (t *transition) stricterPolicy(environment, current, target string) string {
+	env, result := t.next.Environment(environment), ""
+	if env.Active.Policy != nil {
+		result = string(env.Active.Policy.Canonical)
+	}
+	if t.weakens(environment, current, result) {
+		t.broken("I24", "a rollback weakens the policy %s to %s", current, result)
+	}
+	demanded := t.demands(environment, result)
+	wanted := slices.Concat(t.demands(environment, current), t.demands(environment, target))
+	for _, demand := range demanded {
+		if !slices.Contains(wanted, demand) {
+			t.broken("I24", "a rollback demands %q, which neither policy does", demand)
+		}
+	}
+	source := t.prev.Settings().Environment("staging")
+	gateCanOpen := source != nil && source.Branch == env.Branch
+	lost := slices.DeleteFunc(wanted, func(demand string) bool { return slices.Contains(demanded, demand) })
+	for _, demand := range lost {
+		if gateCanOpen || !strings.HasPrefix(demand, gateDemand) {
+			t.broken("I24", "a rollback to the policy %s does not restore %q", target, demand)
+		}
+	}
+	if reported := planning.UnrestoredControls(t.next, env); (len(reported) > 0) != (len(lost) > 0) {
+		t.broken("I24", "a rollback does not restore %q, and %q are reported", lost, reported)
+	}
+	switch result {
+	case target:
+		t.b.w.count("policies: restored by a manual rollback")
+	case current:
+		t.b.w.count("policies: retained by a manual rollback")
+	default:
+		t.b.w.count("policies: combined by a manual rollback")
+	}
+	return result
 }
 
 // policiesMatch checks that the policy in effect is that of the model (I24).

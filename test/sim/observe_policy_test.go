@@ -11,7 +11,7 @@ func TestI24PolicyRunsCoverEverySituation(t *testing.T) {
 	library := newLibrary(t)
 	missing := []string{
 		"retained by a manual rollback", "restored by a manual rollback", "retained by an automatic rollback",
-		"retained through a restore", "retained through a revert", "retained with a gate",
+		"retained through a restore", "retained through a revert", "retained with a gate", "combined by a manual rollback",
 	}
 	for run := uint64(0); run < 400 && len(missing) > 0; run++ {
 		r := Run(t.Context(), library, Config{Seed: run*policyRunEvery + 2})

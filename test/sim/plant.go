@@ -5,6 +5,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/leader"
 )
 
 // Fault is a defect that is planted in the driver, to show that the checks see it.
@@ -76,6 +78,12 @@ const (
 	KeepPlan Fault = "keep a stale plan"
 	// RollBackPolicy lets every rollback restore the policy of its target, as formats before 6 do (I24).
 	RollBackPolicy Fault = "roll back the policy"
+	// KeepWholePolicy keeps the current policy if the target's is weaker in any field, as format 6 does (I24).
+	KeepWholePolicy Fault = "keep the whole policy"
+	// SkipFirstPoll lets a new leader start deployments before it has asked Git (I21).
+	SkipFirstPoll Fault = "skip the first poll"
+	// TrustBackup lets deployments start on the head that a backup has recorded, as format 6 does (I21).
+	TrustBackup Fault = "trust the head of a backup"
 	// HideBuild reports every node's build as the newest one, so that a format
 	// comes into force that not all nodes know.
 	HideBuild Fault = "hide an old build"
@@ -88,6 +96,7 @@ func Faults() []Fault {
 		ActivateTwice, SkipIntent, SkipSync, SkipBundleSync, SkipDirectorySync, SwapStaged, ServeForeign, ActOnOld, DropAcknowledged, ExecuteTwice, DenyExecuted,
 		CountTwice, ForgeTerm, ReuseIndex, RollBackAnywhere, LoseEntry, CopyRecord, HideRewrite, ForgeAudit, MisreadCommit,
 		ForgetFinish, ForgetFollow, ReadAnywhere, ReadAtOnce, ShowOlder, OpenGate, SkipDataSync, KeepPlan, RollBackPolicy,
+		KeepWholePolicy, SkipFirstPoll, TrustBackup,
 	}
 }
 
@@ -97,7 +106,7 @@ func (w *world) planted(f Fault) bool { return w.config.Fault == f }
 // makes the states of nodes differ.
 func (w *world) mutates() bool {
 	switch w.config.Fault {
-	case CountTwice, ReuseIndex, RollBackAnywhere, CopyRecord, ForgeAudit, OpenGate, KeepPlan, RollBackPolicy:
+	case CountTwice, ReuseIndex, RollBackAnywhere, CopyRecord, ForgeAudit, OpenGate, KeepPlan, RollBackPolicy, TrustBackup:
 		return true
 	default:
 		return false
@@ -123,7 +132,18 @@ func (w *world) plantProposal(p *proposal) fsm.Header {
 	if w.planted(ExecuteTwice) && p.attempt != nil && p.attempt.request.sent > 1 {
 		h.RequestID = ""
 	}
+	if verdict := p.payload.GetActivate().GetPolicyComparison(); verdict != nil && w.planted(KeepWholePolicy) {
+		verdict.Stricter = nil
+	}
 	return h
+}
+
+// plantPoll tells the planner of a failed poll that never took place.
+func (t *tenure) plantPoll(branch string) {
+	if t.n.w.planted(SkipFirstPoll) {
+		t.planner.Polled(leader.Poll{Branch: branch, Code: "planted"}, nil)
+		t.planner.Executed(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: &pb.ObservePoll{Branch: branch}}})
+	}
 }
 
 // plantExecution alters records of the state directly, without a command.
@@ -161,6 +181,10 @@ func (w *world) plantExecution(n *node, entry *logEntry, result fsm.Result) {
 	case RollBackPolicy:
 		if env := state.Environment(result.Environment); env != nil && entry.proposal.payload.GetActivate() != nil {
 			env.Active.Policy = state.Deployment(env.Active.DeploymentID).NextPolicy
+		}
+	case TrustBackup:
+		for env := range state.Environments() {
+			env.AwaitedPoll = 0
 		}
 	case ReuseIndex:
 		if entry.proposal.payload.GetFinishDeployment() != nil {

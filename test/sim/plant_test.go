@@ -19,6 +19,7 @@ func TestPlantedFaults(t *testing.T) {
 		RollBackAnywhere: {"I7"}, LoseEntry: {"I11"}, CopyRecord: {"I12"}, HideRewrite: {"I13"}, ForgeAudit: {"I16"}, MisreadCommit: {"I17"},
 		ForgetFinish: {"liveness"}, ForgetFollow: {"liveness"}, ReadAnywhere: {"I8"}, ReadAtOnce: {"I8"}, ShowOlder: {"I9"}, OpenGate: {"gates"},
 		SkipDataSync: {"I20"}, KeepPlan: {"I18"}, RollBackPolicy: {"I24"},
+		KeepWholePolicy: {"I24"}, SkipFirstPoll: {"I21"}, TrustBackup: {"I21"},
 	}
 	for _, fault := range Faults() {
 		t.Run(string(fault), func(t *testing.T) {

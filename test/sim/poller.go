@@ -52,8 +52,17 @@ func (t *tenure) follow() {
 		p.ctx, p.cancel = context.WithCancel(t.n.w.ctx)
 		p.pipelines, p.large = leader.NewPipelines(p.watcher, p), map[string]bool{}
 		t.pollers[branch] = p
-		p.after(1, p.begin)
+		t.plantPoll(branch)
+		p.after(t.n.w.firstPollDelay(), p.begin)
 	}
+}
+
+// firstPollDelay returns how long a new poller takes to reach the Git server, in milliseconds.
+func (w *world) firstPollDelay() int64 {
+	if w.harm(0.3, "slow first polls") {
+		return w.between(100, 3000)
+	}
+	return 1
 }
 
 func (p *poller) after(ms int64, run func()) {
@@ -95,7 +104,7 @@ func (p *poller) begin() {
 
 func (p *poller) poll() {
 	poll := p.watcher.Begin(p.State())
-	head, err := p.t.n.w.git.askHead(p.branch)
+	head, err := p.askHead()
 	if err != nil {
 		poll.Code, poll.Err = gitsync.Code(err), err.Error()
 		p.finish(poll, nil)

@@ -199,7 +199,7 @@ func (w *world) changeEnvironments(s *pb.SettingsValue) {
 	list := s.GetEnvironments()
 	switch {
 	case w.alwaysGated:
-	case len(list) == len(environmentNames) && w.chance(0.1):
+	case len(list) == len(environmentNames) && w.chance(0.25):
 		s.Environments = list[:len(list)-1]
 	case len(list) == len(environmentNames) && w.chance(0.3):
 		list[len(list)-1].Branch = branch

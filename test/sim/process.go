@@ -91,6 +91,11 @@ func (s *server) Build(ctx context.Context, in real.BuildInput) (*real.Catalog, 
 func (s *server) Swap(environment string, next *real.Catalog) string {
 	n := s.n
 	n.w.task.survive()
+	if next == nil {
+		n.w.count("environments no longer served")
+		delete(n.registry, environment)
+		return s.Registry.Swap(environment, nil)
+	}
 	n.w.book.swapped(n, environment, next.Digest())
 	n.registry[environment] = next.Digest()
 	previous := s.Registry.Swap(environment, next)

@@ -50,7 +50,7 @@ func (m memory) clone() memory {
 // one.
 func (c *caller) restore() bool {
 	w := c.w
-	if w.mutates() {
+	if w.mutates() && !w.planted(TrustBackup) {
 		return false
 	}
 	if len(w.backups) == 0 || w.random.IntN(2) == 0 {
@@ -60,6 +60,9 @@ func (c *caller) restore() bool {
 	b := pick(w, w.backups)
 	if w.aboutPolicies() { // earlier backups rarely have a rollback behind them
 		b = w.backups[len(w.backups)-1]
+	}
+	if w.harm(0.3, "restores without Git") {
+		w.failGit()
 	}
 	id := w.id("backup")
 	upload := &pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: &pb.StoreBackup{UploadId: id, Digest: b.digest, Total: 1, Data: b.data}}}
@@ -117,6 +120,7 @@ func (t *transition) restored() {
 		t.broken("I16", "the audit does not show the cut of a restore")
 	}
 	b.memory = saved.book.clone()
+	b.restoredInFormat = t.next.Meta().Format
 	for _, name := range environmentNames {
 		t.completedByRestore(name)
 	}
@@ -125,6 +129,7 @@ func (t *transition) restored() {
 		r.forgotten = r.forgotten || r.id != t.header.RequestID
 	}
 	clear(b.polls)
+	t.forgetRemoved()
 	t.policiesMatch()
 }
 
@@ -146,6 +151,10 @@ func (t *transition) broughtBack(name string, saved *backup) {
 	was, is, then := t.prev.Environment(name), t.next.Environment(name), saved.state.Environment(name)
 	switch {
 	case is == nil:
+		return
+	case was != nil && was.Removed && is.Active != nil:
+		t.broken("removal", "the restore brings %s back", name)
+	case then == nil && is.Active == nil: // the settings name it, or it keeps its activation index
 		return
 	case then == nil:
 		t.broken("I11", "%s is in no backup and was restored", name)

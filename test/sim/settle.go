@@ -33,7 +33,7 @@ func (w *world) chaos() {
 	if w.alwaysGated || w.fastBranch() {
 		end += 1000
 	}
-	if w.aboutPolicies() {
+	if w.aboutPolicies() && !w.planted(TrustBackup) {
 		end = 6000
 	}
 	if w.config.steps > 0 {

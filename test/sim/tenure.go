@@ -282,11 +282,7 @@ func (t *tenure) hear(n *node) {
 	if n.half == nil || t.heard[n.id] == now || !w.connected(t.n, n) || w.harm(0.1, "status lost") {
 		return
 	}
-	request := &pb.GetNodeStatusRequest{}
-	if s := t.n.state.Settings(); s != nil {
-		request.SettingsDigest = s.FileDigest
-	}
-	status, err := n.half.GetNodeStatus(w.ctx, request)
+	status, err := n.half.GetNodeStatus(w.ctx, &pb.GetNodeStatusRequest{})
 	if err != nil {
 		w.broken("driver", "%v", err)
 	}

@@ -21,6 +21,7 @@ func (w *world) verdict() {
 			w.notStuck(env, d)
 		}
 	}
+	w.servedOrListed(state)
 	w.checkInbox()
 	w.answersKept()
 	w.sameEverywhere(state)

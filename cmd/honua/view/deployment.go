@@ -57,7 +57,9 @@ type Deployment struct {
 	PlanID     string `json:"planId,omitempty"`
 	PlanStale  bool   `json:"planStale,omitempty"`
 	AskedAgain string `json:"askedAgain,omitempty"`
-	Gate       *Gate  `json:"gate,omitempty"`
+	// Notices say what an approver should know while it waits. Only `deployment show` has them.
+	Notices []string `json:"notices,omitempty"`
+	Gate    *Gate    `json:"gate,omitempty"`
 	// Warnings are from the checks of the configuration. Only `deployment show` has them.
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -167,6 +169,7 @@ func NewDeployment(d *pb.Deployment) Deployment {
 		SupersededBy: d.GetSupersededBy(), RolledBackTo: d.GetRolledBackTo(), Imported: d.GetImported(),
 		Nodes: each(d.GetNodes(), newProgress), StateHistory: each(d.GetStateHistory(), newTransition),
 		PlanID: d.GetPlanId(), PlanStale: d.GetPlanStale(), AskedAgain: d.GetAskedAgain(), Gate: newGate(d.GetGate()),
+		Notices: each(d.GetNotices(), (*pb.DeploymentNotice).GetMessage),
 	}
 }
 

@@ -47,6 +47,7 @@ var readOnly = map[string]bool{
 	pb.DeploymentService_CancelDeployment_FullMethodName:   false,
 	pb.DeploymentService_RetryDeployment_FullMethodName:    false,
 	pb.DeploymentService_RollbackDeployment_FullMethodName: false,
+	pb.RetirementService_RemoveEnvironment_FullMethodName:  false,
 	pb.DeploymentService_OpenDataSource_FullMethodName:     false,
 
 	pb.EnvironmentService_ListEnvironments_FullMethodName:  true,

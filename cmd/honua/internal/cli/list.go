@@ -74,6 +74,9 @@ func ListEnvironments(ctx context.Context, s *Session, consistency pb.Consistenc
 	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
 		answer, err := c.Environments().ListEnvironments(ctx, &pb.ListEnvironmentsRequest{Consistency: consistency})
 		list = view.NewEnvironmentList(answer.GetEnvironments(), answer.GetFreeze(), answer.GetAppliedIndex())
+		for _, e := range answer.GetRetiredEnvironments() {
+			list.RetiredEnvironments = append(list.RetiredEnvironments, view.NewEnvironment(e))
+		}
 		return err
 	})
 	return list, err

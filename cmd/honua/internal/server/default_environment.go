@@ -127,7 +127,7 @@ func (srv *Server) defaultWarnings() []string {
 	const remedy = ": set Api.DefaultEnvironment on every node"
 	switch {
 	case srv.defaultIsConfigured() || own == "":
-	case !slices.Contains(srv.environments(), own):
+	case !slices.Contains(srv.environments(), own) && !slices.Contains(srv.sharedEnvironments(), own):
 		return []string{fmt.Sprintf("serves %s at /ogc, which its settings do not name any more%s", own, remedy)}
 	case shared != "" && shared != own:
 		return []string{fmt.Sprintf("serves %s at /ogc, and a new node would serve %s%s", own, shared, remedy)}

@@ -1732,6 +1732,12 @@ type RestoreSnapshotResponse struct {
 	MissingData []string `protobuf:"bytes,5,rep,name=missing_data,json=missingData,proto3" json:"missing_data,omitempty"`
 	// One line for each environment whose restored policy is weaker than the one that was in effect.
 	WeakenedPolicies []string `protobuf:"bytes,6,rep,name=weakened_policies,json=weakenedPolicies,proto3" json:"weakened_policies,omitempty"`
+	// The keys in which the backup's shared settings differ from those that the cluster had.
+	DifferingSettings []string `protobuf:"bytes,7,rep,name=differing_settings,json=differingSettings,proto3" json:"differing_settings,omitempty"`
+	// Those of them that now have the backup's value. The others keep the cluster's.
+	RestoredSettings []string `protobuf:"bytes,8,rep,name=restored_settings,json=restoredSettings,proto3" json:"restored_settings,omitempty"`
+	// The deployments that are back with all the approvals that they need, and start without anybody's decision.
+	ApprovedDeployments []*Deployment `protobuf:"bytes,9,rep,name=approved_deployments,json=approvedDeployments,proto3" json:"approved_deployments,omitempty"`
 	// One line for each captured table, with the age of the capture that is served.
 	Captures      []string `protobuf:"bytes,30,rep,name=captures,proto3" json:"captures,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1806,6 +1812,27 @@ func (x *RestoreSnapshotResponse) GetMissingData() []string {
 func (x *RestoreSnapshotResponse) GetWeakenedPolicies() []string {
 	if x != nil {
 		return x.WeakenedPolicies
+	}
+	return nil
+}
+
+func (x *RestoreSnapshotResponse) GetDifferingSettings() []string {
+	if x != nil {
+		return x.DifferingSettings
+	}
+	return nil
+}
+
+func (x *RestoreSnapshotResponse) GetRestoredSettings() []string {
+	if x != nil {
+		return x.RestoredSettings
+	}
+	return nil
+}
+
+func (x *RestoreSnapshotResponse) GetApprovedDeployments() []*Deployment {
+	if x != nil {
+		return x.ApprovedDeployments
 	}
 	return nil
 }
@@ -1945,14 +1972,17 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x04size\x18\x03 \x01(\x04R\x04size\x12\x14\n" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x06 \x01(\tR\x05actor\"\x89\x02\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\"\xb5\x03\n" +
 	"\x17RestoreSnapshotResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\"\n" +
 	"\fenvironments\x18\x03 \x01(\rR\fenvironments\x12#\n" +
 	"\rpublic_layers\x18\x04 \x03(\tR\fpublicLayers\x12!\n" +
 	"\fmissing_data\x18\x05 \x03(\tR\vmissingData\x12+\n" +
-	"\x11weakened_policies\x18\x06 \x03(\tR\x10weakenedPolicies\x12\x1a\n" +
+	"\x11weakened_policies\x18\x06 \x03(\tR\x10weakenedPolicies\x12-\n" +
+	"\x12differing_settings\x18\a \x03(\tR\x11differingSettings\x12+\n" +
+	"\x11restored_settings\x18\b \x03(\tR\x10restoredSettings\x12N\n" +
+	"\x14approved_deployments\x18\t \x03(\v2\x1b.honua.gitops.v1.DeploymentR\x13approvedDeployments\x12\x1a\n" +
 	"\bcaptures\x18\x1e \x03(\tR\bcaptures*\x9b\x01\n" +
 	"\x12GossipKeyOperation\x12$\n" +
 	" GOSSIP_KEY_OPERATION_UNSPECIFIED\x10\x00\x12 \n" +
@@ -2016,6 +2046,7 @@ var file_honua_gitops_v1_cluster_service_proto_goTypes = []any{
 	(*ServedBy)(nil),                   // 27: honua.gitops.v1.ServedBy
 	(*BackupStatus)(nil),               // 28: honua.gitops.v1.BackupStatus
 	(Consistency)(0),                   // 29: honua.gitops.v1.Consistency
+	(*Deployment)(nil),                 // 30: honua.gitops.v1.Deployment
 }
 var file_honua_gitops_v1_cluster_service_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.ChangeGossipKeyRequest.operation:type_name -> honua.gitops.v1.GossipKeyOperation
@@ -2030,31 +2061,32 @@ var file_honua_gitops_v1_cluster_service_proto_depIdxs = []int32{
 	12, // 9: honua.gitops.v1.ListMembersResponse.members:type_name -> honua.gitops.v1.Member
 	29, // 10: honua.gitops.v1.SaveSnapshotRequest.consistency:type_name -> honua.gitops.v1.Consistency
 	25, // 11: honua.gitops.v1.RestoreSnapshotRequest.header:type_name -> honua.gitops.v1.RestoreSnapshotHeader
-	7,  // 12: honua.gitops.v1.ClusterService.GetStatus:input_type -> honua.gitops.v1.GetStatusRequest
-	11, // 13: honua.gitops.v1.ClusterService.ListMembers:input_type -> honua.gitops.v1.ListMembersRequest
-	14, // 14: honua.gitops.v1.ClusterService.AddServer:input_type -> honua.gitops.v1.AddServerRequest
-	16, // 15: honua.gitops.v1.ClusterService.RemoveServer:input_type -> honua.gitops.v1.RemoveServerRequest
-	18, // 16: honua.gitops.v1.ClusterService.TransferLeadership:input_type -> honua.gitops.v1.TransferLeadershipRequest
-	20, // 17: honua.gitops.v1.ClusterService.FinishUpgrade:input_type -> honua.gitops.v1.FinishUpgradeRequest
-	1,  // 18: honua.gitops.v1.ClusterService.ChangeGossipKey:input_type -> honua.gitops.v1.ChangeGossipKeyRequest
-	4,  // 19: honua.gitops.v1.ClusterService.ListGossipKeys:input_type -> honua.gitops.v1.ListGossipKeysRequest
-	22, // 20: honua.gitops.v1.ClusterService.SaveSnapshot:input_type -> honua.gitops.v1.SaveSnapshotRequest
-	24, // 21: honua.gitops.v1.ClusterService.RestoreSnapshot:input_type -> honua.gitops.v1.RestoreSnapshotRequest
-	8,  // 22: honua.gitops.v1.ClusterService.GetStatus:output_type -> honua.gitops.v1.GetStatusResponse
-	13, // 23: honua.gitops.v1.ClusterService.ListMembers:output_type -> honua.gitops.v1.ListMembersResponse
-	15, // 24: honua.gitops.v1.ClusterService.AddServer:output_type -> honua.gitops.v1.AddServerResponse
-	17, // 25: honua.gitops.v1.ClusterService.RemoveServer:output_type -> honua.gitops.v1.RemoveServerResponse
-	19, // 26: honua.gitops.v1.ClusterService.TransferLeadership:output_type -> honua.gitops.v1.TransferLeadershipResponse
-	21, // 27: honua.gitops.v1.ClusterService.FinishUpgrade:output_type -> honua.gitops.v1.FinishUpgradeResponse
-	2,  // 28: honua.gitops.v1.ClusterService.ChangeGossipKey:output_type -> honua.gitops.v1.ChangeGossipKeyResponse
-	5,  // 29: honua.gitops.v1.ClusterService.ListGossipKeys:output_type -> honua.gitops.v1.ListGossipKeysResponse
-	23, // 30: honua.gitops.v1.ClusterService.SaveSnapshot:output_type -> honua.gitops.v1.SaveSnapshotResponse
-	26, // 31: honua.gitops.v1.ClusterService.RestoreSnapshot:output_type -> honua.gitops.v1.RestoreSnapshotResponse
-	22, // [22:32] is the sub-list for method output_type
-	12, // [12:22] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	30, // 12: honua.gitops.v1.RestoreSnapshotResponse.approved_deployments:type_name -> honua.gitops.v1.Deployment
+	7,  // 13: honua.gitops.v1.ClusterService.GetStatus:input_type -> honua.gitops.v1.GetStatusRequest
+	11, // 14: honua.gitops.v1.ClusterService.ListMembers:input_type -> honua.gitops.v1.ListMembersRequest
+	14, // 15: honua.gitops.v1.ClusterService.AddServer:input_type -> honua.gitops.v1.AddServerRequest
+	16, // 16: honua.gitops.v1.ClusterService.RemoveServer:input_type -> honua.gitops.v1.RemoveServerRequest
+	18, // 17: honua.gitops.v1.ClusterService.TransferLeadership:input_type -> honua.gitops.v1.TransferLeadershipRequest
+	20, // 18: honua.gitops.v1.ClusterService.FinishUpgrade:input_type -> honua.gitops.v1.FinishUpgradeRequest
+	1,  // 19: honua.gitops.v1.ClusterService.ChangeGossipKey:input_type -> honua.gitops.v1.ChangeGossipKeyRequest
+	4,  // 20: honua.gitops.v1.ClusterService.ListGossipKeys:input_type -> honua.gitops.v1.ListGossipKeysRequest
+	22, // 21: honua.gitops.v1.ClusterService.SaveSnapshot:input_type -> honua.gitops.v1.SaveSnapshotRequest
+	24, // 22: honua.gitops.v1.ClusterService.RestoreSnapshot:input_type -> honua.gitops.v1.RestoreSnapshotRequest
+	8,  // 23: honua.gitops.v1.ClusterService.GetStatus:output_type -> honua.gitops.v1.GetStatusResponse
+	13, // 24: honua.gitops.v1.ClusterService.ListMembers:output_type -> honua.gitops.v1.ListMembersResponse
+	15, // 25: honua.gitops.v1.ClusterService.AddServer:output_type -> honua.gitops.v1.AddServerResponse
+	17, // 26: honua.gitops.v1.ClusterService.RemoveServer:output_type -> honua.gitops.v1.RemoveServerResponse
+	19, // 27: honua.gitops.v1.ClusterService.TransferLeadership:output_type -> honua.gitops.v1.TransferLeadershipResponse
+	21, // 28: honua.gitops.v1.ClusterService.FinishUpgrade:output_type -> honua.gitops.v1.FinishUpgradeResponse
+	2,  // 29: honua.gitops.v1.ClusterService.ChangeGossipKey:output_type -> honua.gitops.v1.ChangeGossipKeyResponse
+	5,  // 30: honua.gitops.v1.ClusterService.ListGossipKeys:output_type -> honua.gitops.v1.ListGossipKeysResponse
+	23, // 31: honua.gitops.v1.ClusterService.SaveSnapshot:output_type -> honua.gitops.v1.SaveSnapshotResponse
+	26, // 32: honua.gitops.v1.ClusterService.RestoreSnapshot:output_type -> honua.gitops.v1.RestoreSnapshotResponse
+	23, // [23:33] is the sub-list for method output_type
+	13, // [13:23] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_cluster_service_proto_init() }

@@ -485,6 +485,9 @@ type Payload struct {
 	//	*Payload_RollbackCapture
 	//	*Payload_ObserveRows
 	//	*Payload_RecordRemoval
+	//	*Payload_RecordSettingsFile
+	//	*Payload_FollowSettingsFiles
+	//	*Payload_RemoveEnvironment
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1085,6 +1088,33 @@ func (x *Payload) GetRecordRemoval() *RecordRemoval {
 	return nil
 }
 
+func (x *Payload) GetRecordSettingsFile() *RecordSettingsFile {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RecordSettingsFile); ok {
+			return x.RecordSettingsFile
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetFollowSettingsFiles() *FollowSettingsFiles {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_FollowSettingsFiles); ok {
+			return x.FollowSettingsFiles
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetRemoveEnvironment() *RemoveEnvironment {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_RemoveEnvironment); ok {
+			return x.RemoveEnvironment
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1337,6 +1367,18 @@ type Payload_RecordRemoval struct {
 	RecordRemoval *RecordRemoval `protobuf:"bytes,92,opt,name=record_removal,json=recordRemoval,proto3,oneof"`
 }
 
+type Payload_RecordSettingsFile struct {
+	RecordSettingsFile *RecordSettingsFile `protobuf:"bytes,100,opt,name=record_settings_file,json=recordSettingsFile,proto3,oneof"`
+}
+
+type Payload_FollowSettingsFiles struct {
+	FollowSettingsFiles *FollowSettingsFiles `protobuf:"bytes,101,opt,name=follow_settings_files,json=followSettingsFiles,proto3,oneof"`
+}
+
+type Payload_RemoveEnvironment struct {
+	RemoveEnvironment *RemoveEnvironment `protobuf:"bytes,102,opt,name=remove_environment,json=removeEnvironment,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1460,6 +1502,12 @@ func (*Payload_RollbackCapture) isPayload_Command() {}
 func (*Payload_ObserveRows) isPayload_Command() {}
 
 func (*Payload_RecordRemoval) isPayload_Command() {}
+
+func (*Payload_RecordSettingsFile) isPayload_Command() {}
+
+func (*Payload_FollowSettingsFiles) isPayload_Command() {}
+
+func (*Payload_RemoveEnvironment) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -4395,6 +4443,210 @@ func (x *Activate) GetReexposed() string {
 	return ""
 }
 
+// RecordSettingsFile records the shared settings in a voter's file. From format 7 on.
+type RecordSettingsFile struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	NodeId      string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	Incarnation string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Digest      string                 `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
+	// An encoded SettingsValue.
+	Settings []byte `protobuf:"bytes,4,opt,name=settings,proto3" json:"settings,omitempty"`
+	// The digest of the report that it was compared with; empty for the first one of an incarnation.
+	PreviousDigest string `protobuf:"bytes,5,opt,name=previous_digest,json=previousDigest,proto3" json:"previous_digest,omitempty"`
+	// The keys that changed in the file and are not followed yet. Only the leader reads the values.
+	Changes       map[string]string `protobuf:"bytes,6,rep,name=changes,proto3" json:"changes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordSettingsFile) Reset() {
+	*x = RecordSettingsFile{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordSettingsFile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordSettingsFile) ProtoMessage() {}
+
+func (x *RecordSettingsFile) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordSettingsFile.ProtoReflect.Descriptor instead.
+func (*RecordSettingsFile) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *RecordSettingsFile) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *RecordSettingsFile) GetIncarnation() string {
+	if x != nil {
+		return x.Incarnation
+	}
+	return ""
+}
+
+func (x *RecordSettingsFile) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *RecordSettingsFile) GetSettings() []byte {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *RecordSettingsFile) GetPreviousDigest() string {
+	if x != nil {
+		return x.PreviousDigest
+	}
+	return ""
+}
+
+func (x *RecordSettingsFile) GetChanges() map[string]string {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+// FollowSettingsFiles changes the keys that have changed in a majority of the voters' files. From format 7 on.
+type FollowSettingsFiles struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The settings in effect, with these keys changed.
+	Settings *SettingsValue `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	Keys     []string       `protobuf:"bytes,2,rep,name=keys,proto3" json:"keys,omitempty"`
+	// The revision of the settings on which it was decided.
+	ExpectedRevision uint64 `protobuf:"varint,3,opt,name=expected_revision,json=expectedRevision,proto3" json:"expected_revision,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *FollowSettingsFiles) Reset() {
+	*x = FollowSettingsFiles{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FollowSettingsFiles) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FollowSettingsFiles) ProtoMessage() {}
+
+func (x *FollowSettingsFiles) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FollowSettingsFiles.ProtoReflect.Descriptor instead.
+func (*FollowSettingsFiles) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *FollowSettingsFiles) GetSettings() *SettingsValue {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *FollowSettingsFiles) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *FollowSettingsFiles) GetExpectedRevision() uint64 {
+	if x != nil {
+		return x.ExpectedRevision
+	}
+	return 0
+}
+
+// RemoveEnvironment stops serving a retired environment. From format 7 on.
+type RemoveEnvironment struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveEnvironment) Reset() {
+	*x = RemoveEnvironment{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveEnvironment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveEnvironment) ProtoMessage() {}
+
+func (x *RemoveEnvironment) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveEnvironment.ProtoReflect.Descriptor instead.
+func (*RemoveEnvironment) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *RemoveEnvironment) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *RemoveEnvironment) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // PolicyComparison is the leader's verdict on the policy of a rollback's target.
 type PolicyComparison struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4402,14 +4654,16 @@ type PolicyComparison struct {
 	CurrentDigest string `protobuf:"bytes,1,opt,name=current_digest,json=currentDigest,proto3" json:"current_digest,omitempty"`
 	TargetDigest  string `protobuf:"bytes,2,opt,name=target_digest,json=targetDigest,proto3" json:"target_digest,omitempty"`
 	// The target's policy weakens no control, so it takes effect.
-	Restore       bool `protobuf:"varint,3,opt,name=restore,proto3" json:"restore,omitempty"`
+	Restore bool `protobuf:"varint,3,opt,name=restore,proto3" json:"restore,omitempty"`
+	// From format 7 on: the stricter value of each field, if that is neither of the two policies. It takes effect.
+	Stricter      *PolicyValue `protobuf:"bytes,4,opt,name=stricter,proto3" json:"stricter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PolicyComparison) Reset() {
 	*x = PolicyComparison{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4421,7 +4675,7 @@ func (x *PolicyComparison) String() string {
 func (*PolicyComparison) ProtoMessage() {}
 
 func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4434,7 +4688,7 @@ func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyComparison.ProtoReflect.Descriptor instead.
 func (*PolicyComparison) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PolicyComparison) GetCurrentDigest() string {
@@ -4458,6 +4712,13 @@ func (x *PolicyComparison) GetRestore() bool {
 	return false
 }
 
+func (x *PolicyComparison) GetStricter() *PolicyValue {
+	if x != nil {
+		return x.Stricter
+	}
+	return nil
+}
+
 // LayerValue identifies the definition and the data of a layer.
 type LayerValue struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -4471,7 +4732,7 @@ type LayerValue struct {
 
 func (x *LayerValue) Reset() {
 	*x = LayerValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4483,7 +4744,7 @@ func (x *LayerValue) String() string {
 func (*LayerValue) ProtoMessage() {}
 
 func (x *LayerValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4496,7 +4757,7 @@ func (x *LayerValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerValue.ProtoReflect.Descriptor instead.
 func (*LayerValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LayerValue) GetFingerprint() uint64 {
@@ -4528,7 +4789,7 @@ type FinishDeployment struct {
 
 func (x *FinishDeployment) Reset() {
 	*x = FinishDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4801,7 @@ func (x *FinishDeployment) String() string {
 func (*FinishDeployment) ProtoMessage() {}
 
 func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4814,7 @@ func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishDeployment.ProtoReflect.Descriptor instead.
 func (*FinishDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FinishDeployment) GetEnvironment() string {
@@ -4602,7 +4863,7 @@ type ExpireApproval struct {
 
 func (x *ExpireApproval) Reset() {
 	*x = ExpireApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4614,7 +4875,7 @@ func (x *ExpireApproval) String() string {
 func (*ExpireApproval) ProtoMessage() {}
 
 func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4627,7 +4888,7 @@ func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireApproval.ProtoReflect.Descriptor instead.
 func (*ExpireApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ExpireApproval) GetEnvironment() string {
@@ -4661,7 +4922,7 @@ type ExpirePause struct {
 
 func (x *ExpirePause) Reset() {
 	*x = ExpirePause{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4673,7 +4934,7 @@ func (x *ExpirePause) String() string {
 func (*ExpirePause) ProtoMessage() {}
 
 func (x *ExpirePause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4686,7 +4947,7 @@ func (x *ExpirePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpirePause.ProtoReflect.Descriptor instead.
 func (*ExpirePause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ExpirePause) GetEnvironment() string {
@@ -4712,7 +4973,7 @@ type ServedValue struct {
 
 func (x *ServedValue) Reset() {
 	*x = ServedValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4724,7 +4985,7 @@ func (x *ServedValue) String() string {
 func (*ServedValue) ProtoMessage() {}
 
 func (x *ServedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4737,7 +4998,7 @@ func (x *ServedValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedValue.ProtoReflect.Descriptor instead.
 func (*ServedValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ServedValue) GetEnvironment() string {
@@ -4809,7 +5070,7 @@ type ObserveNode struct {
 
 func (x *ObserveNode) Reset() {
 	*x = ObserveNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4821,7 +5082,7 @@ func (x *ObserveNode) String() string {
 func (*ObserveNode) ProtoMessage() {}
 
 func (x *ObserveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4834,7 +5095,7 @@ func (x *ObserveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveNode.ProtoReflect.Descriptor instead.
 func (*ObserveNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ObserveNode) GetNodeId() string {
@@ -4930,7 +5191,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4942,7 +5203,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4955,7 +5216,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RegisterNode) GetNodeId() string {
@@ -5024,7 +5285,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5036,7 +5297,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5049,7 +5310,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ForgetNode) GetNodeId() string {
@@ -5080,7 +5341,7 @@ type RequestPoll struct {
 
 func (x *RequestPoll) Reset() {
 	*x = RequestPoll{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5092,7 +5353,7 @@ func (x *RequestPoll) String() string {
 func (*RequestPoll) ProtoMessage() {}
 
 func (x *RequestPoll) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5105,7 +5366,7 @@ func (x *RequestPoll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPoll.ProtoReflect.Descriptor instead.
 func (*RequestPoll) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RequestPoll) GetEnvironment() string {
@@ -5146,7 +5407,7 @@ type ApproveCommand struct {
 
 func (x *ApproveCommand) Reset() {
 	*x = ApproveCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5158,7 +5419,7 @@ func (x *ApproveCommand) String() string {
 func (*ApproveCommand) ProtoMessage() {}
 
 func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5171,7 +5432,7 @@ func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveCommand.ProtoReflect.Descriptor instead.
 func (*ApproveCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ApproveCommand) GetDeploymentId() string {
@@ -5240,7 +5501,7 @@ type RejectCommand struct {
 
 func (x *RejectCommand) Reset() {
 	*x = RejectCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5252,7 +5513,7 @@ func (x *RejectCommand) String() string {
 func (*RejectCommand) ProtoMessage() {}
 
 func (x *RejectCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5265,7 +5526,7 @@ func (x *RejectCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectCommand.ProtoReflect.Descriptor instead.
 func (*RejectCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RejectCommand) GetDeploymentId() string {
@@ -5292,7 +5553,7 @@ type CancelCommand struct {
 
 func (x *CancelCommand) Reset() {
 	*x = CancelCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5304,7 +5565,7 @@ func (x *CancelCommand) String() string {
 func (*CancelCommand) ProtoMessage() {}
 
 func (x *CancelCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5317,7 +5578,7 @@ func (x *CancelCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCommand.ProtoReflect.Descriptor instead.
 func (*CancelCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CancelCommand) GetDeploymentId() string {
@@ -5345,7 +5606,7 @@ type RetryCommand struct {
 
 func (x *RetryCommand) Reset() {
 	*x = RetryCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5357,7 +5618,7 @@ func (x *RetryCommand) String() string {
 func (*RetryCommand) ProtoMessage() {}
 
 func (x *RetryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5370,7 +5631,7 @@ func (x *RetryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCommand.ProtoReflect.Descriptor instead.
 func (*RetryCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RetryCommand) GetDeploymentId() string {
@@ -5407,7 +5668,7 @@ type RollbackCommand struct {
 
 func (x *RollbackCommand) Reset() {
 	*x = RollbackCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5419,7 +5680,7 @@ func (x *RollbackCommand) String() string {
 func (*RollbackCommand) ProtoMessage() {}
 
 func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5432,7 +5693,7 @@ func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackCommand.ProtoReflect.Descriptor instead.
 func (*RollbackCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RollbackCommand) GetEnvironment() string {
@@ -5475,7 +5736,7 @@ type PauseCommand struct {
 
 func (x *PauseCommand) Reset() {
 	*x = PauseCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5487,7 +5748,7 @@ func (x *PauseCommand) String() string {
 func (*PauseCommand) ProtoMessage() {}
 
 func (x *PauseCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5500,7 +5761,7 @@ func (x *PauseCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseCommand.ProtoReflect.Descriptor instead.
 func (*PauseCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *PauseCommand) GetEnvironment() string {
@@ -5542,7 +5803,7 @@ type ResumeCommand struct {
 
 func (x *ResumeCommand) Reset() {
 	*x = ResumeCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5554,7 +5815,7 @@ func (x *ResumeCommand) String() string {
 func (*ResumeCommand) ProtoMessage() {}
 
 func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5567,7 +5828,7 @@ func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCommand.ProtoReflect.Descriptor instead.
 func (*ResumeCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ResumeCommand) GetEnvironment() string {
@@ -5607,7 +5868,7 @@ type StoreBackup struct {
 
 func (x *StoreBackup) Reset() {
 	*x = StoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5619,7 +5880,7 @@ func (x *StoreBackup) String() string {
 func (*StoreBackup) ProtoMessage() {}
 
 func (x *StoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5632,7 +5893,7 @@ func (x *StoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreBackup.ProtoReflect.Descriptor instead.
 func (*StoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *StoreBackup) GetUploadId() string {
@@ -5691,7 +5952,7 @@ type RestoreBackup struct {
 
 func (x *RestoreBackup) Reset() {
 	*x = RestoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5703,7 +5964,7 @@ func (x *RestoreBackup) String() string {
 func (*RestoreBackup) ProtoMessage() {}
 
 func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5716,7 +5977,7 @@ func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackup.ProtoReflect.Descriptor instead.
 func (*RestoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RestoreBackup) GetUploadId() string {
@@ -5779,7 +6040,7 @@ type RestrictionsValue struct {
 
 func (x *RestrictionsValue) Reset() {
 	*x = RestrictionsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5791,7 +6052,7 @@ func (x *RestrictionsValue) String() string {
 func (*RestrictionsValue) ProtoMessage() {}
 
 func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5804,7 +6065,7 @@ func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsValue.ProtoReflect.Descriptor instead.
 func (*RestrictionsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RestrictionsValue) GetEnvironment() string {
@@ -5831,7 +6092,7 @@ type RaiseFormat struct {
 
 func (x *RaiseFormat) Reset() {
 	*x = RaiseFormat{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5843,7 +6104,7 @@ func (x *RaiseFormat) String() string {
 func (*RaiseFormat) ProtoMessage() {}
 
 func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5856,7 +6117,7 @@ func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFormat.ProtoReflect.Descriptor instead.
 func (*RaiseFormat) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RaiseFormat) GetFormat() uint32 {
@@ -5884,7 +6145,7 @@ type ImportHistory struct {
 
 func (x *ImportHistory) Reset() {
 	*x = ImportHistory{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5896,7 +6157,7 @@ func (x *ImportHistory) String() string {
 func (*ImportHistory) ProtoMessage() {}
 
 func (x *ImportHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5909,7 +6170,7 @@ func (x *ImportHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportHistory.ProtoReflect.Descriptor instead.
 func (*ImportHistory) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ImportHistory) GetEnvironment() string {
@@ -5967,7 +6228,7 @@ type ImportedDeployment struct {
 
 func (x *ImportedDeployment) Reset() {
 	*x = ImportedDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5979,7 +6240,7 @@ func (x *ImportedDeployment) String() string {
 func (*ImportedDeployment) ProtoMessage() {}
 
 func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5992,7 +6253,7 @@ func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedDeployment.ProtoReflect.Descriptor instead.
 func (*ImportedDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ImportedDeployment) GetId() string {
@@ -6076,7 +6337,7 @@ type RecordDenials struct {
 
 func (x *RecordDenials) Reset() {
 	*x = RecordDenials{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6088,7 +6349,7 @@ func (x *RecordDenials) String() string {
 func (*RecordDenials) ProtoMessage() {}
 
 func (x *RecordDenials) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6101,7 +6362,7 @@ func (x *RecordDenials) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDenials.ProtoReflect.Descriptor instead.
 func (*RecordDenials) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RecordDenials) GetNodeId() string {
@@ -6132,7 +6393,7 @@ type DenialValue struct {
 
 func (x *DenialValue) Reset() {
 	*x = DenialValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6144,7 +6405,7 @@ func (x *DenialValue) String() string {
 func (*DenialValue) ProtoMessage() {}
 
 func (x *DenialValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6157,7 +6418,7 @@ func (x *DenialValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialValue.ProtoReflect.Descriptor instead.
 func (*DenialValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DenialValue) GetIdentity() string {
@@ -6217,7 +6478,7 @@ type RecordFault struct {
 
 func (x *RecordFault) Reset() {
 	*x = RecordFault{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6229,7 +6490,7 @@ func (x *RecordFault) String() string {
 func (*RecordFault) ProtoMessage() {}
 
 func (x *RecordFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6242,7 +6503,7 @@ func (x *RecordFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordFault.ProtoReflect.Descriptor instead.
 func (*RecordFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RecordFault) GetEnvironment() string {
@@ -6284,7 +6545,7 @@ type GrantValue struct {
 
 func (x *GrantValue) Reset() {
 	*x = GrantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6296,7 +6557,7 @@ func (x *GrantValue) String() string {
 func (*GrantValue) ProtoMessage() {}
 
 func (x *GrantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6309,7 +6570,7 @@ func (x *GrantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
 func (*GrantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *GrantValue) GetEnvironment() string {
@@ -6346,7 +6607,7 @@ type CreateTokenCommand struct {
 
 func (x *CreateTokenCommand) Reset() {
 	*x = CreateTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6358,7 +6619,7 @@ func (x *CreateTokenCommand) String() string {
 func (*CreateTokenCommand) ProtoMessage() {}
 
 func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6371,7 +6632,7 @@ func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenCommand.ProtoReflect.Descriptor instead.
 func (*CreateTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CreateTokenCommand) GetHash() []byte {
@@ -6426,7 +6687,7 @@ type RevokeTokenCommand struct {
 
 func (x *RevokeTokenCommand) Reset() {
 	*x = RevokeTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6438,7 +6699,7 @@ func (x *RevokeTokenCommand) String() string {
 func (*RevokeTokenCommand) ProtoMessage() {}
 
 func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6451,7 +6712,7 @@ func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenCommand.ProtoReflect.Descriptor instead.
 func (*RevokeTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RevokeTokenCommand) GetTokenId() string {
@@ -6482,7 +6743,7 @@ type RecordActionCommand struct {
 
 func (x *RecordActionCommand) Reset() {
 	*x = RecordActionCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6494,7 +6755,7 @@ func (x *RecordActionCommand) String() string {
 func (*RecordActionCommand) ProtoMessage() {}
 
 func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6507,7 +6768,7 @@ func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordActionCommand.ProtoReflect.Descriptor instead.
 func (*RecordActionCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RecordActionCommand) GetAction() string {
@@ -6556,7 +6817,7 @@ type RecordDelivery struct {
 
 func (x *RecordDelivery) Reset() {
 	*x = RecordDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6568,7 +6829,7 @@ func (x *RecordDelivery) String() string {
 func (*RecordDelivery) ProtoMessage() {}
 
 func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6581,7 +6842,7 @@ func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDelivery.ProtoReflect.Descriptor instead.
 func (*RecordDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RecordDelivery) GetTarget() string {
@@ -6637,7 +6898,7 @@ type ReportHealth struct {
 
 func (x *ReportHealth) Reset() {
 	*x = ReportHealth{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6649,7 +6910,7 @@ func (x *ReportHealth) String() string {
 func (*ReportHealth) ProtoMessage() {}
 
 func (x *ReportHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6662,7 +6923,7 @@ func (x *ReportHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportHealth.ProtoReflect.Descriptor instead.
 func (*ReportHealth) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReportHealth) GetEnvironment() string {
@@ -6681,7 +6942,7 @@ type ObserveOutages struct {
 
 func (x *ObserveOutages) Reset() {
 	*x = ObserveOutages{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6693,7 +6954,7 @@ func (x *ObserveOutages) String() string {
 func (*ObserveOutages) ProtoMessage() {}
 
 func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6706,7 +6967,7 @@ func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveOutages.ProtoReflect.Descriptor instead.
 func (*ObserveOutages) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 // RemindApproval puts on record that an approval is about to expire.
@@ -6719,7 +6980,7 @@ type RemindApproval struct {
 
 func (x *RemindApproval) Reset() {
 	*x = RemindApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6731,7 +6992,7 @@ func (x *RemindApproval) String() string {
 func (*RemindApproval) ProtoMessage() {}
 
 func (x *RemindApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6744,7 +7005,7 @@ func (x *RemindApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindApproval.ProtoReflect.Descriptor instead.
 func (*RemindApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RemindApproval) GetDeploymentId() string {
@@ -6767,7 +7028,7 @@ type ChangeDelivery struct {
 
 func (x *ChangeDelivery) Reset() {
 	*x = ChangeDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6779,7 +7040,7 @@ func (x *ChangeDelivery) String() string {
 func (*ChangeDelivery) ProtoMessage() {}
 
 func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6792,7 +7053,7 @@ func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeDelivery.ProtoReflect.Descriptor instead.
 func (*ChangeDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ChangeDelivery) GetTarget() string {
@@ -6827,7 +7088,7 @@ type CorrectTime struct {
 
 func (x *CorrectTime) Reset() {
 	*x = CorrectTime{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6839,7 +7100,7 @@ func (x *CorrectTime) String() string {
 func (*CorrectTime) ProtoMessage() {}
 
 func (x *CorrectTime) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6852,7 +7113,7 @@ func (x *CorrectTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectTime.ProtoReflect.Descriptor instead.
 func (*CorrectTime) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CorrectTime) GetTimeMs() int64 {
@@ -6882,7 +7143,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6894,7 +7155,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6907,7 +7168,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CommandResult) GetIndex() uint64 {
@@ -6991,7 +7252,7 @@ type ReserveData struct {
 
 func (x *ReserveData) Reset() {
 	*x = ReserveData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7003,7 +7264,7 @@ func (x *ReserveData) String() string {
 func (*ReserveData) ProtoMessage() {}
 
 func (x *ReserveData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7016,7 +7277,7 @@ func (x *ReserveData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveData.ProtoReflect.Descriptor instead.
 func (*ReserveData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReserveData) GetEnvironment() string {
@@ -7073,7 +7334,7 @@ type DataReference struct {
 
 func (x *DataReference) Reset() {
 	*x = DataReference{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7085,7 +7346,7 @@ func (x *DataReference) String() string {
 func (*DataReference) ProtoMessage() {}
 
 func (x *DataReference) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7098,7 +7359,7 @@ func (x *DataReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReference.ProtoReflect.Descriptor instead.
 func (*DataReference) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *DataReference) GetSha256() string {
@@ -7139,7 +7400,7 @@ type RecordData struct {
 
 func (x *RecordData) Reset() {
 	*x = RecordData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7151,7 +7412,7 @@ func (x *RecordData) String() string {
 func (*RecordData) ProtoMessage() {}
 
 func (x *RecordData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7164,7 +7425,7 @@ func (x *RecordData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordData.ProtoReflect.Descriptor instead.
 func (*RecordData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RecordData) GetNodeId() string {
@@ -7220,7 +7481,7 @@ type DetachData struct {
 
 func (x *DetachData) Reset() {
 	*x = DetachData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7232,7 +7493,7 @@ func (x *DetachData) String() string {
 func (*DetachData) ProtoMessage() {}
 
 func (x *DetachData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7245,7 +7506,7 @@ func (x *DetachData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachData.ProtoReflect.Descriptor instead.
 func (*DetachData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *DetachData) GetSha256() []string {
@@ -7281,7 +7542,7 @@ type RecordProgress struct {
 
 func (x *RecordProgress) Reset() {
 	*x = RecordProgress{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7293,7 +7554,7 @@ func (x *RecordProgress) String() string {
 func (*RecordProgress) ProtoMessage() {}
 
 func (x *RecordProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7306,7 +7567,7 @@ func (x *RecordProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProgress.ProtoReflect.Descriptor instead.
 func (*RecordProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *RecordProgress) GetNodeId() string {
@@ -7373,7 +7634,7 @@ type ServingFaultValue struct {
 
 func (x *ServingFaultValue) Reset() {
 	*x = ServingFaultValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7385,7 +7646,7 @@ func (x *ServingFaultValue) String() string {
 func (*ServingFaultValue) ProtoMessage() {}
 
 func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7398,7 +7659,7 @@ func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultValue.ProtoReflect.Descriptor instead.
 func (*ServingFaultValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ServingFaultValue) GetKind() string {
@@ -7449,7 +7710,7 @@ type ObserveRows struct {
 
 func (x *ObserveRows) Reset() {
 	*x = ObserveRows{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7461,7 +7722,7 @@ func (x *ObserveRows) String() string {
 func (*ObserveRows) ProtoMessage() {}
 
 func (x *ObserveRows) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7474,7 +7735,7 @@ func (x *ObserveRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveRows.ProtoReflect.Descriptor instead.
 func (*ObserveRows) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ObserveRows) GetEnvironment() string {
@@ -7518,7 +7779,7 @@ type LayerRowsValue struct {
 
 func (x *LayerRowsValue) Reset() {
 	*x = LayerRowsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7530,7 +7791,7 @@ func (x *LayerRowsValue) String() string {
 func (*LayerRowsValue) ProtoMessage() {}
 
 func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7543,7 +7804,7 @@ func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsValue.ProtoReflect.Descriptor instead.
 func (*LayerRowsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *LayerRowsValue) GetLayer() string {
@@ -7614,7 +7875,7 @@ type RowFindingValue struct {
 
 func (x *RowFindingValue) Reset() {
 	*x = RowFindingValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7626,7 +7887,7 @@ func (x *RowFindingValue) String() string {
 func (*RowFindingValue) ProtoMessage() {}
 
 func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7639,7 +7900,7 @@ func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingValue.ProtoReflect.Descriptor instead.
 func (*RowFindingValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *RowFindingValue) GetCode() string {
@@ -7673,7 +7934,7 @@ type RecordRemoval struct {
 
 func (x *RecordRemoval) Reset() {
 	*x = RecordRemoval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7685,7 +7946,7 @@ func (x *RecordRemoval) String() string {
 func (*RecordRemoval) ProtoMessage() {}
 
 func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7698,7 +7959,7 @@ func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordRemoval.ProtoReflect.Descriptor instead.
 func (*RecordRemoval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *RecordRemoval) GetNodeId() string {
@@ -7733,7 +7994,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xb2\"\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xbc$\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -7804,7 +8065,10 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0ereject_capture\x18\x7f \x01(\v2%.honua.gitops.v1.RejectCaptureCommandH\x00R\rrejectCapture\x12U\n" +
 	"\x10rollback_capture\x18\x80\x01 \x01(\v2'.honua.gitops.v1.RollbackCaptureCommandH\x00R\x0frollbackCapture\x12A\n" +
 	"\fobserve_rows\x18[ \x01(\v2\x1c.honua.gitops.v1.ObserveRowsH\x00R\vobserveRows\x12G\n" +
-	"\x0erecord_removal\x18\\ \x01(\v2\x1e.honua.gitops.v1.RecordRemovalH\x00R\rrecordRemovalB\t\n" +
+	"\x0erecord_removal\x18\\ \x01(\v2\x1e.honua.gitops.v1.RecordRemovalH\x00R\rrecordRemoval\x12W\n" +
+	"\x14record_settings_file\x18d \x01(\v2#.honua.gitops.v1.RecordSettingsFileH\x00R\x12recordSettingsFile\x12Z\n" +
+	"\x15follow_settings_files\x18e \x01(\v2$.honua.gitops.v1.FollowSettingsFilesH\x00R\x13followSettingsFiles\x12S\n" +
+	"\x12remove_environment\x18f \x01(\v2\".honua.gitops.v1.RemoveEnvironmentH\x00R\x11removeEnvironmentB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -8074,11 +8338,29 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06layers\x18\a \x03(\v2\x1b.honua.gitops.v1.LayerValueR\x06layers\x127\n" +
 	"\bcaptures\x18\x1e \x03(\v2\x1b.honua.gitops.v1.CaptureUseR\bcaptures\x12N\n" +
 	"\x11policy_comparison\x18\b \x01(\v2!.honua.gitops.v1.PolicyComparisonR\x10policyComparison\x12\x1c\n" +
-	"\treexposed\x18\t \x01(\tR\treexposed\"x\n" +
+	"\treexposed\x18\t \x01(\tR\treexposed\"\xb4\x02\n" +
+	"\x12RecordSettingsFile\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
+	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x16\n" +
+	"\x06digest\x18\x03 \x01(\tR\x06digest\x12\x1a\n" +
+	"\bsettings\x18\x04 \x01(\fR\bsettings\x12'\n" +
+	"\x0fprevious_digest\x18\x05 \x01(\tR\x0epreviousDigest\x12J\n" +
+	"\achanges\x18\x06 \x03(\v20.honua.gitops.v1.RecordSettingsFile.ChangesEntryR\achanges\x1a:\n" +
+	"\fChangesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x92\x01\n" +
+	"\x13FollowSettingsFiles\x12:\n" +
+	"\bsettings\x18\x01 \x01(\v2\x1e.honua.gitops.v1.SettingsValueR\bsettings\x12\x12\n" +
+	"\x04keys\x18\x02 \x03(\tR\x04keys\x12+\n" +
+	"\x11expected_revision\x18\x03 \x01(\x04R\x10expectedRevision\"M\n" +
+	"\x11RemoveEnvironment\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"\xb2\x01\n" +
 	"\x10PolicyComparison\x12%\n" +
 	"\x0ecurrent_digest\x18\x01 \x01(\tR\rcurrentDigest\x12#\n" +
 	"\rtarget_digest\x18\x02 \x01(\tR\ftargetDigest\x12\x18\n" +
-	"\arestore\x18\x03 \x01(\bR\arestore\"N\n" +
+	"\arestore\x18\x03 \x01(\bR\arestore\x128\n" +
+	"\bstricter\x18\x04 \x01(\v2\x1c.honua.gitops.v1.PolicyValueR\bstricter\"N\n" +
 	"\n" +
 	"LayerValue\x12 \n" +
 	"\vfingerprint\x18\x01 \x01(\x06R\vfingerprint\x12\x1e\n" +
@@ -8359,7 +8641,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),                 // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),                 // 1: honua.gitops.v1.RoleValue
@@ -8400,64 +8682,68 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*AnswerValue)(nil),            // 36: honua.gitops.v1.AnswerValue
 	(*RecordStaging)(nil),          // 37: honua.gitops.v1.RecordStaging
 	(*Activate)(nil),               // 38: honua.gitops.v1.Activate
-	(*PolicyComparison)(nil),       // 39: honua.gitops.v1.PolicyComparison
-	(*LayerValue)(nil),             // 40: honua.gitops.v1.LayerValue
-	(*FinishDeployment)(nil),       // 41: honua.gitops.v1.FinishDeployment
-	(*ExpireApproval)(nil),         // 42: honua.gitops.v1.ExpireApproval
-	(*ExpirePause)(nil),            // 43: honua.gitops.v1.ExpirePause
-	(*ServedValue)(nil),            // 44: honua.gitops.v1.ServedValue
-	(*ObserveNode)(nil),            // 45: honua.gitops.v1.ObserveNode
-	(*RegisterNode)(nil),           // 46: honua.gitops.v1.RegisterNode
-	(*ForgetNode)(nil),             // 47: honua.gitops.v1.ForgetNode
-	(*RequestPoll)(nil),            // 48: honua.gitops.v1.RequestPoll
-	(*ApproveCommand)(nil),         // 49: honua.gitops.v1.ApproveCommand
-	(*RejectCommand)(nil),          // 50: honua.gitops.v1.RejectCommand
-	(*CancelCommand)(nil),          // 51: honua.gitops.v1.CancelCommand
-	(*RetryCommand)(nil),           // 52: honua.gitops.v1.RetryCommand
-	(*RollbackCommand)(nil),        // 53: honua.gitops.v1.RollbackCommand
-	(*PauseCommand)(nil),           // 54: honua.gitops.v1.PauseCommand
-	(*ResumeCommand)(nil),          // 55: honua.gitops.v1.ResumeCommand
-	(*StoreBackup)(nil),            // 56: honua.gitops.v1.StoreBackup
-	(*RestoreBackup)(nil),          // 57: honua.gitops.v1.RestoreBackup
-	(*RestrictionsValue)(nil),      // 58: honua.gitops.v1.RestrictionsValue
-	(*RaiseFormat)(nil),            // 59: honua.gitops.v1.RaiseFormat
-	(*ImportHistory)(nil),          // 60: honua.gitops.v1.ImportHistory
-	(*ImportedDeployment)(nil),     // 61: honua.gitops.v1.ImportedDeployment
-	(*RecordDenials)(nil),          // 62: honua.gitops.v1.RecordDenials
-	(*DenialValue)(nil),            // 63: honua.gitops.v1.DenialValue
-	(*RecordFault)(nil),            // 64: honua.gitops.v1.RecordFault
-	(*GrantValue)(nil),             // 65: honua.gitops.v1.GrantValue
-	(*CreateTokenCommand)(nil),     // 66: honua.gitops.v1.CreateTokenCommand
-	(*RevokeTokenCommand)(nil),     // 67: honua.gitops.v1.RevokeTokenCommand
-	(*RecordActionCommand)(nil),    // 68: honua.gitops.v1.RecordActionCommand
-	(*RecordDelivery)(nil),         // 69: honua.gitops.v1.RecordDelivery
-	(*ReportHealth)(nil),           // 70: honua.gitops.v1.ReportHealth
-	(*ObserveOutages)(nil),         // 71: honua.gitops.v1.ObserveOutages
-	(*RemindApproval)(nil),         // 72: honua.gitops.v1.RemindApproval
-	(*ChangeDelivery)(nil),         // 73: honua.gitops.v1.ChangeDelivery
-	(*CorrectTime)(nil),            // 74: honua.gitops.v1.CorrectTime
-	(*CommandResult)(nil),          // 75: honua.gitops.v1.CommandResult
-	(*ReserveData)(nil),            // 76: honua.gitops.v1.ReserveData
-	(*DataReference)(nil),          // 77: honua.gitops.v1.DataReference
-	(*RecordData)(nil),             // 78: honua.gitops.v1.RecordData
-	(*DetachData)(nil),             // 79: honua.gitops.v1.DetachData
-	(*RecordProgress)(nil),         // 80: honua.gitops.v1.RecordProgress
-	(*ServingFaultValue)(nil),      // 81: honua.gitops.v1.ServingFaultValue
-	(*ObserveRows)(nil),            // 82: honua.gitops.v1.ObserveRows
-	(*LayerRowsValue)(nil),         // 83: honua.gitops.v1.LayerRowsValue
-	(*RowFindingValue)(nil),        // 84: honua.gitops.v1.RowFindingValue
-	(*RecordRemoval)(nil),          // 85: honua.gitops.v1.RecordRemoval
-	nil,                            // 86: honua.gitops.v1.SettingsValue.IdentitiesEntry
-	(*CreateCapture)(nil),          // 87: honua.gitops.v1.CreateCapture
-	(*RecordRead)(nil),             // 88: honua.gitops.v1.RecordRead
-	(*RecompareCapture)(nil),       // 89: honua.gitops.v1.RecompareCapture
-	(*PublishCapture)(nil),         // 90: honua.gitops.v1.PublishCapture
-	(*RecordCaptureImports)(nil),   // 91: honua.gitops.v1.RecordCaptureImports
-	(*RequestCapture)(nil),         // 92: honua.gitops.v1.RequestCapture
-	(*ApproveCaptureCommand)(nil),  // 93: honua.gitops.v1.ApproveCaptureCommand
-	(*RejectCaptureCommand)(nil),   // 94: honua.gitops.v1.RejectCaptureCommand
-	(*RollbackCaptureCommand)(nil), // 95: honua.gitops.v1.RollbackCaptureCommand
-	(*CaptureUse)(nil),             // 96: honua.gitops.v1.CaptureUse
+	(*RecordSettingsFile)(nil),     // 39: honua.gitops.v1.RecordSettingsFile
+	(*FollowSettingsFiles)(nil),    // 40: honua.gitops.v1.FollowSettingsFiles
+	(*RemoveEnvironment)(nil),      // 41: honua.gitops.v1.RemoveEnvironment
+	(*PolicyComparison)(nil),       // 42: honua.gitops.v1.PolicyComparison
+	(*LayerValue)(nil),             // 43: honua.gitops.v1.LayerValue
+	(*FinishDeployment)(nil),       // 44: honua.gitops.v1.FinishDeployment
+	(*ExpireApproval)(nil),         // 45: honua.gitops.v1.ExpireApproval
+	(*ExpirePause)(nil),            // 46: honua.gitops.v1.ExpirePause
+	(*ServedValue)(nil),            // 47: honua.gitops.v1.ServedValue
+	(*ObserveNode)(nil),            // 48: honua.gitops.v1.ObserveNode
+	(*RegisterNode)(nil),           // 49: honua.gitops.v1.RegisterNode
+	(*ForgetNode)(nil),             // 50: honua.gitops.v1.ForgetNode
+	(*RequestPoll)(nil),            // 51: honua.gitops.v1.RequestPoll
+	(*ApproveCommand)(nil),         // 52: honua.gitops.v1.ApproveCommand
+	(*RejectCommand)(nil),          // 53: honua.gitops.v1.RejectCommand
+	(*CancelCommand)(nil),          // 54: honua.gitops.v1.CancelCommand
+	(*RetryCommand)(nil),           // 55: honua.gitops.v1.RetryCommand
+	(*RollbackCommand)(nil),        // 56: honua.gitops.v1.RollbackCommand
+	(*PauseCommand)(nil),           // 57: honua.gitops.v1.PauseCommand
+	(*ResumeCommand)(nil),          // 58: honua.gitops.v1.ResumeCommand
+	(*StoreBackup)(nil),            // 59: honua.gitops.v1.StoreBackup
+	(*RestoreBackup)(nil),          // 60: honua.gitops.v1.RestoreBackup
+	(*RestrictionsValue)(nil),      // 61: honua.gitops.v1.RestrictionsValue
+	(*RaiseFormat)(nil),            // 62: honua.gitops.v1.RaiseFormat
+	(*ImportHistory)(nil),          // 63: honua.gitops.v1.ImportHistory
+	(*ImportedDeployment)(nil),     // 64: honua.gitops.v1.ImportedDeployment
+	(*RecordDenials)(nil),          // 65: honua.gitops.v1.RecordDenials
+	(*DenialValue)(nil),            // 66: honua.gitops.v1.DenialValue
+	(*RecordFault)(nil),            // 67: honua.gitops.v1.RecordFault
+	(*GrantValue)(nil),             // 68: honua.gitops.v1.GrantValue
+	(*CreateTokenCommand)(nil),     // 69: honua.gitops.v1.CreateTokenCommand
+	(*RevokeTokenCommand)(nil),     // 70: honua.gitops.v1.RevokeTokenCommand
+	(*RecordActionCommand)(nil),    // 71: honua.gitops.v1.RecordActionCommand
+	(*RecordDelivery)(nil),         // 72: honua.gitops.v1.RecordDelivery
+	(*ReportHealth)(nil),           // 73: honua.gitops.v1.ReportHealth
+	(*ObserveOutages)(nil),         // 74: honua.gitops.v1.ObserveOutages
+	(*RemindApproval)(nil),         // 75: honua.gitops.v1.RemindApproval
+	(*ChangeDelivery)(nil),         // 76: honua.gitops.v1.ChangeDelivery
+	(*CorrectTime)(nil),            // 77: honua.gitops.v1.CorrectTime
+	(*CommandResult)(nil),          // 78: honua.gitops.v1.CommandResult
+	(*ReserveData)(nil),            // 79: honua.gitops.v1.ReserveData
+	(*DataReference)(nil),          // 80: honua.gitops.v1.DataReference
+	(*RecordData)(nil),             // 81: honua.gitops.v1.RecordData
+	(*DetachData)(nil),             // 82: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),         // 83: honua.gitops.v1.RecordProgress
+	(*ServingFaultValue)(nil),      // 84: honua.gitops.v1.ServingFaultValue
+	(*ObserveRows)(nil),            // 85: honua.gitops.v1.ObserveRows
+	(*LayerRowsValue)(nil),         // 86: honua.gitops.v1.LayerRowsValue
+	(*RowFindingValue)(nil),        // 87: honua.gitops.v1.RowFindingValue
+	(*RecordRemoval)(nil),          // 88: honua.gitops.v1.RecordRemoval
+	nil,                            // 89: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	nil,                            // 90: honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	(*CreateCapture)(nil),          // 91: honua.gitops.v1.CreateCapture
+	(*RecordRead)(nil),             // 92: honua.gitops.v1.RecordRead
+	(*RecompareCapture)(nil),       // 93: honua.gitops.v1.RecompareCapture
+	(*PublishCapture)(nil),         // 94: honua.gitops.v1.PublishCapture
+	(*RecordCaptureImports)(nil),   // 95: honua.gitops.v1.RecordCaptureImports
+	(*RequestCapture)(nil),         // 96: honua.gitops.v1.RequestCapture
+	(*ApproveCaptureCommand)(nil),  // 97: honua.gitops.v1.ApproveCaptureCommand
+	(*RejectCaptureCommand)(nil),   // 98: honua.gitops.v1.RejectCaptureCommand
+	(*RollbackCaptureCommand)(nil), // 99: honua.gitops.v1.RollbackCaptureCommand
+	(*CaptureUse)(nil),             // 100: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,   // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -8467,106 +8753,112 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	35,  // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
 	37,  // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
 	38,  // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
-	41,  // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
-	42,  // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
-	45,  // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
+	44,  // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
+	45,  // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
+	48,  // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
 	15,  // 10: honua.gitops.v1.Payload.set_settings:type_name -> honua.gitops.v1.SetSettings
-	46,  // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
-	47,  // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
-	48,  // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
-	49,  // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
-	50,  // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
-	51,  // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
-	52,  // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
-	53,  // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
-	54,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
-	55,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
+	49,  // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
+	50,  // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
+	51,  // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
+	52,  // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
+	53,  // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
+	54,  // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
+	55,  // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
+	56,  // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
+	57,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
+	58,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
 	8,   // 21: honua.gitops.v1.Payload.init_cluster:type_name -> honua.gitops.v1.InitCluster
-	43,  // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
-	62,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
-	64,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
-	66,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
-	67,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
-	68,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
-	60,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
-	56,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
-	57,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
-	59,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
-	69,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
-	70,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
-	72,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
-	73,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
-	74,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
+	46,  // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
+	65,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
+	67,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
+	69,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
+	70,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
+	71,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
+	63,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
+	59,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
+	60,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
+	62,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
+	72,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
+	73,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
+	75,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
+	76,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
+	77,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
 	6,   // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
 	7,   // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
 	20,  // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
 	21,  // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	76,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
-	78,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
-	79,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
-	80,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	79,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
+	81,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
+	82,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	83,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
 	26,  // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
 	28,  // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
 	30,  // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
 	32,  // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
 	31,  // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
 	17,  // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
-	71,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
-	87,  // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
-	88,  // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
-	89,  // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
-	90,  // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
-	91,  // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
-	92,  // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
-	93,  // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
-	94,  // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
-	95,  // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
-	82,  // 61: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
-	85,  // 62: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
-	13,  // 63: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,   // 64: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10,  // 65: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,   // 66: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12,  // 67: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11,  // 68: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	86,  // 69: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14,  // 70: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13,  // 71: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	19,  // 72: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18,  // 73: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	23,  // 74: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,   // 75: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,   // 76: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	33,  // 77: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	25,  // 78: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	0,   // 79: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	27,  // 80: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	25,  // 81: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	23,  // 82: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	29,  // 83: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	34,  // 84: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	36,  // 85: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	40,  // 86: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	96,  // 87: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
-	39,  // 88: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	36,  // 89: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	81,  // 90: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	44,  // 91: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	96,  // 92: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
-	58,  // 93: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	61,  // 94: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	63,  // 95: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,   // 96: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	65,  // 97: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,   // 98: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	77,  // 99: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	83,  // 100: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
-	84,  // 101: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
-	102, // [102:102] is the sub-list for method output_type
-	102, // [102:102] is the sub-list for method input_type
-	102, // [102:102] is the sub-list for extension type_name
-	102, // [102:102] is the sub-list for extension extendee
-	0,   // [0:102] is the sub-list for field type_name
+	74,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
+	91,  // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
+	92,  // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
+	93,  // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
+	94,  // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
+	95,  // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
+	96,  // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
+	97,  // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
+	98,  // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
+	99,  // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
+	85,  // 61: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
+	88,  // 62: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
+	39,  // 63: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
+	40,  // 64: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
+	41,  // 65: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
+	13,  // 66: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,   // 67: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10,  // 68: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,   // 69: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12,  // 70: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11,  // 71: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	89,  // 72: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14,  // 73: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13,  // 74: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	19,  // 75: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18,  // 76: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	23,  // 77: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,   // 78: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,   // 79: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	33,  // 80: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	25,  // 81: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	0,   // 82: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	27,  // 83: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	25,  // 84: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	23,  // 85: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	29,  // 86: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	34,  // 87: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	36,  // 88: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	43,  // 89: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	100, // 90: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
+	42,  // 91: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	90,  // 92: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	13,  // 93: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
+	9,   // 94: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
+	36,  // 95: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	84,  // 96: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	47,  // 97: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	100, // 98: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
+	61,  // 99: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	64,  // 100: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	66,  // 101: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,   // 102: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	68,  // 103: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,   // 104: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	80,  // 105: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	86,  // 106: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	87,  // 107: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	108, // [108:108] is the sub-list for method output_type
+	108, // [108:108] is the sub-list for method input_type
+	108, // [108:108] is the sub-list for extension type_name
+	108, // [108:108] is the sub-list for extension extendee
+	0,   // [0:108] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -8638,6 +8930,9 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_RollbackCapture)(nil),
 		(*Payload_ObserveRows)(nil),
 		(*Payload_RecordRemoval)(nil),
+		(*Payload_RecordSettingsFile)(nil),
+		(*Payload_FollowSettingsFiles)(nil),
+		(*Payload_RemoveEnvironment)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -8645,7 +8940,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   84,
+			NumMessages:   88,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -67,12 +67,14 @@ func (x *ListEnvironmentsRequest) GetConsistency() Consistency {
 }
 
 type ListEnvironmentsResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environments  []*Environment         `protobuf:"bytes,1,rep,name=environments,proto3" json:"environments,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	Freeze        *Pause                 `protobuf:"bytes,3,opt,name=freeze,proto3" json:"freeze,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Environments []*Environment         `protobuf:"bytes,1,rep,name=environments,proto3" json:"environments,omitempty"`
+	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	Freeze       *Pause                 `protobuf:"bytes,3,opt,name=freeze,proto3" json:"freeze,omitempty"`
+	// The environments that nodes still serve, although the settings or a restored backup lack them.
+	RetiredEnvironments []*Environment `protobuf:"bytes,4,rep,name=retired_environments,json=retiredEnvironments,proto3" json:"retired_environments,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *ListEnvironmentsResponse) Reset() {
@@ -122,6 +124,13 @@ func (x *ListEnvironmentsResponse) GetAppliedIndex() uint64 {
 func (x *ListEnvironmentsResponse) GetFreeze() *Pause {
 	if x != nil {
 		return x.Freeze
+	}
+	return nil
+}
+
+func (x *ListEnvironmentsResponse) GetRetiredEnvironments() []*Environment {
+	if x != nil {
+		return x.RetiredEnvironments
 	}
 	return nil
 }
@@ -1528,11 +1537,12 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\n" +
 	")honua/gitops/v1/environment_service.proto\x12\x0fhonua.gitops.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1bhonua/gitops/v1/types.proto\"Y\n" +
 	"\x17ListEnvironmentsRequest\x12>\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xb1\x01\n" +
+	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\x82\x02\n" +
 	"\x18ListEnvironmentsResponse\x12@\n" +
 	"\fenvironments\x18\x01 \x03(\v2\x1c.honua.gitops.v1.EnvironmentR\fenvironments\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12.\n" +
-	"\x06freeze\x18\x03 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\"\xf6\x01\n" +
+	"\x06freeze\x18\x03 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\x12O\n" +
+	"\x14retired_environments\x18\x04 \x03(\v2\x1c.honua.gitops.v1.EnvironmentR\x13retiredEnvironments\"\xf6\x01\n" +
 	"\x15GetEnvironmentRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12>\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x123\n" +
@@ -1706,48 +1716,49 @@ var file_honua_gitops_v1_environment_service_proto_depIdxs = []int32{
 	22, // 0: honua.gitops.v1.ListEnvironmentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
 	23, // 1: honua.gitops.v1.ListEnvironmentsResponse.environments:type_name -> honua.gitops.v1.Environment
 	24, // 2: honua.gitops.v1.ListEnvironmentsResponse.freeze:type_name -> honua.gitops.v1.Pause
-	22, // 3: honua.gitops.v1.GetEnvironmentRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	23, // 4: honua.gitops.v1.GetEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	24, // 5: honua.gitops.v1.GetEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
-	4,  // 6: honua.gitops.v1.GetEnvironmentResponse.configuration:type_name -> honua.gitops.v1.Configuration
-	25, // 7: honua.gitops.v1.GetEnvironmentResponse.brought_by:type_name -> honua.gitops.v1.Deployment
-	5,  // 8: honua.gitops.v1.Configuration.settings:type_name -> honua.gitops.v1.ConfigurationSetting
-	6,  // 9: honua.gitops.v1.Configuration.data_sources:type_name -> honua.gitops.v1.ConfigurationDataSource
-	23, // 10: honua.gitops.v1.CheckDriftResponse.environment:type_name -> honua.gitops.v1.Environment
-	9,  // 11: honua.gitops.v1.CheckDriftResponse.nodes:type_name -> honua.gitops.v1.NodeDrift
-	26, // 12: honua.gitops.v1.CheckDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	27, // 13: honua.gitops.v1.NodeDrift.findings:type_name -> honua.gitops.v1.DriftFinding
-	22, // 14: honua.gitops.v1.ListActivationsRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	28, // 15: honua.gitops.v1.ListActivationsResponse.activations:type_name -> honua.gitops.v1.Activation
-	29, // 16: honua.gitops.v1.PauseEnvironmentRequest.until:type_name -> google.protobuf.Timestamp
-	23, // 17: honua.gitops.v1.PauseEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	23, // 18: honua.gitops.v1.ResumeEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	25, // 19: honua.gitops.v1.ImportEnvironmentRequest.deployments:type_name -> honua.gitops.v1.Deployment
-	23, // 20: honua.gitops.v1.ImportEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	23, // 21: honua.gitops.v1.WatchEnvironmentsResponse.environment:type_name -> honua.gitops.v1.Environment
-	0,  // 22: honua.gitops.v1.EnvironmentService.ListEnvironments:input_type -> honua.gitops.v1.ListEnvironmentsRequest
-	2,  // 23: honua.gitops.v1.EnvironmentService.GetEnvironment:input_type -> honua.gitops.v1.GetEnvironmentRequest
-	10, // 24: honua.gitops.v1.EnvironmentService.ListActivations:input_type -> honua.gitops.v1.ListActivationsRequest
-	12, // 25: honua.gitops.v1.EnvironmentService.SyncEnvironment:input_type -> honua.gitops.v1.SyncEnvironmentRequest
-	14, // 26: honua.gitops.v1.EnvironmentService.PauseEnvironment:input_type -> honua.gitops.v1.PauseEnvironmentRequest
-	16, // 27: honua.gitops.v1.EnvironmentService.ResumeEnvironment:input_type -> honua.gitops.v1.ResumeEnvironmentRequest
-	18, // 28: honua.gitops.v1.EnvironmentService.ImportEnvironment:input_type -> honua.gitops.v1.ImportEnvironmentRequest
-	7,  // 29: honua.gitops.v1.EnvironmentService.CheckDrift:input_type -> honua.gitops.v1.CheckDriftRequest
-	20, // 30: honua.gitops.v1.EnvironmentService.WatchEnvironments:input_type -> honua.gitops.v1.WatchEnvironmentsRequest
-	1,  // 31: honua.gitops.v1.EnvironmentService.ListEnvironments:output_type -> honua.gitops.v1.ListEnvironmentsResponse
-	3,  // 32: honua.gitops.v1.EnvironmentService.GetEnvironment:output_type -> honua.gitops.v1.GetEnvironmentResponse
-	11, // 33: honua.gitops.v1.EnvironmentService.ListActivations:output_type -> honua.gitops.v1.ListActivationsResponse
-	13, // 34: honua.gitops.v1.EnvironmentService.SyncEnvironment:output_type -> honua.gitops.v1.SyncEnvironmentResponse
-	15, // 35: honua.gitops.v1.EnvironmentService.PauseEnvironment:output_type -> honua.gitops.v1.PauseEnvironmentResponse
-	17, // 36: honua.gitops.v1.EnvironmentService.ResumeEnvironment:output_type -> honua.gitops.v1.ResumeEnvironmentResponse
-	19, // 37: honua.gitops.v1.EnvironmentService.ImportEnvironment:output_type -> honua.gitops.v1.ImportEnvironmentResponse
-	8,  // 38: honua.gitops.v1.EnvironmentService.CheckDrift:output_type -> honua.gitops.v1.CheckDriftResponse
-	21, // 39: honua.gitops.v1.EnvironmentService.WatchEnvironments:output_type -> honua.gitops.v1.WatchEnvironmentsResponse
-	31, // [31:40] is the sub-list for method output_type
-	22, // [22:31] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	23, // 3: honua.gitops.v1.ListEnvironmentsResponse.retired_environments:type_name -> honua.gitops.v1.Environment
+	22, // 4: honua.gitops.v1.GetEnvironmentRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	23, // 5: honua.gitops.v1.GetEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	24, // 6: honua.gitops.v1.GetEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
+	4,  // 7: honua.gitops.v1.GetEnvironmentResponse.configuration:type_name -> honua.gitops.v1.Configuration
+	25, // 8: honua.gitops.v1.GetEnvironmentResponse.brought_by:type_name -> honua.gitops.v1.Deployment
+	5,  // 9: honua.gitops.v1.Configuration.settings:type_name -> honua.gitops.v1.ConfigurationSetting
+	6,  // 10: honua.gitops.v1.Configuration.data_sources:type_name -> honua.gitops.v1.ConfigurationDataSource
+	23, // 11: honua.gitops.v1.CheckDriftResponse.environment:type_name -> honua.gitops.v1.Environment
+	9,  // 12: honua.gitops.v1.CheckDriftResponse.nodes:type_name -> honua.gitops.v1.NodeDrift
+	26, // 13: honua.gitops.v1.CheckDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	27, // 14: honua.gitops.v1.NodeDrift.findings:type_name -> honua.gitops.v1.DriftFinding
+	22, // 15: honua.gitops.v1.ListActivationsRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	28, // 16: honua.gitops.v1.ListActivationsResponse.activations:type_name -> honua.gitops.v1.Activation
+	29, // 17: honua.gitops.v1.PauseEnvironmentRequest.until:type_name -> google.protobuf.Timestamp
+	23, // 18: honua.gitops.v1.PauseEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	23, // 19: honua.gitops.v1.ResumeEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	25, // 20: honua.gitops.v1.ImportEnvironmentRequest.deployments:type_name -> honua.gitops.v1.Deployment
+	23, // 21: honua.gitops.v1.ImportEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	23, // 22: honua.gitops.v1.WatchEnvironmentsResponse.environment:type_name -> honua.gitops.v1.Environment
+	0,  // 23: honua.gitops.v1.EnvironmentService.ListEnvironments:input_type -> honua.gitops.v1.ListEnvironmentsRequest
+	2,  // 24: honua.gitops.v1.EnvironmentService.GetEnvironment:input_type -> honua.gitops.v1.GetEnvironmentRequest
+	10, // 25: honua.gitops.v1.EnvironmentService.ListActivations:input_type -> honua.gitops.v1.ListActivationsRequest
+	12, // 26: honua.gitops.v1.EnvironmentService.SyncEnvironment:input_type -> honua.gitops.v1.SyncEnvironmentRequest
+	14, // 27: honua.gitops.v1.EnvironmentService.PauseEnvironment:input_type -> honua.gitops.v1.PauseEnvironmentRequest
+	16, // 28: honua.gitops.v1.EnvironmentService.ResumeEnvironment:input_type -> honua.gitops.v1.ResumeEnvironmentRequest
+	18, // 29: honua.gitops.v1.EnvironmentService.ImportEnvironment:input_type -> honua.gitops.v1.ImportEnvironmentRequest
+	7,  // 30: honua.gitops.v1.EnvironmentService.CheckDrift:input_type -> honua.gitops.v1.CheckDriftRequest
+	20, // 31: honua.gitops.v1.EnvironmentService.WatchEnvironments:input_type -> honua.gitops.v1.WatchEnvironmentsRequest
+	1,  // 32: honua.gitops.v1.EnvironmentService.ListEnvironments:output_type -> honua.gitops.v1.ListEnvironmentsResponse
+	3,  // 33: honua.gitops.v1.EnvironmentService.GetEnvironment:output_type -> honua.gitops.v1.GetEnvironmentResponse
+	11, // 34: honua.gitops.v1.EnvironmentService.ListActivations:output_type -> honua.gitops.v1.ListActivationsResponse
+	13, // 35: honua.gitops.v1.EnvironmentService.SyncEnvironment:output_type -> honua.gitops.v1.SyncEnvironmentResponse
+	15, // 36: honua.gitops.v1.EnvironmentService.PauseEnvironment:output_type -> honua.gitops.v1.PauseEnvironmentResponse
+	17, // 37: honua.gitops.v1.EnvironmentService.ResumeEnvironment:output_type -> honua.gitops.v1.ResumeEnvironmentResponse
+	19, // 38: honua.gitops.v1.EnvironmentService.ImportEnvironment:output_type -> honua.gitops.v1.ImportEnvironmentResponse
+	8,  // 39: honua.gitops.v1.EnvironmentService.CheckDrift:output_type -> honua.gitops.v1.CheckDriftResponse
+	21, // 40: honua.gitops.v1.EnvironmentService.WatchEnvironments:output_type -> honua.gitops.v1.WatchEnvironmentsResponse
+	32, // [32:41] is the sub-list for method output_type
+	23, // [23:32] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_environment_service_proto_init() }

@@ -1742,8 +1742,10 @@ type GetNodeStatusResponse struct {
 	// The node answers 503 on /health/ready. Before 0.6.0, only read replicas set it.
 	NotReady bool `protobuf:"varint,41,opt,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
 	// By environment, why the node cannot load the active version: short_of_disk or short_of_memory.
-	Shortages     map[string]string `protobuf:"bytes,42,rep,name=shortages,proto3" json:"shortages,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Captures      []*ServedCapture  `protobuf:"bytes,60,rep,name=captures,proto3" json:"captures,omitempty"`
+	Shortages map[string]string `protobuf:"bytes,42,rep,name=shortages,proto3" json:"shortages,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The format that the node knows to be enabled. It decides which keys settings has. Nodes before 0.7.0 leave it 0.
+	EnabledFormat uint32           `protobuf:"varint,23,opt,name=enabled_format,json=enabledFormat,proto3" json:"enabled_format,omitempty"`
+	Captures      []*ServedCapture `protobuf:"bytes,60,rep,name=captures,proto3" json:"captures,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1951,6 +1953,13 @@ func (x *GetNodeStatusResponse) GetShortages() map[string]string {
 		return x.Shortages
 	}
 	return nil
+}
+
+func (x *GetNodeStatusResponse) GetEnabledFormat() uint32 {
+	if x != nil {
+		return x.EnabledFormat
+	}
+	return 0
 }
 
 func (x *GetNodeStatusResponse) GetCaptures() []*ServedCapture {
@@ -2538,7 +2547,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
 	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\x12:\n" +
-	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\x8f\n" +
+	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xb6\n" +
 	"\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
@@ -2570,7 +2579,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\vlayer_files\x18( \x03(\v26.honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntryR\n" +
 	"layerFiles\x12\x1b\n" +
 	"\tnot_ready\x18) \x01(\bR\bnotReady\x12S\n" +
-	"\tshortages\x18* \x03(\v25.honua.gitops.v1.GetNodeStatusResponse.ShortagesEntryR\tshortages\x12:\n" +
+	"\tshortages\x18* \x03(\v25.honua.gitops.v1.GetNodeStatusResponse.ShortagesEntryR\tshortages\x12%\n" +
+	"\x0eenabled_format\x18\x17 \x01(\rR\renabledFormat\x12:\n" +
 	"\bcaptures\x18< \x03(\v2\x1e.honua.gitops.v1.ServedCaptureR\bcaptures\x1a>\n" +
 	"\x10OwnSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -775,7 +775,9 @@ type Deployment struct {
 	// Why earlier approvals do not count any more.
 	AskedAgain string `protobuf:"bytes,45,opt,name=asked_again,json=askedAgain,proto3" json:"asked_again,omitempty"`
 	// Absent unless it waits and its policy names another environment.
-	Gate          *GateStatus `protobuf:"bytes,46,opt,name=gate,proto3" json:"gate,omitempty"`
+	Gate *GateStatus `protobuf:"bytes,46,opt,name=gate,proto3" json:"gate,omitempty"`
+	// What an approver should know while it waits. Only GetDeployment sets it.
+	Notices       []*DeploymentNotice `protobuf:"bytes,50,rep,name=notices,proto3" json:"notices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1128,6 +1130,13 @@ func (x *Deployment) GetAskedAgain() string {
 func (x *Deployment) GetGate() *GateStatus {
 	if x != nil {
 		return x.Gate
+	}
+	return nil
+}
+
+func (x *Deployment) GetNotices() []*DeploymentNotice {
+	if x != nil {
+		return x.Notices
 	}
 	return nil
 }
@@ -4586,6 +4595,61 @@ func (x *Capture) GetMessage() string {
 	return ""
 }
 
+// DeploymentNotice is a fact about a waiting deployment that its plan does not show.
+type DeploymentNotice struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// already_public, still_public or rollback_available.
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// The same in words, with the remedy.
+	Message       string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeploymentNotice) Reset() {
+	*x = DeploymentNotice{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeploymentNotice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeploymentNotice) ProtoMessage() {}
+
+func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeploymentNotice.ProtoReflect.Descriptor instead.
+func (*DeploymentNotice) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *DeploymentNotice) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *DeploymentNotice) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 // The same values under another name.
 type ColumnChanges_Renamed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4597,7 +4661,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4609,7 +4673,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4651,7 +4715,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4663,7 +4727,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4727,7 +4791,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x04data\x18\t \x01(\v2\x1d.honua.gitops.v1.DataProgressR\x04data\x12\x1c\n" +
 	"\tabstained\x18\n" +
 	" \x01(\bR\tabstained\x12\x18\n" +
-	"\alagging\x18\v \x01(\bR\alagging\"\x97\x0f\n" +
+	"\alagging\x18\v \x01(\bR\alagging\"\xd4\x0f\n" +
 	"\n" +
 	"Deployment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -4784,7 +4848,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"plan_stale\x18, \x01(\bR\tplanStale\x12\x1f\n" +
 	"\vasked_again\x18- \x01(\tR\n" +
 	"askedAgain\x12/\n" +
-	"\x04gate\x18. \x01(\v2\x1b.honua.gitops.v1.GateStatusR\x04gate\"\xfc\x02\n" +
+	"\x04gate\x18. \x01(\v2\x1b.honua.gitops.v1.GateStatusR\x04gate\x12;\n" +
+	"\anotices\x182 \x03(\v2!.honua.gitops.v1.DeploymentNoticeR\anotices\"\xfc\x02\n" +
 	"\n" +
 	"GateStatus\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
@@ -5153,7 +5218,10 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\n" +
 	"overridden\x18\x1d \x01(\bR\n" +
 	"overridden\x12\x18\n" +
-	"\amessage\x18\x1e \x01(\tR\amessage*\x98\x02\n" +
+	"\amessage\x18\x1e \x01(\tR\amessage\"@\n" +
+	"\x10DeploymentNotice\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage*\x98\x02\n" +
 	"\x0fDeploymentState\x12 \n" +
 	"\x1cDEPLOYMENT_STATE_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18DEPLOYMENT_STATE_PENDING\x10\x01\x12&\n" +
@@ -5216,7 +5284,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -5258,97 +5326,99 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*RowReport)(nil),             // 37: honua.gitops.v1.RowReport
 	(*CapturedTable)(nil),         // 38: honua.gitops.v1.CapturedTable
 	(*Capture)(nil),               // 39: honua.gitops.v1.Capture
-	(*ColumnChanges_Renamed)(nil), // 40: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 41: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 42: honua.gitops.v1.ColumnChanges.ChangedEntry
-	(*timestamppb.Timestamp)(nil), // 43: google.protobuf.Timestamp
+	(*DeploymentNotice)(nil),      // 40: honua.gitops.v1.DeploymentNotice
+	(*ColumnChanges_Renamed)(nil), // 41: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 42: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 43: honua.gitops.v1.ColumnChanges.ChangedEntry
+	(*timestamppb.Timestamp)(nil), // 44: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	43, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	44, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	43, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	44, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
 	33, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	43, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	43, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	43, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	44, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	44, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	44, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	7,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	8,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	43, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	44, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	9,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	43, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	44, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
 	13, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	12, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	11, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	43, // 22: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
-	43, // 23: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	43, // 24: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	43, // 25: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	43, // 26: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	10, // 27: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
-	2,  // 28: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
-	3,  // 29: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	43, // 30: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
-	16, // 31: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
-	15, // 32: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	22, // 33: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	20, // 34: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	21, // 35: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
-	10, // 36: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	34, // 37: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
-	19, // 38: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
-	18, // 39: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
-	35, // 40: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
-	36, // 41: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
-	38, // 42: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
-	43, // 43: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
-	1,  // 44: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	8,  // 45: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	43, // 46: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	43, // 47: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	43, // 48: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	27, // 49: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	25, // 50: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	40, // 51: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	41, // 52: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	42, // 53: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 54: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	26, // 55: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	28, // 56: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	43, // 57: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
-	4,  // 58: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	24, // 59: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	24, // 60: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	24, // 61: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	30, // 62: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	4,  // 63: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	43, // 64: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	33, // 65: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	43, // 66: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
-	36, // 67: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
-	39, // 68: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
-	39, // 69: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
-	39, // 70: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
-	43, // 71: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
-	43, // 72: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
-	39, // 73: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
-	6,  // 74: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
-	43, // 75: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
-	43, // 76: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
-	43, // 77: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
-	4,  // 78: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
-	8,  // 79: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
-	80, // [80:80] is the sub-list for method output_type
-	80, // [80:80] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	40, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
+	44, // 23: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
+	44, // 24: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	44, // 25: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	44, // 26: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	44, // 27: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	10, // 28: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
+	2,  // 29: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
+	3,  // 30: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
+	44, // 31: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	16, // 32: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
+	15, // 33: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
+	22, // 34: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	20, // 35: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	21, // 36: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	10, // 37: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
+	34, // 38: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	19, // 39: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
+	18, // 40: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
+	35, // 41: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
+	36, // 42: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
+	38, // 43: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
+	44, // 44: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	1,  // 45: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	8,  // 46: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	44, // 47: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	44, // 48: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	44, // 49: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	27, // 50: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	25, // 51: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	41, // 52: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	42, // 53: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	43, // 54: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 55: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	26, // 56: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	28, // 57: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	44, // 58: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
+	4,  // 59: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	24, // 60: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	24, // 61: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	24, // 62: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	30, // 63: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	4,  // 64: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	44, // 65: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	33, // 66: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	44, // 67: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
+	36, // 68: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
+	39, // 69: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
+	39, // 70: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
+	39, // 71: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
+	44, // 72: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
+	44, // 73: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
+	39, // 74: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
+	6,  // 75: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
+	44, // 76: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
+	44, // 77: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
+	44, // 78: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
+	4,  // 79: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
+	8,  // 80: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
+	81, // [81:81] is the sub-list for method output_type
+	81, // [81:81] is the sub-list for method input_type
+	81, // [81:81] is the sub-list for extension type_name
+	81, // [81:81] is the sub-list for extension extendee
+	0,  // [0:81] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -5363,7 +5433,7 @@ func file_honua_gitops_v1_types_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   36,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -28,7 +28,8 @@ type initView struct {
 
 // NewInitCommand returns `honua init`.
 func NewInitCommand(s *cli.Session) *cobra.Command {
-	return &cobra.Command{
+	var private []string
+	command := &cobra.Command{
 		Use:   "init DIR",
 		Short: "Add a configuration to a repository, or create an example repository",
 		Long: `Create the environments development, staging and production, and a deployment policy.
@@ -36,19 +37,23 @@ func NewInitCommand(s *cli.Session) *cobra.Command {
 In a Git working tree that already has files, nothing is overwritten or committed. An empty or missing folder becomes
 a new repository with an example layer, a README and a first commit on main. GIT_AUTHOR_NAME and GIT_AUTHOR_EMAIL set
 the author.`,
-		Example: "  honua init .\n  honua init my-config\n  honua dev --repo my-config",
+		Example: "  honua init .\n  honua init my-config --private staging\n  honua dev --repo my-config",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
+			files, err := scaffold.PrivateFiles(private)
+			if err != nil {
+				return err
+			}
 			if entries, _ := os.ReadDir(args[0]); len(entries) > 0 {
-				return initExisting(s, args[0])
+				return initExisting(s, args[0], files, private)
 			}
 			commit, err := scaffold.CreateRepository(args[0], scaffold.Author{
 				Name:  cmp.Or(s.Env("GIT_AUTHOR_NAME"), "honua"),
 				Email: cmp.Or(s.Env("GIT_AUTHOR_EMAIL"), "honua@localhost"),
-			}, scaffold.Files)
+			}, func() ([]scaffold.File, error) { return files, nil })
 			if err != nil {
 				return err
 			}
@@ -56,10 +61,12 @@ the author.`,
 			return s.Print(made, func(w io.Writer) error { return initNext(w, made) })
 		},
 	}
+	command.Flags().StringSliceVar(&private, "private", nil, "an environment that only signed-in readers can see, such as staging; may be repeated")
+	return command
 }
 
 // initExisting adds a configuration to a folder that has files.
-func initExisting(s *cli.Session, dir string) error {
+func initExisting(s *cli.Session, dir string, files []scaffold.File, private []string) error {
 	root, _, err := gitsync.Locate(dir)
 	if err == nil {
 		_, err = os.Stat(filepath.Join(root, ".git")) // a bare repository has no working tree
@@ -69,7 +76,7 @@ func initExisting(s *cli.Session, dir string) error {
 	}
 	made := initView{Directory: dir, Environments: scaffold.Environments()}
 	made.Branch, _ = gitsync.CheckedOutBranch(root)
-	made.Files, err = scaffold.Extend(dir)
+	made.Files, err = scaffold.Extend(dir, files, private)
 	if err != nil {
 		return err
 	}

@@ -90,11 +90,21 @@ func initCluster(ctx context.Context, s *cli.Session, f initFlags, args []string
 	if err := clusterdir.Create(spec, connection.NewStore(s.Env), time.Now()); err != nil {
 		return err
 	}
+	warnOfPublicDrafts(s.Err, f.environments)
 	shown.DeployKey = strings.TrimSpace(string(spec.GitFiles[publicDeployKey]))
 	return s.Print(shown, func(w io.Writer) error {
 		printNextSteps(w, shown, spec.Nodes)
 		return nil
 	})
+}
+
+// warnOfPublicDrafts says that the approvals of the first environment do not protect what the others serve.
+func warnOfPublicDrafts(w io.Writer, environments []string) {
+	for _, environment := range environments[min(1, len(environments)):] {
+		name, _, _ := strings.Cut(environment, "=")
+		fmt.Fprintf(w, "warning: %[1]s is public, and may serve a commit without approval. To keep drafts private, set Ogc.Access "+
+			`in environments/%[1]s/appsettings.json: {"Ogc": {"Access": "private"}}`+"\n", name)
+	}
 }
 
 // settings returns the settings that all nodes share.

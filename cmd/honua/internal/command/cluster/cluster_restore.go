@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -41,6 +42,12 @@ type restoredView struct {
 	Captures []string `json:"captures,omitempty"`
 	// PublicLayers are those of environments that served nothing before, as environment/layer.
 	PublicLayers []string `json:"publicLayers,omitempty"`
+	// DifferingSettings are the keys in which the backup's settings differ from the cluster's. RestoredSettings are those that
+	// now have the backup's value.
+	DifferingSettings []string `json:"differingSettings,omitempty"`
+	RestoredSettings  []string `json:"restoredSettings,omitempty"`
+	// ApprovedDeployments are waiting again, and need no further approval.
+	ApprovedDeployments []view.Deployment `json:"approvedDeployments,omitempty"`
 }
 
 func newSnapshotRestoreCommand(s *cli.Session) *cobra.Command {
@@ -51,7 +58,8 @@ func newSnapshotRestoreCommand(s *cli.Session) *cobra.Command {
 		Short: "Restore a snapshot, and serve its layers",
 		Long: `Restore a snapshot into a running cluster. The cluster must be new, or the one that took the snapshot; --force allows
 any other. Everything since the snapshot is lost, including deployments, approvals and audit records. Each environment
-then serves what it served when the snapshot was taken. Cluster membership does not change.
+then serves what it served when the snapshot was taken. Cluster membership does not change. A cluster that has served
+keeps its shared settings; a new one takes those of the snapshot, except for the repository URL.
 
 Afterwards, the newest commit in Git is deployed as usual. To prevent that, first run honua environment pause --all.`,
 		Example: `  honua cluster snapshot restore backup.snap --reason "the disks were lost"`,
@@ -114,16 +122,40 @@ func restoreSnapshot(ctx context.Context, s *cli.Session, path string, tries int
 	shown.WeakenedPolicies = answer.GetWeakenedPolicies()
 	shown.PublicLayers = answer.GetPublicLayers()
 	shown.Captures = answer.GetCaptures()
+	shown.DifferingSettings = answer.GetDifferingSettings()
+	shown.RestoredSettings = answer.GetRestoredSettings()
+	for _, d := range answer.GetApprovedDeployments() {
+		shown.ApprovedDeployments = append(shown.ApprovedDeployments, view.NewDeployment(d))
+	}
 	return s.Print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s is restored at index %d: epoch %d, %s activated again\n", path, shown.AppliedIndex, shown.Epoch, cli.Count(int(shown.Environments), "environment"))
 		if len(shown.PublicLayers) > 0 {
 			fmt.Fprintf(w, "These layers are public, even if they were made private after the backup: %s\n", terminal.Sanitize(strings.Join(shown.PublicLayers, ", ")))
 		}
-		for _, line := range slices.Concat(shown.WeakenedPolicies, shown.MissingData, shown.Captures) {
+		for _, line := range slices.Concat(shown.settingsLines(), shown.WeakenedPolicies, shown.MissingData, shown.Captures, shown.deploymentLines()) {
 			fmt.Fprintln(w, terminal.Sanitize(line))
 		}
 		return err
 	})
+}
+
+func (v restoredView) settingsLines() (lines []string) {
+	if len(v.RestoredSettings) > 0 {
+		lines = append(lines, "These settings now have the backup's values: "+strings.Join(v.RestoredSettings, ", "))
+	}
+	restored := func(key string) bool { return slices.Contains(v.RestoredSettings, key) }
+	if kept := slices.DeleteFunc(slices.Clone(v.DifferingSettings), restored); len(kept) > 0 {
+		lines = append(lines, "These settings differ in the backup, and keep this cluster's values: "+strings.Join(kept, ", "))
+	}
+	return lines
+}
+
+func (v restoredView) deploymentLines() (lines []string) {
+	for _, d := range v.ApprovedDeployments {
+		lines = append(lines, fmt.Sprintf("%[1]s is approved again, and starts if commit %[2]s is still on the branch; to stop it: "+
+			"honua deployment cancel %[1]s --reason WHY", d.ID, view.Short(d.Commit)))
+	}
+	return lines
 }
 
 // droppedUpload reports whether a restore was refused because the leader has lost parts of its file.

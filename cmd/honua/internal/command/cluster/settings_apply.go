@@ -31,20 +31,22 @@ type settingsApplied struct {
 	AppliedIndex uint64 `json:"appliedIndex"`
 }
 
+type applyFlags struct{ dryRun, exitCode, yes bool }
+
 func newSettingsApplyCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
-	var dryRun bool
+	var flags applyFlags
 	command := &cobra.Command{
 		Use:   "apply FILE",
 		Short: "Apply the shared settings of an appsettings.json to all nodes at once",
 		Long: `Apply the shared settings of an appsettings.json to all nodes at once: Notifications, and everything under GitOps
 except paths and credentials. As on a node, this shell's environment variables override the file. The command shows
-each key that changes. Environments that the file omits get no more deployments, but keep their history.
+each key that changes. In a terminal, it asks before it weakens a control or retires an environment. A retired
+environment gets no more deployments, and is served until you run honua environment remove.
 
-Update the settings files on all nodes too. Otherwise the change is lost as soon as a majority of the nodes restarts
-with other changed settings.`,
-		Example: "  honua settings apply /etc/honua/appsettings.Production.json --dry-run --exit-code\n" +
-			"  honua settings apply /etc/honua/appsettings.Production.json --reason 'poll every minute'",
+The change lasts: the nodes' own files need no update.`,
+		Example: "  honua settings apply prod/settings.json --dry-run --exit-code\n" +
+			"  honua settings apply prod/settings.json --reason 'poll every minute'",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.CheckFormat(); err != nil {
@@ -56,12 +58,13 @@ with other changed settings.`,
 			}
 			return applySettings(cmd.Context(), s, &pb.ApplySettingsRequest{
 				RequestId: write.ID(), Settings: wanted, Reason: write.Reason, Actor: write.Approver,
-			}, dryRun, write.ExitCode)
+			}, flags)
 		},
 	}
-	command.Flags().BoolVar(&dryRun, "dry-run", false, "show what would change, and change nothing")
+	command.Flags().BoolVar(&flags.dryRun, "dry-run", false, "show what would change, and change nothing")
 	command.Flags().StringVar(&write.Reason, "reason", "", "why, for the record")
-	command.Flags().BoolVar(&write.ExitCode, "exit-code", false, "exit with 2 if something changes")
+	command.Flags().BoolVar(&flags.exitCode, "exit-code", false, "exit with 2 if something changes")
+	command.Flags().BoolVar(&flags.yes, "yes", false, "do not ask")
 	write.Register(command.Flags())
 	return command
 }
@@ -118,7 +121,7 @@ func settingsMessage(v *pb.SettingsValue) *pb.Settings {
 	return m
 }
 
-func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySettingsRequest, dryRun, exitCode bool) error {
+func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySettingsRequest, flags applyFlags) error {
 	inForce, err := settingsInForce(ctx, s, pb.Consistency_CONSISTENCY_LINEARIZABLE)
 	if err != nil {
 		return err
@@ -132,7 +135,12 @@ func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySetting
 	if err != nil {
 		return err
 	}
-	if !dryRun && len(shown.Changes) > 0 {
+	if !flags.dryRun && len(shown.Changes) > 0 {
+		if s.Interactive && !flags.yes {
+			if err := confirmSettings(s, shown.Changes, losses(inForce.GitOps, wanted.GitOps, time.Now())); err != nil {
+				return err
+			}
+		}
 		err := s.Call(ctx, func(ctx context.Context, c *client.Client) error {
 			answer, err := c.Settings().ApplySettings(ctx, request)
 			shown.Applied, shown.AppliedIndex = err == nil, answer.GetAppliedIndex()
@@ -145,7 +153,7 @@ func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySetting
 	if err := s.Print(shown, func(w io.Writer) error { return settingsText(w, shown) }); err != nil {
 		return err
 	}
-	if exitCode && len(shown.Changes) > 0 {
+	if flags.exitCode && len(shown.Changes) > 0 {
 		return cli.ErrPending
 	}
 	return nil
@@ -156,11 +164,7 @@ func settingsText(w io.Writer, shown settingsApplied) error {
 		_, err := fmt.Fprintln(w, "nothing changes: these settings are in effect")
 		return err
 	}
-	t := cli.NewTable(w, "KEY", "IN EFFECT", "IN THE FILE")
-	for _, change := range shown.Changes {
-		t.Row(terminal.Sanitize(change.Key), terminal.Sanitize(change.Before), terminal.Sanitize(change.After))
-	}
-	if err := t.Flush(); err != nil {
+	if err := changeTable(w, shown.Changes); err != nil {
 		return err
 	}
 	verdict := "nothing was changed: --dry-run"
@@ -169,6 +173,14 @@ func settingsText(w io.Writer, shown settingsApplied) error {
 	}
 	_, err := fmt.Fprintln(w, verdict)
 	return err
+}
+
+func changeTable(w io.Writer, changes []view.SettingChange) error {
+	t := cli.NewTable(w, "KEY", "IN EFFECT", "IN THE FILE")
+	for _, change := range changes {
+		t.Row(terminal.Sanitize(change.Key), terminal.Sanitize(change.Before), terminal.Sanitize(change.After))
+	}
+	return t.Flush()
 }
 
 func fromMilliseconds(ms int64) *durationpb.Duration {

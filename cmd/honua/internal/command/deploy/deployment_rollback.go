@@ -135,7 +135,34 @@ func checkActiveOnOldNode(ctx context.Context, c *client.Client, request *pb.Rol
 	if err != nil || answer.GetEnvironment().GetPolicy() != nil {
 		return err
 	}
-	return checkActive(request, answer.GetEnvironment().GetActiveDeploymentId())
+	mismatch := checkActive(request, answer.GetEnvironment().GetActiveDeploymentId())
+	if mismatch == nil {
+		return nil
+	}
+	if executed, err := wasExecuted(ctx, c, request); executed || err != nil {
+		return err // a retry gets its first result (I3)
+	}
+	return mismatch
+}
+
+// wasExecuted reports whether the audit log has a record of the request.
+func wasExecuted(ctx context.Context, c *client.Client, request *pb.RollbackDeploymentRequest) (bool, error) {
+	query := &pb.ListAuditRecordsRequest{Environment: request.GetEnvironment()}
+	for {
+		page, err := c.Audit().ListAuditRecords(ctx, query)
+		if err != nil {
+			return false, err
+		}
+		for _, r := range page.GetRecords() {
+			if r.GetAction() == "environment.rollback" && r.GetRequestId() == request.GetRequestId() {
+				return true, nil
+			}
+		}
+		query.PageToken = page.GetNextPageToken()
+		if query.GetPageToken() == "" {
+			return false, nil
+		}
+	}
 }
 
 // startRollback shows the plan and sends the request. At a terminal, the request names the deployment that was shown.

@@ -166,6 +166,9 @@ func rewritten(w io.Writer, d view.Deployment) {
 func beforeApproval(w io.Writer, d view.Deployment) {
 	cli.PrintField(w, "Plan", d.PlanID)
 	cli.PrintField(w, "Asked again", terminal.Sanitize(d.AskedAgain))
+	for _, notice := range d.Notices {
+		cli.PrintField(w, "Notice", terminal.Sanitize(notice))
+	}
 	if g := d.Gate; g != nil {
 		if g.WaitingFor != d.WaitingFor {
 			cli.PrintField(w, "Gate", terminal.Sanitize(g.WaitingFor))

@@ -18,6 +18,7 @@ func NewEnvironmentCommand(s *cli.Session) *cobra.Command {
 		withEnvironmentArgument(s, newEnvironmentPauseCommand(s)),
 		withEnvironmentArgument(s, newEnvironmentResumeCommand(s)),
 		newEnvironmentImportCommand(s),
+		newEnvironmentRemoveCommand(s),
 	)
 	group.Aliases = []string{"environments", "env"}
 	return group

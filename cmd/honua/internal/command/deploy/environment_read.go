@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -30,7 +31,11 @@ func newEnvironmentListCommand(s *cli.Session) *cobra.Command {
 			}
 			return s.Print(list, func(w io.Writer) error {
 				freezeLine(w, list.Freeze)
-				return environmentTable(s, w, list.Environments)
+				err := environmentTable(s, w, list.Environments)
+				for _, e := range list.RetiredEnvironments {
+					fmt.Fprintf(s.Err, "%s %s\n", e.Name, health.EnvironmentRetired.With(e.Name))
+				}
+				return err
 			})
 		},
 	}

@@ -70,6 +70,8 @@ type overview struct {
 	Attention []string `json:"attention"`
 	// AttentionEntries has the same problems as fields, and informational entries too.
 	AttentionEntries []view.AttentionEntry `json:"attentionEntries"`
+	// RetiredEnvironments are still served, although the settings or a restored backup lack them.
+	RetiredEnvironments []view.Environment `json:"retiredEnvironments"`
 }
 
 // getOverview reads everything that status shows. Without a leader it shows what one node knows, because that is when
@@ -97,6 +99,7 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 	}
 	o.Cluster = view.NewClusterStatus(status)
 	o.Environments, o.Freeze = list.Environments, list.Freeze
+	o.RetiredEnvironments = list.RetiredEnvironments
 	for _, e := range o.Environments {
 		for _, t := range e.HeldTables {
 			if t.Waiting != nil && t.Waiting.State == "AwaitingApproval" {
