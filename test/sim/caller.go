@@ -48,6 +48,9 @@ func (c *caller) act() {
 	if w.aboutPolicies() {
 		restores = 0.04
 	}
+	if w.planted(TrustBackup) {
+		restores = 0.3
+	}
 	if w.harm(restores, "backups and restores") && c.restore() {
 		return
 	}

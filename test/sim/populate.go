@@ -197,9 +197,13 @@ func (w *world) changeEnvironments(s *pb.SettingsValue) {
 	last := environmentNames[len(environmentNames)-1]
 	branch := pick(w, slices.Sorted(maps.Keys(w.git.branches)))
 	list := s.GetEnvironments()
+	retires := 0.25
+	if w.aboutPolicies() { // their gates need staging
+		retires = 0.1
+	}
 	switch {
 	case w.alwaysGated:
-	case len(list) == len(environmentNames) && w.chance(0.25):
+	case len(list) == len(environmentNames) && w.chance(retires):
 		s.Environments = list[:len(list)-1]
 	case len(list) == len(environmentNames) && w.chance(0.3):
 		list[len(list)-1].Branch = branch

@@ -61,7 +61,7 @@ func (c *caller) restore() bool {
 	if w.aboutPolicies() { // earlier backups rarely have a rollback behind them
 		b = w.backups[len(w.backups)-1]
 	}
-	if w.harm(0.3, "restores without Git") {
+	if w.harm(0.3, "restores without Git") || w.planted(TrustBackup) {
 		w.failGit()
 	}
 	id := w.id("backup")
