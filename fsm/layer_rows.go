@@ -41,6 +41,10 @@ type LayerRows struct {
 	// Key is the primary key that was detected for a layer without idColumn. Nodes keep to it while the layer reads KeyTable,
 	// whatever happens to the baseline. From format 7 on.
 	Key, KeyTable string
+	// DataVersion identifies the files of a layer that has a freshness check, and DataChangedAt is when they last changed, in
+	// Unix milliseconds. From format 7 on.
+	DataVersion   string
+	DataChangedAt int64
 }
 
 var layerRowsCodec = codec[LayerRows]{
@@ -53,6 +57,8 @@ var layerRowsCodec = codec[LayerRows]{
 	textField(40, func(r *LayerRows) *string { return &r.Key }),
 	textField(41, func(r *LayerRows) *string { return &r.KeyTable }),
 	flagField(42, func(r *LayerRows) *bool { return &r.HadRowSecurity }),
+	textField(43, func(r *LayerRows) *string { return &r.DataVersion }),
+	numberField(44, func(r *LayerRows) *int64 { return &r.DataChangedAt }),
 }
 
 // RowFinding is something that is wrong with the live rows of a layer.
@@ -104,6 +110,10 @@ func (c *change) observeRows(command *pb.ObserveRows) (Result, error) {
 		}
 		if c.meta.Format >= format.RowSecurityBaselines {
 			next.HadRowSecurity = value.GetHadRowSecurity()
+		}
+		if c.meta.Format >= format.DataTimes {
+			next.DataVersion = value.GetDataVersion()
+			next.DataChangedAt = value.GetDataChangedAtMs()
 		}
 		for _, f := range value.GetFindings() {
 			next.Findings = append(next.Findings, RowFinding{Code: f.GetCode(), Subject: f.GetSubject(), Message: f.GetMessage()})

@@ -200,7 +200,7 @@ var goldenHashes = map[string]string{
 	"v4.snap": "3f530dc89f617485cc72521115d0a87fefe0329c583db3ff04700d64f4acbf2d",
 	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
 	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
-	"v7.snap": "3bfcf88120121e323ca7447b4440aae03532c307c6924f0b5b8c43de4a9726e8",
+	"v7.snap": "fbd07abe70ecd917cb884e38164378eb70923346dcb42ed30939bae6174649cc",
 }
 
 func TestSnapshotInfo(t *testing.T) {

@@ -95,7 +95,9 @@ func (c *deploymentCollector) gauges(out chan<- prometheus.Metric, state *fsm.St
 }
 
 func (c *deploymentCollector) rows(out chan<- prometheus.Metric, state *fsm.State, e *fsm.Environment) {
-	counts := map[string]int{fsm.FindingLayerEmpty: 0, fsm.FindingColumnAppeared: 0, fsm.FindingCheckFailed: 0}
+	counts := map[string]int{
+		fsm.FindingLayerEmpty: 0, fsm.FindingColumnAppeared: 0, fsm.FindingCheckFailed: 0, fsm.FindingRowSecurityRemoved: 0, fsm.FindingStale: 0,
+	}
 	for rows := range state.WatchedLayers(e.Name) {
 		for _, f := range rows.Findings {
 			counts[f.Code]++

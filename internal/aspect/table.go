@@ -42,6 +42,7 @@ var tables = map[string][]field{
 			{name: "Every", aspect: Checks},
 			{name: "Unique", aspect: Checks},
 			{name: "Count", aspect: Checks},
+			{name: "Fresh", aspect: Checks},
 			{name: "Message", aspect: Checks},
 			{name: "Severity", aspect: Checks},
 			{name: "Pos", aspect: None},

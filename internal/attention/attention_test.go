@@ -213,3 +213,10 @@ func TestFragileClustersAreReported(t *testing.T) {
 	c.ShortTerms = 18
 	wantEntries(t, c, `leader_unstable|cluster|the last 18 leaders`)
 }
+
+func TestDamagedFeaturesAreNotBlamedOnTheDatabase(t *testing.T) {
+	o := outage{kind: FaultDatabase, partial: true, environments: []string{"production"}}
+	if entry := o.entry().String(); !strings.Contains(entry, "correct or delete these features") {
+		t.Error(entry)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
@@ -12,14 +13,15 @@ import (
 // CodeCheckFailed is the code of a problem about a check that fails, or that cannot be evaluated.
 const CodeCheckFailed = "check_failed"
 
-// Check is what a publisher asserts about all rows of a layer's data, hidden ones included. Exactly one of Every, Unique
-// and Count is set.
+// Check is what a publisher asserts about all rows of a layer's data, hidden ones included. Exactly one of Every, Unique,
+// Count and Fresh is set.
 type Check struct {
 	// Every is a condition in CQL2 text that must be true for each row.
 	Every string
 	// Unique are the columns whose values, taken together, no two rows may share.
 	Unique []string
 	Count  *CountRange
+	Fresh  *Freshness `json:",omitempty"`
 	// Message describes the check to whoever sees it fail. It may be empty.
 	Message  string
 	Severity Severity
@@ -29,9 +31,30 @@ type Check struct {
 // CountRange limits the number of rows. Both ends are included, and nil is open.
 type CountRange struct{ Min, Max *int }
 
+// Freshness limits the age of a layer's data. It only raises a finding, so its check has the severity Warning.
+type Freshness struct {
+	Within time.Duration
+	// Column is the one whose newest value must be that recent. If it is empty, the data must have changed that recently.
+	Column string
+}
+
+// String returns the rule in words, such as "loaded_at within 36h".
+func (f Freshness) String() string {
+	within := f.Within.String()
+	if f.Within%time.Minute == 0 {
+		within = strings.TrimSuffix(within, "0s")
+	}
+	if f.Within%time.Hour == 0 {
+		within = strings.TrimSuffix(within, "0m")
+	}
+	return strings.TrimSpace(f.Column + " within " + within)
+}
+
 // String returns the rule as it is written, such as "unique: stop_id".
 func (c Check) String() string {
 	switch {
+	case c.Fresh != nil:
+		return "fresh: " + c.Fresh.String()
 	case c.Count != nil:
 		return "count: " + c.Count.String()
 	case len(c.Unique) > 0:
@@ -73,7 +96,7 @@ func (c Check) Name() string {
 
 // key is equal for checks that differ only in their position.
 func (c Check) key() string {
-	return fmt.Sprintf("%q %q %v %q %v", c.Every, c.Unique, c.Count, c.Message, c.Severity)
+	return fmt.Sprintf("%q %q %v %v %q %v", c.Every, c.Unique, c.Count, c.Fresh, c.Message, c.Severity)
 }
 
 // missingChecks returns those of the checks that the other list lacks.

@@ -4,14 +4,19 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 )
 
 // maxChecks limits the checks of one layer, each of which reads all rows.
 const maxChecks = 100
 
-func checkKeys() []string  { return []string{"every", "unique", "count", "message", "severity"} }
+func checkKeys() []string {
+	return []string{"every", "unique", "count", "fresh", "message", "severity"}
+}
+func freshKeys() []string  { return []string{"within", "column"} }
 func countKeys() []string  { return []string{"min", "max"} }
 func severities() []string { return []string{Error.String(), Warning.String()} }
 
@@ -19,15 +24,20 @@ func severities() []string { return []string{Error.String(), Warning.String()} }
 func (p *parser) checks(v value, l *Layer) {
 	p.problems.needFrom(format.DialectChecks, v.position(), v.path(), "checks")
 	p.problems.must = true // an earlier dialect would deploy what they refuse
-	if i, found := p.sources[fold(l.DataSource)]; found && !p.supportsChecks(v, &p.model.DataSources[i]) {
-		return
+	live := false
+	if i, found := p.sources[fold(l.DataSource)]; found {
+		source := &p.model.DataSources[i]
+		if !p.supportsChecks(v, source) {
+			return
+		}
+		live = source.IsDatabase() && source.Capture == nil
 	}
 	if v.count() > maxChecks {
 		v.fail(CodeOutOfRange, "a layer is limited to %d checks; join conditions with AND", maxChecks)
 		return
 	}
 	for element := range v.elements() {
-		l.Checks = append(l.Checks, p.check(element))
+		l.Checks = append(l.Checks, p.check(element, live))
 	}
 }
 
@@ -49,10 +59,11 @@ func (p *parser) supportsChecks(v value, source *DataSource) bool {
 	return false
 }
 
-func (p *parser) check(v value) Check {
+// check reads one check. live says that its layer is served from a database.
+func (p *parser) check(v value, live bool) Check {
 	c := Check{Pos: v.position()}
 	var rules []string
-	misspelled := false
+	misspelled, hasSeverity := false, false
 	for name, member := range v.fields(checkKeys()) {
 		switch name {
 		case "every":
@@ -61,9 +72,12 @@ func (p *parser) check(v value) Check {
 			c.Unique, rules = uniqueColumns(member), append(rules, name)
 		case "count":
 			c.Count, rules = countRange(member), append(rules, name)
+		case "fresh":
+			c.Fresh, rules = p.freshness(member, live), append(rules, name)
 		case "message":
 			c.Message = member.text()
 		case "severity":
+			hasSeverity = true
 			if p.word(member, "severity", severities()) == Warning.String() {
 				c.Severity = Warning
 			}
@@ -76,7 +90,11 @@ func (p *parser) check(v value) Check {
 	case len(rules) > 1:
 		v.fail(CodeInvalid, "has %s; write one check for each", strings.Join(rules, " and "))
 	case len(rules) == 0 && v.kind() == kindObject && !misspelled:
-		v.fail(CodeMissing, "needs one of every, unique and count")
+		v.fail(CodeMissing, "needs one of every, unique, count and fresh")
+	case c.Fresh != nil && hasSeverity && c.Severity == Error:
+		v.fail(CodeInvalid, "fresh only raises a finding, and cannot fail a deployment; remove severity")
+	case c.Fresh != nil:
+		c.Severity = Warning
 	}
 	return c
 }
@@ -143,18 +161,63 @@ func countRange(v value) *CountRange {
 	return &r
 }
 
+func (p *parser) freshness(v value, live bool) *Freshness {
+	if p.problems.dialect < format.DialectFreshness {
+		v.refuseUnknown(slices.DeleteFunc(checkKeys(), func(key string) bool { return key == "fresh" }))
+		return nil
+	}
+	v.needDialect(format.DialectFreshness, "fresh")
+	var f Freshness
+	hasLimit := false
+	for name, member := range v.fields(freshKeys()) {
+		switch name {
+		case "within":
+			hasLimit = true
+			f.Within = ageLimit(member)
+		case "column":
+			f.Column = p.column(member)
+		default:
+			member.refuseUnknown(freshKeys())
+		}
+	}
+	switch {
+	case v.kind() != kindObject:
+	case !hasLimit:
+		v.fail(CodeMissing, "needs within, such as 36h")
+	case live && f.Column == "":
+		v.fail(CodeMissing, "needs column, because a live table does not tell when it has changed")
+	}
+	return &f
+}
+
+func ageLimit(v value) time.Duration {
+	limit, err := duration.Parse(v.text())
+	if v.kind() == kindString && (err != nil || limit < time.Second) {
+		v.fail(CodeInvalid, "must be a duration of at least a second, such as 90m or 36h")
+	}
+	return limit
+}
+
 // checkSchema describes one check.
 func checkSchema() Schema {
 	limit := Schema{"type": "integer", "minimum": 0}
 	count := object(countKeys(), Schema{"min": limit, "max": limit})
 	count["additionalProperties"], count["minProperties"] = false, 1
+	fresh := object(freshKeys(), Schema{"within": typed("string"), "column": typed("string")})
+	fresh["additionalProperties"] = false
+	fresh["required"] = []string{"within"}
 	s := object(checkKeys(), Schema{
+		"fresh":    fresh,
 		"every":    Schema{"type": "string", "minLength": 1},
 		"unique":   Schema{"type": []string{"array", "string"}, "items": typed("string"), "minItems": 1, "uniqueItems": true},
 		"count":    count,
 		"severity": Schema{"enum": severities()},
 	})
 	s["additionalProperties"] = false
-	s["oneOf"] = []any{Schema{"required": []string{"every"}}, Schema{"required": []string{"unique"}}, Schema{"required": []string{"count"}}}
+	var rules []any
+	for _, rule := range []string{"every", "unique", "count", "fresh"} {
+		rules = append(rules, Schema{"required": []string{rule}})
+	}
+	s["oneOf"] = rules
 	return s
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // stopsWith parses a layer with more members, which begin on line 7. The data source "csv" is a file of the repository.
@@ -42,8 +44,8 @@ func TestMistakesInChecks(t *testing.T) {
 	for members, want := range map[string]string{
 		`checks: {every: a}`:                                      "checks: must be",
 		`checks: [name IS NULL]`:                                  "checks[0]: must be",
-		`checks: [{}]`:                                            "needs one of every, unique and count",
-		`checks: [{every: null}]`:                                 "needs one of every, unique and count",
+		`checks: [{}]`:                                            "needs one of every, unique, count and fresh",
+		`checks: [{every: null}]`:                                 "needs one of every, unique, count and fresh",
 		`checks: [{evry: a}]`:                                     `did you mean "every"`,
 		`checks: [{every: a, unique: [b]}]`:                       "has every and unique",
 		`checks: [{every: " "}]`:                                  "must be a condition",
@@ -91,6 +93,37 @@ func TestExpectedChangesInEveryDialect(t *testing.T) {
 	} {
 		if plan := Diff(before.Model, stopsWith(DialectV5, "csv", members).Model); plan.Risk != want {
 			t.Errorf("%s: %v because of %v", members, plan.Risk, plan.Reasons)
+		}
+	}
+}
+
+func TestFreshnessCheck(t *testing.T) {
+	const check = "checks: [{fresh: {within: 36h, column: loaded_at}}]"
+	parsed := stopsWith(NewestDialect, "pg", check)
+	if len(parsed.Problems) > 0 || parsed.Dialect != format.DialectFreshness {
+		t.Fatalf("%+v", parsed)
+	}
+	if c := parsed.Model.Services[0].Layers[0].Checks[0]; c.String() != "fresh: loaded_at within 36h" || c.Severity != Warning {
+		t.Errorf("%v has the severity %v", c, c.Severity)
+	}
+	if stopsWith(format.DialectFreshness-1, "pg", check).Model != nil {
+		t.Error("an earlier dialect ignores the check")
+	}
+	if problems := stopsWith(NewestDialect, "csv", "checks: [{fresh: {within: 36h}}]").Problems; len(problems) > 0 {
+		t.Errorf("a file needs no column: %v", problems)
+	}
+	for members, want := range map[string]string{
+		"{fresh: {within: 36h}}":                            "needs column",
+		"{fresh: {column: a}}":                              "needs within",
+		"{fresh: {within: 0s, column: a}}":                  "at least a second",
+		"{fresh: {within: soon, column: a}}":                "must be a duration",
+		"{fresh: {within: 1h, colum: a}}":                   `did you mean "column"`,
+		"{fresh: {within: 1h, column: a}, severity: error}": "only raises a finding",
+		"{fresh: {within: 1h, column: a}, count: {min: 1}}": "has fresh and count",
+	} {
+		parsed := stopsWith(NewestDialect, "pg", "checks: ["+members+"]")
+		if parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), want) {
+			t.Errorf("%s: %v", members, parsed.Problems)
 		}
 	}
 }

@@ -101,6 +101,9 @@ func (p PublicTables) CoversCheck(source *DataSource, layer *Layer, check Check)
 		columns = slices.DeleteFunc(columns, func(column string) bool { return column == geometryAlias })
 	}
 	columns = append(columns, check.Unique...)
+	if check.Fresh != nil && check.Fresh.Column != "" {
+		columns = append(columns, check.Fresh.Column)
+	}
 	return p.anyLayer(source, layer, func(public *Layer) bool {
 		return len(exposure.ParseRows(public.Filter)) == 0 && public.showsAll(columns)
 	})

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/checks"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -158,7 +160,8 @@ func (r *Rows) HasFeatures(ctx context.Context) (bool, error) {
 	return scan(ctx, r, func() (bool, error) { return r.profiler.HasRows(ctx, r.layer.keyed(), where) })
 }
 
-// Evaluate runs a check over all rows and columns of the table, hidden ones included.
+// Evaluate runs a check over all rows and columns of the table, hidden ones included. A freshness check counts no rows, and
+// has one violation if they are stale.
 func (r *Rows) Evaluate(ctx context.Context, check catalog.Check) (RowCounts, error) {
 	whole := *r.layer.keyed()
 	whole.Filter = ""
@@ -169,6 +172,9 @@ func (r *Rows) Evaluate(ctx context.Context, check catalog.Check) (RowCounts, er
 		if !hasProperty(whole.Properties, column.Name) {
 			whole.Properties = append(whole.Properties, column)
 		}
+	}
+	if check.Fresh != nil {
+		return r.evaluateFresh(ctx, &whole, check.Fresh)
 	}
 	rule := RowRule{Unique: check.Unique}
 	for _, name := range check.Unique {
@@ -184,6 +190,22 @@ func (r *Rows) Evaluate(ctx context.Context, check catalog.Check) (RowCounts, er
 		}
 	}
 	return scan(ctx, r, func() (RowCounts, error) { return r.profiler.CountViolations(ctx, &whole, rule) })
+}
+
+func (r *Rows) evaluateFresh(ctx context.Context, whole *catalog.Layer, fresh *catalog.Freshness) (RowCounts, error) {
+	condition, err := checks.FreshCondition(fresh, whole.Properties, time.Now())
+	if err != nil {
+		return RowCounts{}, err
+	}
+	recent, err := cql.ParseCheck(condition, whole.Properties, whole.GeometryColumn)
+	if err != nil {
+		return RowCounts{}, err
+	}
+	found, err := scan(ctx, r, func() (bool, error) { return r.profiler.HasRows(ctx, whole, recent) })
+	if err != nil || found {
+		return RowCounts{}, err
+	}
+	return RowCounts{Violations: 1}, nil
 }
 
 // scan runs a query when it is the table's turn, and removes secrets from its error.

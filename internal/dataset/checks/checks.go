@@ -23,11 +23,17 @@ type Failure struct {
 	Summary string
 	// Problem adds the position of the check, and the first failing rows.
 	Problem catalog.Problem
+	// Advisory means that the failure raises no risk.
+	Advisory bool
 }
 
 // Run evaluates the checks of a layer. path names the data in messages, unless the index has several files.
 func Run(ctx context.Context, x *index.Index, layer *catalog.Layer, path string) (failures []Failure) {
 	for i, check := range layer.Checks {
+		if check.Fresh != nil {
+			failures = append(failures, freshMistake(x, layer, i)...)
+			continue
+		}
 		if check.Count != nil {
 			if !check.Count.Contains(x.Len()) {
 				failures = append(failures, countFailure(layer, i, x.Len(), path))
@@ -51,6 +57,9 @@ func Run(ctx context.Context, x *index.Index, layer *catalog.Layer, path string)
 
 // JudgeTable returns the failure of a check that a database has evaluated, or false if the check holds.
 func JudgeTable(layer *catalog.Layer, check, rows, violations int) (Failure, bool) {
+	if layer.Checks[check].Fresh != nil {
+		return Stale(layer, check), violations > 0
+	}
 	if count := layer.Checks[check].Count; count != nil {
 		return countFailure(layer, check, rows, layer.Table), !count.Contains(rows)
 	}

@@ -167,6 +167,9 @@ func dependsOn(layer *catalog.Layer, property string) bool {
 	names := append(cql.PropertyNames(layer.Filter), layer.IDColumn)
 	for _, check := range layer.Checks {
 		names = slices.Concat(names, check.Unique, cql.PropertyNames(check.Every))
+		if check.Fresh != nil {
+			names = append(names, check.Fresh.Column)
+		}
 	}
 	return slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, property) })
 }

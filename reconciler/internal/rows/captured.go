@@ -38,7 +38,8 @@ func hasNewCheck(active *catalog.Model, layer *catalog.Layer) bool {
 		before, _ = active.Layer(layer.ID)
 	}
 	for _, check := range layer.Checks {
-		if !before.HasCheck(check) || capture.Name(&before) != capture.Name(layer) {
+		isNew := !before.HasCheck(check) || capture.Name(&before) != capture.Name(layer)
+		if isNew && check.Fresh == nil {
 			return true
 		}
 	}

@@ -32,7 +32,7 @@ type observation struct {
 	failedChecks []fsm.RowFinding
 }
 
-// read looks at a layer. A check that cannot be evaluated fails, unless the cause is the whole table or its server.
+// read looks at a database layer. A check that cannot be evaluated fails, unless the cause is the whole table or its server.
 func read(parent context.Context, layer *registry.Layer, digest string, why purpose) (*observation, error) {
 	ctx, cancel := context.WithTimeout(parent, readTimeout)
 	defer cancel()
@@ -61,13 +61,18 @@ func read(parent context.Context, layer *registry.Layer, digest string, why purp
 		case err != nil && (parent.Err() != nil || isTransient(err)):
 			return nil, err
 		case err != nil:
-			failure = checks.NotEvaluated(definition, i, err)
-		case !failed:
-			continue
+			seen.addFailure(fsm.FindingCheckFailed, check, checks.NotEvaluated(definition, i, err))
+		case failed && check.Fresh != nil:
+			seen.addFailure(fsm.FindingStale, check, failure)
+		case failed:
+			seen.addFailure(fsm.FindingCheckFailed, check, failure)
 		}
-		seen.failedChecks = append(seen.failedChecks, fsm.RowFinding{Code: fsm.FindingCheckFailed, Subject: subjectOf(check), Message: failure.Problem.Message})
 	}
 	return seen, nil
+}
+
+func (o *observation) addFailure(code string, check catalog.Check, failure checks.Failure) {
+	o.failedChecks = append(o.failedChecks, fsm.RowFinding{Code: code, Subject: subjectOf(check), Message: failure.Problem.Message})
 }
 
 // subjectOf identifies a check in its finding.
@@ -85,7 +90,9 @@ func (o *observation) baseline(record fsm.LayerRows) fsm.LayerRows {
 	record.HadFeatures = o.hasFeatures
 	record.HadRowSecurity = o.rowSecurity
 	record.Columns = o.columns
-	record.Findings = slices.DeleteFunc(slices.Clone(record.Findings), func(f fsm.RowFinding) bool { return f.Code != fsm.FindingCheckFailed })
+	record.Findings = slices.DeleteFunc(slices.Clone(record.Findings), func(f fsm.RowFinding) bool {
+		return f.Code != fsm.FindingCheckFailed && f.Code != fsm.FindingStale
+	})
 	return record
 }
 

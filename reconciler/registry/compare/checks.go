@@ -61,7 +61,7 @@ func runChecks(ctx context.Context, p catalog.DataPair, v *view, err error) []ch
 func addFailures(data *catalog.LayerData, failures []checks.Failure) {
 	for _, failure := range failures {
 		data.Problems = append(data.Problems, failure.Problem)
-		if failure.Problem.Severity == catalog.Warning {
+		if failure.Problem.Severity == catalog.Warning && !failure.Advisory {
 			data.FailedChecks = append(data.FailedChecks, failure.Summary)
 		}
 	}

@@ -16,9 +16,13 @@ const lockRetry = 500 * time.Millisecond
 
 // CheckTable runs the checks of a database layer over all rows and columns, and returns their failures. Only an approved
 // layer, or one on the user's own connection, may be checked. It waits for a locked table until the context is done.
+// It skips freshness checks, which hold no deployment.
 func CheckTable(ctx context.Context, layer *registry.Layer) (problems []catalog.Problem) {
 	definition := layer.Definition()
 	for i, check := range definition.Checks {
+		if check.Fresh != nil {
+			continue
+		}
 		counts, err := evaluate(ctx, layer, check)
 		for errors.Is(err, registry.ErrLocked) && clock.Sleep(ctx, lockRetry) {
 			counts, err = evaluate(ctx, layer, check)
@@ -27,6 +31,23 @@ func CheckTable(ctx context.Context, layer *registry.Layer) (problems []catalog.
 			problems = append(problems, checks.NotEvaluated(definition, i, err).Problem)
 		} else if failure, failed := checks.JudgeTable(definition, i, counts.Rows, counts.Violations); failed {
 			problems = append(problems, failure.Problem)
+		}
+	}
+	return problems
+}
+
+// checkFreshness runs the freshness checks of a database layer, whose failures are warnings.
+func checkFreshness(ctx context.Context, layer *registry.Layer) (problems []catalog.Problem) {
+	definition := layer.Definition()
+	for i, check := range definition.Checks {
+		if check.Fresh == nil {
+			continue
+		}
+		counts, err := evaluate(ctx, layer, check)
+		if err != nil {
+			problems = append(problems, checks.FreshNotEvaluated(definition, i, err).Problem)
+		} else if counts.Violations > 0 {
+			problems = append(problems, checks.Stale(definition, i).Problem)
 		}
 	}
 	return problems
@@ -46,6 +67,7 @@ func ValidateTables(ctx context.Context, c *registry.Catalog) (problems []catalo
 	for _, layer := range c.Layers() {
 		if layer.InDatabase() {
 			problems = append(problems, validateTable(ctx, c.Model(), layer)...)
+			problems = append(problems, checkFreshness(ctx, layer)...)
 		}
 	}
 	return problems

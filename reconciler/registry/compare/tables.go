@@ -234,7 +234,8 @@ func whyUnread(ctx context.Context, err error) string {
 func (t *tableChange) runChecks(ctx context.Context, budget *scanBudget, public catalog.PublicTables) {
 	for i, check := range t.After.Checks {
 		knownCount := check.Count != nil && t.Before.HasCheck(check)
-		if !knownCount && !public.CoversCheck(t.NewSource, t.After, check) {
+		mayRun := knownCount || public.CoversCheck(t.NewSource, t.After, check)
+		if !mayRun || check.Fresh != nil { // stale rows are no risk of a commit
 			continue
 		}
 		var counts registry.RowCounts

@@ -75,7 +75,11 @@ func newTeam(t *testing.T, options harness.Options) *team {
 		options.Environments = []string{production}
 		options.Policies = map[string]harness.Section{production: unattended()}
 	}
-	options.Adjust = func(_ *harness.Node, settings harness.Section) {
+	adjust := options.Adjust
+	options.Adjust = func(n *harness.Node, settings harness.Section) {
+		if adjust != nil {
+			adjust(n, settings)
+		}
 		settings["Notifications"] = harness.Section{"team": harness.Section{"Type": "webhook", "Url": "${file:" + hook + "}"}}
 	}
 	m.Cluster = harness.Start(t, options)

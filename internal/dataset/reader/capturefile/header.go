@@ -74,6 +74,9 @@ func ViewOf(layer *catalog.Layer) *View {
 	read := geo.UnlistedInFilter(layer)
 	for _, check := range layer.Checks {
 		read = slices.Concat(read, check.Unique, cql.PropertyNames(check.Every))
+		if check.Fresh != nil && check.Fresh.Column != "" {
+			read = append(read, check.Fresh.Column)
+		}
 	}
 	slices.Sort(read)
 	v.Unlisted = slices.DeleteFunc(slices.Compact(read), func(name string) bool {

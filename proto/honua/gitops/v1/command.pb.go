@@ -7773,8 +7773,11 @@ type LayerRowsValue struct {
 	KeyTable string `protobuf:"bytes,41,opt,name=key_table,json=keyTable,proto3" json:"key_table,omitempty"`
 	// From format 7 on.
 	HadRowSecurity bool `protobuf:"varint,42,opt,name=had_row_security,json=hadRowSecurity,proto3" json:"had_row_security,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The version of the files of a layer with a freshness check, and when they last changed. From format 7 on.
+	DataVersion     string `protobuf:"bytes,43,opt,name=data_version,json=dataVersion,proto3" json:"data_version,omitempty"`
+	DataChangedAtMs int64  `protobuf:"varint,44,opt,name=data_changed_at_ms,json=dataChangedAtMs,proto3" json:"data_changed_at_ms,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *LayerRowsValue) Reset() {
@@ -7861,6 +7864,20 @@ func (x *LayerRowsValue) GetHadRowSecurity() bool {
 		return x.HadRowSecurity
 	}
 	return false
+}
+
+func (x *LayerRowsValue) GetDataVersion() string {
+	if x != nil {
+		return x.DataVersion
+	}
+	return ""
+}
+
+func (x *LayerRowsValue) GetDataChangedAtMs() int64 {
+	if x != nil {
+		return x.DataChangedAtMs
+	}
+	return 0
 }
 
 // RowFindingValue is something that is wrong with the live rows of a layer.
@@ -8590,7 +8607,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\vObserveRows\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x127\n" +
-	"\x06layers\x18\x03 \x03(\v2\x1f.honua.gitops.v1.LayerRowsValueR\x06layers\"\x9a\x02\n" +
+	"\x06layers\x18\x03 \x03(\v2\x1f.honua.gitops.v1.LayerRowsValueR\x06layers\"\xea\x02\n" +
 	"\x0eLayerRowsValue\x12\x14\n" +
 	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x1e\n" +
 	"\n" +
@@ -8601,7 +8618,9 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\bfindings\x18\x05 \x03(\v2 .honua.gitops.v1.RowFindingValueR\bfindings\x12\x10\n" +
 	"\x03key\x18( \x01(\tR\x03key\x12\x1b\n" +
 	"\tkey_table\x18) \x01(\tR\bkeyTable\x12(\n" +
-	"\x10had_row_security\x18* \x01(\bR\x0ehadRowSecurity\"Y\n" +
+	"\x10had_row_security\x18* \x01(\bR\x0ehadRowSecurity\x12!\n" +
+	"\fdata_version\x18+ \x01(\tR\vdataVersion\x12+\n" +
+	"\x12data_changed_at_ms\x18, \x01(\x03R\x0fdataChangedAtMs\"Y\n" +
 	"\x0fRowFindingValue\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +

@@ -1,0 +1,42 @@
+//go:build system
+
+package captures
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+func TestStaleCaptureIsPublishedAndRaisesAFinding(t *testing.T) {
+	t.Parallel()
+	m := newTeam(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
+		settings["Registry"].(harness.Section)["DataCheckInterval"] = "00:00:01"
+	}})
+	awaitFindings := func(want ...string) {
+		t.Helper()
+		harness.Eventually(t, harness.DeployWithin, func() error {
+			e, err := m.Environment(production)
+			var got []string
+			for _, f := range e.GetRowFindings() {
+				got = append(got, f.GetLayer()+" "+f.GetCode())
+			}
+			if err == nil && !slices.Equal(got, want) {
+				err = fmt.Errorf("the findings are %v, want %q", e.GetRowFindings(), want)
+			}
+			return err
+		})
+	}
+	m.sql("CALL fill('places', 100); ALTER TABLE places ADD loaded_at timestamptz DEFAULT now() - interval '37 h'")
+	m.define("places", "gis:places", named+", checks: [{fresh: {within: 36h, column: loaded_at}}]")
+	m.define("daily", "gis:places", named+", checks: [{fresh: {within: 24h}}]")
+	m.define("live", "gis:places", named+", checks: [{fresh: {within: 1s}}]")
+	m.start()
+	awaitFindings("live stale", "places stale")
+	m.honua(0, "no value of loaded_at is that recent", "status")
+	m.sql("UPDATE places SET loaded_at = now() WHERE id = 1")
+	m.take("places", "Published")
+	awaitFindings("live stale")
+}
