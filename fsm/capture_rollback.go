@@ -16,7 +16,8 @@ func (c *change) rollbackCapture(command *pb.RollbackCaptureCommand) (Result, er
 	}
 	reason := strings.TrimSpace(command.GetReason())
 	known := c.capturedTables.get(join(env.Name, command.GetTable()))
-	switch from := command.GetFromId(); {
+	from := command.GetFromId()
+	switch {
 	case reason == "":
 		return Result{}, refuse(ClassInvalid, "no_reason", "a rollback needs a reason")
 	case known == nil || known.Use == nil:

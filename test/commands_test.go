@@ -55,6 +55,7 @@ func typists() map[string]typist {
 		"table":      {"test/system/publish_test.go", "TestDocumentedTableBecomesALayer"},
 		"tutorial":   {"test/system/docs_test.go", "TestTutorial"},
 		"postgis":    {"test/system/docs_test.go", "TestDocumentedDatabase"},
+		"capture":    {"test/system/docs_test.go", "TestDocumentedDatabase"},
 		"source":     {"test/system/docs_test.go", "TestDocumentedOperations"},
 		"server":     {"test/system/docs_test.go", "TestDocumentedOperations"},
 		"webhook":    {"test/system/docs_test.go", "TestDocumentedOperations"},

@@ -33,7 +33,8 @@ func captureAges(state *fsm.State, now time.Time) (lines []string) {
 	for env := range state.Environments() {
 		for t := range state.CapturedTables(env.Name) {
 			prefix := env.Name + ": table " + t.Name
-			switch c := state.Capture(t.Published()); {
+			c := state.Capture(t.Published())
+			switch {
 			case c != nil:
 				lines = append(lines, prefix+" is served from capture "+c.ID+", which is "+age(now.Sub(time.UnixMilli(c.Taken)))+" old")
 			case t.Use != nil:

@@ -46,7 +46,7 @@ func TestTutorial(t *testing.T) {
 
 // The same works with cities from a database.
 func TestDocumentedDatabase(t *testing.T) {
-	newHost(t, t.TempDir()).typeAll(pages.Marked(t, "postgis"))
+	newHost(t, t.TempDir()).typeAll(append(pages.Marked(t, "postgis"), pages.Marked(t, "capture")...))
 }
 
 // site is a cluster of three hosts as in docs/operations/install-linux.md, with the settings that other pages add.

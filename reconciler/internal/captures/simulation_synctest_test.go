@@ -129,7 +129,8 @@ func (m *model) checkSettings(before *fsm.Environment, after *fsm.State, payload
 	}
 	v := m.activeVersion(after)
 	own := v.capture == alwaysApproved
-	switch op := before.Operation; {
+	op := before.Operation
+	switch {
 	case payload.GetRestoreBackup() == nil && (op.Kind == fsm.Deploy || op.Automatic):
 		m.always = own
 	default:

@@ -33,6 +33,7 @@ const approvalReasons = {
  * @param {() => void} redraw
  */
 export function page([id], redraw) {
+  /** @type {import('./captures.js').Loader} */
   const read = loaded();
   const maps = new Maps(redraw);
   let environment = '';

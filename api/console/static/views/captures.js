@@ -35,6 +35,7 @@ import { count, number, riskOf, word } from '../text.js';
  * @property {number} [requiredApprovers]
  * @property {{approver: string, comment?: string}[]} [approvals]
  * @typedef {{name: string, layers?: string[], published?: Capture, waiting?: Capture, failed?: Capture, failure?: string}} CapturedTable
+ * @typedef {(key: unknown, read: () => Promise<unknown>, redraw: () => void) => {value?: any, error?: Error & {status: number}}} Loader
  * @typedef {{name: string, capturedTables?: number, heldTables?: CapturedTable[]}} Environment
  */
 
@@ -96,6 +97,7 @@ export function revisionOf(environment) {
  * @param {() => void} redraw
  */
 export function capturedTables(redraw) {
+  /** @type {Loader} */
   const read = loaded();
   return (/** @type {Environment} */ e) => {
     if (!e.capturedTables && !e.heldTables) return null;
@@ -118,11 +120,12 @@ export function capturedTables(redraw) {
  * @returns {(environment?: Environment) => Capture[]}
  */
 export function layerCaptures(layer, redraw) {
+  /** @type {Loader} */
   const read = loaded();
   return (e) => {
     if (!e?.capturedTables) return [];
     const answer = read(revisionOf(e), () => call('CaptureService', 'ListCaptures', { environment: e.name, layer }), redraw);
-    return answer.error?.status < 500 ? [] : answer.value?.captures ?? [];
+    return answer.error && answer.error.status < 500 ? [] : answer.value?.captures ?? [];
   };
 }
 
