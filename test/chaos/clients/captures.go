@@ -94,7 +94,7 @@ func (w *worker) readRows(ctx context.Context) error {
 	defer cancel()
 	answer, err := n.Get(bounded, "/environments/"+history.TableEnvironment+"/ogc/collections/"+history.TableLayer+"/items?limit=1")
 	if err != nil || answer.Code != http.StatusOK {
-		return nil //nolint:nilerr // the node is down, or has not caught up
+		return nil // the node is down, or has not caught up
 	}
 	var page struct{ NumberMatched int }
 	if err := answer.Decode(&page); err != nil {

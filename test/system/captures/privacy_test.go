@@ -4,7 +4,7 @@ package captures
 
 import (
 	"bytes"
-	"crypto/md5" //nolint:gosec // the table's values are made with it
+	"crypto/md5"
 	"fmt"
 	"io/fs"
 	"os"
@@ -89,7 +89,7 @@ func TestUnapprovedCommitLearnsNothingAboutHiddenValues(t *testing.T) {
 		t.Errorf("the change of a hidden row is described as %q", c.Summary)
 	}
 	m.honua(0, "", "cluster", "snapshot", "save", filepath.Join(dir, "backup"))
-	owner := fmt.Sprintf("%x", md5.Sum([]byte("1"))) //nolint:gosec // as above
+	owner := fmt.Sprintf("%x", md5.Sum([]byte("1")))
 	if files := filesWith(t, dir, owner); len(files) > 0 {
 		t.Errorf("a column that no layer needs is in %q", files)
 	}
