@@ -14,8 +14,8 @@ import (
 // ErrNoPreview says that a deployment cannot be looked at before it is active.
 var ErrNoPreview = errors.New("there is no preview")
 
-// Preview builds the catalog of a deployment, or of the layers of a capture, without activating it. It also returns the data sources that were left
-// out, because nobody has approved them yet. The caller releases the catalog.
+// Preview builds the catalog of a deployment, or of the layers of a capture, without activating it. It also returns the
+// data sources that were left out, because nobody has approved them yet. The caller releases the catalog.
 func (n *Node) Preview(ctx context.Context, id string) (*registry.Catalog, []registry.Withheld, error) {
 	state := n.config.Store.State()
 	if c := state.Capture(id); c != nil {
@@ -98,6 +98,7 @@ func (n *Node) previewCapture(ctx context.Context, state *fsm.State, c *fsm.Capt
 		return nil, errors.Join(fmt.Errorf("%w: capture %s is not retained, or does not serve the present layers", ErrNoPreview, c.ID), err)
 	}
 	model := table.Model(c.Environment, capture.FileOf(c))
+	model.Settings = catalog.DefaultSettings() // they have the page sizes
 	if err := n.loadData(ctx, model, n.data.Fetch, nil); errors.Is(err, errDataMissing) {
 		return nil, fmt.Errorf("%w: %w", ErrNoPreview, err)
 	}

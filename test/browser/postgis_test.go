@@ -85,6 +85,7 @@ func TestCaptureIsReviewedOnTheMap(t *testing.T) {
 	p.press("New rows of gis:wells")
 	p.await("the changes on the map", "document.querySelector('#map-changes')?.dataset.features === '3'")
 	p.shows("Old well → <b>Old</b> well")
+	p.await("an unchanged well, now and after", "document.querySelector('[data-key=features]')?.textContent.split('Same well').length === 3")
 	p.shows("The data source asks for approval of every change.")
 	p.press("Reject")
 	p.fill("Reason", "half of the load is missing")
