@@ -1,29 +1,53 @@
 package check
 
 import (
-	"github.com/honua-io/honua-gitops/fsm"
+	"regexp"
+
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 )
 
-// publishedCapture returns the capture that readers get in a state, or nil.
-func publishedCapture(s *fsm.State) *fsm.Capture {
-	if t := s.CapturedTable(history.TableEnvironment, history.TableName); t != nil {
-		return s.Capture(t.Published())
-	}
-	return nil
-}
-
-func sameCapture(a, b *fsm.Capture) bool { return a != nil && b != nil && a.ID == b.ID }
-
-// captures checks I27: no capture is published twice or without its approvals, and no reader gets a load that was held back.
-func captures(v *Verdict, e *Evidence) {
+// heldLoads checks I27: no reader gets a load that was held back.
+func heldLoads(v *Verdict, e *Evidence) {
 	for _, c := range e.Calls {
 		if c.Kind == history.ReadRows && c.Rows < history.MinApprovedRows {
 			v.fail("I27", "%s served a load of %d rows at %s, which was never approved", c.Node, c.Rows, c.Returned)
 		}
 	}
-	approvers := map[string]map[string]bool{}
+}
+
+// publishedOnce checks I27: no capture is published twice. Automatic publications are only in the leaders' log messages.
+func publishedOnce(v *Verdict, e *Evidence) {
+	published := regexp.MustCompile(`capture published\b.*\bcapture=(\S+)`)
+	logged := map[string]int{}
+	for _, n := range e.Nodes {
+		_ = n.scan(func(line []byte) { // logs reports a file that cannot be read
+			if match := published.FindSubmatch(line); match != nil {
+				logged[string(match[1])]++
+			}
+		})
+	}
+	audited := map[string]int{}
 	for r := range e.State().Audit(0) {
+		if r.Action == "capture.publish" {
+			audited[r.Object]++
+		}
+	}
+	for _, counts := range []map[string]int{logged, audited} {
+		for id, times := range counts {
+			if times > 1 {
+				v.Double++
+				v.fail("I27", "capture %s was published %d times", id, times)
+			}
+		}
+	}
+}
+
+// captureApprovals checks I27: a capture that shrinks the table, or follows a rollback, had two approvers.
+func captureApprovals(v *Verdict, e *Evidence) {
+	const needed = 2
+	state := e.State()
+	approvers := map[string]map[string]bool{}
+	for r := range state.Audit(0) {
 		if r.Action != "capture.approve" {
 			continue
 		}
@@ -32,29 +56,15 @@ func captures(v *Verdict, e *Evidence) {
 		}
 		approvers[r.Object][r.Actor] = true
 	}
-	for _, n := range e.Nodes {
-		v.Captures = max(v.Captures, len(n.Published))
-		publications(v, n.Published, approvers)
-	}
-}
-
-// publications checks the captures that one node's log published, given who approved each.
-func publications(v *Verdict, published []*fsm.Capture, approvers map[string]map[string]bool) {
-	const needed = 2
-	seen := map[string]bool{}
-	for i, c := range published {
-		if seen[c.ID] {
-			v.Double++
-			v.fail("I27", "capture %s was published twice", c.ID)
-		}
-		seen[c.ID] = true
-		if i == 0 || c.RollbackTo != "" {
+	for c := range state.Captures(history.TableEnvironment, history.TableName) {
+		base := state.Capture(c.Base)
+		if c.PublishedAt == 0 || c.RollbackTo != "" || base == nil {
 			continue
 		}
-		before := published[i-1]
-		shrank := c.Rows*10 < before.Rows*9
-		if (shrank || before.RollbackTo != "") && len(approvers[c.ID]) < needed {
-			v.fail("I27", "capture %s with %d rows replaced %s with %d, and had %d approvers", c.ID, c.Rows, before.ID, before.Rows, len(approvers[c.ID]))
+		v.Captures++
+		shrank := c.Rows*10 < base.Rows*9
+		if given := len(approvers[c.ID]); (shrank || base.RollbackTo != "") && given < needed {
+			v.fail("I27", "capture %s with %d rows replaced %s with %d, and had %d approvers", c.ID, c.Rows, base.ID, base.Rows, given)
 		}
 	}
 }

@@ -26,7 +26,7 @@ type Verdict struct {
 	Lost, Double int
 	// Deployments, Activations, Polls and Elections count what there was to check.
 	Deployments, Activations, Polls, Elections int
-	// Captures counts the published captures.
+	// Captures counts the publications whose approvals were checked.
 	Captures int
 	// FastFailovers counts the elections that began without a timeout.
 	FastFailovers int
@@ -53,7 +53,7 @@ func Run(e *Evidence) *Verdict {
 	v.count(e)
 	for _, check := range []func(*Verdict, *Evidence){
 		acknowledged, journals, digests, approvals, targets, records, goodCommits, deployedOnce, rewrites, held, logs, hashes, audits, sessions, dataFiles, ends, rates,
-		captures,
+		heldLoads, publishedOnce, captureApprovals,
 	} {
 		check(v, e)
 	}

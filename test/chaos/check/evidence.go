@@ -35,8 +35,6 @@ type Node struct {
 	// hash of the state at the index at which the round ended; empty if the node did not reach it.
 	State *fsm.State
 	Ended string
-	// Published has the captures that the entries after its snapshot published, in order.
-	Published []*fsm.Capture
 	// LogFile has the log messages of all its processes.
 	LogFile string
 }
@@ -226,9 +224,6 @@ func (n *Node) replay(dir string, committed, end uint64) error {
 		next, _, err := fsm.Apply(n.State, fsm.Entry{Index: i, Term: entry.Term, Data: entry.Data})
 		if err != nil {
 			return fmt.Errorf("entry %d cannot be applied: %w", i, err)
-		}
-		if published := publishedCapture(next); published != nil && !sameCapture(published, publishedCapture(n.State)) {
-			n.Published = append(n.Published, published)
 		}
 		n.State = next
 	}
