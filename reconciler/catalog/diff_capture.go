@@ -11,8 +11,8 @@ const (
 )
 
 // captureDifferences is the warning of a plan that turns capture on.
-const captureDifferences = ": its layers will be served from captures, like files. Text is then compared and sorted by code point, " +
-	"not by the database's collation, and coordinates are converted from WGS 84. See \"What differs\" in the guide to captured tables"
+const captureDifferences = ": its layers will be served from captures, like files. Coordinates are then converted from WGS 84, " +
+	"and JSON values lose their spaces. See \"What differs\" in the guide to captured tables"
 
 // captureChanges returns how the capture settings of a data source change.
 func (d *differ) captureChanges(before, after *DataSource) fieldList {

@@ -49,6 +49,8 @@ SELECT shapes('heights', 'geometry(PointZ, 4326)', 4326, 'POINT Z (8 47 400)'),
   shapes('networks', 'geography(MultiLineString)', 4326, 'MULTILINESTRING((8 47, 8.05 47.05), (8 47.1, 8.05 47.2))'),
   shapes('parcels', 'geometry(Polygon, 25832)', 25832, 'POLYGON((8 47, 8.08 47, 8.08 47.08, 8 47.08, 8 47), (8.01 47.01, 8.01 47.02, 8.02 47.02, 8.01 47.01))'),
   shapes('islands', 'geometry(MultiPolygon, 4326)', 4326, 'MULTIPOLYGON(((8 47, 8.05 47, 8.05 47.05, 8 47)), ((8 48, 8.05 48, 8.05 48.05, 8 48)))'),
+  shapes('arcs', 'geometry(CircularString, 4326)', 4326, 'CIRCULARSTRING(8 47, 8.02 47.02, 8.04 47)'),
+  shapes('solids', 'geometry(TINZ, 4326)', 4326, 'TIN Z (((8 47 0, 8.05 47 0, 8 47.05 9, 8 47 0)))'),
   shapes('mixed', 'geometry', 4326, 'GEOMETRYCOLLECTION(POINT(8 47), LINESTRING(8 47, 8.05 47.05))')`
 
 func differentialLayers() map[string]string {
@@ -64,6 +66,8 @@ func differentialLayers() map[string]string {
 		"networks": "table: networks, geometryType: MultiLineString, srid: 4326",
 		"parcels":  "table: parcels, geometryType: Polygon, srid: 25832",
 		"islands":  "table: islands, geometryType: MultiPolygon, srid: 4326",
+		"arcs":     "table: arcs, geometryType: LineString, srid: 4326",
+		"solids":   "table: solids, geometryType: MultiPolygon, srid: 4326",
 		"mixed":    "table: mixed, geometryType: Geometry, srid: 4326",
 	}
 }
@@ -81,13 +85,16 @@ func questions(layer string) []string {
 		all = append(all, "/items?datetime=2021-01-01T05:00:00Z/2021-01-01T09:00:00Z", "/items?flag=true", "/items?sortby=-at&limit=100")
 		filters = append(filters, "day > DATE('2021-01-20')", "exact < 0", "large = 9007199254740993", "CASEI(name) = CASEI('PLACE 5')", "mood = 'wild'")
 	}
+	if layer == "arcs" { // its extent, tiles and other CRSs come from the line segments
+		all = slices.DeleteFunc(all, func(q string) bool { return !strings.HasPrefix(q, "/items") || strings.Contains(q, "crs=") })
+	}
 	for _, filter := range filters {
 		all = append(all, "/items?limit=100&filter="+url.QueryEscape(filter))
 	}
 	return all
 }
 
-// A captured layer answers every route as the live one does, apart from what the PostGIS guide lists.
+// A captured layer answers every route as the live one does, apart from what the guide to captured tables lists.
 func TestCapturedLayerAnswersLikeTheLiveOne(t *testing.T) {
 	t.Parallel()
 	const live = "live"
