@@ -31,6 +31,9 @@ type captureRun struct {
 	samples map[string][]float64
 }
 
+// laterPages is the number of pages of each kind after the first one. They take less than a millisecond.
+const laterPages = 200
+
 // effort is the duration of a job, and the CPU time of all processes but the database's.
 type effort struct{ wall, cpu time.Duration }
 
@@ -66,7 +69,8 @@ func (r *captureRun) measure(ctx context.Context, rows int) error {
 	if err := r.create(ctx, "parcels", rows); err != nil {
 		return err
 	}
-	if _, err := r.admin.Exec(ctx, "CREATE INDEX ON parcels (zone); CREATE INDEX ON parcels (name); ANALYZE parcels"); err != nil {
+	const indexes = `CREATE INDEX ON parcels (zone); CREATE INDEX ON parcels (name COLLATE "C"); ANALYZE parcels`
+	if _, err := r.admin.Exec(ctx, indexes); err != nil {
 		return err
 	}
 	syscall.Sync() // or writing the table to disk would stall the nodes' logs later
@@ -98,10 +102,14 @@ func (r *captureRun) measure(ctx context.Context, rows int) error {
 		{"ogr2ogr", "ms", goal{}}, {"take", "ms", goal{}},
 		{"take-to-ogr2ogr", "times", atMost(1.5)}, {"take-cpu-to-ogr2ogr", "times", atMost(2)},
 		{"unchanged-cpu-to-ogr2ogr", "times", atMost(1.0 / 3)},
-		{"first-filtered-live-to-captured", "times", atLeast(2)}, {"first-sorted-live-to-captured", "times", atLeast(2)},
-		{"later-filtered-live-to-captured", "times", atLeast(2)}, {"later-sorted-live-to-captured", "times", atLeast(2)},
 	} {
 		r.add(r.name+"/"+result.name, result.unit, result.goal, r.samples[result.name]...)
+	}
+	for _, page := range capturePages() {
+		for _, when := range []string{"first", "later"} {
+			name := when + "-" + page[0] + "-live-to-captured"
+			r.add(r.name+"/"+name, "times", atLeast(2), r.samples[name]...)
+		}
 	}
 	return nil
 }
@@ -126,7 +134,7 @@ func (r *captureRun) round(ctx context.Context, round int) error {
 	if err != nil {
 		return err
 	}
-	for _, when := range []string{"first", "later", "later", "later"} {
+	for _, when := range append([]string{"first"}, slices.Repeat([]string{"later"}, laterPages)...) {
 		if err := r.pages(ctx, when); err != nil {
 			return err
 		}
@@ -190,18 +198,28 @@ func (r *captureRun) nodesCPU() (total time.Duration, err error) {
 	return total, nil
 }
 
-// pages asks the live and the captured layer for a filtered and a sorted page.
+// capturePages returns names and queries. The broad filter matches every seventh row, so that the database needs no index
+// for it, and the narrow one a thousandth of the rows.
+func capturePages() [][2]string {
+	return [][2]string{
+		{"broad-filter", "filter=" + url.QueryEscape("zone = 3")},
+		{"narrow-filter", "filter=" + url.QueryEscape("name >= 'parcel 770' AND name < 'parcel 771'")},
+		{"sorted", "sortby=-name"},
+	}
+}
+
+// pages asks the live and the captured layer for each page.
 func (r *captureRun) pages(ctx context.Context, when string) error {
-	for name, query := range map[string]string{"filtered": "filter=" + url.QueryEscape("zone = 3"), "sorted": "sortby=-name"} {
+	for _, page := range capturePages() {
 		var took []float64
 		for _, environment := range []string{urgentEnvironment, bulkEnvironment} {
-			_, ms, err := fetch(ctx, http.DefaultClient, r.nodes[0], "/environments/"+environment+"/ogc/collections/parcels/items?limit=100&"+query)
+			_, ms, err := fetch(ctx, http.DefaultClient, r.nodes[0], "/environments/"+environment+"/ogc/collections/parcels/items?limit=100&"+page[1])
 			if err != nil {
 				return err
 			}
 			took = append(took, ms)
 		}
-		r.sample(when+"-"+name+"-live-to-captured", took[0]/took[1])
+		r.sample(when+"-"+page[0]+"-live-to-captured", took[0]/took[1])
 	}
 	return nil
 }
