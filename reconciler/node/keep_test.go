@@ -1,10 +1,13 @@
 package node
 
 import (
+	"bytes"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -52,6 +55,28 @@ func TestForeignStateFileIsKept(t *testing.T) {
 				t.Error(err)
 			}
 		})
+	}
+}
+
+func TestOnlyAReadableStateFileIsOfferedForImport(t *testing.T) {
+	for found, importable := range map[string]bool{oldHistory: true, oldHistory[:40]: false} {
+		var log bytes.Buffer
+		l := newLab(t)
+		l.alter = func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) }
+		l.begin("points.geojson", "cities")
+		path := filepath.Join(l.dir, "state", labEnvironment+".json")
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(found), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		n := l.open()
+		n.ShowViews(t.Context(), l.store.State())
+		if err := n.Close(); err != nil {
+			t.Error(err)
+		}
+		offered := strings.Contains(log.String(), "honua environment import")
+		if offered != importable || strings.Contains(log.String(), "no action is needed") == importable {
+			t.Errorf("for %q, the log has:\n%s", found, &log)
+		}
 	}
 }
 

@@ -1,8 +1,11 @@
 package acceptance
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -185,10 +188,7 @@ func TestNewClusterTakesTheSettingsOfItsBackup(t *testing.T) {
 func TestRevertThatPublishesAgainSuggestsNoRollback(t *testing.T) {
 	t.Parallel()
 	c := startWithApprovals(t, production)
-	const path = "environments/production/metadata.json"
-	metadata := c.Repo.Git("show", "HEAD:"+path)
-	c.Repo.Write(path, regexp.MustCompile(`,\s*\{\s*"name":\s*"population"[^}]*\}`).ReplaceAllString(metadata, ""))
-	withdrawal := c.Repo.Commit("Withdraw a column")
+	withdrawal := withdrawColumn(c)
 	awaitState(t, c, production, withdrawal, "AwaitingApproval")
 	wantTexts(t, c.CLI("status"), "stay public until it is approved")
 	approveCommit(t, c, withdrawal, "ada")
@@ -198,4 +198,38 @@ func TestRevertThatPublishesAgainSuggestsNoRollback(t *testing.T) {
 	if status := c.CLI("status", "-o", "json").Expect(t, 0).Out; strings.Contains(status, "rollback_available") {
 		t.Errorf("status suggests a rollback that publishes a column:\n%s", status)
 	}
+}
+
+func TestNotificationSaysThatWithdrawnDataStayPublic(t *testing.T) {
+	t.Parallel()
+	box := &letterbox{got: map[string]string{}}
+	receiver := httptest.NewServer(box)
+	t.Cleanup(receiver.Close)
+	hook := filepath.Join(t.TempDir(), "hook")
+	if err := os.WriteFile(hook, []byte(receiver.URL+"/team"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := harness.Start(t, harness.Options{
+		Nodes: 1, Environments: []string{production}, Unready: true, Policies: map[string]harness.Section{production: {"RequiresApproval": true}},
+		Adjust: func(_ *harness.Node, settings harness.Section) {
+			settings["Notifications"] = harness.Section{"team": harness.Section{"Type": "webhook", "Url": "${file:" + hook + "}"}}
+		},
+	})
+	approveCommit(t, c, c.Repo.Commits()[0], "ada")
+	c.AwaitServed(production, c.Repo.Commits()[0])
+	withdrawColumn(c)
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		if !box.has("/team", "stay public until it is approved") {
+			return errors.New("no notification has the notice")
+		}
+		return nil
+	})
+}
+
+// withdrawColumn commits production's layer without the column population.
+func withdrawColumn(c *harness.Cluster) string {
+	const path = "environments/production/metadata.json"
+	metadata := c.Repo.Git("show", "HEAD:"+path)
+	c.Repo.Write(path, regexp.MustCompile(`,\s*\{\s*"name":\s*"population"[^}]*\}`).ReplaceAllString(metadata, ""))
+	return c.Repo.Commit("Withdraw a column")
 }

@@ -283,3 +283,30 @@ func TestEarlierCapturesYieldTheirRoomToCommits(t *testing.T) {
 		c.want("a", 101, -1)
 	})
 }
+
+func TestRemovedEnvironmentLosesItsCaptures(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(hourly())
+		c.db.load("a", places(50))
+		c.take("a")
+		c.settle()
+		c.want("a", 100, 50)
+		other := &pb.EnvironmentValue{Name: "other", Branch: "main", Policy: &pb.PolicyValue{}}
+		settings := &pb.SettingsValue{RepositoryUrl: "file:///config", PollIntervalMs: 30_000, Environments: []*pb.EnvironmentValue{other}}
+		c.must(c.ask("ann", &pb.SetSettings{Settings: settings}).Err())
+		reads := c.db.readsOf("a")
+		time.Sleep(2 * time.Hour)
+		if c.db.readsOf("a") != reads || len(c.served("a")) != 100 {
+			t.Error("a retired environment is still captured, or no longer served")
+		}
+		c.must(c.ask("ann", &pb.RemoveEnvironment{Environment: production}).Err())
+		for f := range c.store.State().DataFiles() {
+			if f.Refs > 0 {
+				t.Errorf("%s is still retained", f.Path)
+			}
+		}
+		if c.table("a") != nil {
+			t.Error("the table is still on record")
+		}
+	})
+}
