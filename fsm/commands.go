@@ -53,8 +53,9 @@ func (c command) since(format uint32) command {
 	return c
 }
 
-func (c command) upTo(size int) command {
-	c.size = size
+// withSettings raises the size limit for a command that carries the shared settings.
+func (c command) withSettings() command {
+	c.size = MaxSettingsBytes
 	return c
 }
 
@@ -67,7 +68,7 @@ func (c command) awaitedByNodes() command {
 func commandOf(payload *pb.Payload) command {
 	switch m := payload.GetCommand().(type) {
 	case *pb.Payload_InitCluster:
-		return decided(m.InitCluster, (*change).initCluster).upTo(MaxSettingsBytes)
+		return decided(m.InitCluster, (*change).initCluster).withSettings()
 	case *pb.Payload_ObservePoll:
 		return decided(m.ObservePoll, (*change).observePoll)
 	case *pb.Payload_UploadChunk:
@@ -119,9 +120,9 @@ func commandOf(payload *pb.Payload) command {
 	case *pb.Payload_RecordRemoval:
 		return decided(m.RecordRemoval, (*change).recordRemoval).since(format.RecordedRemovals)
 	case *pb.Payload_RecordSettingsFile:
-		return decided(m.RecordSettingsFile, (*change).recordSettingsFile).since(format.SettingsByKey).upTo(MaxSettingsBytes)
+		return decided(m.RecordSettingsFile, (*change).recordSettingsFile).since(format.SettingsByKey).withSettings()
 	case *pb.Payload_FollowSettingsFiles:
-		return decided(m.FollowSettingsFiles, (*change).followSettingsFiles).since(format.SettingsByKey).upTo(MaxSettingsBytes)
+		return decided(m.FollowSettingsFiles, (*change).followSettingsFiles).since(format.SettingsByKey).withSettings()
 	case *pb.Payload_RemindApproval:
 		return decided(m.RemindApproval, (*change).remindApproval).since(format.Notifications)
 	case *pb.Payload_ReplanDeployment:
@@ -144,7 +145,7 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.EndSession, (*change).endSession).since(format.Sessions)
 
 	case *pb.Payload_SetSettings:
-		c := asked(m.SetSettings, (*change).setSettings).upTo(MaxSettingsBytes)
+		c := asked(m.SetSettings, (*change).setSettings).withSettings()
 		c.decision = len(m.SetSettings.GetSupporters()) > 0 // the leader half follows the files of these nodes
 		return c
 	case *pb.Payload_RemoveEnvironment:
