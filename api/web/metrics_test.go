@@ -1,6 +1,7 @@
 package web
 
 import (
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -79,6 +80,37 @@ honua_notifications_total{result="skipped",target="chat"} 0
 	}
 }
 
+// captured returns the metrics of a table whose capture has been held back for a minute.
+func captured(t *testing.T) *prometheus.Registry {
+	t.Helper()
+	cluster := admintest.New(t)
+	cluster.HoldCapture()
+	registry := prometheus.NewPedanticRegistry()
+	now := func() time.Time { return admintest.Epoch.Add(time.Second + time.Minute) }
+	if err := registry.Register(newCaptureCollector(&testNode{state: cluster.Store().State(), contact: leading()}, now)); err != nil {
+		t.Fatal(err)
+	}
+	return registry
+}
+
+func TestCaptureMetrics(t *testing.T) {
+	families, err := captured(t).Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := map[string]float64{}
+	for _, f := range families {
+		got[strings.TrimPrefix(f.GetName(), "honua_gitops_capture_")] = f.GetMetric()[0].GetGauge().GetValue()
+	}
+	want := map[string]float64{
+		"awaiting_approval": 1, "approval_age_seconds": 60, "removed_features": 40, "failed": 0,
+		"published_timestamp_seconds": float64(admintest.Epoch.Unix() + 1),
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+}
+
 func testBackups() *Backups {
 	return &Backups{Interval: time.Hour, LastSuccess: time.Unix(1_700_000_000, 0), Saved: 3, Failed: 1, Size: 4096}
 }
@@ -109,7 +141,7 @@ func TestMetricsOfANode(t *testing.T) {
 	answer := request(server, http.MethodGet, "/metrics")
 	status200(t, answer)
 	var lines []string
-	for _, registry := range []prometheus.Gatherer{metrics.registry, delivered(t, rolledBack(t)), notified(t)} {
+	for _, registry := range []prometheus.Gatherer{metrics.registry, delivered(t, rolledBack(t)), notified(t), captured(t)} {
 		lines = append(lines, described(t, registry)...)
 	}
 	slices.Sort(lines)

@@ -207,9 +207,14 @@ func (n *Node) Stage(environment, id string) {
 // Finish activates the staged bundle, and the only node verifies it.
 func (n *Node) Finish(environment string) {
 	n.t.Helper()
+	n.finish(environment)
+}
+
+func (n *Node) finish(environment string, captures ...*pb.CaptureUse) {
+	n.t.Helper()
 	n.Lead(&pb.Payload{Command: &pb.Payload_Activate{Activate: &pb.Activate{
 		Environment: environment, ExpectedSequence: n.Environment(environment).Sequence,
-		Operation: n.Environment(environment).Operation.ID, Voters: []string{"n1"},
+		Operation: n.Environment(environment).Operation.ID, Voters: []string{"n1"}, Captures: captures,
 	}}})
 	n.Lead(&pb.Payload{Command: &pb.Payload_FinishDeployment{FinishDeployment: &pb.FinishDeployment{
 		Environment: environment, ExpectedSequence: n.Environment(environment).Sequence,

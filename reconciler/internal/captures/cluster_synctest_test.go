@@ -285,6 +285,10 @@ func (c *cluster) advance(broken bool) {
 	state := c.store.State()
 	env := state.Environment(production)
 	op := env.Operation
+	if env.AwaitedPoll != 0 { // I21, after a restore
+		c.lead(&pb.ObservePoll{Branch: env.Branch, Generation: env.AwaitedPoll})
+		return
+	}
 	if op == nil {
 		c.beginWaiting(state, env)
 		return

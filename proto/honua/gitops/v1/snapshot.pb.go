@@ -8019,20 +8019,20 @@ func (x *LayerOutageRecord) GetAnnounced() bool {
 
 // LayerRowsRecord is the baseline of a database layer, and its confirmed findings.
 type LayerRowsRecord struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Environment     string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Layer           string                 `protobuf:"bytes,2,opt,name=layer,proto3" json:"layer,omitempty"`
-	Definition      string                 `protobuf:"bytes,3,opt,name=definition,proto3" json:"definition,omitempty"`
-	HadFeatures     bool                   `protobuf:"varint,4,opt,name=had_features,json=hadFeatures,proto3" json:"had_features,omitempty"`
-	Columns         []string               `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
-	Findings        []*RowFindingRecord    `protobuf:"bytes,6,rep,name=findings,proto3" json:"findings,omitempty"`
-	Key             string                 `protobuf:"bytes,40,opt,name=key,proto3" json:"key,omitempty"`
-	KeyTable        string                 `protobuf:"bytes,41,opt,name=key_table,json=keyTable,proto3" json:"key_table,omitempty"`
-	HadRowSecurity  bool                   `protobuf:"varint,42,opt,name=had_row_security,json=hadRowSecurity,proto3" json:"had_row_security,omitempty"`
-	DataVersion     string                 `protobuf:"bytes,43,opt,name=data_version,json=dataVersion,proto3" json:"data_version,omitempty"`
-	DataChangedAtMs int64                  `protobuf:"varint,44,opt,name=data_changed_at_ms,json=dataChangedAtMs,proto3" json:"data_changed_at_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Environment    string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Layer          string                 `protobuf:"bytes,2,opt,name=layer,proto3" json:"layer,omitempty"`
+	Definition     string                 `protobuf:"bytes,3,opt,name=definition,proto3" json:"definition,omitempty"`
+	HadFeatures    bool                   `protobuf:"varint,4,opt,name=had_features,json=hadFeatures,proto3" json:"had_features,omitempty"`
+	Columns        []string               `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
+	Findings       []*RowFindingRecord    `protobuf:"bytes,6,rep,name=findings,proto3" json:"findings,omitempty"`
+	Key            string                 `protobuf:"bytes,40,opt,name=key,proto3" json:"key,omitempty"`
+	KeyTable       string                 `protobuf:"bytes,41,opt,name=key_table,json=keyTable,proto3" json:"key_table,omitempty"`
+	HadRowSecurity bool                   `protobuf:"varint,42,opt,name=had_row_security,json=hadRowSecurity,proto3" json:"had_row_security,omitempty"`
+	DataVersion    string                 `protobuf:"bytes,43,opt,name=data_version,json=dataVersion,proto3" json:"data_version,omitempty"`
+	DataChangedAt  int64                  `protobuf:"varint,44,opt,name=data_changed_at,json=dataChangedAt,proto3" json:"data_changed_at,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *LayerRowsRecord) Reset() {
@@ -8135,9 +8135,9 @@ func (x *LayerRowsRecord) GetDataVersion() string {
 	return ""
 }
 
-func (x *LayerRowsRecord) GetDataChangedAtMs() int64 {
+func (x *LayerRowsRecord) GetDataChangedAt() int64 {
 	if x != nil {
-		return x.DataChangedAtMs
+		return x.DataChangedAt
 	}
 	return 0
 }
@@ -9006,7 +9006,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05ended\x18\x04 \x01(\x03R\x05ended\x12\x18\n" +
 	"\apartial\x18\x05 \x01(\bR\apartial\x12\x1c\n" +
-	"\tannounced\x18\x06 \x01(\bR\tannounced\"\x8e\x03\n" +
+	"\tannounced\x18\x06 \x01(\bR\tannounced\"\x89\x03\n" +
 	"\x0fLayerRowsRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05layer\x18\x02 \x01(\tR\x05layer\x12\x1e\n" +
@@ -9019,8 +9019,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x03key\x18( \x01(\tR\x03key\x12\x1b\n" +
 	"\tkey_table\x18) \x01(\tR\bkeyTable\x12(\n" +
 	"\x10had_row_security\x18* \x01(\bR\x0ehadRowSecurity\x12!\n" +
-	"\fdata_version\x18+ \x01(\tR\vdataVersion\x12+\n" +
-	"\x12data_changed_at_ms\x18, \x01(\x03R\x0fdataChangedAtMs\"Z\n" +
+	"\fdata_version\x18+ \x01(\tR\vdataVersion\x12&\n" +
+	"\x0fdata_changed_at\x18, \x01(\x03R\rdataChangedAt\"Z\n" +
 	"\x10RowFindingRecord\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +
