@@ -90,7 +90,7 @@ func TestEachDatasetIsImportedOnce(t *testing.T) {
 
 func TestDatasetsOfLiveCatalogsAreKept(t *testing.T) {
 	importer := &notingImporter{}
-	r := &Registry{config: Config{Importer: importer}, live: map[*Catalog]struct{}{{model: modelWithFiles("served")}: {}}}
+	r := &Registry{config: Config{Importer: importer}, live: map[*Catalog]struct{}{{bound: modelWithFiles("served")}: {}}}
 	if err := r.Prune([]*catalog.Model{modelWithFiles("retained")}, nil); err != nil || !slices.Equal(importer.kept, []string{"served", "retained"}) {
 		t.Errorf("%q, %v", importer.kept, err)
 	}
