@@ -6,7 +6,7 @@ import (
 )
 
 // restoreCaptures keeps the present captures through a restore, as it keeps tokens, and drops the waiting ones. A table
-// takes a capture of the backup only if the command chooses it, or if the table has no present record.
+// takes a capture of the backup only if the command chooses it, or if the table has no present captures.
 func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
 	if c.meta.Format < format.Captures {
 		return nil
@@ -40,17 +40,30 @@ func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
 	return nil
 }
 
-// adoptTables copies the tables of a state that have no record yet, with their captures.
+// adoptTables copies the tables of a state that have no captures yet, with their captures. A new cluster has such a record
+// if it could not read the table.
 func (c *change) adoptTables(from *State) {
 	for t := range from.capturedTables.all("") {
-		if c.environments.get(t.Environment) == nil || c.capturedTables.get(join(t.Environment, t.Name)) != nil {
+		known := c.capturedTables.get(join(t.Environment, t.Name))
+		if c.environments.get(t.Environment) == nil || (known != nil && c.hasCaptures(known)) {
 			continue
 		}
-		c.capturedTables.put(t)
+		if known == nil {
+			c.capturedTables.put(t)
+		}
 		for capture := range from.capturesOf(t.Environment, t.Name) {
-			c.adoptCapture(from, *capture)
+			if known == nil || !capture.State.Waiting() {
+				c.adoptCapture(from, *capture)
+			}
 		}
 	}
+}
+
+func (c *change) hasCaptures(t *CapturedTable) bool {
+	for range c.capturesOf(t.Environment, t.Name) {
+		return true
+	}
+	return false
 }
 
 // adoptChosen makes sure that the table and the capture of a use are on record.

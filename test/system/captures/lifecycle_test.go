@@ -218,7 +218,7 @@ func TestBackupsRestoreAndEraseCaptures(t *testing.T) {
 	m.Nodes[0].Stop()
 	m.must(os.RemoveAll(filepath.Join(m.Nodes[0].Dir, "cluster")))
 	m.Nodes[0].Start()
-	m.Leader()
+	m.awaitTable("gis:places", func(t view.CapturedTable) bool { return t.Failure != "" })
 	m.honua(0, "is served from capture "+second.ID, "cluster", "snapshot", "restore", backup, "--yes", "--reason", "the disk is lost")
 	m.awaitServes("places", 101, "place 101")
 	m.honua(0, "is published", "capture", "rollback", "places", "-e", production, "--reason", "its history is back too")
