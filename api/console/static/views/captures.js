@@ -115,9 +115,10 @@ export function capturedTables(redraw) {
 
 /**
  * Returns a function that reads the captures of a layer, the newest first. A layer that is not captured has none.
+ * The result is undefined until the node has answered.
  * @param {string} layer
  * @param {() => void} redraw
- * @returns {(environment?: Environment) => Capture[]}
+ * @returns {(environment?: Environment) => Capture[] | undefined}
  */
 export function layerCaptures(layer, redraw) {
   /** @type {Loader} */
@@ -125,6 +126,7 @@ export function layerCaptures(layer, redraw) {
   return (e) => {
     if (!e?.capturedTables) return [];
     const answer = read(revisionOf(e), () => call('CaptureService', 'ListCaptures', { environment: e.name, layer }), redraw);
+    if (!answer.value && !answer.error) return undefined;
     return answer.error && answer.error.status < 500 ? [] : answer.value?.captures ?? [];
   };
 }

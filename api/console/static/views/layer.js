@@ -30,6 +30,7 @@ export function page([environment, layer], redraw) {
     draw() {
       const e = live.environments.get(environment);
       const captures = readCaptures(e);
+      if (!live.ready || !captures) return [h('div.heading', h('h1', layer)), h('p.soft', 'Reading …')]; // or the page would start over
       const digest = `${e?.activeDigest} ${captures.find((capture) => capture.live)?.id}`;
       if (shown !== digest) { // nothing of another version stays on the page
         shown = digest;
