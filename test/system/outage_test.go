@@ -199,7 +199,7 @@ func TestDatabaseStopsDuringVerification(t *testing.T) {
 			must(t, err)
 			holder := g.close()
 			commit := deployGated(c)
-			for range 2 { // staging reads the table twice, and the gate closes again behind each read
+			for range 3 { // staging reads the table three times, and the gate closes again behind each read
 				g.awaitWaiting(len(c.Nodes))
 				next := g.closeBehind()
 				g.awaitWaiting(len(c.Nodes) + 1)
