@@ -66,12 +66,14 @@ func ogcRoutes() map[string][]string {
 const (
 	readingMethods = `ListDeployments GetDeployment WatchDeployments PlanDeployment ListEnvironments GetEnvironment ListActivations CheckDrift
 		WatchEnvironments GetStatus ListMembers SaveSnapshot ListGossipKeys ListAuditRecords VerifyAuditChain ListDataFiles ListTokens GetSettings
-		CollectDebug ListNotifications GetLoginConfig GetIdentity GetRollback`
+		CollectDebug ListNotifications GetLoginConfig GetIdentity GetRollback
+		ListCapturedTables ListCaptures GetCapture`
 	changingMethods = `CancelDeployment RetryDeployment ApproveDeployment RejectDeployment RollbackDeployment OpenDataSource SyncEnvironment
 		PauseEnvironment ResumeEnvironment ImportEnvironment AddServer RemoveServer RestoreSnapshot TransferLeadership FinishUpgrade ChangeGossipKey
 		RemoveDataFile CreateToken RevokeToken ApplySettings TestNotification RetryNotification SkipNotification RenewSession EndSession Join
 		GetPeerState Propose GetReadIndex Remove GetStateHash Transfer RaiseFormat ChangeKeyring Stage Verify GetNodeStatus InspectDrift FetchBlob
-		ConfirmLeaderLoss EndorseCandidate Leave`
+		ConfirmLeaderLoss EndorseCandidate Leave
+		TakeCaptures ApproveCapture RejectCapture RollbackCapture RemoveEnvironment`
 )
 
 // everyMethod returns the methods of all services, and fails for one that the lists above lack.

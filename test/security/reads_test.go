@@ -54,7 +54,7 @@ func answers(t *testing.T, n *harness.Node, method protoreflect.MethodDescriptor
 	}
 	request := dynamicpb.NewMessage(method.Input())
 	fields := method.Input().Fields()
-	for name, value := range map[protoreflect.Name]string{"environment": environment, "name": environment, "id": deployment} {
+	for name, value := range map[protoreflect.Name]string{"environment": environment, "name": environment, "id": deployment, "layer": "cities"} {
 		if field := fields.ByName(name); field != nil && field.Kind() == protoreflect.StringKind {
 			request.Set(field, protoreflect.ValueOfString(value))
 		}
@@ -63,6 +63,9 @@ func answers(t *testing.T, n *harness.Node, method protoreflect.MethodDescriptor
 	if field := fields.ByName("operation_id"); field != nil {
 		request.Set(field, protoreflect.ValueOfUint64(1))
 		expected = codes.NotFound // nothing was rolled back
+	}
+	if method.Parent().Name() == "CaptureService" {
+		expected = codes.NotFound // nothing is captured
 	}
 	full := "/" + string(method.Parent().FullName()) + "/" + string(method.Name())
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
