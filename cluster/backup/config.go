@@ -28,6 +28,9 @@ type Config struct {
 	// Headroom returns how many bytes beyond Raft's reserve the node needs on the disk of Directory. Old backups are
 	// deleted to keep them free. It is optional.
 	Headroom func() int64
+	// Postpone reports whether there is nothing worth saving yet. It delays only the directory's first backup, and is
+	// optional.
+	Postpone func() bool
 	Now      func() time.Time
 	Logger   *slog.Logger
 }

@@ -21,12 +21,15 @@ const (
 	retryAfter = 30 * time.Second
 	// readTimeout bounds the wait for a state that holds everything acknowledged.
 	readTimeout = 10 * time.Second
-	// busyPause is the pause while another node saves a backup.
+	// busyPause is the pause while another node saves a backup, or the first one is postponed.
 	busyPause = time.Second
 )
 
 // errBusy: another process is saving to the directory just now.
 var errBusy = errors.New("another process is saving to the directory")
+
+// errPostponed means that the first backup would be empty.
+var errPostponed = errors.New("there is nothing to save yet")
 
 // Saver makes the backups of one node.
 type Saver struct {
@@ -103,6 +106,12 @@ func (s *Saver) once(ctx context.Context) (time.Duration, error) {
 	if errors.Is(err, errBusy) {
 		return busyPause, nil
 	}
+	if errors.Is(err, errPostponed) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.status.Err = nil // the directory is usable
+		return busyPause, nil
+	}
 	kept, limited := s.retention()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -140,6 +149,9 @@ func (s *Saver) saveIfDue(ctx context.Context) (newest time.Time, size int64, er
 	kept = madeBy(kept, now)
 	if len(kept) > 0 {
 		newest = kept[0].at
+	}
+	if newest.IsZero() && s.cfg.Postpone != nil && s.cfg.Postpone() {
+		return newest, 0, errPostponed
 	}
 	if !newest.IsZero() && now.Sub(newest) < s.cfg.Interval {
 		return newest, 0, nil

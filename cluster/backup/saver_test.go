@@ -215,3 +215,22 @@ func TestConfigIsChecked(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheFirstBackupIsPostponed(t *testing.T) {
+	b := newBench(t)
+	empty := true
+	s := b.saver("node1", func(c *Config) { c.Postpone = func() bool { return empty } })
+	b.once(s, time.Second)
+	if files := b.files(); len(files) != 0 || s.Status().Failed != 0 {
+		t.Fatalf("before the first deployment: %v, %+v", files, s.Status())
+	}
+	empty = false
+	b.once(s, time.Hour)
+
+	empty = true // as after a restart, until the log is applied
+	b.now = b.now.Add(time.Hour)
+	b.once(s, time.Hour)
+	if files := b.files(); len(files) != 2 {
+		t.Errorf("there are %v, want two backups", files)
+	}
+}

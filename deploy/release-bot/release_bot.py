@@ -4,11 +4,12 @@
     release_bot.py release ENVIRONMENT COMMIT [CHECK...]
     release_bot.py undo ENVIRONMENT DEPLOYMENT
 
-Set HONUA_ADDRESS (host:port, comma-separated), HONUA_CA and HONUA_TOKEN.
+Needs Python 3.10 or later. Set HONUA_ADDRESS (host:port, comma-separated), HONUA_CA and HONUA_TOKEN.
 docs/reference/api.md shows how to generate the stubs.
 """
 
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -107,13 +108,24 @@ class Bot:
         return rollback.outcome if rollback.HasField("outcome") else None
 
 
+def passes(check: list[str]) -> bool:
+    """Run the check. One that cannot start has failed."""
+    try:
+        return subprocess.run(check).returncode == 0
+    except OSError as error:
+        print("the check cannot start:", error, file=sys.stderr)
+        return False
+
+
 def main(arguments: list[str]) -> None:
     match arguments:
         case ["release", environment, commit, *check] if environment and len(commit) >= 7:
+            if check and shutil.which(check[0]) is None:
+                sys.exit(f"nothing was approved, because the check {check[0]} is not an executable")
             bot = Bot(environment)
             served = bot.retry(lambda node: bot.watch(node, commit))
             print("serving", served, flush=True)
-            if check and subprocess.run(check).returncode != 0:
+            if check and not passes(check):
                 bot.undo(served, "the release check failed")
                 sys.exit(1)
         case ["undo", environment, deployment_id] if deployment_id:

@@ -10,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/tailscale/hujson"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/jsonc"
 )
 
 // reader converts a file's bytes to nodes.
@@ -32,7 +34,7 @@ func readTree(name string, data []byte) (*node, Problems) {
 		}
 	}
 	empty := &node{kind: object, source: name}
-	value, err := hujson.Parse(data)
+	value, err := jsonc.Parse(data)
 	if err != nil {
 		return empty, Problems{{Source: name, Message: "not JSON: " + strings.TrimPrefix(err.Error(), "hujson: ")}}
 	}

@@ -70,6 +70,7 @@ func (d *doctor) examine(ctx context.Context) {
 	d.checkSecrets()
 	d.checkCertificates()
 	d.checkRepository()
+	d.checkAccess(ctx)
 	d.checkDirectories()
 	d.checkDisk()
 	d.checkExposure()

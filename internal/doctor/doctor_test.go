@@ -124,6 +124,9 @@ func TestDoctor(t *testing.T) {
 		"webhook secret": {func(p *patient) {
 			p.replace(`"Credentials":`, `"Webhook": { "Secret": "s3cret-of-a-webhook" }, "Credentials":`)
 		}, "", "GitOps.Webhook.Secret: stands in the configuration file itself"},
+		"notification secret missing": {func(p *patient) {
+			p.environ = []string{"Notifications__chat__Type=slack", "Notifications__chat__Url=${file:" + p.dir + "/chat}"}
+		}, "", "Notifications.chat.Url: cannot be read"},
 		"secret of the environment": {func(p *patient) {
 			p.environ = []string{"GitOps__Credentials__Password=hunter2hunter2", "Auth__AdminToken=" + strings.Repeat("t", 40)}
 		}, "", ""},

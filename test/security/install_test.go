@@ -86,7 +86,7 @@ func TestClusterInitKeepsKeysPrivate(t *testing.T) {
 	w.run("rm -r prod; " + initProd + w.specs(1)) // as if interrupted after it saved the context
 	w.run("honua tls client --dir prod --name grace --role viewer")
 	w.fails("honua cluster add-node --dir prod grace="+w.endpoint(2, 0), "not a node's certificate")
-	w.run("honua tls renew --dir prod", "grace.pem was not renewed")
+	w.run("cp prod/ca.pem prod/copy.pem; honua tls renew --dir prod", "grace.pem is valid until", "copy.pem was not renewed")
 }
 
 func TestClusterInitRefusesBadArguments(t *testing.T) {

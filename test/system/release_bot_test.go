@@ -115,6 +115,12 @@ func TestReleaseBot(t *testing.T) {
 		t.Error("a release that failed its check is reported as a success")
 	}
 
+	unchecked := c.Repo.SetTitle("production", "Unchecked")
+	check := filepath.Join(t.TempDir(), "check")
+	bot("release", "production", unchecked, check).awaitOutput(t, "nothing was approved")
+	must(t, os.WriteFile(check, []byte("#!/no/such/interpreter\n"), 0o700))
+	bot("release", "production", unchecked, check).awaitOutput(t, "rolled back to "+target)
+
 	bad := c.Repo.SetTitle("production", "Wrong")
 	bot("release", "production", bad).awaitOutput(t, "serving")
 	incident := c.AwaitServed("production", bad).GetActiveDeploymentId()
@@ -131,7 +137,7 @@ func TestReleaseBot(t *testing.T) {
 	for _, a := range activations {
 		kinds[a.GetKind()]++
 	}
-	if kinds["deploy"] != 4 || kinds["rollback"] != 2 {
-		t.Errorf("activations: %v, want 4 deployments and 2 rollbacks", kinds)
+	if kinds["deploy"] != 5 || kinds["rollback"] != 3 {
+		t.Errorf("activations: %v, want 5 deployments and 3 rollbacks", kinds)
 	}
 }

@@ -35,7 +35,9 @@ func (s Spec) Validate() error {
 	}
 	if len(entries) > 0 {
 		return fmt.Errorf("%s already exists, and is never overwritten\n"+
-			"Install its archives with honua node install, change it with honua cluster add-node, or choose another --dir", s.Path)
+			"Install its archives with honua node install, change it with honua cluster add-node, or choose another --dir\n"+
+			"To correct a setting, edit its settings.json, and rebuild the archives with honua tls renew\n"+
+			"If no node is installed yet, you can also delete the directory, and start again", s.Path)
 	}
 	return validateNodes(s.Nodes)
 }

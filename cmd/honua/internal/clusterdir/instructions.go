@@ -26,7 +26,8 @@ func PrintInstallCommands(w io.Writer, dir string, nodes []nodearchive.Node, fla
 		}
 		archive := filepath.ToSlash(ArchivePath(dir, node.Name))
 		printCommand(w, "scp", binary, archive, destination+":")
-		install := []string{"ssh", "-t", node.Host, "sudo", "./" + filepath.Base(binary), "node", "install", filepath.Base(archive)}
+		remote := shell.QuoteIfNeeded("./" + filepath.Base(binary)) // the remote shell parses the command again
+		install := []string{"ssh", "-t", node.Host, "sudo", remote, "node", "install", filepath.Base(archive)}
 		printCommand(w, append(install, flags...)...)
 	}
 }

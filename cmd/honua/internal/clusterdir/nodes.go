@@ -1,7 +1,6 @@
 package clusterdir
 
 import (
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
-	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 )
 
 // AddNode adds a node, or replaces the one with its name, and updates all archives and the directory's contexts.
@@ -44,6 +42,9 @@ func (d *Dir) AddNode(node nodearchive.Node, contexts connection.Store, now time
 	return d.saveNodes()
 }
 
+// HasNode reports whether AddNode would replace a node of this name.
+func (d *Dir) HasNode(name string) bool { return d.index(name) >= 0 }
+
 // index returns the position of a node in Nodes, or -1.
 func (d *Dir) index(name string) int {
 	return slices.IndexFunc(d.Nodes, func(node nodearchive.Node) bool { return node.Name == name })
@@ -54,26 +55,6 @@ func (d *Dir) saveNodes() error {
 		return err
 	}
 	return d.writeArchives()
-}
-
-// issue writes a node's certificate. A node that keeps its host keeps its key, because it may be installed already.
-func (d *Dir) issue(ca *tlsfiles.Authority, node nodearchive.Node) error {
-	if existing, err := d.certificate(node.Name); err == nil && !isNode(existing) {
-		return fmt.Errorf("%s is not a node's certificate: choose another name for the node", d.file(node.Name+".pem"))
-	}
-	existing, err := tls.LoadX509KeyPair(d.file(node.Name+".pem"), d.file(node.Name+".key"))
-	if err == nil && existing.Leaf.VerifyHostname(node.Host) == nil {
-		renewed, err := ca.Renew(existing.Leaf, year)
-		if err != nil {
-			return fmt.Errorf("%s: %w", d.file(node.Name+".pem"), err)
-		}
-		return d.writeCertificate(node.Name, renewed)
-	}
-	pair, err := ca.IssueServer(clusterName, []string{node.Host}, year)
-	if err != nil {
-		return err
-	}
-	return d.writePair(node.Name, pair)
 }
 
 func validateNodes(nodes []nodearchive.Node) error {

@@ -19,11 +19,11 @@ type Renewal struct {
 	Name     string    `json:"name"`
 	CertFile string    `json:"certFile"`
 	NotAfter time.Time `json:"notAfter"`
-	// Archive is empty for an admin.
+	// Archive is empty for a user.
 	Archive string `json:"archive,omitempty"`
 }
 
-// Renew reissues the certificates of nodes and admins for the same keys and names, and rewrites the archives. skipped
+// Renew reissues the certificates of nodes and users for the same keys and names, and rewrites the archives. skipped
 // explains each other certificate in the directory.
 func (d *Dir) Renew(now time.Time, valid time.Duration) (renewed []Renewal, skipped []string, err error) {
 	ca, err := d.authority(now)
@@ -54,7 +54,7 @@ func (d *Dir) Renew(now time.Time, valid time.Duration) (renewed []Renewal, skip
 		renewed = append(renewed, renewal)
 	}
 	if len(renewed) == 0 {
-		return nil, skipped, fmt.Errorf("%s has no node or admin certificate that its CA issued", d.path)
+		return nil, skipped, fmt.Errorf("%s has no node or user certificate that its CA issued", d.path)
 	}
 	return renewed, skipped, d.writeArchives()
 }
@@ -64,8 +64,8 @@ func (d *Dir) reissue(ca *tlsfiles.Authority, name string, valid time.Duration) 
 	if err != nil {
 		return nil, err
 	}
-	if !isNode(old) && !isAdmin(old) {
-		return nil, errors.New("it belongs to neither a node nor an admin; issue a new one with honua tls client")
+	if old.IsCA {
+		return nil, errors.New("it is a CA certificate")
 	}
 	return ca.Renew(old, valid)
 }
@@ -93,13 +93,6 @@ func isNode(certificate *x509.Certificate) bool {
 	return slices.ContainsFunc(certificate.DNSNames, func(name string) bool {
 		matches, _ := path.Match(tlsfiles.ServerRole("*"), name) // the pattern is valid
 		return matches
-	})
-}
-
-func isAdmin(certificate *x509.Certificate) bool {
-	return slices.ContainsFunc(certificate.URIs, func(uri *url.URL) bool {
-		role := adminRole(uri.Host)
-		return uri.Scheme == role.Scheme && uri.Path == role.Path
 	})
 }
 

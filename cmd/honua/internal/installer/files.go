@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
-	"github.com/honua-io/honua-gitops/deploy"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
@@ -91,8 +90,11 @@ func (in *installer) writeBinaryAndUnit() error {
 	if err := in.writeFile(in.binary(), binary, executable); err != nil {
 		return err
 	}
-	relocate := strings.NewReplacer(localBinary, in.binary(), "/etc/honua", in.layout.Etc(""), "/var/honua", in.layout.Var(""))
-	return in.writeFile(in.Root+localUnit, []byte(relocate.Replace(deploy.SystemdUnit)), publicFile)
+	if strings.ContainsAny(in.Root, unitUnsafe) {
+		in.say("Wrote no systemd unit, because a unit cannot name the directory %q.", in.Root)
+		return nil
+	}
+	return in.writeFile(in.Root+localUnit, []byte(unitBelow(in.Root)), publicFile)
 }
 
 func (in *installer) mkdir(path string, mode fs.FileMode) error {

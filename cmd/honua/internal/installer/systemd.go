@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/deploy"
@@ -38,6 +39,27 @@ func (in *installer) createAccount(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// unitUnsafe has the characters that systemd refuses or expands in some of a unit's paths, even in quotes.
+const unitUnsafe = "\"'\\$*?[\t\r\n"
+
+// unitBelow returns the systemd unit for a node below a root directory.
+func unitBelow(root string) string {
+	root = strings.ReplaceAll(root, "%", "%%")
+	paths := regexp.MustCompile(`/(usr/local/bin|etc|var)/honua\S*`)
+	var unit strings.Builder
+	for line := range strings.Lines(deploy.SystemdUnit) {
+		// Only lists are split at spaces. Elsewhere, quotes would be part of the path.
+		isList := strings.HasPrefix(line, "ExecStart=") || strings.HasPrefix(line, "ReadWritePaths=")
+		unit.WriteString(paths.ReplaceAllStringFunc(line, func(path string) string {
+			if isList && strings.Contains(root, " ") {
+				return `"` + root + path + `"`
+			}
+			return root + path
+		}))
+	}
+	return unit.String()
 }
 
 func startService(ctx context.Context) error {

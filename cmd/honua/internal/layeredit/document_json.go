@@ -6,13 +6,15 @@ import (
 	"strings"
 
 	"github.com/tailscale/hujson"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/jsonc"
 )
 
 // jsonDocument keeps all comments and blanks.
 type jsonDocument struct{ root hujson.Value }
 
 func parseJSON(text []byte) (document, error) {
-	root, err := hujson.Parse(append(text, '\n')) // a comment in the last line needs its end
+	root, err := jsonc.Parse(append(text, '\n')) // a comment in the last line needs its end
 	root.AfterExtra = bytes.TrimSuffix(root.AfterExtra, []byte("\n"))
 	return &jsonDocument{root}, err
 }

@@ -10,9 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/tailscale/hujson"
-
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/syntax/jsonc"
 )
 
 // Section is an object in a settings file.
@@ -131,12 +130,13 @@ func (n Node) listen(host string, port int) string {
 
 // parseSettings accepts a BOM, comments and trailing commas, as nodes do.
 func parseSettings(content []byte) (Section, error) {
-	standard, err := hujson.Standardize(bytes.Clone(bytes.TrimPrefix(content, []byte("\ufeff"))))
+	tree, err := jsonc.Parse(bytes.Clone(bytes.TrimPrefix(content, []byte("\ufeff"))))
 	if err != nil {
 		return nil, err
 	}
+	tree.Standardize()
 	var parsed Section
-	if err := json.Unmarshal(standard, &parsed); err != nil {
+	if err := json.Unmarshal(tree.Pack(), &parsed); err != nil {
 		return nil, err
 	}
 	if parsed == nil {

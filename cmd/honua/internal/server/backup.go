@@ -23,9 +23,21 @@ func (srv *Server) openBackups(context.Context) (err error) {
 		ClusterName: srv.config.Cluster.Name, NodeID: srv.config.Cluster.NodeID,
 		Read:  func(ctx context.Context) (*fsm.State, error) { return srv.cluster.Linearize(ctx) },
 		Write: srv.node.Data().WriteBackup, Headroom: srv.backupHeadroom,
-		Now: time.Now, Logger: srv.component("backup"),
+		Postpone: func() bool { return !hasDeployed(srv.cluster.Store().State()) },
+		Now:      time.Now, Logger: srv.component("backup"),
 	})
 	return err
+}
+
+// hasDeployed reports whether the first deployment of some environment has ended. A backup from its middle would
+// restore it as failed.
+func hasDeployed(state *fsm.State) bool {
+	for env := range state.Environments() {
+		if env.Active != nil && (env.Operation == nil || env.Active.Index > 1) {
+			return true
+		}
+	}
+	return false
 }
 
 // backupHeadroom returns the room that backups on the node's own disk leave for the next commit.

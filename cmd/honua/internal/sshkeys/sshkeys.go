@@ -3,7 +3,10 @@ package sshkeys
 
 import (
 	"context"
+	"crypto"
 	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/rsa"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -15,9 +18,9 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// NewDeployKey generates an Ed25519 private key in OpenSSH's format.
-func NewDeployKey() ([]byte, error) {
-	_, key, err := ed25519.GenerateKey(nil)
+// NewDeployKey generates a private key for a repository URL, in OpenSSH's format.
+func NewDeployKey(repository string) ([]byte, error) {
+	key, err := generateKey(repository)
 	if err != nil {
 		return nil, err
 	}
@@ -26,6 +29,18 @@ func NewDeployKey() ([]byte, error) {
 		return nil, err
 	}
 	return pem.EncodeToMemory(block), nil
+}
+
+// generateKey returns an Ed25519 key, or an RSA key for Azure DevOps, which accepts no other type. Its self-hosted
+// edition has any host name, but always /_git/ or /_ssh/ in the path.
+func generateKey(repository string) (crypto.PrivateKey, error) {
+	for _, marker := range []string{"dev.azure.com", ".visualstudio.com", "/_git/", "/_ssh/"} {
+		if strings.Contains(strings.ToLower(repository), marker) {
+			return rsa.GenerateKey(rand.Reader, 3072)
+		}
+	}
+	_, key, err := ed25519.GenerateKey(nil)
+	return key, err
 }
 
 // PublicKey returns the public half of a private key, as Git hosts accept it.

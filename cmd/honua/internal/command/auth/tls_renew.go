@@ -17,8 +17,8 @@ func newTLSRenewCommand(s *cli.Session) *cobra.Command {
 	var path string
 	var valid time.Duration
 	command := &cobra.Command{
-		Use: "renew", Short: "Renew the certificates of the nodes and admins", Args: cobra.NoArgs,
-		Long: `Reissue the certificates of all nodes and admins in a directory, for the same keys and names, and rewrite the nodes'
+		Use: "renew", Short: "Renew the certificates of the nodes and users", Args: cobra.NoArgs,
+		Long: `Reissue the certificates of all nodes and users in a directory, for the same keys and names, and rewrite the nodes'
 archives. Install each archive with honua node install; no node has to restart. The command contacts no node, and also
 works after the certificates have expired.
 

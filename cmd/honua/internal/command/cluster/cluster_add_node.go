@@ -21,12 +21,13 @@ type addedNodeView struct {
 
 func newClusterAddNodeCommand(s *cli.Session) *cobra.Command {
 	var path string
-	var replica bool
+	var replica, yes bool
 	command := &cobra.Command{
 		Use:   "add-node --dir DIR NAME=HOST[:PORT]",
 		Short: "Write the install archive for a new or replacement node",
 		Long: `Write the install archive for a node that can only join the existing cluster, and add the node to the other archives
-and to your context. To replace a machine, pass the name of its node with the new host.
+and to your context. To replace a machine, pass the name of its node with the new host. In a terminal, the command
+asks before it replaces a node. The old key stays in DIR/replaced, and is used again if the node returns to its host.
 
 The node gets the settings in DIR/settings.json. If you have changed the settings of the other nodes, update that file
 first.`,
@@ -46,6 +47,11 @@ first.`,
 				return err
 			}
 			defer dir.Close()
+			if dir.HasNode(node.Name) {
+				if err := confirmReplacement(s, dir.Node(node.Name), node, yes); err != nil {
+					return err
+				}
+			}
 			if err := dir.AddNode(node, connection.NewStore(s.Env), time.Now()); err != nil {
 				return err
 			}
@@ -59,6 +65,17 @@ first.`,
 	}
 	command.Flags().StringVar(&path, "dir", "", "the directory that honua cluster init created")
 	command.Flags().BoolVar(&replica, "replica", false, "add a read replica, which serves layers and never votes")
+	command.Flags().BoolVar(&yes, "yes", false, "replace a node without asking")
 	cli.RequireFlag(command, "dir")
 	return command
+}
+
+// confirmReplacement says that a node is replaced, and asks if there is a terminal.
+func confirmReplacement(s *cli.Session, old, next nodearchive.Node, yes bool) error {
+	fmt.Fprintf(s.Err, "%s already exists at %s. This replaces it with a machine at %s.\n",
+		old.Name, old.Endpoint(old.Port), next.Endpoint(next.Port))
+	if yes || !s.Interactive {
+		return nil
+	}
+	return s.Confirm("Replace " + old.Name + "?")
 }

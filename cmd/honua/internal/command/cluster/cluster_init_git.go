@@ -52,7 +52,7 @@ func (f *gitFlags) files(ctx context.Context, s *cli.Session) (map[string][]byte
 	if err != nil {
 		return nil, err
 	}
-	private, err := sshkeys.NewDeployKey()
+	private, err := sshkeys.NewDeployKey(f.repository)
 	if err != nil {
 		return nil, err
 	}

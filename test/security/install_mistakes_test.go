@@ -1,0 +1,76 @@
+package security
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestMistypedAddNodeCanBeUndone(t *testing.T) {
+	t.Parallel()
+	w := newWorkstation(t)
+	w.run(initProd + w.specs(1))
+	w.run(installNode(1))
+	for _, host := range []string{"127.0.0.8", "127.0.0.9"} {
+		w.run("honua cluster add-node --dir prod node1="+host, "node1 already exists", "replaces it")
+		w.fails(installNode(1), "another node")
+	}
+	w.run("honua cluster add-node --dir prod" + w.specs(1))
+	w.run("honua tls renew --dir prod --valid 9000h")
+	w.run(installNode(1), "Renewed the certificate")
+	w.run(`test -z "$(find prod -perm /077 ! -name '*.pem')"`)
+}
+
+func TestWrongBranchNamesARemedyThatWorks(t *testing.T) {
+	t.Parallel()
+	w := newWorkstation(t)
+	w.run("git -C config branch -m master; " + initProd + w.specs(1))
+	w.fails(installNode(1), "master", "settings.json in the cluster directory", "honua tls renew")
+	w.fails(initProd+" --branch master"+w.specs(1), "edit its settings.json")
+	w.run(`sed -i.bak 's/"main"/"master"/' prod/settings.json; honua tls renew --dir prod`)
+	w.run(installNode(1), "branch master is at")
+
+	w.run("printf '[%.0s' {1..5000} >prod/settings.json")
+	w.fails("honua tls renew --dir prod", "nested more than")
+	w.fails("honua config check prod/settings.json", "nested more than")
+}
+
+func TestInstallationQuotesUnusualPaths(t *testing.T) {
+	t.Parallel()
+	w := newWorkstation(t)
+	w.run(`cp "$(command -v honua)" 'honua (1)'`)
+	w.run(`'./honua (1)'` + strings.TrimPrefix(initProd, "honua") + w.specs(1) + " >printed")
+	// Like ssh, this joins the arguments after the host, and has a shell parse them.
+	const mocks = `ssh() { shift 2; eval "$*"; }; sudo() { test -x "$1" || test "$1" = ./honua; }; `
+	w.run(mocks+`eval "$(grep ' ssh ' printed) && echo parsed"`, "parsed")
+
+	w.run("honua node install prod/node1.tar.gz --root '100% maps'")
+	w.run("cat '100% maps/etc/systemd/system/honua.service'",
+		`ExecStart="/`, `/100%% maps/usr/local/bin/honua" server --config "/`, `ReadWritePaths="/`, "WorkingDirectory=/")
+	w.run(`honua node install prod/node1.tar.gz --root "it's"`, "Wrote no systemd unit")
+}
+
+func TestFirstBackupFollowsTheFirstDeployment(t *testing.T) {
+	t.Parallel()
+	w := newWorkstation(t)
+	w.run(strings.Replace(initProd, "development", "production", 1) + w.specs(1))
+	w.run(installNode(1) + " --new-cluster")
+	w.start(1)
+	w.await("honua status", "Awaiting approval")
+	w.run("honua deployment approve -e production --commit $(git -C config rev-parse HEAD)")
+	w.await("ls host1/var/honua/backups", ".snap")
+	w.run("honua cluster snapshot restore host1/var/honua/backups/*.snap --reason test --yes", "1 environment activated again")
+	w.run("honua deployment list", "Completed")
+}
+
+func TestStatusNamesAnUnreadableSecret(t *testing.T) {
+	t.Parallel()
+	w := newWorkstation(t)
+	w.run(initProd + w.specs(1))
+	w.run(installNode(1) + " --new-cluster")
+	w.start(1)
+	w.awaitMembers(1, 1, 0)
+	w.run("mv host1/etc/honua/tls/gossip.key .")
+	w.await("honua status", "the secret of Cluster.GossipKey cannot be read")
+	w.run("mv gossip.key host1/etc/honua/tls")
+	w.await("honua status --exit-code && echo no problems", "no problems")
+}
