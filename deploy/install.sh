@@ -127,7 +127,7 @@ if [[ -z $root ]]; then
 fi
 echo "installed $("$binary" version 2>/dev/null | head -n 1)"
 if [[ -n $peers && ! -e $root/etc/honua/tls/gossip.key ]]; then
-  echo "missing: put the cluster's ca.pem and gossip.key, and this node's node.pem and node.key, into /etc/honua/tls (docs/operations/install-linux.md)"
+  echo "missing: put the cluster's ca.pem and gossip.key, and this node's node.pem and node.key, into /etc/honua/tls (docs/operations/install-manual.md)"
 fi
 cat <<TEXT
 next: sudo -u honua honua config check --git $file

@@ -4,7 +4,7 @@
 #   export HONUA_REPOSITORY=https://github.com/your-org/honua-config.git
 #   docker-compose -f deploy/docker/docker-compose.gitops.yml up -d --build
 #
-# Passwords come from files in secrets/; see docs/operations/install-linux.md. A layer of this database names it in datasources.json
+# Passwords come from files in secrets/; see docs/operations/install-manual.md. A layer of this database names it in datasources.json
 # as "connectionString": "${file:/run/secrets/db_connection_string}".
 
 x-honua: &honua

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs three hosts with systemd exactly as the documentation says, as an operator who has sudo: it runs the blocks
-# that are marked `console systemd NAME`. Under load through the documented proxy, it renews the certificates, restarts each
-# node and replaces a machine. Then it kills and stops nodes, fills a disk, reinstalls in other ways, and removes everything.
+# that are marked `console systemd NAME`. Under load through the documented proxy, it cuts a machine's power, moves to a new CA,
+# renews the certificates, restarts each node and replaces a machine.
+# Then it kills and stops nodes, fills a disk, reinstalls in other ways, and removes everything.
 # The hosts are containers in which systemd is the first process. Needs root, Docker, Go, git, jq and debootstrap with a
 # Debian mirror. HONUA_TEST_ROOT names a tar file that keeps the root of the hosts for the next run. SUITE is a release
 # other than bookworm, and MIRROR another mirror.
@@ -187,6 +188,25 @@ deploys_under_load() {
   operator '! grep . load/failures' || fail 'the load had failures'
 }
 
+# start_readers has four clients read a layer through the proxy, for at most five minutes. Each request gets 30 seconds.
+start_readers() {
+  operator 'rm -rf readers; mkdir readers; touch readers/answers
+    for n in 1 2 3 4; do (
+      while [[ ! -e readers/stop ]] && ((SECONDS < 300)); do
+        curl -s -o /dev/null --max-time 30 -w "%{http_code} %{time_total}\n" https://gis.example.org/geo/ogc/collections/cities/items || true
+        sleep 0.1
+      done
+      touch readers/stopped$n
+    ) >>readers/answers 2>&1 </dev/null & done'
+  eventually 'the readers get answers' operator '(($(wc -l <readers/answers) >= 20))'
+}
+stop_readers() {
+  operator 'touch readers/stop'
+  eventually 'the readers have stopped' operator 'ls readers/stopped{1,2,3,4}'
+  operator '! grep -v "^200 " readers/answers' || fail 'requests failed, or took over 30 seconds'
+  ok "all $(operator 'wc -l <readers/answers') requests were answered, within $(operator 'cut -d" " -f2 readers/answers | sort -n | tail -n 1') s"
+}
+
 say 'hosts'
 for program in docker go git jq debootstrap; do command -v "$program" >/dev/null || fail "there is no $program on this machine"; done
 tarball=${HONUA_TEST_ROOT:-$work/root.tar}
@@ -255,8 +275,59 @@ operator "mkdir load; touch load/{commits,failures}; curl -fsS -c load/cookies -
   jq -e '.name == "alice"' >/dev/null
 ok 'the reader is signed in to the console'
 
-say 'under load: renew the certificates, restart each node, replace a machine'
+say 'a colleague gets access'
+run operator 'systemd colleague'
+token=$(grep -Em 1 '^honua_[[:graph:]]+$' "$work/said")
+operator "curl -fsS -d '{\"token\":\"$token\"}' https://gis.example.org/geo/ui/api/session" | jq -e '.name == "grace"' >/dev/null
+# The Git host stands in for the colleague's workstation.
+root git 'install /dev/stdin /usr/local/bin/honua' <bin/honua
+operator 'tar -cC prod --mode 644 ca.pem grace.pem grace.key' | as admin git 'mkdir ~/honua-gitops; tar -xC ~/honua-gitops'
+run git 'systemd context'
+admin git 'honua environment sync production; honua token list && exit 1; (($? == 4))'
+ok 'the colleague may deploy, and is no admin'
+
+say 'secrets that the node can read, and one that it cannot'
+run node1 admin-token
+run node1 webhook '1!d'
+root node1 "printf '%s\n' 'GitOps__Webhook__Secret=\${file:/etc/honua/webhook-secret}' >/etc/honua/honua.env; systemctl restart honua"
+eventually 'all is well' well
+run node1 webhook '1d'
+as honua node1 'test -r /etc/honua/admin.token'
+root node1 'chown root /etc/honua/webhook-secret'
+eventually 'status names the secret' operator 'honua status | grep "GitOps.Webhook.Secret cannot be read.*permission denied"'
+root node1 'chown honua /etc/honua/webhook-secret'
+eventually 'nothing needs attention' operator 'honua status --exit-code'
+
+say 'behind the proxy, the leader loses power'
+old=$(leader)
+start_readers
+# The pause leaves requests in progress. Without its network, the machine can then neither close nor refuse a connection.
+docker pause "$project-$old" >/dev/null
+eventually 'the others have a leader' led_without "$old"
+docker network disconnect "$network" "$project-$old"
+docker kill "$project-$old" >/dev/null
+operator "curl -fsS --fail-early --max-time 30 'https://gis.example.org/geo/ogc/collections/cities/items?f=csv&limit=[1-9]'" >/dev/null
+stop_readers
+root proxy 'grep -q "timed out.*while reading response header" /var/log/nginx/error.log' || fail 'no request was in progress'
+docker network connect --ip "${ip[$old]}" --alias "$old" "$network" "$project-$old"
+docker start "$project-$old" >/dev/null
+eventually "$old is back" well
+
+say 'the cluster directory is lost, and the nodes move to a new CA'
 founded=$(cluster_id)
+start_readers
+operator 'rm -r prod'
+run operator 'systemd new-directory'
+run operator 'systemd new-ca'
+stop_readers
+eventually 'nothing needs attention' operator 'honua status --exit-code'
+[[ $(cluster_id) == "$founded" ]] || fail 'this is another cluster'
+operator 'cat prod/ca.pem' | admin git 'cat >ca.pem'
+admin git '! honua status' || fail 'a certificate of the old CA still works'
+admin git "HONUA_CONTEXTS_FILE=/dev/null HONUA_TOKEN=$token honua status --address 10.0.0.1 --ca ca.pem" >/dev/null
+ok 'old certificates are refused, and tokens still work'
+
+say 'under load: renew the certificates, restart each node, replace a machine'
 operator "setsid -f deploy/systemd/testing/load.sh https://gis.example.org/geo git@github.com:$repository >/dev/null 2>>load/failures"
 deploys_under_load
 renew prod

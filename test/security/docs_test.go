@@ -20,7 +20,7 @@ import (
 
 const securityPage = "docs/operations/security.md"
 
-// Marks of the blocks in docs/operations/install-linux.md that make the certificates, and that set the addresses of the cluster.
+// Marks of the blocks in docs/operations/install-manual.md that make the certificates, and that set the addresses of the cluster.
 const (
 	certificates = "console systemd certificates"
 	operator     = "console systemd operator"
@@ -29,7 +29,7 @@ const (
 // consoleSecret is the variable that the documented settings name.
 const consoleSecret = "CONSOLE_SECRET=one of the issuer"
 
-// guide follows docs/operations/security.md and the installation in docs/operations/install-linux.md on this machine, with other addresses and
+// guide follows docs/operations/security.md and the installation in docs/operations/install-manual.md on this machine, with other addresses and
 // folders than those pages name.
 type guide struct {
 	t      *testing.T
@@ -75,6 +75,7 @@ func (g *guide) settings(node int) []byte {
 func (g *guide) here(text string, node int) string {
 	text = strings.ReplaceAll(text, `":5000"`, `"10.0.0.1:5000"`) // all nodes are on this machine
 	text = strings.ReplaceAll(text, "127.0.0.1:5080", "10.0.0.1:5080")
+	text = strings.ReplaceAll(text, "sudo install -m 600 -o honua", "install -m 600") // the test's user runs the nodes
 	var lines []string
 	for line := range strings.Lines(text) {
 		if !strings.Contains(line, `"Join"`) && !strings.Contains(line, "tls server") && !strings.Contains(line, "HONUA_ADDRESS") {

@@ -49,7 +49,7 @@ func TestDocumentedDatabase(t *testing.T) {
 	newHost(t, t.TempDir()).typeAll(append(pages.Marked(t, "postgis"), pages.Marked(t, "capture")...))
 }
 
-// site is a cluster of three hosts as in docs/operations/install-linux.md, with the settings that other pages add.
+// site is a cluster of three hosts as in docs/operations/install-manual.md, with the settings that other pages add.
 type site struct {
 	t     *testing.T
 	hosts []*host
@@ -62,7 +62,7 @@ type site struct {
 }
 
 const (
-	installPage = "docs/operations/install-linux.md"
+	installPage = "docs/operations/install-manual.md"
 	runbookPage = "docs/operations/runbook.md"
 )
 
@@ -152,6 +152,7 @@ cp gitsync/internal/signature/testdata/pgp.asc /etc/honua/keys.asc`, i+1))
 func (s *site) configure() {
 	s.t.Helper()
 	signers, secret := pages.Marked(s.t, "signatures")[0], pages.Marked(s.t, "webhook")[0]
+	s.hosts[0].run("systemd-sysusers - <deploy/systemd/honua.sysusers")
 	s.typeOn(s.hosts[0], secret)
 	s.hosts[0].run("cp /etc/honua/webhook-secret /srv/webhook-secret")
 	for i, h := range s.hosts {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The expected sizes are those in docs/operations/install-linux.md.
+// The expected sizes are those in docs/operations/maintenance.md.
 func TestNodeAndImportFitTheCgroup(t *testing.T) {
 	for _, want := range []struct{ cgroup, node, child int64 }{
 		{1024, 448, 512},
