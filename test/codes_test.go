@@ -211,7 +211,7 @@ func nameOf(value ast.Expr) string {
 }
 
 var (
-	codeTables = regexp.MustCompile(`(?m)^\| code.*\n\|[-|]+\n((?:\|.*\n)+)`)
+	codeLists  = regexp.MustCompile("(?m)^- `[^:]*:")
 	quotedCode = regexp.MustCompile("`([a-z]+(?:[_-][a-z]+)*)`")
 )
 
@@ -223,21 +223,19 @@ const internalCodes = `
 	stale_delivery stale_epoch stale_head stale_incarnation stale_operation stale_participants stale_sequence stale_term
 	time_right too_many_sessions capture_outdated capture_waits no_capture no_comparison other_version`
 
-// The troubleshooting guide explains every code that the program can show, and no others.
+// The manual explains every code that the program can show, and no others.
 func TestEveryCodeIsExplained(t *testing.T) {
-	guide := source(t, "../docs/operations/troubleshooting.md")
+	guide := source(t, "../docs/reference/codes.md")
 	found := codesOf(t, signatures, "fsm", "gitsync/internal/failure", "reconciler/leader", "api/admin", conditions)
 	for _, code := range slices.Sorted(maps.Keys(found)) {
 		if !strings.Contains(guide, "`"+code+"`") && !slices.Contains(strings.Fields(internalCodes), code) {
-			t.Errorf("docs/operations/troubleshooting.md says nothing about %s (%s)", code, found[code])
+			t.Errorf("docs/reference/codes.md says nothing about %s (%s)", code, found[code])
 		}
 	}
-	for _, table := range codeTables.FindAllStringSubmatch(guide, -1) {
-		for row := range strings.Lines(table[1]) {
-			for _, code := range quotedCode.FindAllStringSubmatch(strings.Split(row, "|")[1], -1) {
-				if found[code[1]] == "" {
-					t.Errorf("docs/operations/troubleshooting.md explains %s, which the program does not have", code[1])
-				}
+	for _, list := range codeLists.FindAllString(guide, -1) {
+		for _, code := range quotedCode.FindAllStringSubmatch(list, -1) {
+			if found[code[1]] == "" {
+				t.Errorf("docs/reference/codes.md explains %s, which the program does not have", code[1])
 			}
 		}
 	}

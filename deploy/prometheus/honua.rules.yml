@@ -234,7 +234,7 @@ groups:
         annotations:
           summary: "Reading branch {{ $labels.branch }} fails: {{ $labels.code }}"
           description: "{{ $value }} failures in 15 minutes; the nodes serve what they have"
-          remedy: "docs/operations/troubleshooting.md has an entry for {{ $labels.code }}"
+          remedy: "docs/reference/codes.md has an entry for {{ $labels.code }}"
 
   - name: honua-machine
     rules:

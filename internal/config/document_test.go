@@ -19,18 +19,18 @@ const (
 	endOfKeys    = "<!-- end of keys -->"
 )
 
-// repeated maps each section that repeats the keys of another one for a single environment to that other section. The
-// page has one row for each.
-var repeated = map[string]string{
-	"GitOps.DeploymentPolicies.<environment>": "GitOps.DeploymentPolicy",
-	"GitOps.Verifications.<environment>":      "GitOps.Verification",
+// summaries has the sections whose keys are described elsewhere. The page has one row for each.
+var summaries = map[string]string{
+	"GitOps.DeploymentPolicy":                 "The [policy's fields](../guides/approvals-and-policies.md#the-policy), except `blackouts`.",
+	"GitOps.DeploymentPolicies.<environment>": "Overrides `GitOps.DeploymentPolicy` for one environment.",
+	"GitOps.Verifications.<environment>":      "Overrides `GitOps.Verification` for one environment.",
 }
 
-// repetition returns the repeated section that a key belongs to, and the section whose keys it repeats.
-func repetition(key string) (section, general string) {
-	for section, general := range repeated {
+// summaryOf returns the summarised section that a key belongs to, if any.
+func summaryOf(key string) (section, summary string) {
+	for section, summary := range summaries {
 		if strings.HasPrefix(key, section+".") {
-			return section, general
+			return section, summary
 		}
 	}
 	return "", ""
@@ -43,18 +43,20 @@ var explainedDefault = regexp.MustCompile(`^(.*?) Default: (.*)\.$`)
 func keyTable() string {
 	var b strings.Builder
 	section := ""
-	// The page says once, above the table, how secrets are expanded.
+	// The page says once, above the table, how secrets are expanded and when TLS is required.
 	text := strings.NewReplacer("|", `\|`, "<", "&lt;", ">", "&gt;", "\n", " ",
+		" Required if other machines reach the node, unless Cluster.Insecure is true.", "",
 		" ${NAME} and ${file:PATH} are expanded at each use.", "", " ${NAME} and ${file:PATH} are expanded.", "")
+	types := strings.NewReplacer("true or false", "boolean", "one of ", "", "reference to a secret", "secret reference")
 	written := map[string]bool{}
 	for _, e := range Reference() {
 		if top, _, _ := strings.Cut(e.Key, "."); top != section {
 			section = top
 			fmt.Fprintf(&b, "\n### %s\n\n| key | type | default | meaning |\n|---|---|---|---|\n", section)
 		}
-		if section, general := repetition(e.Key); section != "" {
+		if section, summary := summaryOf(e.Key); section != "" {
 			if !written[section] {
-				fmt.Fprintf(&b, "| `%s.…` | | | The keys of `%s`, for one environment. They override the general ones. |\n", section, general)
+				fmt.Fprintf(&b, "| `%s.…` | | | %s |\n", section, summary)
 			}
 			written[section] = true
 			continue
@@ -63,10 +65,7 @@ func keyTable() string {
 		if found := explainedDefault.FindStringSubmatch(meaning); found != nil && (shown == "" || shown == "[]") {
 			meaning, shown = found[1], found[2]
 		}
-		if strings.HasPrefix(e.Key, "GitOps.DeploymentPolicy.") && strings.Contains(shown, " for ") {
-			shown = "[by environment](../guides/approvals-and-policies.md#the-policy)"
-		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", e.Key, text.Replace(e.Type), cmp.Or(text.Replace(shown), "–"), text.Replace(meaning))
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", e.Key, text.Replace(types.Replace(e.Type)), cmp.Or(text.Replace(shown), "–"), text.Replace(meaning))
 	}
 	return b.String() + "\n"
 }

@@ -575,7 +575,7 @@ tests:
             exp_annotations:
               summary: 'Reading branch main fails: git_auth'
               description: '15 failures in 15 minutes; the nodes serve what they have'
-              remedy: 'docs/operations/troubleshooting.md has an entry for git_auth'
+              remedy: 'docs/reference/codes.md has an entry for git_auth'
 
   - name: HonuaGitErrors does not fire, two failures that pass
     interval: 1m

@@ -244,8 +244,7 @@ spec:
       annotations:
         description: '{{ $value }} failures in 15 minutes; the nodes serve what they
           have'
-        remedy: docs/operations/troubleshooting.md has an entry for {{ $labels.code
-          }}
+        remedy: docs/reference/codes.md has an entry for {{ $labels.code }}
         summary: 'Reading branch {{ $labels.branch }} fails: {{ $labels.code }}'
       expr: sum by (job, branch, code) (increase(honua_git_errors_total[15m])) > 3
       for: 5m
