@@ -153,6 +153,13 @@ func ReadRevision(ctx context.Context, dir, revision, environment string, limits
 	return readRevision(ctx, dir, Request{Commit: revision, Environment: environment}, limits.withDefaults())
 }
 
+// ResolveRevision returns the commit that a revision names in the local repository that dir is in. It fails with ErrConfig
+// if there is none.
+func ResolveRevision(ctx context.Context, dir, revision string) (string, error) {
+	_, _, commit, err := findRevision(ctx, dir, revision)
+	return commit, err
+}
+
 // findRevision returns the clone that dir is in, the path of dir in it, and the commit that a revision names.
 func findRevision(ctx context.Context, dir, revision string) (clone localGit, directory, commit string, err error) {
 	root, directory, err := Locate(dir)

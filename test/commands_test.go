@@ -26,6 +26,7 @@ func typists() map[string]typist {
 		"staging":       {"test/acceptance/docs_staging_test.go", "TestDocumentedStaging"},
 		"notifications": {"test/acceptance/docs_notifications_test.go", "TestDocumentedNotifications"},
 		"export":        {"test/acceptance/docs_plans_test.go", "TestDocumentedBrokenExport"},
+		"diff":          {"test/acceptance/docs_plans_test.go", "TestDocumentedDiff"},
 		"private":       {"test/acceptance/docs_plans_test.go", "TestDocumentedPrivateLayer"},
 
 		"recover": {"test/recovery/recover_test.go", "TestRecoverALostMajority"},

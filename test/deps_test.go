@@ -65,7 +65,7 @@ func folderRules() []folderRule {
 		{"internal/capture", []string{"fsm", "proto", "reconciler/catalog", "reconciler/content"},
 			"whether a capture serves a version follows from values, so the leader, the nodes and the API agree on it"},
 		{"internal/sharedsettings", []string{"fsm", "proto", "reconciler/policy"}, "it compares and merges settings, and knows nothing of nodes or files"},
-		{"internal/planning", []string{"fsm", "reconciler/catalog", "reconciler/content", "reconciler/policy"}, "a plan follows from two versions, with or without a cluster"},
+		{"internal/planning", []string{"fsm", "proto", "reconciler/catalog", "reconciler/content", "reconciler/policy"}, "a plan follows from two versions, with or without a cluster"},
 		{"cmd/honua/internal/server", []string{anything}, "the parts of a node are wired here, and only here"},
 		{"cmd/honua/internal/cli", []string{"api/client", "cmd/honua/internal/terminal", "cmd/honua/view", "proto", "reconciler/catalog"},
 			"all commands import it, so it knows none of them"},

@@ -1,8 +1,6 @@
 package test
 
 import (
-	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -27,25 +25,14 @@ func TestEverydayScriptsArePortable(t *testing.T) {
 	}
 }
 
-// `honua version` prints 0.5.0, whereas Go knows that release as v0.5.0.
-func TestCITemplatesInstallThePrintedVersion(t *testing.T) {
-	installStep := regexp.MustCompile(`(?m)\|\n((?: +[^- ].*\n)*.*go install .*)$`)
+func TestCITemplatesUseTheInstaller(t *testing.T) {
 	templates, err := filepath.Glob("../deploy/ci/*.yml")
 	if err != nil || len(templates) == 0 {
 		t.Fatal(templates, err)
 	}
 	for _, template := range templates {
-		step := installStep.FindStringSubmatch(source(t, template))
-		if step == nil {
-			t.Fatalf("%s installs nothing", template)
-		}
-		for version, want := range map[string]string{"0.5.0": "@v0.5.0", "v0.5.0": "@v0.5.0", "2d39fc70": "@2d39fc70"} {
-			shell := exec.CommandContext(t.Context(), "sh", "-ec", `go() { printf %s "$2"; }`+"\n"+step[1])
-			shell.Env = append(os.Environ(), "HOME="+t.TempDir(), "HONUA_VERSION="+version)
-			out, err := shell.CombinedOutput()
-			if err != nil || !strings.HasSuffix(string(out), want) {
-				t.Errorf("%s with %s: installs %q (%v), want %s", template, version, out, err, want)
-			}
+		if !regexp.MustCompile(`bash \.\w+/install-honua\.sh `).MatchString(source(t, template)) {
+			t.Errorf("%s installs nothing", template)
 		}
 	}
 }

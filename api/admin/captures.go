@@ -206,7 +206,7 @@ func (s *captures) GetCapture(ctx context.Context, r *pb.GetCaptureRequest) (*pb
 		if err != nil {
 			return nil, s.readFailed(err)
 		}
-		answer.Plan = catalogMessage(plan)
+		answer.Plan = planning.Message(plan)
 	}
 	return answer, nil
 }

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/test/prototest"
@@ -74,7 +75,7 @@ func TestPlanMessageIsWhole(t *testing.T) {
 
 // The plans of rollbacks and comparisons are not stored, so nothing else limits them.
 func TestPlanMessageLimitsReasons(t *testing.T) {
-	m := catalogMessage(catalog.Plan{Reasons: make([]catalog.Reason, 10_000)})
+	m := planning.Message(catalog.Plan{Reasons: make([]catalog.Reason, 10_000)})
 	if len(m.GetReasons()) != 100 || m.GetOmittedReasons() != 9900 {
 		t.Errorf("%d reasons, %d omitted", len(m.GetReasons()), m.GetOmittedReasons())
 	}

@@ -108,7 +108,7 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 		keepRestrictions(&request, state, d)
 	}
 	plan, _ := planning.Make(request) // what cannot be served has its reason in the plan
-	answer.Plan = catalogMessage(plan)
+	answer.Plan = planning.Message(plan)
 	base := &fsm.Activation{Environment: d.Environment, DeploymentID: other.ID, Commit: other.Commit, Digest: other.Digest, At: other.CompletedAt}
 	return compare(answer, state, d, base, plan)
 }

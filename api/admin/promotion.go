@@ -34,7 +34,7 @@ func promotion(state *fsm.State, d *fsm.Deployment, from string, features featur
 		Before: planning.Version{Commit: d.Commit, Model: here.Parse(d.Environment).Model, Policy: here.Policy},
 		After:  planning.Version{Commit: d.Commit, Model: there.Parse(from).Model},
 	})
-	return catalogMessage(plan), nil
+	return planning.Message(plan), nil
 }
 
 // digestAt returns the content of an environment at the commit of another one's deployment, or "" if that is not known.

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -173,17 +172,7 @@ func collectionOf(differences compare.Differences) collection {
 		Columns: differences.Columns, Rewritten: differences.Rewritten, NameColumn: differences.NameColumn,
 	}
 	for _, d := range differences.Features {
-		members, err := json.Marshal(struct {
-			Change   string            `json:"change"`
-			Before   json.RawMessage   `json:"before,omitempty"`
-			Columns  []string          `json:"columns,omitempty"`
-			Movement *compare.Movement `json:"movement,omitempty"`
-			Row      string            `json:"row,omitempty"`
-		}{d.Change, d.Before, d.Columns, d.Movement, d.Row})
-		if err != nil { // coordinates that are too large to measure
-			members = []byte(`{"change":"` + d.Change + `"}`)
-		}
-		c.Features = append(c.Features, slices.Concat(bytes.TrimSuffix(d.Feature, []byte("}")), []byte(","), members[1:]))
+		c.Features = append(c.Features, d.GeoJSON())
 	}
 	return c
 }

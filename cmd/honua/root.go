@@ -15,6 +15,7 @@ const rootLong = `Honua GitOps deploys map layers from Git to a Raft cluster, an
 Each commit is checked, planned and published on all nodes together, or on none.
 
 Try it on this machine:   honua dev
+Review changed map data:  honua diff --open
 Look at a cluster:        honua status
 Create a repository:      honua init my-config
 Publish a file:           honua layer add FILE
@@ -76,6 +77,7 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 		author.NewLayerCommand(s),
 		author.NewValidateCommand(s),
 		author.NewPlanCommand(s),
+		author.NewDiffCommand(s),
 		author.NewSchemaCommand(s),
 	)...)
 	root.AddCommand(node.WorkerCommands()...)

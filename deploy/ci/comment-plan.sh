@@ -11,6 +11,8 @@
 #   COMMENT          the URL of one comment, with ID at its end for its id
 #   UPDATE           the method that changes a comment: PATCH at GitHub and Gitea, PUT at GitLab
 #   AUTH             the header that lets it comment
+#   PAGE             the absolute path at which to write the plans with their maps, for the job to attach; optional
+#   PAGE_URL         where reviewers will find that page; optional
 set -euo pipefail
 mark='<!-- honua plan -->'
 longest=60000 # bytes; GitHub accepts comments of 65,536 characters
@@ -100,6 +102,15 @@ check_request() {
   done 3<"$work/environments"
 }
 
+# An invalid environment makes the command fail, but the page still has the others.
+write_page() {
+  [[ -n ${PAGE:-} && -s $work/changed ]] || return 0
+  honua plan . --from "$base" -o html >"$work/page" || true
+  [[ -s $work/page ]] || return 0
+  mv "$work/page" "$PAGE"
+  [[ -z ${PAGE_URL:-} ]] || printf '[See the changes on a map](%s)\n\n' "$PAGE_URL"
+}
+
 shorten() { # FILE BYTES: whole lines only
   LC_ALL=C awk -v most="$2" '
     { size += length($0) + 1 }
@@ -140,6 +151,7 @@ comment() {
 check_request
 {
   echo "$mark"
+  write_page
   cat "$work/broken" "$work/changed"
   if ((${#unchanged[@]} > 20)); then
     echo "Nothing changes in ${#unchanged[@]} environments."

@@ -1,6 +1,7 @@
 # Comments each pull request of a configuration repository with what it would change. Copy this file to
 # .gitea/workflows/honua-plan.yml (Forgejo: .forgejo/workflows) and comment-plan.sh to .gitea/comment-plan.sh.
 # The image of the runner needs curl and jq.
+# Copy install-honua.sh to .gitea/install-honua.sh too.
 # Set the variable HONUA_VERSION to the version that the nodes run (honua version), or to the commit of a -dev build.
 name: Honua plan
 on: pull_request
@@ -10,11 +11,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 } # plans compare commits
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v5 # only for a version without an archive
         with: { go-version: stable }
-      - run: |
-          case $HONUA_VERSION in [0-9]*.*) HONUA_VERSION=v$HONUA_VERSION ;; esac
-          go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
+      - run: bash .gitea/install-honua.sh ~/.honua/bin && echo ~/.honua/bin >> "$GITHUB_PATH"
         env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
       - run: bash .gitea/comment-plan.sh
         env:
@@ -24,3 +23,8 @@ jobs:
           COMMENT: ${{ github.server_url }}/api/v1/repos/${{ github.repository }}/issues/comments/ID
           UPDATE: PATCH
           AUTH: "Authorization: token ${{ github.token }}"
+          PAGE: ${{ github.workspace }}/honua-plan.html
+          PAGE_URL: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_number }}
+      - uses: actions/upload-artifact@v3 # later versions refuse other hosts than GitHub
+        if: ${{ !cancelled() }}
+        with: { name: honua-plan, path: honua-plan.html, if-no-files-found: ignore }

@@ -1,6 +1,7 @@
 # Comments each pull request of a configuration repository with what it would change. Copy this file to
 # .github/workflows/honua-plan.yml and comment-plan.sh to .github/comment-plan.sh. GitHub lets the jobs of forks and of
 # Dependabot write no comments: their plans are in the summary of the job.
+# Copy install-honua.sh to .github/install-honua.sh too.
 # Set the variable HONUA_VERSION to the version that the nodes run (honua version), or to the commit of a -dev build.
 name: Honua plan
 on: pull_request
@@ -13,13 +14,11 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 } # plans compare commits
-      - uses: actions/setup-go@v6
-        with: { go-version: stable, cache: false }
       - uses: actions/cache@v5
-        with: { path: ~/go/bin/honua, key: "honua-${{ runner.arch }}-${{ vars.HONUA_VERSION }}" }
+        with: { path: ~/.honua/bin/honua, key: "honua-${{ runner.arch }}-${{ vars.HONUA_VERSION }}" }
       - run: |
-          case $HONUA_VERSION in [0-9]*.*) HONUA_VERSION=v$HONUA_VERSION ;; esac
-          test -x ~/go/bin/honua || go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
+          test -x ~/.honua/bin/honua || bash .github/install-honua.sh ~/.honua/bin
+          echo ~/.honua/bin >> "$GITHUB_PATH"
         env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
       - run: bash .github/comment-plan.sh
         env:
@@ -29,3 +28,8 @@ jobs:
           COMMENT: ${{ github.api_url }}/repos/${{ github.repository }}/issues/comments/ID
           UPDATE: PATCH
           AUTH: "Authorization: Bearer ${{ github.token }}"
+          PAGE: ${{ github.workspace }}/honua-plan.html
+          PAGE_URL: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with: { name: honua-plan, path: honua-plan.html, if-no-files-found: ignore }

@@ -2,6 +2,7 @@
 # .gitlab/comment-plan.sh, include this file in .gitlab-ci.yml, and set the variable HONUA_COMMENT_TOKEN to a project access
 # token with the scope api. Mask the variable, but do not protect it: GitLab gives protected variables only to protected
 # branches. Forks do not get it: their plans are in the log of the job.
+# Copy install-honua.sh to .gitlab/install-honua.sh too.
 # Set the variable HONUA_VERSION to the version that the nodes run (honua version), or to the commit of a -dev build.
 honua-plan:
   image: golang:1
@@ -12,11 +13,13 @@ honua-plan:
     HONUA_DIRECTORY: . # the folder that contains environments/
   script:
     - apt-get update && apt-get install --yes --no-install-recommends curl jq
-    - |
-      case $HONUA_VERSION in [0-9]*.*) HONUA_VERSION=v$HONUA_VERSION ;; esac
-      go install "github.com/honua-io/honua-gitops/cmd/honua@${HONUA_VERSION:?}"
+    - bash .gitlab/install-honua.sh /usr/local/bin
     # A pipeline for merged results has the tip of the target branch, any other one has only the commit where the request began.
     - export BASE="${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}"
     - export COMMENTS="$CI_API_V4_URL/projects/$CI_MERGE_REQUEST_PROJECT_ID/merge_requests/$CI_MERGE_REQUEST_IID/notes"
     - 'export COMMENT="$COMMENTS/ID" UPDATE=PUT AUTH="PRIVATE-TOKEN: ${HONUA_COMMENT_TOKEN:-}"'
+    - export PAGE="$CI_PROJECT_DIR/honua-plan.html" PAGE_URL="$CI_JOB_URL/artifacts/file/honua-plan.html"
     - bash .gitlab/comment-plan.sh
+  artifacts:
+    when: always
+    paths: [honua-plan.html]

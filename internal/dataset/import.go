@@ -36,13 +36,15 @@ type FileError struct {
 	Invalid bool
 	// killed makes it match ErrKilled.
 	killed bool
+	// noGeometry makes it match reader.ErrNoGeometry, unless the import ran in a child process.
+	noGeometry bool
 }
 
 func (e *FileError) Error() string { return e.Path + ": " + e.Reason }
 
 // Is implements errors.Is.
 func (e *FileError) Is(target error) bool {
-	return (e.Invalid && target == ErrInvalid) || (e.killed && target == ErrKilled)
+	return (e.Invalid && target == ErrInvalid) || (e.killed && target == ErrKilled) || (e.noGeometry && target == reader.ErrNoGeometry)
 }
 
 // readerOf returns the reader for a type of data source, or nil.
@@ -162,7 +164,7 @@ func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *i
 		if j.Spec.Dialect >= format.DialectFileFormats { // the advice names types that other files cannot have
 			reason = cmp.Or(reader.Advice(in.File, j.Spec.Type), reason)
 		}
-		return &FileError{Path: in.Path, Reason: reason, Invalid: true}
+		return &FileError{Path: in.Path, Reason: reason, Invalid: true, noGeometry: errors.Is(err, reader.ErrNoGeometry)}
 	}
 	return nil
 }

@@ -45,7 +45,8 @@ func SignedLayers(state *fsm.State, env *fsm.Environment) []SignedLayer {
 			unattended := found[strings.ToLower(layer.ID)]
 			maps.DeleteFunc(unattended, func(code string, _ bool) bool {
 				expectedOfFeed := feeds.isFeed(layer.ID) && slices.Contains(catalog.FeedSigns(), code)
-				return expectedOfFeed || slices.Contains(layer.ExpectedChanges(), code)
+				implied := code == catalog.SignCellsEmptied && slices.Contains(layer.ExpectedChanges(), catalog.SignColumnEmptied)
+				return expectedOfFeed || implied || slices.Contains(layer.ExpectedChanges(), code)
 			})
 			if len(unattended) == 0 {
 				continue

@@ -94,9 +94,9 @@ func (c Check) Name() string {
 	return strconv.Quote(name)
 }
 
-// key is equal for checks that differ only in their position.
+// key is equal for checks that differ only in their position and their message.
 func (c Check) key() string {
-	return fmt.Sprintf("%q %q %v %v %q %v", c.Every, c.Unique, c.Count, c.Fresh, c.Message, c.Severity)
+	return fmt.Sprintf("%q %q %v %v %v", c.Every, c.Unique, c.Count, c.Fresh, c.Severity)
 }
 
 // missingChecks returns those of the checks that the other list lacks.
@@ -108,11 +108,19 @@ func missingChecks(checks, other []Check) []Check {
 	return slices.DeleteFunc(slices.Clone(checks), func(c Check) bool { return keys[c.key()] })
 }
 
+// rewordsCheck reports whether one of the new checks has a message that its rule did not have.
+func rewordsCheck(old, next []Check) bool {
+	return slices.ContainsFunc(next, func(c Check) bool {
+		return !slices.ContainsFunc(old, func(was Check) bool { return was.Message == c.Message && was.key() == c.key() })
+	})
+}
+
 // The changes of what guards a layer's data.
 const (
 	changeCheckAdded      = "check added"
 	changeCheckHidden     = "check on hidden data"
 	changeCheckRemoved    = "check removed" // or changed
+	changeCheckReworded   = "check reworded"
 	changeExpectedAdded   = "expected change added"
 	changeExpectedRemoved = "expected change removed"
 )
@@ -124,6 +132,8 @@ func (l *fieldList) guards(old, next *Layer) {
 	}
 	if len(missingChecks(next.Checks, old.Checks)) > 0 {
 		*l = append(*l, fieldChange{field: "checks", rule: changeCheckAdded})
+	} else if rewordsCheck(old.Checks, next.Checks) {
+		*l = append(*l, fieldChange{field: "checks", rule: changeCheckReworded})
 	}
 	before, after := old.ExpectedChanges(), next.ExpectedChanges()
 	if slices.Equal(before, after) {

@@ -256,3 +256,13 @@ func TestNewSignCodesNeedDialect6(t *testing.T) {
 		}
 	}
 }
+
+func TestValueSignCodesNeedDialect7(t *testing.T) {
+	for _, code := range []string{"form-changed", "cells-emptied"} {
+		files := layerFile(`, "expectedChanges": ["` + code + `"]`)
+		needed := ParseIn(NewestDialect, "production", files).Dialect
+		if needed != 7 || ParseIn(DialectV6, "production", files).Model != nil {
+			t.Errorf("%s needs dialect %d, or dialect 6 accepts it", code, needed)
+		}
+	}
+}

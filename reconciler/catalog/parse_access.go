@@ -122,6 +122,11 @@ func (v value) refuseHidingMembers(known ...string) {
 // refuseIfHiding reports an unknown property as an error if it looks as if it hides something: ignoring it would publish
 // that. The names belong to the dialect, because a version that was activated must stay readable.
 func (v value) refuseIfHiding(known []string) bool {
+	// YAML takes such an indentation for a part of the name, so the key has left the layer that it was meant for.
+	if v.doc.problems.dialect >= format.DialectNoBreakSpaces && strings.HasPrefix(v.name(), noBreakSpace) {
+		v.failAt(v.doc.nodes[v.key()].start, CodeInvalid, "is indented with a no-break space (U+00A0): use ordinary spaces")
+		return true
+	}
 	if v.doc.problems.dialect < format.DialectPrivateLayers || v.kind() == kindNull {
 		return false
 	}

@@ -49,11 +49,19 @@ func (p *parser) expectedChanges(v value, l *Layer) {
 		return
 	}
 	known := SignCodes()
-	if p.problems.dialect < format.DialectDefects {
+	switch {
+	case p.problems.dialect < format.DialectDefects:
 		known = signCodesV5()
+	case p.problems.dialect < format.DialectValueSigns:
+		known = signCodesV6()
 	}
 	for element := range v.elements() {
-		if code := p.word(element, "sign", known); code != "" && !slices.Contains(signCodesV5(), code) {
+		code := p.word(element, "sign", known)
+		switch {
+		case code == "":
+		case !slices.Contains(signCodesV6(), code):
+			element.needDialect(format.DialectValueSigns, "the sign "+code)
+		case !slices.Contains(signCodesV5(), code):
 			element.needDialect(format.DialectDefects, "the sign "+code)
 		}
 	}

@@ -109,6 +109,7 @@ func Rules() []Rule {
 		{KindLayer, changeUnlistedColumn, RiskHigh, false, ""},
 		{KindLayer, changeBrokenExport, RiskHigh, false, ""},
 		{KindLayer, changeCheckAdded, RiskLow, false, ""},
+		{KindLayer, changeCheckReworded, RiskLow, false, ""},
 		{KindLayer, changeCheckHidden, RiskHigh, false, ""},
 		{KindLayer, changeCheckRemoved, RiskHigh, false, ""},
 		{KindLayer, changeExpectedAdded, RiskHigh, false, ""},

@@ -22,10 +22,15 @@ const (
 	SignNotCompared      = "not-compared"       // the layer exceeds the size limits of the comparison
 	SignNewDefects       = "new-defects"        // there are more unreadable positions, short or long rows, or repeated ids
 	SignColumnsShifted   = "columns-shifted"    // a column gets the values of another
+	SignFormChanged      = "form-changed"       // a new value breaks the form or the range of its column
+	SignCellsEmptied     = "cells-emptied"      // a column loses values, but too few for SignColumnEmptied
 )
 
 // SignCodes returns the codes of all signs of a broken export.
-func SignCodes() []string { return append(signCodesV5(), SignNewDefects, SignColumnsShifted) }
+func SignCodes() []string { return append(signCodesV6(), SignFormChanged, SignCellsEmptied) }
+
+// signCodesV6 returns the codes that DialectV6 knows.
+func signCodesV6() []string { return append(signCodesV5(), SignNewDefects, SignColumnsShifted) }
 
 // signCodesV5 returns the codes that DialectV5 knows.
 func signCodesV5() []string {
@@ -116,6 +121,8 @@ func hasSign(signs []Sign, code string) bool {
 func (l *LayerData) signStatus(sign Sign, established bool) string {
 	switch {
 	case slices.Contains(l.Expected, sign.Code):
+		return SignExpected
+	case sign.Code == SignCellsEmptied && slices.Contains(l.Expected, SignColumnEmptied):
 		return SignExpected
 	case l.WarnOnly && established: // also for a feed, whose swapped axes no other sign would stop yet
 		return SignRaised

@@ -77,7 +77,7 @@ func parseYAML(content []byte) (*yaml.Node, error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(content))
 	var document, second yaml.Node
 	if err := decoder.Decode(&document); err != nil && !errors.Is(err, io.EOF) {
-		return nil, syntaxOf(err)
+		return nil, syntaxOf(err, content)
 	}
 	if len(document.Content) == 0 {
 		return nil, &yamlError{1, 1, "the file is empty"}
@@ -87,19 +87,41 @@ func parseYAML(content []byte) (*yaml.Node, error) {
 	case errors.Is(err, io.EOF):
 		return document.Content[0], nil
 	case err != nil:
-		return nil, syntaxOf(err)
+		return nil, syntaxOf(err, content)
 	default:
 		return nil, failNode(&second, "only one document is allowed")
 	}
 }
 
 // syntaxOf reads the line from an error of the YAML parser, whose text begins with it.
-func syntaxOf(err error) error {
+func syntaxOf(err error, content []byte) error {
 	message, line := strings.TrimPrefix(err.Error(), "yaml: "), 1
 	if _, scanErr := fmt.Sscanf(message, "line %d:", &line); scanErr == nil {
 		_, message, _ = strings.Cut(message, ": ")
 	}
-	return &yamlError{max(line, 1), 1, message}
+	return &yamlError{max(line, 1), 1, message + pasteHint(content)}
+}
+
+const noBreakSpace = "\u00a0"
+
+// pasteHint names the first trace of text that was pasted from a web page or a chat, or returns "". The parser reports
+// only its consequences, often on another line.
+func pasteHint(content []byte) string {
+	number := 0
+	for line := range strings.Lines(strings.TrimPrefix(string(content), "\ufeff")) {
+		number++
+		text := strings.TrimLeft(line, " -\t"+noBreakSpace)
+		indentation := line[:len(line)-len(text)]
+		switch {
+		case strings.HasPrefix(line, "```"):
+			return fmt.Sprintf("; line %d is a Markdown code fence: remove it", number)
+		case strings.Contains(indentation, "\t"):
+			return fmt.Sprintf("; line %d is indented with a tab: use spaces", number)
+		case strings.Contains(indentation, noBreakSpace), strings.Contains(text, ":"+noBreakSpace):
+			return fmt.Sprintf("; line %d has a no-break space (U+00A0): use ordinary spaces", number)
+		}
+	}
+	return ""
 }
 
 func (c *converter) value(n *yaml.Node) error {

@@ -92,3 +92,19 @@ func TestDocumentedPrivateLayer(t *testing.T) {
 	w.run("git add -A && git commit -m Publish")
 	w.follow(blocks[1])
 }
+
+// The guide's commands work in a repository without any configuration.
+func TestDocumentedDiff(t *testing.T) {
+	t.Parallel()
+	w := &workingTree{t: t, shell: pages.Shell{Dir: t.TempDir(), Env: typist(harness.Programs(t))}}
+	w.shell.Env = append(w.shell.Env, "BROWSER=true", "TMPDIR="+t.TempDir())
+	w.run("git init -q && mkdir data")
+	w.write("data/stops.csv", stopsCSV(0))
+	w.write("old.geojson", `{"type": "Point", "coordinates": [4.3, 51.85]}`)
+	w.write("new.csv", stopsCSV(0))
+	w.run("git add -A && git commit -m Publish && git update-ref refs/remotes/origin/main HEAD")
+	w.write("data/stops.csv", strings.Replace(stopsCSV(1), "Stop 4,", "Market Hall,", 1))
+	for _, block := range pages.Marked(t, "diff") {
+		w.follow(block)
+	}
+}

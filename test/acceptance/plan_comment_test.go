@@ -279,3 +279,25 @@ func TestPlanJobsFailClosed(t *testing.T) {
 	repo.Commit("Break it")
 	expect("HEAD~1", false, "Invalid JSON", "HONUA_DIRECTORY=gis")
 }
+
+func TestPlanJobWritesThePageDespiteAnInvalidEnvironment(t *testing.T) {
+	t.Parallel()
+	if !tools(t) {
+		return
+	}
+	repo := harness.NewRepo(t, filepath.Join(t.TempDir(), "config"), development, "staging")
+	repo.SetTitle(development, "Towns")
+	repo.Write("environments/staging/metadata.json", "{")
+	repo.Commit("Break it")
+	file := filepath.Join(t.TempDir(), "plan.html")
+	host := newGitHost(t)
+	host.variables = []string{"PAGE=" + file, "PAGE_URL=https://git.example/runs/1"}
+	comment, _, green := host.plan(repo, "HEAD~2")
+	if green || !strings.Contains(comment, "(https://git.example/runs/1)") {
+		t.Errorf("%t: %s", green, comment)
+	}
+	page, err := os.ReadFile(file)
+	if err != nil || !strings.Contains(string(page), `"id":"cities"`) || !strings.Contains(string(page), "staging has no plan") {
+		t.Errorf("the page lacks the plan or the failure: %v", err)
+	}
+}

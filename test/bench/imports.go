@@ -100,8 +100,8 @@ func importOnce(ctx context.Context, b *bench, spec dataset.Spec, count int) (to
 	return took, peak, err
 }
 
-// write makes the files for a number of areas with twelve corners and five columns.
-func (f importFormat) write(ctx context.Context, folder string, count int) (dataset.Spec, error) {
+// areasGeoJSON returns a number of areas with twelve corners and five columns, each on one line.
+func areasGeoJSON(count int) []byte {
 	random := rand.New(rand.NewPCG(1, 2))
 	text := []byte(`{"type":"FeatureCollection","features":[ `)
 	for i := range count {
@@ -115,8 +115,13 @@ func (f importFormat) write(ctx context.Context, folder string, count int) (data
 		}
 		text = append(text[:len(text)-1], "]]}},"...)
 	}
+	return append(text[:len(text)-1], "]}"...)
+}
+
+// write makes the files for a number of areas.
+func (f importFormat) write(ctx context.Context, folder string, count int) (dataset.Spec, error) {
 	stem := filepath.Join(folder, "areas")
-	err := errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(stem+".geojson", append(text[:len(text)-1], "]}"...), 0o600))
+	err := errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(stem+".geojson", areasGeoJSON(count), 0o600))
 	if err == nil && f.sourceType != catalog.TypeGeoJSON {
 		err = convertWithGDAL(ctx, stem+f.endings[0], stem+".geojson", f.options...)
 	}

@@ -52,6 +52,7 @@ func measurements() []measurement {
 		{"parcels10", "ten such files: memory, restart, and the backup and restore of 2 GB; 20 GB of disk needed", 1, manyParcels},
 		{"isolation", "a rollback and a small commit while another environment deploys 400 MB, beside the same on the idle cluster", 2, isolation},
 		{"compare", "the differences of 1,000,000 features without ids, also on one point", 3, comparison},
+		{"diff", "honua diff -o html for 100,000 and 1,000,000 parcels, in turns with ogr2ogr; GDAL needed", 3, fileDiffs},
 		{"nightly", "a new leader's first deployment after 1,000 versions of 15 MB, beside one version, from a server with filters", 3, nightly},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
 		{"restart", "stop of everything, and of one node, to ready", 10, restart},
@@ -129,7 +130,7 @@ func measure(ctx context.Context, args []string) error {
 	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10: the size of each file")
 	bulkMegabytes := flags.Int("isolation-mb", 400, "isolation: the size of the other environment's file")
 	versions := flags.Int("versions", 1000, "nightly: how many versions of the file")
-	rows := flags.Int("rows", 1_000_000, "attributes, tables: how many rows; at least 20,000")
+	rows := flags.Int("rows", 1_000_000, "attributes, diff, tables: how many rows; at least 20,000")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
 	if err := flags.Parse(args); err != nil {

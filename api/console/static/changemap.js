@@ -56,7 +56,7 @@ export class ChangeMap extends HonuaMap {
     if (layer.whole || !layer.changes) return super.fetch(layer, box, signal);
     const page = await layer.changes(new URLSearchParams(box).get('bbox') ?? '', signal);
     if (!box) layer.numbers = page.numbers;
-    page.all = layer.numbers || page.numbers;
+    page.all = page.all || layer.numbers || page.numbers;
     if (!box && !page.note && page.features.length === sum(page.numbers)) layer.whole = page;
     return page;
   }

@@ -8,6 +8,7 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
@@ -82,7 +83,7 @@ func (w *Writer) parse(text []byte) ([]byte, orb.Geometry, error) {
 func (w *Writer) fromGeoJSON(text []byte) ([]byte, orb.Geometry, error) {
 	if !geojson.IsTidy(text) {
 		w.tidy = geojson.AppendTidy(w.tidy[:0], text)
-		text = w.tidy
+		text = w.unquote(w.tidy)
 	}
 	text, shape, err := w.parse(text)
 	if err != nil || w.system.transform == nil {
@@ -94,6 +95,19 @@ func (w *Writer) fromGeoJSON(text []byte) ([]byte, orb.Geometry, error) {
 		return nil, nil, w.unconvertible()
 	}
 	return w.parse(w.converted)
+}
+
+// unquote reads coordinates that are strings, if the dialect allows it.
+func (w *Writer) unquote(text []byte) []byte {
+	if w.meta.Dialect < format.DialectQuotedCoordinates {
+		return text
+	}
+	unquoted := geojson.UnquoteCoordinates(text)
+	if unquoted == nil {
+		return text
+	}
+	w.note(&w.meta.Repairs, "quoted coordinates were read as numbers, without heights that are no numbers")
+	return unquoted
 }
 
 func (w *Writer) fromWKB(binary []byte) (text []byte, shape orb.Geometry, err error) {

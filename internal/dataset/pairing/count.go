@@ -21,11 +21,12 @@ type columnCount struct {
 
 // tally is what the pass over all pairs collects besides the numbers of the change.
 type tally struct {
-	columns []columnCount
-	located int       // pairs that have a geometry on both sides
-	moved   []int32   // the new features that have another geometry
-	moves   []float32 // how far those among the located ones move, in metres, ascending
-	ways    []float32 // those moves that are more than a small correction
+	columns  []columnCount
+	located  int       // pairs that have a geometry on both sides
+	moved    []int32   // the new features that have another geometry
+	revalued []int32   // the new features that have other values
+	moves    []float32 // how far those among the located ones move, in metres, ascending
+	ways     []float32 // those moves that are more than a small correction
 }
 
 // kept returns the number of pairs.
@@ -39,6 +40,9 @@ func (r *Result) count() *tally {
 	var changed []int32
 	for i, j := range m.pairs(math.MaxInt) {
 		differing := m.countValues(i, j, t.columns)
+		if len(differing) > 0 {
+			t.revalued = append(t.revalued, j)
+		}
 		moved, rounded := m.diffGeometry(i, j)
 		if rounded {
 			c.Rounded++
@@ -182,6 +186,9 @@ func (r *Result) countDisplaced(ways []float32) {
 func Extent(s Side) (extent orb.Bound, ok bool) {
 	var g shape
 	for _, row := range s.Rows {
+		if box, stored := s.storedBound(row); stored && ok && encloses(extent, box) {
+			continue
+		}
 		g.read(s.Table.Geometry(int(row)))
 		if g.empty() {
 			continue

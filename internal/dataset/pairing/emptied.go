@@ -6,6 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -14,6 +15,8 @@ const (
 	minLost = 10
 	// minLostThird is the number of lost values from which a third of a column suffices.
 	minLostThird = 20
+	// minLostCells is the number of lost values from which a hundredth of a column raises cells-emptied.
+	minLostCells = 20
 )
 
 // turnover counts the pairs that had a value in a column, lose it, and gain one.
@@ -34,6 +37,10 @@ func (t *turnover) losesMost(pairs int) bool {
 
 func (t *turnover) losesThird() bool { return 3*t.lost >= t.had && t.lost >= minLostThird }
 
+func (c *columnCount) isEmptied(pairs int) bool {
+	return c.filled.losesMost(pairs) || c.known.losesMost(pairs) || c.known.losesThird()
+}
+
 // missing reports whether a value is blank, or a marker that programs write for no value, such as "#N/A".
 func missing(value []byte) bool {
 	return value == nil || (rawjson.IsString(value) && cell.IsMissing(value[1:len(value)-1])) || string(value) == `"\\N"`
@@ -45,7 +52,7 @@ func (r *Result) emptiedColumns(t *tally) Evidence {
 	var columns []int
 	var names []string
 	for column, count := range t.columns {
-		if count.filled.losesMost(r.kept()) || count.known.losesMost(r.kept()) || count.known.losesThird() {
+		if count.isEmptied(r.kept()) {
 			columns = append(columns, column)
 			names = append(names, m.columns[column].Name)
 		}
@@ -61,6 +68,32 @@ func (r *Result) emptiedColumns(t *tally) Evidence {
 	return Evidence{
 		Code: catalog.SignColumnEmptied, Since: format.DialectDefects, Rows: rows,
 		Message: "a third or more of the values become empty or a marker such as NA, in " + listColumns(names),
+	}
+}
+
+// emptiedCells finds the columns that lose some dozens of values, but too few for emptiedColumns.
+func (r *Result) emptiedCells(t *tally) Evidence {
+	m := r.matcher
+	affected := make([]bool, len(t.columns))
+	var names []string
+	total := 0
+	for column, count := range t.columns {
+		lost := count.known.lost
+		if lost >= minLostCells && 100*lost >= count.known.had && !count.isEmptied(r.kept()) {
+			affected[column] = true
+			names = append(names, m.columns[column].Name)
+			total += lost
+		}
+	}
+	if total == 0 {
+		return Evidence{}
+	}
+	rows := m.changedRows(func(i int32, column int, is []byte) bool {
+		return affected[column] && missing(is) && !missing(m.old.values(i).values[column])
+	})
+	return Evidence{
+		Code: catalog.SignCellsEmptied, Since: format.DialectValueSigns, Rows: rows,
+		Message: quantity.Number(total) + " values become empty or a marker such as NA, in " + listColumns(names),
 	}
 }
 

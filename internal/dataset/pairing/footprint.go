@@ -2,6 +2,7 @@ package pairing
 
 import (
 	"math"
+	"slices"
 
 	"github.com/paulmach/orb"
 )
@@ -33,6 +34,9 @@ func footprintOf(s *side) *footprint {
 	f := &footprint{occupied: map[gridCell]int{}, nearest: map[gridCell]int{}}
 	last := none
 	for i := range int32(len(s.Rows)) {
+		if box, stored := s.storedBound(s.Rows[i]); stored && f.covers(box) {
+			continue
+		}
 		g := s.geometry(i)
 		if g.empty() || g.atOrigin() {
 			continue
@@ -44,6 +48,11 @@ func footprintOf(s *side) *footprint {
 		}
 	}
 	return f
+}
+
+func (f *footprint) covers(box orb.Bound) bool {
+	at, found := f.occupied[gridCellOf(box.Min)]
+	return found && encloses(f.boxes[at], box)
 }
 
 // add returns the index of the box that has the position.
@@ -69,20 +78,38 @@ func (f *footprint) extent() (extent orb.Bound, ok bool) {
 	return extent, true
 }
 
-func (f *footprint) isMirrored(p orb.Point) bool {
+// mirror undoes swapped axes or a flipped sign.
+type mirror func(orb.Point) orb.Point
+
+// mirrorsOf returns the mirrors that are evidence for a layer with this extent. If it lies on both sides of an axis already,
+// the image of a correct place often falls near another feature by chance.
+func mirrorsOf(extent orb.Bound) (mirrors []mirror) {
+	oneSided := func(axis int) bool { return extent.Min[axis] >= 0 || extent.Max[axis] <= 0 }
+	if oneSided(0) {
+		mirrors = append(mirrors, func(p orb.Point) orb.Point { return orb.Point{-p[0], p[1]} })
+	}
+	if oneSided(1) {
+		mirrors = append(mirrors, func(p orb.Point) orb.Point { return orb.Point{p[0], -p[1]} })
+	}
+	if oneSided(0) || oneSided(1) {
+		mirrors = append(mirrors, func(p orb.Point) orb.Point { return orb.Point{p[1], p[0]} })
+	}
+	return mirrors
+}
+
+// isMirrored reports whether one of the mirrors brings every vertex of a shape from far away to the footprint.
+func (f *footprint) isMirrored(g *shape, mirrors []mirror) bool {
+	return slices.ContainsFunc(mirrors, func(reflect mirror) bool {
+		return !slices.ContainsFunc(g.positions, func(p position) bool { return !f.prefersImage(p.point(), reflect(p.point())) })
+	})
+}
+
+func (f *footprint) prefersImage(p, image orb.Point) bool {
 	if _, near := f.occupied[gridCellOf(p)]; near || len(f.boxes) == 0 {
 		return false
 	}
 	away := f.distance(p)
-	if away <= minMirrorDistance {
-		return false
-	}
-	for _, image := range [...]orb.Point{{p[1], p[0]}, {-p[0], p[1]}, {p[0], -p[1]}} {
-		if math.Abs(image[1]) <= 90 && mirrorFactor*f.distance(image) <= away {
-			return true
-		}
-	}
-	return false
+	return away > minMirrorDistance && math.Abs(image[1]) <= 90 && mirrorFactor*f.distance(image) <= away
 }
 
 // distance returns about how far a position is from the nearest box, in metres. It searches all boxes once per cell.

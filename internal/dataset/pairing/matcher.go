@@ -80,7 +80,9 @@ func (s *side) locate() {
 	s.centres = make([]orb.Point, len(s.Rows))
 	for _, i := range s.unpaired {
 		s.centres[i][0] = math.NaN()
-		if g := s.geometry(i); !g.empty() {
+		if box, stored := s.storedBound(s.Rows[i]); stored {
+			s.centres[i] = box.Center()
+		} else if g := s.geometry(i); !g.empty() {
 			s.centres[i] = g.bound().Center()
 		}
 	}

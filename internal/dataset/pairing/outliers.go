@@ -28,6 +28,7 @@ func (r *Result) outliers(t *tally) Evidence {
 	}
 	old := footprintOf(m.old)
 	extent, known := old.extent()
+	mirrors := mirrorsOf(extent)
 	limit := max(outlierDiagonals*diagonal(extent), oneDegree)
 	atOrigin, outside, farthest := 0, 0, 0.0
 	features := slices.Concat(t.moved, m.next.unpaired)
@@ -50,7 +51,7 @@ func (r *Result) outliers(t *tally) Evidence {
 			atOrigin++
 		case away > limit:
 			outside++
-		case old.isMirrored(g.positions[0].point()):
+		case old.isMirrored(g, mirrors):
 			affected = append(affected, j)
 			continue
 		default:
@@ -94,7 +95,7 @@ func (s *shape) atOrigin() bool {
 
 // distanceBeyond returns how far a box reaches beyond an extent, in metres.
 func distanceBeyond(extent, b orb.Bound) (farthest float64) {
-	if extent.Contains(b.Min) && extent.Contains(b.Max) {
+	if encloses(extent, b) {
 		return 0
 	}
 	for _, corner := range [...]orb.Point{b.Min, b.Max, b.LeftTop(), b.RightBottom()} {

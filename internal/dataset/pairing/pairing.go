@@ -12,6 +12,8 @@ import (
 	"context"
 	"hash/maphash"
 
+	"github.com/paulmach/orb"
+
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -34,6 +36,19 @@ type Side struct {
 	HasIDs bool
 	// IDColumn is the column from which the layer takes the ids, or "".
 	IDColumn string
+}
+
+// storedBound returns the box of a row if the table stores it, as an index does. That saves parsing the geometry.
+func (s Side) storedBound(row int32) (box orb.Bound, ok bool) {
+	table, ok := s.Table.(interface{ Bound(row int) orb.Bound })
+	if ok {
+		box = table.Bound(int(row))
+	}
+	return box, ok && !box.IsEmpty()
+}
+
+func encloses(outer, inner orb.Bound) bool {
+	return outer.Contains(inner.Min) && outer.Contains(inner.Max)
 }
 
 // Result is a finished comparison. It reads the tables, and belongs to one goroutine.

@@ -30,7 +30,8 @@ func (r *Result) findSigns(t *tally) []Evidence {
 	}
 	found := []Evidence{
 		r.outliers(t), r.duplicates(), r.mostMoved(t), r.garbledText(t), r.uniformColumn(t), r.shiftedColumns(t),
-		r.emptiedColumns(t), // after mostMoved, which may excuse the loss
+		r.emptiedColumns(t), r.emptiedCells(t), // after mostMoved, which may excuse the loss
+		r.changedForms(t),
 	}
 	return slices.DeleteFunc(found, func(e Evidence) bool { return e.Code == "" })
 }

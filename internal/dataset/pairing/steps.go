@@ -27,7 +27,7 @@ func match(ctx context.Context, before, after Side, renamed []catalog.RenamedCol
 	byID := newMatcher(before, after, renamed, seed)
 	byID.by = catalog.MatchedByID
 	byID.pairBy(ctx, rule{key: byID.idKey})
-	if byID.differences(m) <= m.differences(byID) {
+	if byContent := m.differences(byID, math.MaxInt); byID.differences(m, byContent) <= byContent {
 		return byID
 	}
 	return m
@@ -160,9 +160,12 @@ func (m *matcher) unlikeness(i, j int32) float64 {
 
 // differences counts the geometries and values that differ, come or go, where another matcher has chosen other partners.
 // Counting whole features would not do: with a column that each export rewrites, all of them differ either way.
-func (m *matcher) differences(other *matcher) (count int) {
+// It stops once the count exceeds limit.
+func (m *matcher) differences(other *matcher, limit int) (count int) {
 	for i, j := range m.old.partner {
 		switch {
+		case count > limit:
+			return count
 		case j == other.old.partner[i]:
 		case j == none:
 			count += 1 + len(m.old.values(int32(i)).filled)

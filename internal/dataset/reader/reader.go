@@ -7,6 +7,7 @@ package reader
 
 import (
 	"context"
+	"errors"
 	"io"
 
 	"github.com/honua-io/honua-gitops/internal/format"
@@ -19,6 +20,9 @@ import (
 // Its error says why the file cannot be served: the line, and the option that helps. The importer adds the file's path.
 // An error of the sink is returned unchanged or wrapped.
 type Func func(ctx context.Context, in Input, out Sink) error
+
+// ErrNoGeometry is the error of a Func for a table that may be sound, but seems to be no geodata.
+var ErrNoGeometry = errors.New("no columns with coordinates or geometries are recognized")
 
 // File is an open file.
 type File struct {

@@ -20,6 +20,7 @@ const maxCollectionDepth = 16
 
 var (
 	errCoordinates = errors.New("coordinates are not those of its type")
+	errString      = fmt.Errorf("%w: a coordinate is a string, not a number", errCoordinates)
 	// ErrEmpty is the error for the form in which ST_AsGeoJSON writes an empty point.
 	ErrEmpty = errors.New("a point without coordinates")
 )
@@ -164,6 +165,9 @@ func (p *parser) number() float64 {
 	const exactDigits = 15
 	text := p.text[p.at:]
 	if !rawjson.IsNumber(text) {
+		if rawjson.IsString(text) {
+			p.fail(errString)
+		}
 		p.fail(errCoordinates)
 		return 0
 	}

@@ -75,8 +75,13 @@ func TestMistakesInFewRows(t *testing.T) {
 		"hidden defects":        {before: clean, after: sites(60, "h,H,,2.5,north,", "h,H,,2.5,47,")},
 		"rows are always short": {before: edit(clean, ",\n", "\n"), after: edit(sites(61), ",\n", "\n")},
 
-		"swapped axes":         {wide, sites(60, "sn,N,,48.5,2.35,", islandSite), mirrored, line2},
-		"a lost minus":         {wide, sites(60, "sn,N,,55.4,21,", islandSite), mirrored, line2},
+		"swapped axes":          {wide, sites(60, "sn,N,,48.5,2.35,", islandSite), mirrored, line2},
+		"a lost minus":          {edit(wide, "47.5", "-47.5"), edit(sites(60, "sn,N,,55.4,21,", islandSite), "47.5", "-47.5"), mirrored, line2},
+		"on both sides already": {before: wide, after: sites(60, "sn,N,,55.4,21,", islandSite)},
+		"a worldwide layer": {
+			before: sites(60, islandSite, "sw,W,,-61.5,16.2,"),
+			after:  sites(60, islandSite, "sw,W,,-61.5,16.2,", "sn,N,,48.5,2.35,", "so,O,,-55.4,-21,"),
+		},
 		"a stray minus":        {wide, sites(60, "sn,N,,-55.4,-21,", islandSite), mirrored, line2},
 		"mirrored by 340 km":   {before: wide, after: sites(60, "sn,N,,-2.5,47.5,", islandSite)},
 		"six times nearer":     {before: wide, after: sites(60, "sn,N,,51.5,2.35,", islandSite)},

@@ -63,6 +63,13 @@ func share(limit int, samples ...*sample) (all []*sampled) {
 	return all
 }
 
+func spotOfDifference(d pairing.Difference, old, next pairing.Side) mvt.Small {
+	if d.After < 0 {
+		return spotOf(old.Table, d.Before)
+	}
+	return spotOf(next.Table, d.After)
+}
+
 // spotOf returns the place of a feature's first position, to about 4 cm. Features without a place are spread by their rows.
 func spotOf(table pairing.Table, row int) mvt.Small {
 	hash := fnv.New32a()

@@ -20,6 +20,8 @@ import { movedText } from './features.js';
  * @property {string[]} [rewritten]
  * @property {string} [nameColumn]
  * @property {string} [note]
+ * @property {Record<string, number>} [signs] in plain data, the number of features that raise each sign
+ * @property {string} [part] says that plain data lack some of the selected features
  * @typedef {{ bbox: string, column: string, sign: string }} Selection
  * @typedef {(selection: Selection, signal?: AbortSignal) => Promise<Page>} Loader
  * @typedef {object} Options
@@ -170,6 +172,7 @@ export class Differences {
       h('div.legend', { role: 'group', 'aria-label': 'What the map shows' }, page ? this.legend(page) : h('span.soft', 'Comparing the features …')),
       h('div', { hidden: Boolean(nothing || unlocated) }, h('div.map.large', { id: 'map-changes', 'data-own': '', 'data-key': `map ${this.column} ${this.code}` })),
       shown.length > 0 && !unlocated && this.key(shown),
+      page?.part && h('p.soft', { 'data-key': 'part' }, page.part),
       h('div.steps', { 'data-key': 'steps' }, this.steps(shown), !this.code && this.columns()),
       shown.length > 0 && h('div.scroll.tall', h('table.changed',
         h('thead', h('tr', ['Change', page?.nameColumn || 'Feature', 'Before and after'].map((name) => h('th', { scope: 'col' }, name)))),
@@ -272,10 +275,16 @@ export class Differences {
  */
 function loaderOf(page) {
   return async ({ column, sign: code }) => {
-    const wanted = (/** @type {Difference & { signs?: string[] }} */ f) => (code ? f.signs?.includes(code) : !column || f.columns?.includes(column));
+    const edited = (/** @type {Difference} */ f) => f.change !== 'changed' || f.columns?.some((name) => !page.rewritten?.includes(name));
+    const wanted = (/** @type {Difference & { signs?: string[] }} */ f) => {
+      if (code) return f.signs?.includes(code);
+      return column ? f.columns?.includes(column) : edited(f);
+    };
     const features = page.features.filter(wanted);
     const counted = Object.fromEntries(kinds.map((kind) => [kind, features.filter((f) => f.change === kind).length]));
-    return { ...page, features, numbers: (!column && !code && page.numbers) || counted };
+    const total = (code ? page.signs?.[code] : page.columns?.[column]) ?? 0;
+    const part = features.length < total ? `This page has only ${number(features.length)} of these ${number(total)} features.` : '';
+    return { ...page, features, numbers: counted, all: (!column && !code && page.numbers) || counted, part };
   };
 }
 

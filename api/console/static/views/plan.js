@@ -65,6 +65,15 @@ export function line(c) {
 const few = 12; // lines of a plan that are open, so that the decision is not far below
 const most = 200;
 
+// changeList shows the lines of a plan, and folds all but the first.
+export function changeList(lines) {
+  return [
+    lines.length > 0 ? h('ul.changes', lines.slice(0, few).map(line)) : h('p.empty', 'Nothing that clients see changes.'),
+    lines.length > few && h('details.diff', { 'data-key': 'more changes' }, h('summary', `and ${count(lines.length - few, 'more change')}`), h('ul.changes', lines.slice(few, most).map(line))),
+    lines.length > most && h('p.soft', `and ${count(lines.length - most, 'more change')}, which the files show.`),
+  ];
+}
+
 // whatChanges shows the review of a plan. reasons, map and decision are elements, and others follow the list of changes.
 export function whatChanges(answer, { heading = 'Plan', active, reasons, map, others, decision } = {}) {
   const lines = changesOf(answer);
@@ -77,9 +86,7 @@ export function whatChanges(answer, { heading = 'Plan', active, reasons, map, ot
     summary: section(heading,
       h('p.soft', from ? ['Compared with ', commit(from), replaces?.at && [active ? ', which has been served since ' : ', served since ', stamp(replaces.at)], `: ${count(lines.length, 'change')}.`] : 'The first deployment of this environment.'),
       commits(answer.commits),
-      lines.length > 0 ? h('ul.changes', lines.slice(0, few).map(line)) : h('p.empty', 'Nothing that clients see changes.'),
-      lines.length > few && h('details.diff', { 'data-key': 'more changes' }, h('summary', `and ${count(lines.length - few, 'more change')}`), h('ul.changes', lines.slice(few, most).map(line))),
-      lines.length > most && h('p.soft', `and ${count(lines.length - most, 'more change')}, which the files show.`),
+      changeList(lines),
       (plan?.migrations || []).length > 0 && h('div', { 'data-key': 'migrations' }, h('h3', 'Migrations'), h('ul', plan.migrations.slice(0, most).map((m) => h('li', m)))),
       noFiles, plan && expectedChangesHint(plan), others),
   });

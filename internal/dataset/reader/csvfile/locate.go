@@ -40,7 +40,7 @@ func (t *table) findLocation(names, declared []string) error {
 		found = t.pairColumns()
 	}
 	if len(found) == 0 || (t.hasValues && !t.locates) {
-		return fmt.Errorf("line %d: no columns with coordinates or geometries are recognized: %s; %s", t.line, options, t.describe())
+		return fmt.Errorf("line %d: %w: %s; %s", t.line, reader.ErrNoGeometry, options, t.describe())
 	}
 	slices.SortStableFunc(found, func(a, b location) int { return cmp.Compare(t.rank(a), t.rank(b)) })
 	if len(found) > 1 {

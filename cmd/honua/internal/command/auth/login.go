@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os/exec"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -161,21 +159,8 @@ func signIn(ctx context.Context, s *cli.Session, flags loginFlags) (*login.Sessi
 
 // openBrowser shows a page to a person at a terminal, or with the program in BROWSER. It may fail: the address is printed too.
 func openBrowser(ctx context.Context, s *cli.Session, page string) {
-	program := strings.Fields(s.Env("BROWSER"))
-	switch {
-	case len(program) > 0:
-	case !s.Live:
-		return
-	case runtime.GOOS == "darwin":
-		program = []string{"open"}
-	case runtime.GOOS == "windows":
-		program = []string{"rundll32", "url.dll,FileProtocolHandler"}
-	default:
-		program = []string{"xdg-open"}
-	}
-	browser := exec.CommandContext(context.WithoutCancel(ctx), program[0], append(program[1:], page)...)
-	if browser.Start() == nil {
-		_ = browser.Process.Release() // it outlives this command
+	if s.Live || strings.TrimSpace(s.Env("BROWSER")) != "" {
+		_ = s.OpenBrowser(ctx, page)
 	}
 }
 

@@ -89,6 +89,13 @@ environments would change too, the command names them or refuses.`,
 	flags.StringVar(&o.Attribution, "attribution", "", "who has to be credited")
 	flags.StringVar(&o.DataSource, "datasource", "", "the id of the database that has --table")
 	flags.Var((*repeatedString)(&o.tables), "table", "a table or pattern of a database (can be repeated), the table of a GeoPackage, or the Shapefile in an archive")
+	registerFileFlags(flags, &o.Options)
+	flags.StringVar(&o.FileColumn, "file-column", "", "add a column of this name with the path of each feature's file")
+	return command
+}
+
+// registerFileFlags adds the flags that say how data are read.
+func registerFileFlags(flags *pflag.FlagSet, o *layeredit.Options) {
 	flags.StringVar(&o.GeometryColumn, "geometry-column", "", "the column with the geometries, if a table has several")
 	flags.StringVar(&o.IDColumn, "id-column", "", "the column with the ids")
 	flags.IntVar(&o.SRID, "srid", 0, "the EPSG code of data that do not declare their CRS")
@@ -98,8 +105,6 @@ environments would change too, the command names them or refuses.`,
 	flags.StringVar(&o.WKT, "wkt", "", "CSV: the column with geometries as well-known text")
 	flags.StringVar(&o.Delimiter, "delimiter", "", "CSV: one character, or tab")
 	flags.StringVar(&o.Encoding, "encoding", "", "CSV and Shapefile: a name such as windows-1252 or shift_jis")
-	flags.StringVar(&o.FileColumn, "file-column", "", "add a column of this name with the path of each feature's file")
-	return command
 }
 
 // check refuses flags that would have no effect.

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/checkout"
@@ -32,6 +33,7 @@ func NewPlanCommand(s *cli.Session) *cobra.Command {
 		Short: "Show what a commit would change; needs no cluster",
 		Long: `Show what changes between two revisions of a configuration repository: layers, services, data
 sources and settings, what breaks clients, and the risk. For pull requests: -o markdown.
+-o html writes one page with maps, which has only rows and columns that are public before and after.
 Revisions are anything that Git accepts: branches, tags, HEAD~2, commit hashes.
 Without --from, compare the working tree with HEAD. DIR defaults to the current directory.
 Without -e, plan every environment; -o json then prints {"environments": [PLAN...], "failed": [NAME...]}.
@@ -52,7 +54,7 @@ staging, at one revision. Policies are not compared.`,
 			if err := checkPlanFlags(cmd); err != nil {
 				return err
 			}
-			if err := s.CheckFormat(cli.FormatMarkdown); err != nil {
+			if err := s.CheckFormat(cli.FormatMarkdown, formatHTML); err != nil {
 				return err
 			}
 			dir, other := directoryOf(args), ""
@@ -67,7 +69,7 @@ staging, at one revision. Policies are not compared.`,
 			if !between.set && !cmd.Flags().Changed("from") {
 				from, to = "HEAD", workingTree
 			}
-			var plan catalog.Plan
+			var plan reviewpage.Plan
 			switch {
 			case between.set:
 				plan, err = planBetween(cmd.Context(), s, local, to, between.environment, other)
@@ -79,7 +81,7 @@ staging, at one revision. Policies are not compared.`,
 			if err != nil {
 				return err
 			}
-			return s.PrintPlan(plan, exitCode)
+			return printPlan(cmd.Context(), s, local, plan, exitCode)
 		},
 	}
 	between.count = command.Flags().NArg
@@ -89,6 +91,17 @@ staging, at one revision. Policies are not compared.`,
 	command.Flags().Var(&between, "between", "compare two `ENVIRONMENTS` at one revision, such as: --between staging production")
 	command.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if something changes")
 	return command
+}
+
+func printPlan(ctx context.Context, s *cli.Session, local *checkout.Checkout, plan reviewpage.Plan, exitCode bool) error {
+	if s.Flags.Output != formatHTML {
+		return s.PrintPlan(plan.Plan, exitCode)
+	}
+	err := writePlanPage(ctx, s.Out, local, []reviewpage.Plan{plan}, nil)
+	if err == nil && exitCode && !plan.Empty() {
+		return cli.ErrPending
+	}
+	return err
 }
 
 // between is the flag for two environments. The first one is the flag's value, and the second one is the argument that
@@ -161,44 +174,49 @@ func uncommitted(ctx context.Context, local *checkout.Checkout, environment stri
 }
 
 // planSince compares two revisions of an environment.
-func planSince(ctx context.Context, s *cli.Session, local *checkout.Checkout, from, to, environment string) (catalog.Plan, error) {
+func planSince(ctx context.Context, s *cli.Session, local *checkout.Checkout, from, to, environment string) (reviewpage.Plan, error) {
 	if to == "HEAD" && uncommitted(ctx, local, environment) {
 		fmt.Fprintf(s.Err, "%s has uncommitted changes, which this plan leaves out. To see them, leave out --from.\n", terminal.Sanitize(environment))
 	}
 	before, err := readRevision(ctx, s, local, from, environment)
 	if err != nil {
-		return catalog.Plan{}, err
+		return reviewpage.Plan{}, err
 	}
 	after, err := readRevision(ctx, s, local, to, environment)
 	deleted := errors.Is(err, gitsync.ErrNoEnvironment) && before.Model != nil && local.HasWorkingTree()
 	if err != nil && !deleted {
-		return catalog.Plan{}, err
+		return reviewpage.Plan{}, err
 	}
 	plan, problems := planning.Make(planning.Request{Environment: environment, Before: before, After: after, Compare: features(ctx, local)})
-	return plan, refuseRevision(s, environment, to, problems)
+	return reviewpage.Plan{Plan: plan, Before: before.Model, After: after.Model}, refuseRevision(s, environment, to, problems)
 }
 
 // planBetween compares two environments at one revision.
-func planBetween(ctx context.Context, s *cli.Session, local *checkout.Checkout, at, source, target string) (catalog.Plan, error) {
+func planBetween(ctx context.Context, s *cli.Session, local *checkout.Checkout, at, source, target string) (reviewpage.Plan, error) {
 	var found [2]planning.Version
 	for i, environment := range []string{source, target} {
 		var err error
 		found[i], err = readRevision(ctx, s, local, at, environment)
 		if err != nil {
-			return catalog.Plan{}, err
+			return reviewpage.Plan{}, err
 		}
 		if found[i].Model == nil {
-			return catalog.Plan{}, fmt.Errorf("there is no environment %q at %s: it has no folder environments/%s", environment, at, environment)
+			return reviewpage.Plan{}, fmt.Errorf("there is no environment %q at %s: it has no folder environments/%s", environment, at, environment)
 		}
 	}
 	plan, problems := planning.Promotion(planning.Request{Environment: target, Before: found[1], After: found[0], Compare: features(ctx, local)})
-	return plan, refuseRevision(s, source, at, problems)
+	return reviewpage.Plan{Plan: plan, Before: found[1].Model, After: found[0].Model}, refuseRevision(s, source, at, problems)
+}
+
+// indexesOf returns the indexes of the data files that were read. The caller closes them.
+func indexesOf(local *checkout.Checkout) *dataset.Cache {
+	return dataset.NewCache(dataset.Config{Directory: filepath.Join(local.DataDirectory(), "index"), Locate: local.Locate})
 }
 
 // features returns a function that checks and compares the data files that were read.
 func features(ctx context.Context, local *checkout.Checkout) func(before, after *catalog.Model) []catalog.LayerData {
 	return func(before, after *catalog.Model) []catalog.LayerData {
-		indexes := dataset.NewCache(dataset.Config{Directory: filepath.Join(local.DataDirectory(), "index")})
+		indexes := indexesOf(local)
 		defer indexes.Close()
 		return (&compare.Comparer{Indexes: indexes, CheckAll: true}).Models(ctx, before, after, func(sha256 string) io.WriterTo {
 			return compare.File(local.Locate(catalog.DataFile{SHA256: sha256}))

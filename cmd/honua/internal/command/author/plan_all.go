@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/checkout"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -27,6 +28,7 @@ func planAll(ctx context.Context, s *cli.Session, local *checkout.Checkout, from
 		return err
 	}
 	all := allPlans{Environments: []catalog.Plan{}, Failed: []string{}}
+	var forPage []reviewpage.Plan
 	changes := false
 	for _, environment := range environments {
 		plan, err := planSince(ctx, s, local, from, to, environment)
@@ -40,13 +42,20 @@ func planAll(ctx context.Context, s *cli.Session, local *checkout.Checkout, from
 			all.Failed = append(all.Failed, environment)
 			continue
 		}
-		all.Environments = append(all.Environments, plan)
+		all.Environments = append(all.Environments, plan.Plan)
+		if s.Flags.Output == formatHTML { // other outputs need not keep the models
+			forPage = append(forPage, plan)
+		}
 		changes = changes || !plan.Empty()
 	}
-	if err := printAllPlans(s, all); err != nil {
-		return err
+	if s.Flags.Output == formatHTML {
+		err = writePlanPage(ctx, s.Out, local, forPage, all.Failed)
+	} else {
+		err = printAllPlans(s, all)
 	}
 	switch {
+	case err != nil:
+		return err
 	case len(all.Failed) > 0:
 		return cli.ErrReported
 	case changes && exitCode:

@@ -1,0 +1,117 @@
+// @ts-check
+// The review page of `honua diff` and `honua plan`. It is one file, which has its data in itself.
+
+import { h, show } from './dom.js';
+import { section } from './parts.js';
+import { Differences } from './views/differences.js';
+import { changeList, changesOf, warningsOf } from './views/plan.js';
+import { review } from './views/review.js';
+import { riskReasons } from './views/verdict.js';
+
+/**
+ * @typedef {object} Layer a layer or a file
+ * @property {string} id the subject of its reasons
+ * @property {import('./views/differences.js').Page} [changes]
+ * @property {object[]} [surroundings] geometries
+ * @property {string[]} [notes] what is left out
+ * @typedef {{ name: string, plan: import('./views/verdict.js').Plan, layers?: Layer[], notes?: string[] }} Section
+ * @typedef {{ title: string, subtitle: string, noun: string, errors?: string[], sections?: Section[] }} Review
+ */
+
+const embedded = (/** @type {string} */ id) => JSON.parse(document.getElementById(id)?.textContent ?? '');
+
+class Page {
+  /** @param {Review} data */
+  constructor(data) {
+    this.data = data;
+    this.outlines = embedded('land');
+    /** @type {Section | undefined} */
+    this.section = undefined;
+    /** @type {Layer | undefined} */
+    this.layer = undefined;
+    /** @type {Differences | undefined} */
+    this.differences = undefined;
+  }
+
+  /**
+   * @param {Section} [chosen]
+   * @param {Layer} [layer]
+   */
+  choose(chosen, layer = firstLayer(chosen)) {
+    this.differences?.close();
+    this.section = chosen;
+    this.layer = layer;
+    this.differences = layer?.changes && new Differences({
+      key: `${chosen?.name} ${layer.id}`,
+      changes: layer.changes,
+      layer: { features: (layer.surroundings ?? []).map((geometry) => ({ geometry })) },
+      background: { outlines: this.outlines },
+      redraw: () => this.draw(),
+    });
+    this.draw();
+  }
+
+  /** @type {import('./views/verdict.js').ShowRows} */
+  showRows(id, sign) {
+    const layer = this.section?.layers?.find((one) => one.id === id);
+    if (!layer) return;
+    if (layer !== this.layer) this.choose(this.section, layer);
+    this.differences?.select('', sign);
+    this.draw();
+    document.querySelector('.review-map')?.scrollIntoView();
+  }
+
+  draw() {
+    const { title, subtitle, errors = [], sections = [] } = this.data;
+    document.title = title;
+    show(document.getElementById('main'),
+      h('div.top', h('h1', title), h('p.soft', subtitle), errors.map((text) => h('p.notice.tone-bad', text)),
+        chooser('Environment', sections.map((one) => one.name), this.section?.name, (at) => this.choose(sections[at]))),
+      this.section && this.body(this.section));
+    // Once somebody has used a list, it no longer follows the attribute.
+    document.querySelectorAll('option').forEach((option) => { if (option.defaultSelected) option.selected = true; });
+    this.differences?.open();
+  }
+
+  /** @param {Section} shown */
+  body(shown) {
+    const { plan, layers = [] } = shown;
+    const lines = changesOf({ plan });
+    return review({
+      reasons: riskReasons(plan, (id, sign) => this.showRows(id, sign)),
+      map: this.layer && h('section.section', { 'aria-label': 'Map' },
+        chooser(this.data.noun, layers.map((one) => one.id), this.layer.id, (at) => this.choose(shown, layers[at])),
+        notice(this.layer.notes), this.differences?.draw()),
+      summary: section('Changes', lines.length > 0 ? changeList(lines) : !this.data.errors && h('p.empty', 'Nothing changes.'),
+        notice(shown.notes), warningsOf([{ plan }])),
+    });
+  }
+}
+
+/**
+ * Returns the layer to look at first: that of the most serious reason.
+ * @param {Section} [shown]
+ */
+function firstLayer(shown) {
+  const drawn = shown?.layers?.filter((layer) => layer.changes?.features.length) ?? [];
+  return drawn.find((layer) => layer.id === shown?.plan.reasons?.[0]?.subject) ?? drawn[0] ?? shown?.layers?.[0];
+}
+
+/** @param {string[]} [notes] */
+function notice(notes) { return notes && h('p.notice.tone-none', { 'data-key': 'notes' }, notes.join(' ')); }
+
+/**
+ * @param {string} label
+ * @param {string[]} names
+ * @param {string | undefined} current
+ * @param {(index: number) => void} choose
+ */
+function chooser(label, names, current, choose) {
+  if (names.length < 2) return null;
+  const onchange = (/** @type {Event & { target: HTMLSelectElement }} */ event) => choose(event.target.selectedIndex);
+  const options = names.map((name) => h('option', { selected: name === current }, name));
+  return h('label', { 'data-key': label }, `${label} `, h('select', { onchange }, options));
+}
+
+const page = new Page(embedded('review'));
+page.choose(page.data.sections?.[0]);

@@ -1,0 +1,52 @@
+package filediff
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+// WriteGeoJSON compares the files, and streams every changed feature into one FeatureCollection.
+func (s *Selection) WriteGeoJSON(ctx context.Context, w io.Writer, options layeredit.Options) (*Report, error) {
+	out := bufio.NewWriter(w) // Flush returns the first error
+	fmt.Fprint(out, `{"type":"FeatureCollection","features":[`)
+	separator := "\n"
+	report, err := s.Compare(ctx, options, func(file *File, review *compare.Review, _ int) error {
+		for d := range review.Features(compare.Options{}) {
+			d.Feature = labelled(d, file.Path)
+			if _, err := fmt.Fprintf(out, "%s%s", separator, d.GeoJSON()); err != nil {
+				return err
+			}
+			separator = ",\n"
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	fmt.Fprint(out, "\n]}\n")
+	return report, out.Flush()
+}
+
+// labelled repeats the change among the properties, because GIS programs ignore other members. The id moves there too:
+// a removed and an added feature may have the same one, which GDAL cannot convert.
+func labelled(d compare.Difference, file string) []byte {
+	out := fmt.Appendf(nil, `{"type":"Feature","geometry":%s,"properties":{"diff_change":%q,"diff_file":%s,"diff_id":%s,"diff_columns":%s`,
+		rawjson.Member(d.Feature, "geometry"), d.Change, rawjson.Quote(file),
+		rawjson.Quote(string(rawjson.Plain(rawjson.Member(d.Feature, "id")))), rawjson.Quote(strings.Join(d.Columns, ", ")))
+	for name, value := range rawjson.Members(rawjson.Member(d.Feature, "properties")) {
+		column := string(name)
+		switch strings.TrimRight(column, "_") {
+		case "diff_change", "diff_file", "diff_id", "diff_columns":
+			column += "_"
+		}
+		out = fmt.Appendf(out, ",%s:%s", rawjson.Quote(column), value)
+	}
+	return append(out, "}}"...)
+}

@@ -1,0 +1,72 @@
+package filediff
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+)
+
+// maxMarkdownBytes leaves room below the 65,536 characters of a comment on GitHub.
+const maxMarkdownBytes = 55_000
+
+// WriteMarkdown writes the report as a comment for a pull request.
+func (r *Report) WriteMarkdown(w io.Writer) error {
+	var blocks []string
+	for _, f := range r.byUrgency() {
+		blocks = append(blocks, f.markdown())
+	}
+	if len(blocks) == 0 {
+		blocks = append(blocks, "\n"+noFiles+"\n")
+	}
+	for _, notice := range r.Notices() {
+		blocks = append(blocks, "\n"+codeSpan(notice)+"\n")
+	}
+	var out bytes.Buffer
+	fmt.Fprintf(&out, "## Changes of map data\n\n%s → %s\n", codeSpan(r.From), codeSpan(r.To))
+	for i, block := range blocks {
+		if out.Len()+len(block) > maxMarkdownBytes {
+			fmt.Fprintf(&out, "\n… and %s\n", quantity.Count(len(blocks)-i, "more file", "more files"))
+			break
+		}
+		out.WriteString(block)
+	}
+	_, err := out.WriteTo(w)
+	return err
+}
+
+// markdown has lists and no table, because a | ends a cell even inside a code span.
+func (f *File) markdown() string {
+	var out strings.Builder
+	fmt.Fprintf(&out, "\n### %s\n\n", codeSpan(f.title()))
+	if f.Error != "" {
+		fmt.Fprintf(&out, "**Not compared:** %s\n", codeSpan(f.Error))
+		return out.String()
+	}
+	fmt.Fprintf(&out, "%s\n\n", codeSpan(f.Summary))
+	for _, sign := range f.signs() {
+		fmt.Fprintf(&out, "- **Sign of a broken export (%s):** %s\n", sign.Code, codeSpan(sign.Message))
+		if sign.Rows != "" {
+			fmt.Fprintf(&out, "  - %s\n", codeSpan(sign.Rows))
+		}
+	}
+	for _, warning := range f.Warnings {
+		fmt.Fprintf(&out, "- **Warning:** %s\n", codeSpan(warning))
+	}
+	for _, feature := range f.Features {
+		fmt.Fprintf(&out, "- %s %s", feature.Change, codeSpan(string(clip([]rune(feature.Name)))))
+		if details := feature.details(false); details != "" {
+			fmt.Fprintf(&out, ": %s", codeSpan(details))
+		}
+		out.WriteByte('\n')
+	}
+	if f.unlisted > 0 {
+		fmt.Fprintf(&out, "- … and %s more\n", quantity.Number(f.unlisted))
+	}
+	return out.String()
+}
+
+// codeSpan formats a text so that Markdown, HTML and mentions in it have no effect.
+func codeSpan(text string) string { return "`" + strings.ReplaceAll(oneLine(text), "`", "'") + "`" }

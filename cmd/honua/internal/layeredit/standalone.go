@@ -1,0 +1,52 @@
+package layeredit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// This file shares the detection of `layer add` with commands that read files outside any configuration.
+
+// SourceOf returns a data source without files, whose type and options are checked and spelled as the parser does it.
+// Options that the type lacks are left out.
+func SourceOf(sourceType string, options catalog.FileOptions) (catalog.DataSource, error) {
+	d := &draft{Options: Options{ID: "file", Title: "File", Service: defaultService, DataSource: "file"}}
+	var known []string
+	for f := range fileformat.All() {
+		known = append(known, f.Name)
+		if !strings.EqualFold(f.Name, sourceType) {
+			continue
+		}
+		d.Type = f.Name
+		d.path = "/file" + slices.Concat(f.Archives, f.Extensions)[0] // an archive needs no sidecars
+		if slices.Contains(f.Options, "delimiter") {
+			d.FileOptions = options
+		} else if slices.Contains(f.Options, "encoding") {
+			d.Encoding = options.Encoding
+		}
+	}
+	if d.Type == "" {
+		return catalog.DataSource{}, fmt.Errorf("type: %q is not one of %s", sourceType, strings.Join(known, ", "))
+	}
+	source, err := parseSource("local", d, []catalog.DataFile{{Path: d.path[1:], SHA256: strings.Repeat("0", 64), Size: 1}})
+	return catalog.DataSource{Type: source.Type, Options: source.Options, Dialect: catalog.NewestDialect}, err
+}
+
+// IDColumnOf returns the id column that a new layer of a file would get, or "".
+func IDColumnOf(x *index.Index, file string) string {
+	chosen, _ := chooseKey(findKeys(x, x.Detected()["table"], nameOf(file)), names(x.Columns()))
+	return chosen.name
+}
+
+// Refusal returns the first finding for which a node would refuse a layer, with the flag that helps, or nil.
+func Refusal(findings []geo.Finding) error {
+	var found inspection
+	found.Findings = findings
+	return found.refusal()
+}

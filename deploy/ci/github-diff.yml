@@ -1,0 +1,21 @@
+# Shows which features a pull request changes, in any repository with map data. It needs no configuration, cluster or
+# secret. Copy this file to .github/workflows/honua-diff.yml and install-honua.sh to .github/install-honua.sh.
+# The counts are in the summary of the job, and the map is its artifact. Both show all rows and columns of the files.
+name: Honua diff
+on: pull_request
+permissions:
+  contents: read
+jobs:
+  diff:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+        with: { fetch-depth: 2 } # the checkout is a merge; its first parent is the branch into which the request goes
+      - run: bash .github/install-honua.sh ~/.honua/bin && echo ~/.honua/bin >> "$GITHUB_PATH"
+        env: { HONUA_VERSION: "${{ vars.HONUA_VERSION || 'latest' }}" }
+      - run: |
+          honua diff --from HEAD^1 -o html > honua-diff.html || true # the next command fails for the same files
+          honua diff --from HEAD^1 -o markdown --fail-on-signs >> "$GITHUB_STEP_SUMMARY"
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with: { name: honua-diff, path: honua-diff.html }

@@ -1,0 +1,116 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+)
+
+// fileDiffs measures `honua diff` with its most expensive output, in turns with ogr2ogr, which converts both files to GeoPackages.
+func fileDiffs(ctx context.Context, b *bench) error {
+	small, large := filepath.Join(b.scratch, "small"), filepath.Join(b.scratch, "large")
+	defer os.RemoveAll(b.scratch)
+	if err := errors.Join(writeVersions(ctx, small, b.rows/10), writeVersions(ctx, large, b.rows)); err != nil {
+		return err
+	}
+	return errors.Join(measureDiff(ctx, b, small, large, "geojson", 1.0/3), measureDiff(ctx, b, small, large, "gpkg", 1))
+}
+
+func measureDiff(ctx context.Context, b *bench, small, large, extension string, limit float64) error {
+	versions := func(dir string) (old, next string) {
+		return filepath.Join(dir, "old."+extension), filepath.Join(dir, "new."+extension)
+	}
+	old, next := versions(small)
+	largeOld, largeNext := versions(large)
+	converted := filepath.Join(small, "converted.gpkg")
+	var times, ratios, growths, peaks, sizes []float64
+	for range b.rounds {
+		short, shortErr := runMetered(ctx, b.program, "diff", old, next, "-o", "html")
+		first, firstErr := runMetered(ctx, "ogr2ogr", converted, old)
+		second, secondErr := runMetered(ctx, "ogr2ogr", converted, next)
+		long, longErr := runMetered(ctx, b.program, "diff", largeOld, largeNext, "-o", "html")
+		if err := errors.Join(shortErr, firstErr, secondErr, longErr); err != nil {
+			return err
+		}
+		if want := quantity.Number(b.rows/100) + " removed"; !bytes.Contains(long.output, []byte(want)) {
+			return fmt.Errorf("the page does not say %q", want)
+		}
+		times = append(times, short.cpu)
+		ratios = append(ratios, short.cpu/(first.cpu+second.cpu))
+		growths = append(growths, long.cpu/short.cpu)
+		peaks = append(peaks, long.peak)
+		sizes = append(sizes, float64(max(len(short.output), len(long.output)))/1e6)
+	}
+	name := "diff/" + extension
+	b.add(name+"/cpu", "ms", goal{}, times...)
+	b.add(name+"/beside-ogr2ogr", "times", atMost(limit), ratios...)
+	b.add(name+"/tenfold", "times", atMost(12), growths...)
+	b.add(name+"/tenfold/memory", "MB", always(400), peaks...)
+	b.add(name+"/page", "MB", always(5), sizes...)
+	return nil
+}
+
+// writeVersions writes two versions of some areas in both formats. Of each hundred, one is removed, one changed and one moved.
+func writeVersions(ctx context.Context, folder string, count int) error {
+	old := areasGeoJSON(count)
+	next := make([]byte, 0, len(old))
+	for n, line := range bytes.SplitAfter(old, []byte("\n")) {
+		switch n % 100 {
+		case 10:
+			continue
+		case 20:
+			line = bytes.Replace(line, []byte("Street"), []byte("Avenue"), 1)
+		case 30:
+			line = bytes.ReplaceAll(line, []byte("[7."), []byte("[7.0"))
+		}
+		next = append(next, line...)
+	}
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return err
+	}
+	for name, text := range map[string][]byte{"old": old, "new": next} {
+		stem := filepath.Join(folder, name)
+		if err := os.WriteFile(stem+".geojson", text, 0o600); err != nil {
+			return err
+		}
+		if err := convertWithGDAL(ctx, stem+".gpkg", stem+".geojson"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// meteredRun is a finished command, with its CPU time in milliseconds and its peak of anonymous memory in megabytes.
+type meteredRun struct {
+	cpu, peak float64
+	output    []byte
+}
+
+func runMetered(ctx context.Context, program string, args ...string) (result meteredRun, err error) {
+	command := exec.CommandContext(ctx, program, args...)
+	var output bytes.Buffer
+	command.Stdout = &output
+	command.Stderr = os.Stderr
+	if err := command.Start(); err != nil {
+		return result, err
+	}
+	exited := make(chan error, 1)
+	go func() { exited <- command.Wait() }()
+	for ticks := time.Tick(20 * time.Millisecond); ; {
+		select {
+		case <-ticks:
+			result.peak = max(result.peak, anonymousOf(command.Process.Pid))
+		case err := <-exited:
+			result.cpu = milliseconds(command.ProcessState.UserTime() + command.ProcessState.SystemTime())
+			result.output = output.Bytes()
+			return result, err
+		}
+	}
+}
