@@ -29,6 +29,8 @@ type Tile struct {
 	ReadAt func(state string)
 	// Columns, if it is not nil, limits the properties of the features. With fewer properties, more features fit.
 	Columns map[string]bool
+	// Omitted, if it is not nil, is called with the sorted names of the properties that did not fit, if there are any.
+	Omitted func(columns []string)
 }
 
 // Exists reports whether the matrix has this tile.

@@ -3,6 +3,8 @@ package mvt
 import (
 	"cmp"
 	"context"
+	"errors"
+	"maps"
 	"slices"
 
 	"github.com/paulmach/orb"
@@ -12,17 +14,26 @@ import (
 
 const (
 	// Version changes whenever the same features give another tile. It is part of ETags.
-	Version = 2
-	// Budget is the uncompressed size in bytes above which a tile is generalised. Such a tile compresses to under 500 KB.
+	Version = 3
+	// Budget is the uncompressed size in bytes above which a tile is generalised. So many compress to under 500 KB.
 	Budget = 550_000
 	// MaxFeatures is the number of features above which a tile is generalised, however few bytes they take.
 	MaxFeatures = 16_000
+	// MaxValueBytes limits the values of a tile. Beyond it, the largest columns are omitted.
+	MaxValueBytes = 8_000_000
 
-	// maxRetainedBytes limits the memory of the unmerged parts, and that of each sampler.
+	// maxRetainedBytes limits the memory of the records of the unmerged parts, and that of each sampler.
 	maxRetainedBytes = 32 << 20
+	// maxGeometryBytes limits the memory of the unmerged parts: about 300,000 quadrangles, or four million vertices.
+	maxGeometryBytes = 64 << 20
 	// firstThreshold is the smallest merge threshold. Smaller unmerged parts would not line up with the pixels around them.
 	firstThreshold = 4 * pixel
+	// lastThreshold is the size from which a polygon is never merged, and a line only beyond maxGeometryBytes.
+	lastThreshold = 8 * pixel
 )
+
+// ErrTooDense means that the polygons of a tile that are too large to merge do not fit into its memory.
+var ErrTooDense = errors.New("the tile has too many overlapping polygons")
 
 // Source tells a Builder how to read the features of a driver.
 type Source struct {
@@ -51,10 +62,15 @@ type Builder struct {
 	network   network
 	samplers  [typePolygon + 1]sampler // by geometry type
 	cellBits  int                      // a cell is 1<<cellBits units wide
+	tooDense  bool
+
+	omitted  map[string]bool // columns
+	recorder *Tile           // nil until records are compacted
 
 	points     []orb.Point // scratch
 	paths      []orb.Ring  // scratch
 	simplifier simplifier
+	pen        pen
 }
 
 // feature identifies a feature of the source.
@@ -82,29 +98,54 @@ func (b *Builder) Expect(count int) {
 	b.unmerged.parts = slices.Grow(b.unmerged.parts, min(count, MaxFeatures+1))
 }
 
-// Bytes returns the tile, or nil if it has no features.
+// Bytes returns the tile, or nil if it has no features. The error is ErrTooDense, or that of the context.
 func (b *Builder) Bytes(ctx context.Context) ([]byte, error) {
+	if b.tooDense {
+		return nil, ErrTooDense
+	}
 	for ctx.Err() == nil {
-		if tile, fits := newDraft(b).encode(); fits {
-			return tile, nil
+		tile, fits := newDraft(b).encode(ctx)
+		if !fits {
+			continue
 		}
-		representatives := 0
-		for kind := range b.samplers {
-			representatives += len(b.samplers[kind].representatives)
+		if len(b.omitted) > 0 && b.tile.Omitted != nil {
+			b.tile.Omitted(slices.Sorted(maps.Keys(b.omitted)))
 		}
-		if len(b.unmerged.parts) > representatives {
-			b.doubleThreshold()
-		} else {
-			b.doubleCells()
-		}
-		b.enforceLimits()
+		return tile, nil
 	}
 	return nil, ctx.Err()
 }
 
+// generalise doubles the threshold or the cells, or returns false if both are at their limits.
+func (b *Builder) generalise(crowded bool) bool {
+	representatives := 0
+	for kind := range b.samplers {
+		representatives += len(b.samplers[kind].representatives)
+	}
+	cellsMayGrow := representatives > 0 && b.cellBits < lastCellBits
+	switch {
+	case b.thresholdMayGrow(crowded) && (len(b.unmerged.parts) > representatives || !cellsMayGrow):
+		b.doubleThreshold()
+	case cellsMayGrow:
+		b.doubleCells()
+	default:
+		return false
+	}
+	return true
+}
+
+// thresholdMayGrow reserves the last threshold for a tile that is crowded with geometry. Values alone are no reason to
+// merge what a reader can click on.
+func (b *Builder) thresholdMayGrow(crowded bool) bool {
+	return b.threshold < firstThreshold || (crowded && b.threshold < lastThreshold)
+}
+
 // addPart merges or retains a part of the current feature.
 func (b *Builder) addPart(p *part) {
-	if p.size() < b.threshold {
+	if b.tooDense {
+		return
+	}
+	if p.mergesAt(b.threshold) {
 		b.merge(p, &b.current)
 	} else {
 		b.unmerged.add(p, b.retained(&b.current))
@@ -118,18 +159,28 @@ func (b *Builder) retained(f *feature) feature {
 		record, size := b.source.Retain()
 		f.record = record
 		f.size = int32(min(size, maxRetainedBytes/maxOversized))
+		if b.recorder != nil {
+			b.compact(f)
+		}
 	}
 	return *f
 }
 
-// enforceLimits generalises the tile until the retained parts are within their limits.
+// enforceLimits keeps the retained parts and records within their limits.
 func (b *Builder) enforceLimits() {
-	for {
-		belowCell := b.threshold > 0 && b.threshold < float64(int(1)<<b.cellBits)
-		if !belowCell && b.unmerged.features <= MaxFeatures && b.unmerged.bytes <= maxRetainedBytes {
+	for list := &b.unmerged; !b.tooDense; {
+		full := list.features > MaxFeatures || list.recordBytes > maxRetainedBytes
+		switch {
+		case full && b.thresholdMayGrow(list.features > maxRepresentatives):
+			b.doubleThreshold()
+		case list.geometryBytes > maxGeometryBytes:
+			b.tooDense = b.threshold > span
+			b.doubleThreshold()
+		case b.recordBytes() > maxRetainedBytes:
+			b.shrinkRecords()
+		default:
 			return
 		}
-		b.doubleThreshold()
 	}
 }
 
@@ -164,7 +215,7 @@ func (b *Builder) merge(p *part, f *feature) {
 	}
 	if rank, chosen := s.sample(anchor, weight, f.key); chosen {
 		s.put(representative{feature: b.retained(f), anchor: anchor, rank: rank})
-		for len(s.representatives) > maxRepresentatives || s.bytes > maxRetainedBytes {
+		for b.cellBits < lastCellBits && (len(s.representatives) > maxRepresentatives || s.bytes > maxRetainedBytes) {
 			b.doubleCells()
 		}
 	}

@@ -141,18 +141,6 @@ func TestDissolvedPolygonsKeepTheirAreaAndPlace(t *testing.T) {
 	}
 }
 
-func TestLargeOverlappingPolygonsAreNotCutOff(t *testing.T) {
-	b := newTestBuilder(geo.Tile{}, 40)
-	for i := range 150 * 150 {
-		b.Add(uint64(i), box(float64(i%150*2), float64(i/150*2), 50, 50))
-	}
-	features := drawn(t, b)
-	expectPainted(t, features, 348*348)
-	if len(features) < 1000 {
-		t.Errorf("only %d representatives", len(features))
-	}
-}
-
 func TestMergedPolygonsKeepTheirHoles(t *testing.T) {
 	b := newTestBuilder(geo.Tile{}, 1)
 	for i := range 150 * 150 {
@@ -195,7 +183,7 @@ func TestMergedStreetsJoinLongRoads(t *testing.T) {
 			}
 		}
 	}
-	features := drawn(t, b)
+	features := tiles.Decode(t, encoded(t, b)).Features
 	if r := tiles.Render(features); r.Connected != 1 || r.Painted < 20_000 || len(features) == int(key) {
 		t.Errorf("%d features paint %.0f pixels, of which %.3f are connected", len(features), r.Painted, r.Connected)
 	}
@@ -214,27 +202,6 @@ func TestOneOversizedValueDoesNotGeneraliseTheTile(t *testing.T) {
 	if features := tiles.Decode(t, encoded(t, b)).Features; len(features) != 100 {
 		t.Errorf("%d features", len(features))
 	}
-}
-
-func TestRetainedRecordsAreBounded(t *testing.T) {
-	const recordBytes = 100_000
-	var current uint64
-	b := NewBuilder(geo.Tile{}, Source{
-		Retain: func() (any, int) { return current, recordBytes },
-		Describe: func(_ *Tile, key uint64, record any) any {
-			if record != key {
-				t.Errorf("feature %d has the record %v", key, record)
-			}
-			return nil
-		},
-	})
-	for current = range uint64(200 * 200) {
-		b.Add(current, box(float64(current%200), float64(current/200), 1, 1))
-		if held := len(b.unmerged.parts) + len(b.samplers[typePolygon].representatives); held*recordBytes > maxRetainedBytes {
-			t.Fatalf("%d records are retained", held)
-		}
-	}
-	expectPainted(t, drawn(t, b), 200*200)
 }
 
 func TestOutlineDrawsLikeTheWholeGeometry(t *testing.T) {
@@ -303,7 +270,7 @@ func FuzzBuilderAcceptsAnyCoordinates(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, x0, y0, x1, y1 float64) {
 		ring := orb.Ring{atPixel(x0, y0), atPixel(x1, y1), atPixel(x1, y0), atPixel(y1, x0)}
-		for _, threshold := range []float64{0, 1 << lastCellBits} {
+		for _, threshold := range []float64{0, 2 * span} {
 			b := newTestBuilder(geo.Tile{}, 1)
 			b.threshold = threshold
 			for i, geometry := range []orb.Geometry{

@@ -1,11 +1,12 @@
 package mvt
 
 import (
+	"context"
 	"slices"
 )
 
 // maxOversized is the number of features with over half of the Budget in values that a tile may have. Charged in full, one of
-// them would make the whole tile a single cell.
+// them would generalise the whole tile.
 const maxOversized = 16
 
 // draft is one attempt to encode a tile, with the builder's current threshold and cells.
@@ -16,7 +17,6 @@ type draft struct {
 	patchwork *patchwork
 	mesh      *mesh
 	isolation *isolation // built on demand
-	pen       pen
 }
 
 // shape is something to draw for a feature.
@@ -37,7 +37,7 @@ func newDraft(b *Builder) *draft {
 	for i := range points {
 		d.addMerged(typePoint, i, &points[i].feature)
 	}
-	blocks := newGrid(min(b.cellBits, maxBlockBits))
+	blocks := newGrid(b.cellBits)
 	if b.network.pixels != nil {
 		d.addMesh(blocks)
 	}
@@ -92,30 +92,41 @@ func (d *draft) addPatches(blocks grid) {
 	}
 }
 
-// encode returns the tile, or false if it exceeds the Budget and can be generalised further.
-func (d *draft) encode() ([]byte, bool) {
-	remaining := 0
+// encode returns the tile. If that is too large, it changes the builder so that the next draft is smaller, and returns
+// false.
+func (d *draft) encode(ctx context.Context) ([]byte, bool) {
+	count := 0
 	for range d.features {
-		remaining++
+		count++
 	}
-	tile := New(d.tile)
-	tile.Expect(remaining)
+	tile := d.newTile()
+	tile.Expect(count)
 	var spent spending
+	remaining := count
 	for shapes := range d.features {
+		if ctx.Err() != nil {
+			return nil, false
+		}
 		remaining--
 		geometry := d.draw(shapes)
 		if len(geometry) == 0 {
 			continue
 		}
-		owner := shapes[0].owner
 		before := tile.size()
-		id := d.source.Describe(tile, owner.key, owner.record)
+		id := d.describe(tile, shapes[0].owner)
 		values := tile.size() - before
+		spent.values += values + len(tile.tags)
+		spent.geometry += len(geometry)
 		tile.write(id, uint64(shapes[0].kind), geometry)
 		spent.add(tile.size()-before, values)
 		// Only a tile that is generalised already may be judged by a forecast: one that fits keeps every feature.
 		exceeded := spent.bytes > Budget || (d.threshold > 0 && spent.willExceed(remaining))
-		if exceeded && d.cellBits < lastCellBits {
+		crowded := count > maxRepresentatives || spent.geometry > Budget
+		if exceeded && d.generalise(crowded) {
+			return nil, false
+		}
+		if spent.values > MaxValueBytes {
+			d.omitLargest(tile.columns, MaxValueBytes/count*(count-remaining))
 			return nil, false
 		}
 	}
@@ -124,8 +135,9 @@ func (d *draft) encode() ([]byte, bool) {
 
 // spending counts the bytes of a draft against the Budget.
 type spending struct {
-	features, bytes int
-	ordinary        int // the bytes without those of outliers
+	features, bytes  int
+	geometry, values int // in bytes
+	ordinary         int // the bytes without those of outliers
 }
 
 func (s *spending) add(size, values int) {

@@ -22,23 +22,25 @@ func (d *draft) draw(shapes []shape) []byte {
 			d.points = append(d.points, d.samplers[typePoint].representatives[s.index].anchor)
 		}
 	}
+	d.pen.endPolygons()
 	first := shapes[0]
 	if first.kind == typePoint {
 		d.pen.points(d.points)
 	} else if len(d.pen.out) == 0 && !first.merged {
 		d.drawCollapsed(&d.unmerged.parts[first.index].part)
+		d.pen.endPolygons()
 	}
 	return d.pen.out
 }
 
 func (d *draft) drawPart(p *part) {
-	const stepsPerThreshold = 16
-	tolerance := max(resolution, d.threshold/stepsPerThreshold)
+	const stepsPerThreshold = 16 // at most half a pixel, so that junctions stay on their lines
+	tolerance := max(resolution, min(d.threshold, lastThreshold)/stepsPerThreshold)
 	switch {
 	case p.kind == typePoint:
 		d.points = append(d.points, p.bound.Min)
-	case p.kind == typeLine && d.mesh != nil: // junctions must stay within a pixel of the line
-		d.pen.clippedLine(d.mesh.attach(d.simplifier.simplify(p.kind, p.paths[0], min(tolerance, pixel/2))))
+	case p.kind == typeLine && d.mesh != nil:
+		d.pen.clippedLine(d.mesh.attach(d.simplifier.simplify(p.kind, p.paths[0], tolerance)))
 	case p.kind == typeLine:
 		d.pen.clippedLine(d.simplifier.simplify(p.kind, p.paths[0], tolerance))
 	case p.size() < pixel && d.isolated(p.paths[0][0]):
@@ -46,9 +48,7 @@ func (d *draft) drawPart(p *part) {
 		d.pen.rectangle(orb.Point{centre[0] - pixel/2, centre[1] - pixel/2}, pixel, pixel)
 	default:
 		for i, ring := range p.paths {
-			if !d.pen.clippedRing(d.simplifier.simplify(p.kind, ring, tolerance), i, len(p.paths)) {
-				return
-			}
+			d.pen.ring(d.simplifier.simplify(p.kind, ring, tolerance), i == 0)
 		}
 	}
 }

@@ -14,9 +14,7 @@ const (
 	// These are sizes in units, as powers of two.
 	pixelSizeBits = 3
 	firstCellBits = pixelSizeBits + 1
-	lastCellBits  = 13 // one cell covers the span
-	// maxBlockBits limits the blocks in which rasters are drawn, so that shapes keep their detail however large cells become.
-	maxBlockBits = 6
+	lastCellBits  = pixelSizeBits + 3
 )
 
 // grid divides a tile with its buffer into squares of 1<<bits units, which are numbered row by row.

@@ -18,7 +18,7 @@ type node struct {
 	flags uint8
 }
 
-func (n node) position() [2]int64 { return [2]int64{int64(n.x), int64(n.y)} }
+func (n node) position() vertex { return vertex{X: int32(n.x), Y: int32(n.y)} }
 
 // newMesh reduces the merged lines. Where an unmerged line passes, the node lies on that one, so that side streets join it.
 func newMesh(merged, unmerged *network, blocks grid) *mesh {
@@ -106,7 +106,7 @@ func (m *mesh) has(at int, flag uint8) bool { return at >= 0 && m.nodes[at].flag
 
 // drawLinks draws the links of two consecutive nodes as one path.
 func (m *mesh) drawLinks(out *pen, first, step int, link uint8) {
-	path := make([][2]int64, 0, 3)
+	path := make([]vertex, 0, 3)
 	for at := first; at <= first+step; at += step {
 		if !m.has(at, link) {
 			continue

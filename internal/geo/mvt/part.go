@@ -18,6 +18,11 @@ func (p *part) size() float64 {
 	return max(p.bound.Max[0]-p.bound.Min[0], p.bound.Max[1]-p.bound.Min[1])
 }
 
+func (p *part) mergesAt(threshold float64) bool {
+	size := p.size()
+	return size < threshold && (p.kind != typePolygon || size < lastThreshold)
+}
+
 // ringArea returns the area of a ring. It is positive if the ring is clockwise on a screen.
 func ringArea(ring []orb.Point) float64 {
 	area := 0.0
@@ -44,8 +49,9 @@ const vertexBytes = 16
 
 // partList holds copies of parts. Those of one feature are adjacent.
 type partList struct {
-	parts           []ownedPart
-	features, bytes int
+	parts                      []ownedPart
+	features                   int
+	geometryBytes, recordBytes int
 
 	points slab[orb.Point]
 	paths  slab[orb.Ring]
@@ -69,21 +75,21 @@ func (l *partList) push(p *ownedPart) {
 	const partBytes = 128
 	if len(l.parts) == 0 || l.parts[len(l.parts)-1].owner.serial != p.owner.serial {
 		l.features++
-		l.bytes += int(p.owner.size)
+		l.recordBytes += int(p.owner.size)
 	}
-	l.bytes += partBytes
+	l.geometryBytes += partBytes
 	for _, path := range p.paths {
-		l.bytes += len(path) * vertexBytes
+		l.geometryBytes += len(path) * vertexBytes
 	}
 	l.parts = append(l.parts, *p)
 }
 
-// removeBelow removes the parts that are smaller than a size, and passes each to removed.
-func (l *partList) removeBelow(size float64, removed func(*part, *feature)) {
+// removeBelow removes the parts that merge at a threshold, and passes each to removed.
+func (l *partList) removeBelow(threshold float64, removed func(*part, *feature)) {
 	all := l.parts
 	*l = partList{parts: all[:0]}
 	for i := range all {
-		if p := &all[i]; p.size() < size {
+		if p := &all[i]; p.mergesAt(threshold) {
 			removed(&p.part, &p.owner)
 		} else {
 			l.push(p)

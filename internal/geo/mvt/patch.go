@@ -85,7 +85,7 @@ func (w *patchwork) dotCorner(p *patch, dot int) orb.Point {
 }
 
 func (w *patchwork) draw(out *pen, p *patch, isolated func(orb.Point) bool) {
-	size := int64(1) << w.dotBits
+	size := int32(1) << w.dotBits
 	dotArea := float64(size * size)
 	if p.area >= dotArea {
 		w.drawDots(out, p, w.chooseDots(p, dotArea))
@@ -97,8 +97,8 @@ func (w *patchwork) draw(out *pen, p *patch, isolated func(orb.Point) bool) {
 		return
 	}
 	area := p.area + w.speckError
-	width := min(size, int64(math.Sqrt(max(area, 0)))+1)
-	height := max(0, min(size, int64(area/float64(width)+0.5)))
+	width := min(size, int32(math.Sqrt(max(area, 0)))+1)
+	height := max(0, min(size, int32(area/float64(width)+0.5)))
 	w.speckError = area - float64(width*height)
 	if height > 0 {
 		out.rectangle(at, width, height)
@@ -138,6 +138,6 @@ func (w *patchwork) drawDots(out *pen, p *patch, mask uint16) {
 			mask &^= row
 			height++
 		}
-		out.rectangle(w.dotCorner(p, first), int64(width)<<w.dotBits, int64(height)<<w.dotBits)
+		out.rectangle(w.dotCorner(p, first), int32(width)<<w.dotBits, int32(height)<<w.dotBits)
 	}
 }

@@ -3,10 +3,11 @@ package mvt
 import (
 	"encoding/binary"
 	"math"
-	"slices"
 
 	"github.com/paulmach/orb"
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/honua-io/honua-gitops/internal/geo/topology"
 )
 
 // The types of geometries, and the drawing commands.
@@ -32,27 +33,34 @@ func within(b orb.Bound) bool {
 	return b.Min[0] >= -Buffer && b.Min[1] >= -Buffer && b.Max[0] <= Extent+Buffer && b.Max[1] <= Extent+Buffer
 }
 
-// pen writes drawing commands in whole units. Each position is relative to the previous one.
+// vertex is a position in whole units.
+type vertex = topology.Point
+
+// pen writes drawing commands. Each position is relative to the previous one.
 type pen struct {
-	out     []byte
-	x, y    int64
-	scratch [][2]int64
+	out      []byte
+	at       vertex
+	scratch  []vertex
+	polygons topology.Repairer
 }
 
-func (p *pen) reset() { *p = pen{out: p.out[:0], scratch: p.scratch} }
+func (p *pen) reset() {
+	p.out = p.out[:0]
+	p.at = vertex{}
+}
 
 func (p *pen) command(id, count int) { p.out = binary.AppendUvarint(p.out, uint64(id&7|count<<3)) }
 
-func (p *pen) to(x, y int64) {
-	out := binary.AppendUvarint(p.out, protowire.EncodeZigZag(x-p.x))
-	p.out = binary.AppendUvarint(out, protowire.EncodeZigZag(y-p.y))
-	p.x, p.y = x, y
+func (p *pen) to(at vertex) {
+	out := binary.AppendUvarint(p.out, protowire.EncodeZigZag(int64(at.X-p.at.X)))
+	p.out = binary.AppendUvarint(out, protowire.EncodeZigZag(int64(at.Y-p.at.Y)))
+	p.at = at
 }
 
 func (p *pen) points(points []orb.Point) {
 	p.command(moveTo, len(points))
 	for _, point := range points {
-		p.to(round(point[0]), round(point[1]))
+		p.to(rounded(point))
 	}
 }
 
@@ -62,61 +70,45 @@ func (p *pen) clippedLine(line []orb.Point) {
 	}
 }
 
-// clippedRing draws one of a polygon's rings: the first clockwise on the screen, and holes counterclockwise. It returns false
-// if the outer ring has no area, so that its holes must not be drawn.
-func (p *pen) clippedRing(ring []orb.Point, index, count int) bool {
-	path := p.rounded(ring)
-	if len(path) > 1 && path[0] == path[len(path)-1] {
-		path = path[:len(path)-1]
-	}
-	if areaOf(path) != 0 {
-		p.area(path, index == 0)
-		return true
-	}
-	if count == 1 && len(path) > 3 {
-		for _, loop := range untangled(path) {
-			p.area(loop, true)
-		}
-	}
-	return index > 0
+// ring adds a shell or a hole to the polygons that endPolygons draws.
+func (p *pen) ring(ring []orb.Point, shell bool) { p.polygons.Add(p.rounded(ring), shell) }
+
+// rectangle adds a shell from its upper left corner.
+func (p *pen) rectangle(corner orb.Point, width, height int32) {
+	from := rounded(corner)
+	to := vertex{X: from.X + width, Y: from.Y + height}
+	p.polygons.Add([]vertex{from, {X: to.X, Y: from.Y}, to, {X: from.X, Y: to.Y}}, true)
 }
 
-// rectangle draws an outer ring from its upper left corner.
-func (p *pen) rectangle(corner orb.Point, width, height int64) {
-	x, y := round(corner[0]), round(corner[1])
-	p.path([][2]int64{{x, y}, {x + width, y}, {x + width, y + height}, {x, y + height}})
-	p.command(closePath, 1)
+// endPolygons draws the added rings as a valid multipolygon, as section 4.3.4.4 of the specification requires.
+func (p *pen) endPolygons() {
+	for _, ring := range p.polygons.Repair(pixel) {
+		p.path(ring)
+		p.command(closePath, 1)
+	}
+	p.polygons.Reset()
 }
 
 // dash draws a line of one pixel.
 func (p *pen) dash(start orb.Point) {
-	x, y := round(start[0]), round(start[1])
-	p.path([][2]int64{{x, y}, {x + pixel, y}})
+	from := rounded(start)
+	p.path([]vertex{from, {X: from.X + pixel, Y: from.Y}})
 }
 
-// area draws a ring in the direction of an outer ring or of a hole.
-func (p *pen) area(path [][2]int64, outer bool) {
-	if (areaOf(path) > 0) != outer {
-		slices.Reverse(path)
-	}
-	p.path(path)
-	p.command(closePath, 1)
-}
-
-func (p *pen) path(path [][2]int64) {
+func (p *pen) path(path []vertex) {
 	p.command(moveTo, 1)
-	p.to(path[0][0], path[0][1])
+	p.to(path[0])
 	p.command(lineTo, len(path)-1)
 	for _, at := range path[1:] {
-		p.to(at[0], at[1])
+		p.to(at)
 	}
 }
 
 // rounded returns a line in whole units, without positions that repeat the previous one. It is valid until the next call.
-func (p *pen) rounded(line []orb.Point) [][2]int64 {
+func (p *pen) rounded(line []orb.Point) []vertex {
 	path := p.scratch[:0]
 	for i := range line {
-		at := [2]int64{round(line[i][0]), round(line[i][1])}
+		at := rounded(line[i])
 		if len(path) == 0 || path[len(path)-1] != at {
 			path = append(path, at)
 		}
@@ -125,14 +117,9 @@ func (p *pen) rounded(line []orb.Point) [][2]int64 {
 	return path
 }
 
-func round(coordinate float64) int64 { return int64(math.Floor(coordinate + 0.5)) }
+func rounded(at orb.Point) vertex { return vertex{X: round(at[0]), Y: round(at[1])} }
 
-// areaOf returns twice the area of a ring. It is positive if the ring is clockwise on a screen, where y points down.
-func areaOf(path [][2]int64) int64 {
-	var area int64
-	for i, at := range path {
-		next := path[(i+1)%len(path)]
-		area += at[0]*next[1] - next[0]*at[1]
-	}
-	return area
+// round also keeps a coordinate near the tile, which clipping fails to do for astronomical ones.
+func round(coordinate float64) int32 {
+	return max(-Buffer-pixel, min(Extent+Buffer+pixel, int32(math.Floor(coordinate+0.5))))
 }

@@ -17,7 +17,8 @@ type sampler struct {
 	grid            grid
 	cells           []uint16 // for each cell, the index of its representative plus one, or 0
 	representatives []representative
-	bytes           int // of the representatives' records
+	bytes           int            // of the representatives' records
+	shares          map[uint32]int // for each large record, the number of cells that its feature represents
 }
 
 type representative struct {
@@ -53,15 +54,33 @@ func (s *sampler) put(r representative) {
 		*cell = uint16(len(s.representatives))
 	}
 	previous := &s.representatives[*cell-1]
-	s.bytes += int(r.size - previous.size)
+	s.count(&previous.feature, -1)
+	s.count(&r.feature, 1)
 	*previous = r
+}
+
+// count adds or subtracts the memory of a record. A dissolved feature can represent thousands of cells, so a large record
+// counts only once.
+func (s *sampler) count(f *feature, sign int) {
+	const large = 1024
+	if f.size >= large {
+		others := s.shares[f.serial] + min(sign, 0)
+		s.shares[f.serial] += sign
+		if s.shares[f.serial] == 0 {
+			delete(s.shares, f.serial)
+		}
+		if others > 0 {
+			return
+		}
+	}
+	s.bytes += sign * int(f.size)
 }
 
 // regrid samples the representatives again, in larger cells.
 func (s *sampler) regrid(bits int) {
 	previous := s.representatives
 	larger := newGrid(bits)
-	*s = sampler{grid: larger, cells: make([]uint16, larger.len()), representatives: previous[:0]}
+	*s = sampler{grid: larger, cells: make([]uint16, larger.len()), representatives: previous[:0], shares: map[uint32]int{}}
 	for _, r := range previous {
 		cell := s.cells[larger.indexOf(r.anchor)]
 		if cell == 0 || s.representatives[cell-1].yieldsTo(r.rank, r.key) {

@@ -61,6 +61,17 @@ type Tile struct {
 	tags     []byte
 	one      []byte
 	count    int
+
+	columns []column // by their numbers in keys
+	omitted map[string]bool
+	// inline puts values into tags, in place of their numbers. Such a tile only records values; see compactRecord.
+	inline bool
+}
+
+// column counts the bytes that a property takes.
+type column struct {
+	name  string
+	bytes int
 }
 
 // New begins a tile.
@@ -87,28 +98,39 @@ func (t *Tile) Tag(name string, value any) {
 	if number, isFloat := value.(float64); isFloat && math.IsNaN(number) {
 		return
 	}
-	t.tag(name, appendValue(t.one[:0], value))
+	t.one = appendValue(t.one[:0], value)
+	t.tag(name, t.one)
 }
 
 // TagText is Tag for a string, and makes no copy of it.
 func (t *Tile) TagText(name string, text []byte) {
-	t.tag(name, protowire.AppendBytes(protowire.AppendTag(t.one[:0], valueString, protowire.BytesType), text))
+	t.one = protowire.AppendBytes(protowire.AppendTag(t.one[:0], valueString, protowire.BytesType), text)
+	t.tag(name, t.one)
 }
 
 func (t *Tile) tag(name string, encoded []byte) {
 	if t.area.Columns != nil && !t.area.Columns[name] {
 		return
 	}
+	before := len(t.heads) + len(t.tags)
 	key, known := t.keys[name]
 	if !known {
+		if t.omitted[name] {
+			return
+		}
+		t.columns = append(t.columns, column{name: name})
 		key = uint64(len(t.keys))
 		t.keys[name] = key
 		t.heads = protowire.AppendString(protowire.AppendTag(t.heads, layerKeys, protowire.BytesType), name)
 	}
-	t.one = encoded
-	if len(encoded) > 0 {
+	switch {
+	case len(encoded) == 0:
+	case t.inline:
+		t.tags = protowire.AppendBytes(protowire.AppendVarint(t.tags, key), encoded)
+	default:
 		t.tags = protowire.AppendVarint(protowire.AppendVarint(t.tags, key), uint64(t.intern(encoded)))
 	}
+	t.columns[key].bytes += len(t.heads) + len(t.tags) - before
 }
 
 // intern returns the number of a value, which it adds if it is new. No encoded value is the beginning of another one.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/paulmach/orb"
+	"github.com/paulmach/orb/planar"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/test/tiles"
@@ -50,9 +51,9 @@ func TestTile(t *testing.T) {
 	}
 	for i, f := range layer.Features {
 		if f.Type == 3 { // a ring may begin anywhere, but its direction must be right
-			for r, ring := range f.Paths {
-				if area := areaOf(ring[:len(ring)-1]); (area > 0) != (r == 0) {
-					t.Errorf("ring %d has the area %d", r, area)
+			for r, ring := range f.Rings() {
+				if area := planar.Area(ring); (area > 0) != (r == 0) {
+					t.Errorf("ring %d has the area %v", r, area)
 				}
 			}
 			if len(f.Paths) != 2 || len(f.Paths[0]) != 5 || len(f.Paths[1]) != 5 {
@@ -90,9 +91,9 @@ func TestAreasWithoutArea(t *testing.T) {
 			t.Errorf("%s, not %s", got, want)
 		}
 	}
-	for _, ring := range layer.Features[0].Paths {
-		if area := areaOf(ring[:len(ring)-1]); area != 5000 {
-			t.Errorf("%v has the area %d", ring, area)
+	for _, ring := range layer.Features[0].Rings() {
+		if area := planar.Area(ring); area != 2500 {
+			t.Errorf("%v has the area %v", ring, area)
 		}
 	}
 }
