@@ -207,3 +207,6 @@ func (t *Town) SQL() []string {
 	}
 	return append(statements, fmt.Sprintf("CREATE INDEX ON %[1]s USING gist (geom); GRANT SELECT ON %[1]s TO PUBLIC", t.Name), "VACUUM ANALYZE "+t.Name)
 }
+
+// WorldMap is a GeoPackage of Debian's QGIS. Its table "countries" has 240 valid multipolygons.
+const WorldMap = "/usr/share/qgis/resources/data/world_map.gpkg"

@@ -13,13 +13,18 @@ import (
 func (b *Builder) Add(key uint64, geometry orb.Geometry) {
 	var all pieces
 	all.add(geometry)
+	b.AddParts(key, all.polygons, all.lines, all.points)
+}
+
+// AddParts adds a feature with those of its parts that have the highest dimension.
+func (b *Builder) AddParts(key uint64, polygons []orb.Polygon, lines []orb.LineString, points []orb.Point) {
 	switch {
-	case len(all.polygons) > 0:
-		b.AddPolygons(key, all.polygons)
-	case len(all.lines) > 0:
-		b.AddLines(key, all.lines)
+	case len(polygons) > 0:
+		b.AddPolygons(key, polygons)
+	case len(lines) > 0:
+		b.AddLines(key, lines)
 	default:
-		b.AddPoints(key, all.points...)
+		b.AddPoints(key, points...)
 	}
 }
 

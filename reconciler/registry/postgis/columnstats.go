@@ -10,6 +10,8 @@ import (
 // columnStats are properties of a geometry column that help to plan a search in a box. They are valid until the given time.
 type columnStats struct {
 	nulls bool
+	// compact says that a table of lines or polygons is small even with its long values, such as detailed geometries.
+	compact bool
 	// beyond says that there can be geometries beyond the antimeridian, and wraps how many world widths.
 	beyond bool
 	wraps  int
@@ -62,6 +64,12 @@ func (p *plan) look(ctx context.Context, q rowQuerier) (columnStats, error) {
 	if !p.geometry.notNull {
 		statement := "SELECT EXISTS (SELECT FROM " + p.table.quoted + " AS t WHERE " + p.quoted(p.geometry) + " IS NULL)"
 		if err := q.QueryRow(ctx, statement).Scan(&f.nulls); err != nil {
+			return f, err
+		}
+	}
+	if p.table.small && p.geometry.geometry != "Point" {
+		const statement = "SELECT coalesce(pg_catalog.pg_table_size(pg_catalog.to_regclass($1)) <= $2, false)"
+		if err := q.QueryRow(ctx, statement, p.table.quoted, smallBytes).Scan(&f.compact); err != nil {
 			return f, err
 		}
 	}

@@ -38,6 +38,16 @@ func (c *conditions) where(s *statement) {
 	}
 }
 
+// whereWith is where with one more condition.
+func (c *conditions) whereWith(s *statement, last func(*statement)) {
+	s.add(" WHERE ")
+	for _, condition := range c.all {
+		condition(s)
+		s.add(" AND ")
+	}
+	last(s)
+}
+
 // within adds the limits of the page.
 func (c *conditions) within(s *statement) {
 	for i, condition := range c.page {

@@ -6,6 +6,9 @@
 // the database's catalog, and values are bound, never written into the text. Rows arrive in binary form and become
 // GeoJSON one by one, so that a page of ten thousand features needs no more memory than one of ten.
 //
+// The node encodes tiles itself. At low zoom levels, lines and polygons come from a coarseScan. Points come from the
+// registry's point cache if their table is cacheable, in EPSG:4326 or 3857, at most 32 MB, and readable within a second.
+//
 // What is known of tables is guarded by a lock in tables; the lock is not held during queries.
 //
 // A connection string may hold secrets, or be one. Errors therefore show no part of it, except host, port and

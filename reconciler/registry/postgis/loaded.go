@@ -53,7 +53,7 @@ func (s *source) Load(ctx context.Context, layer *catalog.Layer, t geo.Tile, lim
 		if err != nil || c.none {
 			return err
 		}
-		st := p.selectTileRows(c, known)
+		st := p.selectTileRows(geo.Tile{}, c, known) // with all properties, for the tiles of other requests
 		st.add(" LIMIT ")
 		st.bind(int64(limit/mvt.PointBytes+1), "::int8")
 		err = s.readTile(ctx, conn, t, func() (err error) {

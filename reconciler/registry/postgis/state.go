@@ -57,17 +57,27 @@ func (s *source) readTile(ctx context.Context, conn *pgxpool.Conn, t geo.Tile, r
 	if t.ReadAt == nil {
 		return read()
 	}
-	if s.shared.Load() != nil {
-		if _, err := conn.Exec(ctx, "BEGIN READ ONLY"); err != nil {
-			return s.classify(ctx, err)
+	readWithState := func() error {
+		if err := read(); err != nil {
+			return err
 		}
-		// If this fails, the pool discards the connection.
-		defer func() { _, _ = conn.Exec(ctx, "ROLLBACK") }()
+		state, _ := s.stateAt(ctx, conn) // without a state, the tile is served but not cached
+		t.ReadAt(state)
+		return nil
 	}
-	if err := read(); err != nil {
-		return err
+	if s.shared.Load() != nil && conn.Conn().PgConn().TxStatus() != 'T' {
+		return s.inTransaction(ctx, conn, readWithState)
 	}
-	state, _ := s.stateAt(ctx, conn) // without a state, the tile is served but not cached
-	t.ReadAt(state)
-	return nil
+	return readWithState()
+}
+
+// inTransaction runs read on one server, and keeps its table from being replaced meanwhile. It does not ask for REPEATABLE
+// READ, in which a table looks empty after waiting for a load that truncates it.
+func (s *source) inTransaction(ctx context.Context, conn *pgxpool.Conn, read func() error) error {
+	if _, err := conn.Exec(ctx, "BEGIN READ ONLY"); err != nil {
+		return s.classify(ctx, err)
+	}
+	// If this fails, the pool discards the connection.
+	defer func() { _, _ = conn.Exec(ctx, "ROLLBACK") }()
+	return read()
 }

@@ -32,6 +32,11 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]
 			if err != nil {
 				return s.classify(ctx, err)
 			}
+			if p.scansCoarsely(t, known) {
+				scan := coarseScan{source: s, conn: conn, plan: p, tile: t, conditions: c, stats: known}
+				tile, err = scan.draw(ctx)
+				return err
+			}
 			c.add(func(s *statement) { p.overlaps(s, t, known) })
 			return s.readTile(ctx, conn, t, func() error {
 				shown, err := s.crowd(ctx, conn, p, t, c)
@@ -41,7 +46,7 @@ func (s *source) Tile(ctx context.Context, layer *catalog.Layer, t geo.Tile) ([]
 				if shown != nil {
 					c.add(shown)
 				}
-				tile, err = s.drawRows(ctx, conn, p, t, p.selectTileRows(c, known))
+				tile, err = s.drawRows(ctx, conn, p, t, p.selectTileRows(t, c, known))
 				return err
 			})
 		})

@@ -18,19 +18,14 @@ import (
 
 // selectTileRows reads rows, in WGS 84 if that is the table's system, and otherwise in Web Mercator. A process of the database
 // needs 20 ms for its first conversion. The hash of each row follows unless it can be computed from its id.
-func (p *plan) selectTileRows(c *conditions, known columnStats) *statement {
-	s := newStatement()
-	s.without, s.fresh, s.results = c.without, c.fresh, p.formats[:p.width()]
-	s.add("SELECT ", p.idForm.before, p.quoted(p.id), p.idForm.after, ", ")
+func (p *plan) selectTileRows(t geo.Tile, c *conditions, known columnStats) *statement {
+	s := p.beginTileRows(c)
 	if p.srid == geo.WGS84 {
 		s.add(p.drawn(known.beyond))
 	} else {
 		p.inMercator(s, known.beyond)
 	}
-	for i := range p.properties {
-		f := p.properties[i].form
-		s.add(", ", f.before, p.quoted(p.properties[i].column), f.after)
-	}
+	p.addTileValues(s, t)
 	if !p.hasWholeIDs() {
 		s.results = p.formats
 		s.add(", ", p.hash())
@@ -40,37 +35,79 @@ func (p *plan) selectTileRows(c *conditions, known columnStats) *statement {
 	return s
 }
 
+// beginTileRows returns a statement that ends before the geometry.
+func (p *plan) beginTileRows(c *conditions) *statement {
+	s := newStatement()
+	s.without = c.without
+	s.fresh = c.fresh
+	s.results = p.formats[:p.width()]
+	s.add("SELECT ", p.idForm.before, p.quoted(p.id), p.idForm.after, ", ")
+	return s
+}
+
+// addTileValues adds the properties, with NULL for those that the tile does not show.
+func (p *plan) addTileValues(s *statement, t geo.Tile) {
+	for _, one := range p.properties {
+		if one.isIn(t) {
+			s.add(", ", one.form.before, p.quoted(one.column), one.form.after)
+		} else {
+			s.add(", NULL")
+		}
+	}
+}
+
+func (p property) isIn(t geo.Tile) bool { return t.Columns == nil || t.Columns[p.column.name] }
+
 // drawRows streams the rows of selectTileRows into a tile. ST_AsMVT would take longer, and cannot generalise.
 func (s *source) drawRows(ctx context.Context, conn *pgxpool.Conn, p *plan, t geo.Tile, st *statement) ([]byte, error) {
-	answer, err := st.run(ctx, conn, s.shared.Load())
-	if err != nil {
-		return nil, s.classify(ctx, err)
-	}
 	// Points are rounded as in the point cache, so that a tile is the same with and without it.
 	rounded := p.geometry.geometry == "Point" && (p.srid == geo.WGS84 || p.srid == geo.WebMercator) && t.Matrix <= mvt.FinestMatrix
 	var row [][]byte
-	var packed []byte
-	builder := mvt.NewBuilder(t, mvt.Source{
-		Degrees: p.srid == geo.WGS84 && !rounded, Describe: p.tileDescriber(),
-		Retain: func() (any, int) {
-			packed = p.appendPacked(packed[:0], row)
-			return bytes.Clone(packed), len(packed)
-		},
-	})
-	for answer.NextRow() {
-		row = answer.Values()
+	source := p.tileSource(&row)
+	source.Degrees = p.srid == geo.WGS84 && !rounded
+	builder := mvt.NewBuilder(t, source)
+	err := s.eachRow(ctx, conn, st, func(next [][]byte) error {
+		row = next
 		if !rounded {
 			geometry, _ := wkb.Decode(row[1]) // nil if features show no geometry either
 			builder.Add(p.tileKey(row[0]), geometry)
 		} else if at, onMap := p.roundedPoint(row[1]); onMap {
 			builder.AddPoints(p.tileKey(row[0]), at)
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return builder.Bytes(ctx)
+}
+
+// eachRow visits the rows of a statement until the first error.
+func (s *source) eachRow(ctx context.Context, conn *pgxpool.Conn, st *statement, visit func(row [][]byte) error) error {
+	answer, err := st.run(ctx, conn, s.shared.Load())
+	if err != nil {
+		return s.classify(ctx, err)
+	}
+	for err == nil && answer.NextRow() {
+		err = visit(answer.Values())
 	}
 	if err := answer.Close(); err != nil {
 		st.forget(ctx, conn)
-		return nil, s.classify(ctx, err)
+		return s.classify(ctx, err)
 	}
-	return builder.Bytes(ctx)
+	return err
+}
+
+// tileSource describes rows to a tile builder. current points to the row that is being added.
+func (p *plan) tileSource(current *[][]byte) mvt.Source {
+	var packed []byte
+	return mvt.Source{
+		Describe: p.tileDescriber(),
+		Retain: func() (any, int) {
+			packed = p.appendPacked(packed[:0], *current)
+			return bytes.Clone(packed), len(packed)
+		},
+	}
 }
 
 func (p *plan) roundedPoint(geometry []byte) (at orb.Point, onMap bool) {
