@@ -158,8 +158,10 @@ func TestSlotsAreForLocalSources(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				source := &borders{hang: context.Canceled}
 				h := crowdHandler(t, kind, source)
+				// Requests for one tile would share a query.
+				atZoom := func(zoom string) string { return strings.Replace(path, "Quad/0", "Quad/"+zoom, 1) }
 				visit(t, h, 1, path)
-				same, other := visit(t, h, 1, path).read(), visit(t, h, 2, path).read()
+				same, other := visit(t, h, 1, atZoom("1")).read(), visit(t, h, 2, atZoom("2")).read()
 				document := visit(t, h, 3, "?limit=1").read()
 				if limited := working == 2; source.working.Load() != working || same.isBusy() != limited || document.isBusy() != limited || other.isBusy() {
 					t.Errorf("%s %s: %d queries; statuses %d, %d, %d", kind, path, source.working.Load(), same.Code, other.Code, document.Code)

@@ -9,6 +9,10 @@
 // and an error prevents the build. Start-up and catch-up use Structural: it opens no source, so that an unreachable
 // source only makes its own layers unavailable. Each source is opened at its first request.
 //
+// The tile cache has 64 MiB by default. Its keys have the layer's revision and the source's state, so tiles and ETags survive
+// deployments of other layers. The point cache (featurecache.go) has twice as much: the first dense tile of a table loads all
+// its points, and further tiles need no scan. After a deployment, up to 20 layers of each source are preloaded for two seconds.
+//
 // Messages show connection strings as they are written, with their placeholders. The values of placeholders are read
 // on the node when a source is opened, and are removed from the errors of drivers.
 package registry
