@@ -4,8 +4,12 @@
 // files to download.
 //
 // Each request takes the environment's current catalog once and uses no other; the header Honua-Digest names its
-// digest. Documents that depend only on the catalog are rendered once for each base URL. Features are streamed one by
-// one from the data source. Only the beginning of the response is held back, so that an early failure of the source
-// still gets a proper status instead of a broken body. A download is written to a file first, and sent when it is
-// complete.
+// digest. Documents that depend only on the catalog are rendered once for each base URL.
+//
+// Responses are buffered before they are sent, so that slow clients block nobody and a failure of the source gets a proper
+// status. The buffers are limited to 32 MiB of memory and 1 GiB of disk space, plus 2 GiB for downloads. One client can use at
+// most half of that, and 128 MiB of disk space stay free. When they are full, up to two responses at a time are streamed.
+//
+// The extent of a layer without a bbox comes from the source's spatial index, or else from a scan of up to five seconds. A
+// response waits half a second for it, and then uses the previous extent.
 package ogc

@@ -7,10 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/mvt"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -22,9 +25,9 @@ const (
 // tileParams returns the parameters, besides properties, that select the features of a tile.
 func tileParams() []string { return []string{"datetime", "filter", "filter-lang", "filter-crs"} }
 
-// tile answers with a vector tile, or 204 if the tile is empty.
-func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
-	t := geo.Tile{Name: layer.Definition().ID, Limit: geo.TileFeatures}
+// requestedTile returns the tile that the path names, or answers 404.
+func (x *exchange) requestedTile(layer *catalog.Layer) (t geo.Tile, exists bool) {
+	t = geo.Tile{Name: layer.ID, Limit: geo.TileFeatures}
 	for i, into := range []*int{&t.Matrix, &t.Row, &t.Column} {
 		number, err := count(x.at.tile[i])
 		if err != nil || strconv.Itoa(number) != x.at.tile[i] {
@@ -34,10 +37,23 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 	}
 	if number, ending, found := strings.Cut(x.at.tile[2], "."); found && number != "" {
 		x.problem(http.StatusNotFound, "The path of a tile ends with the number of its column, without ."+ending+".")
-		return
+		return t, false
 	}
 	if !t.Exists() {
 		x.problem(http.StatusNotFound, fmt.Sprintf("There is no such tile: a matrix from 0 to %d has 2^matrix rows and columns.", geo.TileMatrices-1))
+		return t, false
+	}
+	if first, last := layer.ZoomRange(); t.Matrix < first || t.Matrix > last {
+		x.problem(http.StatusNotFound, fmt.Sprintf("This collection has tiles only at the zoom levels %d to %d.", first, last))
+		return t, false
+	}
+	return t, true
+}
+
+// tile answers with a vector tile, or 204 if the tile is empty.
+func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
+	t, exists := x.requestedTile(layer.Definition())
+	if !exists {
 		return
 	}
 	definition, err := x.described(ctx, layer)
@@ -80,6 +96,8 @@ func (x *exchange) tile(ctx context.Context, layer *registry.Layer) {
 	switch {
 	case err == nil:
 		x.sendTile(encoded, chosen)
+	case errors.Is(err, mvt.ErrTooDense):
+		x.problem(http.StatusBadRequest, "The tile has too many overlapping polygons. Zoom in, or add a filter.")
 	case errors.Is(context.Cause(ctx), errFilterTime) && !errors.Is(err, registry.ErrBusy):
 		x.problem(http.StatusBadRequest, fmt.Sprintf("The tile could not be made within %v. Zoom in, or add a filter.", x.h.config.FilterTime))
 	default:
@@ -105,6 +123,26 @@ func (x *exchange) sendTile(tile registry.EncodedTile, chosen format) {
 		x.w.WriteHeader(x.status)
 		return
 	}
+	if len(tile.Omitted) > 0 {
+		header.Set("Honua-Omitted-Properties", nameList(tile.Omitted))
+	}
 	header["Content-Type"] = chosen.header
 	x.sendPrecompressed(tile.Plain, tile.Gzip)
+}
+
+// nameList percent-encodes names for a header. A list that would overflow the buffers of proxies ends with "*".
+func nameList(names []string) string {
+	const maxBytes = 1024
+	var list []string
+	size := 0
+	for _, name := range names {
+		encoded := url.PathEscape(name)
+		size += len(encoded) + len(",")
+		if size > maxBytes {
+			list = append(list, "*")
+			break
+		}
+		list = append(list, encoded)
+	}
+	return strings.Join(list, ",")
 }

@@ -134,6 +134,11 @@ func tilesetDocument(base, query string, served *registry.Layer, description *ge
 			templated{link{Href: at + "/{tileMatrix}/{tileRow}/{tileCol}" + query, Rel: "item", Type: typeTile, Title: "Tiles"}, true},
 		},
 	}
+	if first, last := layer.ZoomRange(); first > 0 || last < geo.TileMatrices-1 {
+		content["minTileMatrix"] = strconv.Itoa(first)
+		content["maxTileMatrix"] = strconv.Itoa(last)
+		document["tileMatrixSetLimits"] = matrixLimits(first, last)
+	}
 	setText(document, "description", layer.Description)
 	setText(document, "attribution", attributionOf(layer.Terms))
 	setText(document, "license", layer.Terms.License.Name)
@@ -143,10 +148,22 @@ func tilesetDocument(base, query string, served *registry.Layer, description *ge
 	return document
 }
 
+// matrixLimits lists the zoom levels that have tiles, each with all its rows and columns.
+func matrixLimits(first, last int) (limits []object) {
+	for zoom := first; zoom <= last; zoom++ {
+		end := 1<<zoom - 1
+		limits = append(limits, object{
+			"tileMatrix": strconv.Itoa(zoom), "minTileRow": 0, "maxTileRow": end, "minTileCol": 0, "maxTileCol": end,
+		})
+	}
+	return limits
+}
+
 // tileJSON returns the description of tiles that MapLibre, Leaflet and others read
 // (https://github.com/mapbox/tilejson-spec, version 3.0.0). query ends the URL of the tiles.
 func tileJSON(base, query string, served *registry.Layer, description *geo.Description) object {
 	layer := served.Definition()
+	first, last := layer.ZoomRange()
 	fields := object{}
 	for _, p := range description.Properties {
 		fields[p.Name] = map[string]string{"integer": "Number", "number": "Number", "boolean": "Boolean"}[p.Type]
@@ -155,10 +172,10 @@ func tileJSON(base, query string, served *registry.Layer, description *geo.Descr
 		}
 	}
 	document := object{
-		"tilejson": "3.0.0", "name": titleOf(layer), "scheme": "xyz", "minzoom": 0, "maxzoom": geo.TileMatrices - 1,
+		"tilejson": "3.0.0", "name": titleOf(layer), "scheme": "xyz", "minzoom": first, "maxzoom": last,
 		"tiles": []string{collectionURL(base, layer.ID) + "/tiles/" + webMercatorQuad + "/{z}/{y}/{x}" + query},
 		"vector_layers": []object{{
-			"id": layer.ID, "description": layer.Description, "fields": fields, "minzoom": 0, "maxzoom": geo.TileMatrices - 1,
+			"id": layer.ID, "description": layer.Description, "fields": fields, "minzoom": first, "maxzoom": last,
 		}},
 	}
 	setText(document, "description", layer.Description)

@@ -52,6 +52,8 @@ var tables = map[string][]field{
 		{name: "Field", aspect: None},
 		{name: "Private", aspect: Access},
 		{name: "AccessFile", aspect: None},
+		{name: "MinZoom", aspect: Listing},
+		{name: "MaxZoom", aspect: Listing},
 	},
 	"DataSource": {
 		{name: "ID", aspect: SourceName},

@@ -148,6 +148,7 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 	fields = append(fields, filterChanges(old, next)...)
 	fields = append(fields, columns...)
 	fields.check("bbox", !slices.Equal(old.BBox, next.BBox))
+	fields.zoomRange(old, next)
 	fields.guards(old, next)
 	fields.extras(old.unknown(), next.unknown())
 	return fields

@@ -69,6 +69,9 @@ type Layer struct {
 	Private bool
 	// AccessFile is the file in which the layer or its service says so. It is empty if neither does.
 	AccessFile string `json:",omitempty"`
+	// MinZoom and MaxZoom limit the zoom levels of tiles; see ZoomRange.
+	MinZoom int  `json:",omitempty"`
+	MaxZoom *int `json:",omitempty"`
 }
 
 // Property is a column that features show. Type is one of PropertyTypes.

@@ -114,6 +114,8 @@ func Rules() []Rule {
 		{KindLayer, changeExpectedAdded, RiskHigh, false, ""},
 		{KindLayer, changeExpectedRemoved, RiskLow, false, ""},
 		{KindLayer, "bbox", RiskLow, false, ""},
+		{KindLayer, changeZoomNarrowed, RiskMedium, false, ""},
+		{KindLayer, changeZoomWidened, RiskLow, false, ""},
 		{KindLayer, changeFeatures, RiskLow, false, ""}, // the policy says from which loss on the risk is higher
 		{KindLayer, changeLabel, RiskLow, false, ""},
 		{KindLayer, changeStated, RiskLow, false, ""},

@@ -36,12 +36,14 @@ func MetadataSchema() Schema {
 	property := object(append(n.property, "alias"), Schema{"type": suggested(PropertyTypes()), "dataType": suggested(PropertyTypes())}, "name")
 	license := Schema{"type": []string{"string", "object"}}
 	about := object([]string{"title", "description", "license", "attribution"}, Schema{"license": license})
+	zoom := Schema{"type": "integer", "minimum": 0, "maximum": lastZoom}
 	layer := object(append(n.layer, "keywords"), Schema{
 		"keywords":     listOf(typed("string")),
 		"geometryType": suggested(GeometryTypes()), "srid": Schema{"type": "integer", "minimum": 0, "maximum": MaxSRID},
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
 		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
 		"access": suggested(accessValues()), "checks": listOf(checkSchema()), expectedChangesKey: listOf(Schema{"enum": SignCodes()}),
+		"minZoom": zoom, "maxZoom": zoom,
 	}, "id")
 	service := object(n.service, Schema{"layers": listOf(layer), "enabled": typed("boolean"), "ogc": typed("object"), "license": license, "access": suggested(accessValues())}, "id")
 	return object(append(n.metadata, "catalog", "datasources"), Schema{

@@ -100,6 +100,9 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 		if !found {
 			break
 		}
+		first, last := l.ZoomRange()
+		fields["minZoom"] = strconv.Itoa(first)
+		fields["maxZoom"] = strconv.Itoa(last)
 		extras(l.unknown())
 		for name, value := range map[string]string{
 			"id": l.ID, "service": l.Service, "title": l.Title, "description": l.Description, "datasource": l.DataSource, "table": l.Table,

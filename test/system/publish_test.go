@@ -127,4 +127,9 @@ CREATE SCHEMA archive; CREATE TABLE archive.trees (LIKE hives INCLUDING ALL); CR
 		run(add+"'*.*'", skipped)
 	}
 	run("honua validate . -e production --data .", "4 layers")
+
+	sql(`CREATE TABLE plots AS SELECT id, ST_Point(id % 2, id % 2, 4326)::geometry(Point, 4326) AS geom
+FROM generate_series(1, 100000) id; ALTER TABLE plots ADD PRIMARY KEY (id)`)
+	run(add+"plots", `consider "minZoom: 9"`)
+	run("echo '        minZoom: 9' >> "+layers+"plots.yaml && honua validate . -e production", "5 layers")
 }

@@ -9,7 +9,7 @@ import { project, unproject, withoutPoles } from './mercator.js';
 import { StreetsSwitch, streetsCredit } from './streets.js';
 import { number } from './text.js';
 import { decode, evened, squares } from './tiles.js';
-import { versionParameter } from './version.js';
+import { readTileset } from './version.js';
 
 const TILE = 256;
 const LIMIT = 2000; // greatest number of features that are read one by one
@@ -280,7 +280,7 @@ export class HonuaMap {
         .then((r) => (r.ok ? r.json() : {})).then((c) => addCredit(this.terms, c).extent?.spatial?.bbox?.[0]).catch(() => null);
       const extent = layer.extent?.length === 6 ? [layer.extent[0], layer.extent[1], layer.extent[3], layer.extent[4]] : layer.extent;
       if (extent && extent[2] - extent[0] < 350 && !layer.changes) return [extent];
-      const page = await this.fetch(layer, '').then((all) => (!layer.changes && all.features?.length >= LIMIT ? this.tilesOf(layer, [0, 0], [0.99, 0.99], TILE) : all)).catch(() => null);
+      const page = await this.fetch(layer, '').then((all) => (!layer.changes && !layer.minzoom && all.features?.length >= LIMIT ? this.tilesOf(layer, [0, 0], [0.99, 0.99], TILE) : all)).catch(() => null);
       const found = boxesOf(page?.features || []);
       if (found.length) return found;
       if (page && layer.changes && !this.aborted) layer.heard?.(page); // the table has them also without a map
@@ -362,7 +362,7 @@ export class HonuaMap {
 
   async fetch(layer, box, signal) {
     if (layer.whole) return layer.whole;
-    if (!layer.feature) layer.version ??= await versionParameter(layer.url, (url) => this.request(outside(url)));
+    if (!layer.feature && layer.version === undefined) Object.assign(layer, await readTileset(layer.url, (url) => this.request(outside(url))));
     if (layer.crowded && box) {
       const matched = await this.count(layer, box, signal);
       if (matched > LIMIT) return this.tilesOf(layer, this.world([0, 0]), this.world([this.width, this.height]), this.scale, signal, matched);
@@ -406,7 +406,9 @@ export class HonuaMap {
     // The values of a feature can be read later if the tile has its id, which is the case for whole numbers.
     const columns = layer.numbered ? `&properties=${encodeURIComponent(layer !== this.under && this.by || '')}` : '';
     const selection = (columns + this.selection(layer, '')).replace(/^&/, '?');
-    const tiles = await Promise.all([...squares(from, to, scale)].map(async ([path, place]) => {
+    const wanted = squares(from, to, scale, layer);
+    if (!wanted.size && layer.minzoom) return { features: [], numberMatched, note: 'Zoom in to see the features.' };
+    const tiles = await Promise.all([...wanted].map(async ([path, place]) => {
       const response = await this.request(outside(`${layer.url}/tiles/WebMercatorQuad/${path}${selection}`), { signal });
       if (!response.ok) throw Object.assign(new Error((await response.json().catch(() => ({}))).detail || `HTTP status ${response.status}`), { status: response.status });
       return decode(await response.arrayBuffer(), place);

@@ -5,7 +5,7 @@ import { land } from './land.js';
 import { boxOf } from './map.js';
 import { project, withoutPoles } from './mercator.js';
 import { decode, squares } from './tiles.js';
-import { versionParameter } from './version.js';
+import { readTileset } from './version.js';
 
 const MARGIN = 10; // pixels around the features
 const MAX_SCALE = 256 * 2 ** 15; // in pixels around the world
@@ -77,8 +77,8 @@ function fit([left, top, right, bottom], width, height) {
  * @returns {Promise<Feature[]>}
  */
 async function read(url, { width, height, left, top, scale }) {
-  const wanted = squares([left, top], [left + width / scale, top + height / scale], Math.max(scale, MIN_TILE_SCALE));
-  const version = await versionParameter(url, fetch);
+  const { version, ...range } = await readTileset(url, fetch);
+  const wanted = squares([left, top], [left + width / scale, top + height / scale], Math.max(scale, MIN_TILE_SCALE), range);
   const tiles = await Promise.all([...wanted].map(async ([path, place]) => {
     const response = await fetch(`${url}/tiles/WebMercatorQuad/${path}?properties=${version}`);
     if (!response.ok) throw new Error(`HTTP status ${response.status}`);

@@ -6,11 +6,12 @@ const LIMIT = 3500; // number of points from which on the node leaves some out
 const text = new TextDecoder();
 
 // squares returns the tiles, [z, x, y], that cover a part of the world, and that have the right size for a scale: the pixels from
-// west to east.
-export function squares([left, top], [right, bottom], scale) {
-  const z = Math.max(0, Math.min(22, Math.round(Math.log2(scale / PIXELS))));
+// west to east. Below minzoom there are none, and beyond maxzoom those of that level are enlarged.
+export function squares([left, top], [right, bottom], scale, { minzoom = 0, maxzoom = 22 } = {}) {
+  const z = Math.max(0, Math.min(maxzoom, Math.round(Math.log2(scale / PIXELS))));
   const n = 2 ** z;
   const found = new Map();
+  if (z < minzoom) return found;
   for (let y = Math.max(0, Math.floor(top * n)); y <= Math.min(n - 1, Math.floor(bottom * n)); y++) {
     for (let x = Math.floor(left * n); x <= Math.floor(right * n) && x < Math.floor(left * n) + n; x++) found.set(`${z}/${y}/${((x % n) + n) % n}`, [z, ((x % n) + n) % n, y]);
   }

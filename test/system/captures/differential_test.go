@@ -66,6 +66,7 @@ func differentialLayers() map[string]string {
 		"networks": "table: networks, geometryType: MultiLineString, srid: 4326",
 		"parcels":  "table: parcels, geometryType: Polygon, srid: 25832",
 		"islands":  "table: islands, geometryType: MultiPolygon, srid: 4326",
+		"zoomed":   "table: islands, geometryType: MultiPolygon, srid: 4326, minZoom: 7, maxZoom: 9",
 		"arcs":     "table: arcs, geometryType: LineString, srid: 4326",
 		"solids":   "table: solids, geometryType: MultiPolygon, srid: 4326",
 		"mixed":    "table: mixed, geometryType: Geometry, srid: 4326",

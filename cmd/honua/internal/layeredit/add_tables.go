@@ -225,7 +225,11 @@ func (b *tableBatch) add(ctx context.Context, table string) error {
 		return err
 	}
 	b.files[file] = d.yaml()
-	b.results = append(b.results, found.result(file))
+	result := found.result(file)
+	if e.IsLive(b.source.ID) {
+		result.Warnings = append(result.Warnings, minZoomAdvice(found.Count, found.Extent)...)
+	}
+	b.results = append(b.results, result)
 	return nil
 }
 

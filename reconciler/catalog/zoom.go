@@ -1,0 +1,61 @@
+package catalog
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+)
+
+// lastZoom is the highest zoom level of tiles.
+const lastZoom = 24
+
+// The changes of a layer's zoom range.
+const (
+	changeZoomNarrowed = "zoom range narrowed"
+	changeZoomWidened  = "zoom range widened"
+)
+
+// ZoomRange returns the first and the last zoom level at which the layer has tiles.
+func (l *Layer) ZoomRange() (first, last int) {
+	if l.MaxZoom == nil {
+		return l.MinZoom, lastZoom
+	}
+	return l.MinZoom, *l.MaxZoom
+}
+
+// zoom reads minZoom or maxZoom.
+func (p *parser) zoom(v value, name string, l *Layer) {
+	v.needDialect(format.DialectZoomRange, name)
+	p.problems.must = true // an earlier dialect would serve every level
+	level, ok := v.integer(0, lastZoom)
+	switch {
+	case !ok:
+		return
+	case name == "minZoom":
+		l.MinZoom = level
+	case level < lastZoom:
+		l.MaxZoom = &level
+	}
+	if first, last := l.ZoomRange(); first > last {
+		v.fail(CodeOutOfRange, "minZoom %d is greater than maxZoom %d, so the layer would have no tiles", first, last)
+	}
+}
+
+// zoomRange adds the changes of minZoom and maxZoom.
+func (l *fieldList) zoomRange(old, next *Layer) {
+	add := func(field string, before, after int, narrows bool, side string) {
+		change := fieldChange{field: field, rule: changeZoomWidened, before: strconv.Itoa(before), after: strconv.Itoa(after)}
+		if narrows {
+			change.rule = changeZoomNarrowed
+			change.detail = fmt.Sprintf("tiles %s zoom level %d are no longer served", side, after)
+		}
+		if before != after {
+			*l = append(*l, change)
+		}
+	}
+	oldFirst, oldLast := old.ZoomRange()
+	first, last := next.ZoomRange()
+	add("minZoom", oldFirst, first, first > oldFirst, "below")
+	add("maxZoom", oldLast, last, last < oldLast, "above")
+}
