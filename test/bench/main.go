@@ -66,6 +66,7 @@ func measurements() []measurement {
 		{"captures", "captures of 100,000 and 1,000,000 rows on three nodes, beside ogr2ogr and the live table; Debian packages needed", 3, captures},
 		{"tiles", "the first tiles of a web map of 200,000 points, from that PostGIS and from a GeoJSON file; Debian packages needed", 5, tiles},
 		{"towns", "dense tiles of 50,000 and 500,000 parcels, buildings and streets, and of large polygons, beside ST_AsMVT; Debian packages needed", 5, denseTiles},
+		{"lowzoom", "low-zoom tiles of parcels, districts and countries, beside 0.6.0 and ST_AsMVT; Debian packages needed", 5, lowZoom},
 	}
 }
 

@@ -27,3 +27,6 @@ func captures(ctx context.Context, b *bench) error { return postgis(ctx, b) }
 
 // denseTiles fails for the same reason.
 func denseTiles(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// lowZoom fails for the same reason.
+func lowZoom(ctx context.Context, b *bench) error { return postgis(ctx, b) }

@@ -109,6 +109,16 @@ func statusField(pid int, name string) float64 {
 	return 0
 }
 
+// bytesRead returns how much a process has read from sockets and files.
+func bytesRead(pid int) (count float64, err error) {
+	content, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+	if err != nil {
+		return 0, err
+	}
+	_, err = fmt.Sscanf(string(content), "rchar: %f", &count)
+	return count, err
+}
+
 func withDescendants(pid int) []int {
 	all := []int{pid}
 	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))

@@ -25,8 +25,8 @@ func TestMapsKeepToTheZoomRange(t *testing.T) {
 	const hasFeatures = "document.querySelector('.map')?.dataset.features > 0"
 	p.open(portal + "/collections/near")
 	p.shows("Zoom in to see the features.")
-	p.press("Zoom in")
-	p.press("Zoom in")
+	p.press("+")
+	p.press("+")
 	p.await("features from minZoom on", hasFeatures)
 	p.open(portal + "/collections/far")
 	p.await("features beyond maxZoom", hasFeatures)

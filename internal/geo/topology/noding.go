@@ -81,7 +81,7 @@ func (n *noder) reset(rings []Ring) {
 	for _, ring := range rings {
 		count += len(ring)
 	}
-	n.budget = budget(count * workPerEdge)
+	n.budget = budget(min(count, maxWork/workPerEdge) * workPerEdge)
 	n.edges = zeroed(n.edges, count)
 	first := 0
 	for _, ring := range rings {

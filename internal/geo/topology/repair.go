@@ -17,6 +17,9 @@ import "slices"
 // has edges.
 const workPerEdge = 2000
 
+// maxWork limits them for any number of edges, to about a second.
+const maxWork = 200_000_000
+
 // Repairer collects the rings of one multipolygon. The zero value is empty, and it reuses its memory after Reset.
 type Repairer struct {
 	points []Point

@@ -38,14 +38,15 @@ func shapesOf(table string, srid int) *catalog.Layer {
 	return &catalog.Layer{ID: table, Table: table, IDColumn: "id", GeometryColumn: "geom", GeometryType: "Geometry", SRID: srid}
 }
 
-func (d *database) adminURL() string {
-	return d.server.URL(postgres.Admin, postgres.AdminPassword, d.name)
+func (d *database) admin() string {
+	return fmt.Sprintf("host=127.0.0.1 port=%d dbname=%s user=%s password=%s",
+		d.server.Port, d.name, postgres.Admin, postgres.AdminPassword)
 }
 
 // strings returns the first column of a query.
 func (d *database) strings(query string, args ...any) []string {
 	d.t.Helper()
-	conn, err := pgx.Connect(d.t.Context(), d.adminURL()+"&jit=off")
+	conn, err := pgx.Connect(d.t.Context(), d.admin()+" jit=off")
 	if err != nil {
 		d.t.Fatal(err)
 	}
@@ -65,7 +66,7 @@ func TestGEOSAcceptsThePolygonsOfTiles(t *testing.T) {
 		WHERE random() < 0.7;
 		CREATE TABLE marshes AS SELECT 1 AS id, ST_Difference(ST_MakeEnvelope(179, 50, 181, 51, 4326),
 			ST_Buffer(ST_GeneratePoints(ST_MakeEnvelope(179, 50, 181, 51, 4326), 1000, 1), 0.02, 3)) AS geom`)
-	load := exec.CommandContext(t.Context(), "ogr2ogr", "PG:"+d.adminURL(), tiles.WorldMap, "countries", "-lco", "FID=id")
+	load := exec.CommandContext(t.Context(), "ogr2ogr", "PG:"+d.admin(), tiles.WorldMap, "countries", "-lco", "FID=id")
 	if output, err := load.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
