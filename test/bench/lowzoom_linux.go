@@ -91,18 +91,21 @@ func lowZoom(ctx context.Context, b *bench) (err error) {
 		if err != nil {
 			return err
 		}
-		defer cluster.stop()
+		defer cluster.stop() //nolint:revive // both run until the end
 		r.nodes[i] = cluster.nodes[0]
 	}
 	clock.Sleep(ctx, settled)
-	for _, table := range lowZoomTables() {
-		err = errors.Join(err, r.measureTable(ctx, table))
-	}
 	for _, zoom := range []int{10, 14} { // merged, and each on its own
 		row, column := towns.CentreTile(zoom)
 		err = errors.Join(err, r.measureFile(ctx, "town", zoom, row, column, atMost(1.25)))
 	}
-	return errors.Join(err, r.measureFile(ctx, "countries", 0, 0, 0, atMost(2)), r.measureFile(ctx, "countries", 2, 1, 2, atMost(2)))
+	err = errors.Join(err, r.measureFile(ctx, "countries", 0, 0, 0, atMost(2)))
+	err = errors.Join(err, r.measureFile(ctx, "countries", 2, 1, 2, atMost(2)))
+	// By now the nodes have read their files, which would count as traffic.
+	for _, table := range lowZoomTables() {
+		err = errors.Join(err, r.measureTable(ctx, table))
+	}
+	return err
 }
 
 func (r *lowZoomRun) createTables(ctx context.Context) error {
@@ -187,7 +190,7 @@ func (r *lowZoomRun) fetch(ctx context.Context, layer string, zoom, row, column 
 
 func (r *lowZoomRun) measureTable(ctx context.Context, t lowZoomTable) error {
 	reference := strings.NewReplacer("value,", "value, area, ward, built,", "4326", strconv.Itoa(t.srid)).Replace(asMVT)
-	var megabytes, traffic, cpu, times []float64
+	var megabytes, traffic, cpu, totalCPU, times []float64
 	for round := range r.rounds {
 		old, now, err := r.fetch(ctx, t.name, t.zoom, t.row, t.column, fmt.Sprintf("?filter=built%%3E%d", round))
 		if err != nil {
@@ -202,6 +205,7 @@ func (r *lowZoomRun) measureTable(ctx context.Context, t lowZoomTable) error {
 		}
 		megabytes = append(megabytes, now.bytes/1e6)
 		traffic = append(traffic, now.bytes/old.bytes)
+		totalCPU = append(totalCPU, (now.nodeCPU+now.databaseCPU)/(old.nodeCPU+old.databaseCPU))
 		cpu = append(cpu, now.databaseCPU/theirs.databaseCPU)
 		times = append(times, now.time/old.time)
 	}
@@ -209,6 +213,7 @@ func (r *lowZoomRun) measureTable(ctx context.Context, t lowZoomTable) error {
 	r.add(name+"/traffic", "MB", goal{}, megabytes...)
 	r.add(name+"/traffic-to-0.6.0", "ratio", atMost(0.333), traffic...)
 	r.add(name+"/database-cpu-to-asmvt", "ratio", atMost(0.5), cpu...)
+	r.add(name+"/total-cpu-to-0.6.0", "ratio", goal{}, totalCPU...)
 	r.add(name+"/time-to-0.6.0", "ratio", goal{}, times...)
 	return nil
 }

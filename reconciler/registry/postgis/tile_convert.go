@@ -17,27 +17,34 @@ import (
 // errNotConverted means that a geometry is outside its CRS, or where longitudes wrap around. The database decides then.
 var errNotConverted = errors.New("the node cannot convert a geometry")
 
-// converter converts geometries to WGS 84. It is linear within cells of about 300 m, which is accurate to centimetres and
-// saves most calls of the projection.
+// converter converts geometries to WGS 84. It is linear within cells of a grid, which is accurate to a fraction of a tile's
+// unit, and saves most calls of the projection.
 type converter struct {
 	toDegrees, fromDegrees projection.Function
 	cellsPerUnit           float64
 
-	cell        orb.Point // the column and row of the last position
-	centre      orb.Point // of that cell, in degrees
+	linearCell // that of the last position
+	cells      map[orb.Point]linearCell
+}
+
+// linearCell is the projection within one cell.
+type linearCell struct {
+	cell        orb.Point // its column and row
+	centre      orb.Point // in degrees
 	east, north orb.Point // the steps to the next cells
 }
 
 // newConverter returns nil for a CRS that the node does not know.
-func newConverter(srid int, worldWidth float64) *converter {
-	const cellsAroundWorld = 1 << 17
+func newConverter(srid int, worldWidth float64, zoom int) *converter {
+	cellsAroundWorld := math.Ldexp(1, 12+zoom/2) // the error grows with the square of their size
 	toDegrees, known := projection.Between(srid, geo.WGS84)
 	if !known {
 		return nil
 	}
 	fromDegrees, _ := projection.Between(geo.WGS84, srid)
 	return &converter{
-		toDegrees: toDegrees, fromDegrees: fromDegrees, cellsPerUnit: cellsAroundWorld / worldWidth, cell: orb.Point{math.NaN()},
+		toDegrees: toDegrees, fromDegrees: fromDegrees, cellsPerUnit: cellsAroundWorld / worldWidth,
+		linearCell: linearCell{cell: orb.Point{math.NaN()}}, cells: map[orb.Point]linearCell{},
 	}
 }
 
@@ -48,7 +55,7 @@ func (c *coarseScan) chooseConverter(ctx context.Context) error {
 	if c.keepsCRS() {
 		return nil
 	}
-	candidate := newConverter(p.srid, p.around())
+	candidate := newConverter(p.srid, p.around(), c.tile.Matrix)
 	if candidate == nil {
 		return nil
 	}
@@ -125,8 +132,25 @@ func (c *converter) convertPath(path []orb.Point) bool {
 	return true
 }
 
-// enter linearises the projection in a cell. It returns false where that is not reversible or not continuous.
+// enter makes a cell the current one; see linearise.
 func (c *converter) enter(cell orb.Point) bool {
+	const maxCells = 1 << 16
+	if known, found := c.cells[cell]; found {
+		c.linearCell = known
+		return true
+	}
+	if !c.linearise(cell) {
+		return false
+	}
+	if len(c.cells) == maxCells {
+		clear(c.cells)
+	}
+	c.cells[cell] = c.linearCell
+	return true
+}
+
+// linearise samples the projection in a cell. It returns false where that is not reversible or not continuous.
+func (c *converter) linearise(cell orb.Point) bool {
 	size := 1 / c.cellsPerUnit
 	x, y := cell[0]*size, cell[1]*size
 	c.cell = cell
@@ -138,5 +162,5 @@ func (c *converter) enter(cell orb.Point) bool {
 	c.east = stepTo(x+size, y)
 	c.north = stepTo(x, y+size)
 	backX, backY := c.fromDegrees(c.centre[0], c.centre[1])
-	return math.Abs(backX-x)+math.Abs(backY-y) < size && math.Abs(c.east[0])+math.Abs(c.north[0]) < 1
+	return math.Abs(backX-x)+math.Abs(backY-y) < size && math.Abs(c.east[0])+math.Abs(c.north[0]) < 5
 }

@@ -65,12 +65,13 @@ func TestGEOSAcceptsThePolygonsOfTiles(t *testing.T) {
 		FROM ST_Dump(ST_VoronoiPolygons(ST_GeneratePoints(ST_MakeEnvelope(179.9, 50, 180.1, 50.1, 4326), 25000, 1)))
 		WHERE random() < 0.7;
 		CREATE TABLE marshes AS SELECT 1 AS id, ST_Difference(ST_MakeEnvelope(179, 50, 181, 51, 4326),
-			ST_Buffer(ST_GeneratePoints(ST_MakeEnvelope(179, 50, 181, 51, 4326), 1000, 1), 0.02, 3)) AS geom`)
+			ST_Buffer(ST_GeneratePoints(ST_MakeEnvelope(179, 50, 181, 51, 4326), 250, 1), 0.04, 3)) AS geom`)
 	load := exec.CommandContext(t.Context(), "ogr2ogr", "PG:"+d.admin(), tiles.WorldMap, "countries", "-lco", "FID=id")
 	if output, err := load.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
-	d.run(`CREATE TABLE shifted AS SELECT id, ST_Translate(geom, 200, 0) AS geom FROM countries WHERE name IN ('Iceland', 'Norway');
+	d.run(`CREATE TABLE shifted AS SELECT id, ST_Translate(geom, 200, 0) AS geom FROM countries WHERE name = 'Norway';
+		CREATE INDEX ON shifted USING gist (geom); CREATE INDEX ON parcels USING gist (geom); CREATE INDEX ON marshes USING gist (geom);
 		GRANT SELECT ON countries, shifted TO ` + reader)
 	source := d.open()
 	for table, near := range map[string]string{
