@@ -20,6 +20,9 @@ import (
 	towns "github.com/honua-io/honua-gitops/test/tiles"
 )
 
+// fileRepeats multiplies the rounds for files, whose tiles are so quick that one garbage collection changes a ratio.
+const fileRepeats = 5
+
 // lowZoomTable is a table of polygons with six further columns, and a tile that has them all.
 type lowZoomTable struct {
 	name              string
@@ -144,7 +147,7 @@ func (r *lowZoomRun) configuration() ([]scaffold.File, error) {
 	}
 	for _, name := range []string{"town", "countries"} {
 		files.sources = append(files.sources, fmt.Sprintf(`{"id":%q,"type":"GeoJSON","connectionString":"%[1]s.geojson"}`, name))
-		for round := range r.rounds { // so that no round finds a cached tile
+		for round := range fileRepeats * r.rounds { // so that no round finds a cached tile
 			files.layers = append(files.layers, fmt.Sprintf(layer, fmt.Sprint(name, round), name, 4326))
 		}
 	}
@@ -220,7 +223,7 @@ func (r *lowZoomRun) measureTable(ctx context.Context, t lowZoomTable) error {
 
 func (r *lowZoomRun) measureFile(ctx context.Context, layer string, zoom, row, column int, limit goal) error {
 	var times, cpu []float64
-	for round := range r.rounds {
+	for round := range fileRepeats * r.rounds {
 		old, now, err := r.fetch(ctx, fmt.Sprint(layer, round), zoom, row, column, "")
 		if err != nil {
 			return err
