@@ -93,7 +93,7 @@ func (n *Node) apply(ctx context.Context, r *raft.Raft, data []byte) (fsm.Result
 		defer n.proposals.leave(start)
 		failpoint.Reach(failpoint.BeforePropose)
 		committed := r.CommitIndex()
-		future := r.ApplyLog(storage.Seal(data), n.cfg.electionTimeout())
+		future := r.ApplyLog(storage.Seal(data), n.electionTimeout())
 		if err := future.Error(); err != nil {
 			n.proposals.alarm()
 			done <- outcome{err: raftError(err)}

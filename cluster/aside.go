@@ -49,7 +49,7 @@ func openAside(cfg Config) (*Node, error) {
 	n.fenced.Store(n.hasRemovalMarker())
 	n.obstacle.Store(&obstacle{reason: cfg.Aside, since: time.Now()})
 	n.peers = newPeers(&n.cfg, n)
-	n.failover = failover.New(cfg.NodeID, failoverGroup{n}, cfg.electionTimeout(), n.log)
+	n.failover = failover.New(cfg.NodeID, failoverGroup{n}, cfg.baseTimeout(), n.log)
 	n.gossip, err = gossip.New(n.gossipConfig())
 	if err != nil {
 		return nil, errors.Join(err, n.peers.close())

@@ -50,5 +50,5 @@ func (n *Node) informOfAwaited() {
 	if lead == nil || len(n.proposals.slots) > 0 || !n.commits.claim() {
 		return
 	}
-	n.tasks.start(func() { _ = lead.raft.Barrier(n.cfg.electionTimeout()).Error() })
+	n.tasks.start(func() { _ = lead.raft.Barrier(n.electionTimeout()).Error() })
 }

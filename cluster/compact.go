@@ -47,7 +47,5 @@ func (n *Node) snapshot(ctx context.Context, trailing uint64) error {
 
 // keepTrailing says how many entries stay in the log before the next snapshots.
 func (n *Node) keepTrailing(entries uint64) error {
-	config := n.raft.Load().ReloadableConfig()
-	config.TrailingLogs = entries
-	return n.raft.Load().ReloadConfig(config)
+	return n.reloadRaft(func(c *raft.ReloadableConfig) { c.TrailingLogs = entries })
 }

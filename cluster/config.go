@@ -221,13 +221,13 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// electionTimeout is raft's, with the multiplier.
-func (c *Config) electionTimeout() time.Duration {
+// baseTimeout is raft's heartbeat timeout, and its election timeout on fast disks.
+func (c *Config) baseTimeout() time.Duration {
 	return time.Duration(c.RaftMultiplier) * heartbeatTimeout
 }
 
 // contactWithin is the silence after which a leader and a follower consider each other lost.
-func (c *Config) contactWithin() time.Duration { return 3 * c.electionTimeout() }
+func (c *Config) contactWithin() time.Duration { return 3 * c.baseTimeout() }
 
 // role is the name that every node's certificate holds.
 func (c *Config) role() string { return "server." + c.ClusterName + ".honua" }

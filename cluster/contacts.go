@@ -12,7 +12,7 @@ import (
 type contacts struct {
 	mu    sync.Mutex
 	peers map[raft.ServerID]*contact
-	// advances counts the answers that showed a longer log than before, and the
+	// advances counts the answers that showed a longer log than before or a write in progress, and the
 	// parts of snapshots that were sent.
 	advances uint64
 }
@@ -21,6 +21,8 @@ type contact struct {
 	// at is the time of the last answer, lastLog the log it told of.
 	at      time.Time
 	lastLog uint64
+	// accepted is when the newest request was sent that reset the follower's election timer.
+	accepted time.Time
 	// outranked is the time of the last answer with a later term.
 	outranked time.Time
 	// asked is when a heartbeat last began or ended, inFlight how many are unanswered.
@@ -67,6 +69,10 @@ func (c *contacts) answered(id raft.ServerID, lastLog uint64) {
 		}
 		p.at, p.lastLog = time.Now(), lastLog
 	})
+}
+
+func (c *contacts) accepted(id raft.ServerID, sent time.Time) {
+	c.change(id, func(p *contact) { p.accepted = sent })
 }
 
 func (c *contacts) outranks(id raft.ServerID) {

@@ -50,7 +50,7 @@ func (n *Node) cancelOnChange(ctx context.Context, cancel context.CancelFunc, le
 		changed := n.leaders.changed()
 		if id, _ := n.leader(); id != leader {
 			// The answer may be about to arrive, for example if the leader gave its leadership away.
-			clock.Sleep(ctx, n.cfg.electionTimeout())
+			clock.Sleep(ctx, n.cfg.baseTimeout())
 			cancel()
 			return
 		}

@@ -230,6 +230,8 @@ type addresses map[raft.ServerID]raft.ServerAddress
 
 func (a addresses) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) { return a[id], nil }
 func (a addresses) configured(id raft.ServerID) bool                        { return a[id] != "" }
+func (addresses) voteGranted(time.Duration)                                 {}
+func (addresses) busyResponse(uint64) *raft.AppendEntriesResponse           { return nil }
 func (addresses) heard(raft.ServerID, identity.Position)                    {}
 
 // ends is a connection that reads one thing and writes another.

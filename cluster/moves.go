@@ -92,7 +92,7 @@ func (n *Node) listensAt(id raft.ServerID, address raft.ServerAddress) bool {
 	if string(id) == n.cfg.NodeID {
 		return string(address) == n.cfg.RaftAdvertise
 	}
-	conn, err := n.transport.stream.Dial(targetOf(id, address), n.cfg.electionTimeout())
+	conn, err := n.transport.stream.Dial(targetOf(id, address), n.cfg.baseTimeout())
 	if err != nil {
 		return false
 	}

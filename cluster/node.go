@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -47,6 +48,9 @@ type Node struct {
 
 	// raft is nil until this node has founded, joined or resumed a cluster.
 	raft atomic.Pointer[raft.Raft]
+	// reloading is held while raft's settings change.
+	reloading sync.Mutex
+	votes     voteLatency
 	// time is the time that entries get while this node leads.
 	time leaderTime
 	// leading is the established term: its barrier is done. Nil if none is.
@@ -142,6 +146,7 @@ func newNode(cfg Config, disk *storage.Disk) (*Node, error) {
 		contacts: newContacts(), proposals: newProposals(), membershipLock: make(chan struct{}, 1),
 	}
 	n.fenced.Store(n.hasRemovalMarker())
+	disk.AfterWrite(n.adaptElectionTimeout)
 	disk.Leads = func() bool {
 		r := n.raft.Load()
 		return r != nil && r.State() == raft.Leader
@@ -159,7 +164,7 @@ func newNode(cfg Config, disk *storage.Disk) (*Node, error) {
 		return nil, err
 	}
 	n.peers = newPeers(&n.cfg, n)
-	n.failover = failover.New(cfg.NodeID, failoverGroup{n}, cfg.electionTimeout(), n.log)
+	n.failover = failover.New(cfg.NodeID, failoverGroup{n}, cfg.baseTimeout(), n.log)
 	n.gossip, err = gossip.New(n.gossipConfig())
 	if err != nil {
 		return nil, err

@@ -73,7 +73,7 @@ func (n *Node) start(ctx, work context.Context, background *errgroup.Group) erro
 	}
 	for _, task := range []func(context.Context) error{
 		n.runTerms, n.observe, n.watchdog, n.announce, n.catchUp, n.rememberCluster, n.compareStates, n.rememberPeers, n.rememberReplaced, n.watchHistories, n.compact, n.eraseRemoved,
-		n.failover.Run, departures{n}.run,
+		n.failover.Run, departures{n}.run, n.monitorDisk,
 	} {
 		background.Go(func() error { return task(work) })
 	}
@@ -114,6 +114,7 @@ func (n *Node) startRaftWith(diskChecked bool) (err error) {
 		n.disk.Leave()
 	}
 	n.raft.Store(r)
+	n.adaptElectionTimeout()
 	n.leaders.notify()
 	return nil
 }

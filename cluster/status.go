@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/internal/health"
 )
 
 // State is what a node does in the group.
@@ -48,6 +50,8 @@ type Status struct {
 	LastContact time.Time
 	// Writing is how long the write to the log has taken that is under way.
 	Writing time.Duration
+	// Fsync is the recent latency of an fsync of the log.
+	Fsync time.Duration
 	// WaitsFor is what an operator has to do before the node takes part in its cluster, or before the cluster is one again;
 	// empty if there is nothing.
 	WaitsFor string
@@ -57,10 +61,11 @@ type Status struct {
 
 // Status returns this node's view of the cluster.
 func (n *Node) Status() Status {
+	disk := n.diskHealth()
 	s := Status{
 		NodeID: n.cfg.NodeID, Incarnation: n.Incarnation(), ClusterID: n.clusterID(),
 		State: StateJoining, AppliedIndex: n.store.State().Index(),
-		CaughtUp: n.caughtUp.Load(), Fatal: n.adapter.failure(), Writing: n.disk.Writing(),
+		CaughtUp: n.caughtUp.Load(), Fatal: n.adapter.failure(), Writing: disk.Writing, Fsync: disk.Fsync,
 		WaitsFor: n.waiting(),
 	}
 	if other := n.otherSide.Load(); s.WaitsFor == "" && other != nil {
@@ -81,7 +86,8 @@ func (n *Node) Status() Status {
 	s.LeaderID = id
 	if id != "" {
 		s.LeaderGRPC = n.grpcAddress(id)
-		s.HasQuorum = (self || time.Since(s.LastContact) < n.cfg.contactWithin()) && !n.yielded.Load()
+		silence := time.Since(s.LastContact) - min(disk.Writing, health.HungWrite) // raft does not listen while it writes
+		s.HasQuorum = (self || silence < n.cfg.contactWithin()) && !n.yielded.Load()
 	}
 	for _, server := range n.configuration() {
 		s.Servers = append(s.Servers, Server{

@@ -136,7 +136,7 @@ func TestRollingRestartLosesNothing(t *testing.T) {
 // A node whose disk hangs ends all the same, and leaves the files alone that raft may still write.
 func TestStopWithAHungDisk(t *testing.T) {
 	bubble(t, func(l *lab) {
-		m, disk := l.hanging()
+		m, disk := l.hanging(1)
 		if _, err := m.propose(100*time.Millisecond, poll("r")); !errors.Is(err, ErrUnknownOutcome) {
 			l.t.Errorf("a write to a hung disk: %v", err)
 		}

@@ -51,11 +51,13 @@ type transport struct {
 	directory
 }
 
-// directory gives the transport access to the configuration.
+// directory gives the transport access to its node.
 type directory interface {
 	raft.ServerAddressProvider
 	configured(id raft.ServerID) bool
 	heard(id raft.ServerID, s identity.Position)
+	voteGranted(took time.Duration)
+	busyResponse(term uint64) *raft.AppendEntriesResponse
 }
 
 // identified gives raft's transport the addresses together with whom they are for.
@@ -86,6 +88,7 @@ func newTransport(stream *streamLayer, contacts *contacts, addresses directory, 
 		candidate:        []byte(self.candidate()),
 		directory:        addresses,
 	}
+	t.NetworkTransport.SetHeartbeatHandler(t.receiveHeartbeat)
 	stream.tasks.Go(func() { t.callers.run(t.NetworkTransport.Consumer()) })
 	return t
 }
@@ -116,14 +119,10 @@ func (t *transport) EncodePeer(id raft.ServerID, address raft.ServerAddress) []b
 	return []byte(address)
 }
 
-// SetHeartbeatHandler does nothing: raft's fast path for heartbeats changes the
-// term outside of its main loop, and replicas can diverge
-// (https://github.com/hashicorp/raft/issues/695).
-func (*transport) SetHeartbeatHandler(func(raft.RPC)) {}
-
 // RequestVote tries twice: a pooled connection to a peer that was restarted is
 // dead, and a vote lost to it costs a whole election.
 func (t *transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	start := time.Now()
 	err := twice(func() error {
 		return t.outbound.call(id, func(peer *raft.NetworkTransport) error { return peer.RequestVote(id, target, args, resp) })
 	})
@@ -132,6 +131,9 @@ func (t *transport) RequestVote(id raft.ServerID, target raft.ServerAddress, arg
 	}
 	if err == nil {
 		t.heard(id, identity.Position{Term: resp.Term})
+	}
+	if err == nil && resp.Granted {
+		t.voteGranted(time.Since(start))
 	}
 	return err
 }
@@ -169,9 +171,7 @@ func twice(call func() error) error {
 // peer answers a heartbeat, and is then tried again.
 func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if isHeartbeat(args) {
-		t.contacts.ask(id)
-		defer t.contacts.unanswered(id)
-		return t.append(id, target, args, resp)
+		return t.sendHeartbeat(id, target, args, resp)
 	}
 	if t.defersReplication(id, target) {
 		return errMoving
@@ -210,20 +210,27 @@ func (t *transport) append(id raft.ServerID, target raft.ServerAddress, args *ra
 		return err
 	}
 	round := t.acks.Current()
+	sent := time.Now()
 	err := t.outbound.call(id, func(peer *raft.NetworkTransport) error { return peer.AppendEntries(id, target, args, resp) })
 	if err == nil {
 		err = answeredBy(string(id), resp.RPCHeader)
 	}
-	if err == nil && resp.Term <= args.Term {
+	if err != nil {
+		return err
+	}
+	if resp.Term <= args.Term {
 		t.contacts.answered(id, resp.LastLog)
 		t.acks.Acknowledge(string(id), args.Term, round)
-	} else if err == nil {
+	} else {
 		t.contacts.outranks(id)
 	}
-	if err == nil {
-		t.heard(id, held(args, resp))
+	if isBusy(resp) {
+		t.contacts.advance() // the watchdog must not blame this node for the follower's disk
+	} else if resp.Success {
+		t.contacts.accepted(id, sent)
 	}
-	return err
+	t.heard(id, held(args, resp))
+	return nil
 }
 
 // held returns the disk position in an answer: the peer's term, and the newest
@@ -278,9 +285,4 @@ func (t *transport) awaitPeer(id raft.ServerID, target raft.ServerAddress, since
 			return false
 		}
 	}
-}
-
-// isHeartbeat is raft's own test for it.
-func isHeartbeat(args *raft.AppendEntriesRequest) bool {
-	return args.PrevLogEntry == 0 && args.PrevLogTerm == 0 && len(args.Entries) == 0 && args.LeaderCommitIndex == 0
 }

@@ -88,6 +88,8 @@ type callers struct {
 	addressOf func(raft.ServerID) (raft.ServerAddress, error)
 	inbox     *failover.Inbox
 	asking    singleflight.Group
+	// heartbeats has those of callers without greetings.
+	heartbeats chan raft.RPC
 
 	mu sync.Mutex
 	// known are the callers that were checked, by id and address, with the number of connections without a greeting that
@@ -96,7 +98,10 @@ type callers struct {
 }
 
 func newCallers(stream *streamLayer, addressOf func(raft.ServerID) (raft.ServerAddress, error)) *callers {
-	return &callers{stream: stream, addressOf: addressOf, inbox: failover.NewInbox(stream.closing), known: map[raft.ServerAddress]uint64{}}
+	return &callers{
+		stream: stream, addressOf: addressOf, inbox: failover.NewInbox(stream.closing),
+		heartbeats: make(chan raft.RPC), known: map[raft.ServerAddress]uint64{},
+	}
 }
 
 // run passes requests to raft until the stream is closed.
@@ -104,22 +109,33 @@ func (c *callers) run(from <-chan raft.RPC) {
 	for {
 		select {
 		case request := <-from:
-			header := headerOf(request.Command)
-			if header == nil || strings.Contains(string(header.Addr), candidateSeparator) {
-				c.inbox.Deliver(request) // its connection began with a greeting
-				continue
-			}
-			caller := targetOf(raft.ServerID(header.ID), raft.ServerAddress(header.Addr))
-			if c.isKnown(caller) {
-				header.Addr = []byte(caller)
-				c.inbox.Deliver(request)
-				continue
-			}
-			c.stream.tasks.Go(func() { c.check(request, header, caller) })
+			c.route(request)
+		case request := <-c.heartbeats:
+			c.route(request)
 		case <-c.stream.closing:
 			return
 		}
 	}
+}
+
+func (c *callers) route(request raft.RPC) {
+	header := headerOf(request.Command)
+	if header == nil || greeted(header) {
+		c.inbox.Deliver(request)
+		return
+	}
+	caller := targetOf(raft.ServerID(header.ID), raft.ServerAddress(header.Addr))
+	if c.isKnown(caller) {
+		header.Addr = []byte(caller)
+		c.inbox.Deliver(request)
+		return
+	}
+	c.stream.tasks.Go(func() { c.check(request, header, caller) })
+}
+
+// greeted reports whether the connection of a request began with a greeting.
+func greeted(header *raft.RPCHeader) bool {
+	return strings.Contains(string(header.Addr), candidateSeparator)
 }
 
 func (c *callers) isKnown(caller raft.ServerAddress) bool {

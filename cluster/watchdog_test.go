@@ -45,21 +45,9 @@ func (h *hungLog) StoreLog(log *raft.Log) error { return h.StoreLogs([]*raft.Log
 
 func TestHungDiskEndsTheLeader(t *testing.T) {
 	bubble(t, func(l *lab) {
-		disks := map[string]*hungLog{}
-		var ms []*machine
-		for _, id := range []string{"a", "b", "c"} {
-			m := l.machine(id)
-			m.wrapLog = func(log raft.LogStore) raft.LogStore {
-				disks[id] = &hungLog{LogStore: log}
-				return disks[id]
-			}
-			ms = append(ms, m.start())
-		}
-		l.settle(ms...)
-		leader, survivor := l.awaitLeader(), l.followers()[0]
-		id := leader.cfg.NodeID
-		disks[id].hang()
-		defer disks[id].release()
+		leader, disk := l.hanging(3)
+		defer disk.release()
+		id, survivor := leader.cfg.NodeID, l.followers()[0]
 		start := time.Now()
 		if _, err := leader.propose(time.Second, poll("into the void")); !errors.Is(err, ErrUnknownOutcome) {
 			l.t.Errorf("a write to a hung disk: %v", err)
@@ -80,28 +68,52 @@ func TestHungDiskEndsTheLeader(t *testing.T) {
 	})
 }
 
-// hanging returns a cluster of one node whose disk hangs from now on.
-func (l *lab) hanging() (*machine, *hungLog) {
+// hanging starts a cluster, and returns its leader, whose disk hangs from now on.
+func (l *lab) hanging(voters int) (*machine, *hungLog) {
 	l.t.Helper()
-	var disk *hungLog
-	m := l.machine("a", func(c *Config) { c.BootstrapExpect, c.Join = 1, nil })
-	m.wrapLog = func(log raft.LogStore) raft.LogStore {
-		disk = &hungLog{LogStore: log}
-		return disk
+	disks := map[*machine]*hungLog{}
+	var ms []*machine
+	for _, id := range []string{"a", "b", "c"}[:voters] {
+		m := l.machine(id, func(c *Config) { c.BootstrapExpect = voters })
+		if voters == 1 {
+			m.cfg.Join = nil
+		}
+		m.wrapLog = func(log raft.LogStore) raft.LogStore {
+			disks[m] = &hungLog{LogStore: log}
+			return disks[m]
+		}
+		ms = append(ms, m.start())
 	}
-	m.start()
-	l.settle(m)
-	disk.hang()
-	return m, disk
+	l.settle(ms...)
+	time.Sleep(2 * time.Second) // until no call is under way that raft would forget when it ends
+	leader := l.awaitLeader()
+	disks[leader].hang()
+	return leader, disks[leader]
+}
+
+// A hungLog blocks before the write is timed, so the node does not know why it is stalled.
+func TestStalledLeaderExitsOnlyWithAnotherVoter(t *testing.T) {
+	for name, voters := range map[string]int{"alone": 1, "two voters": 2} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(l *lab) {
+				m, disk := l.hanging(voters)
+				defer disk.release()
+				_, err := m.propose(2500*time.Millisecond, poll("stalled"))
+				if exited := len(l.exits) > 0; err == nil || exited != (voters > 1) {
+					l.t.Errorf("I14: exited %t after %v", exited, err)
+				}
+			})
+		})
+	}
 }
 
 func TestIdleLeaderWithHungDiskIsNoticed(t *testing.T) {
 	bubble(t, func(l *lab) {
-		_, disk := l.hanging()
+		_, disk := l.hanging(3)
 		defer disk.release()
 		select {
 		case <-l.exits:
-		case <-time.After(15 * time.Second):
+		case <-time.After(idleProbe + 5*time.Second):
 			l.t.Fatal("nobody looks")
 		}
 	})
@@ -131,9 +143,9 @@ func TestIdleClusterWritesLittle(t *testing.T) {
 		leader := l.awaitLeader()
 		time.Sleep(30 * time.Second) // until everybody is registered and votes
 		before := leader.node.Stats().LastLogIndex
-		time.Sleep(10 * idleProbe)
-		if entries := leader.node.Stats().LastLogIndex - before; entries > 11 {
-			l.t.Errorf("%d entries in %s", entries, 10*idleProbe)
+		time.Sleep(time.Minute)
+		if entries := leader.node.Stats().LastLogIndex - before; entries > 1 {
+			l.t.Errorf("%d entries in a minute", entries)
 		}
 	})
 }
@@ -141,8 +153,9 @@ func TestIdleClusterWritesLittle(t *testing.T) {
 // As long as a peer is catching up, the leader is not ended, although nothing is committed.
 func TestWatchdogWaitsForAPeerThatCatchesUp(t *testing.T) {
 	bubble(t, func(l *lab) {
-		m, disk := l.hanging()
+		m, disk := l.hanging(3)
 		defer disk.release()
+		m.node.proposals.alarm()
 		const often = heartbeatTimeout / ticksPerElection / 2
 		for range 15 * time.Second / often {
 			m.node.contacts.advance()

@@ -2,6 +2,7 @@ package failover
 
 import (
 	"context"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -31,6 +32,43 @@ func (i *Inbox) Deliver(request raft.RPC) {
 	if i.acquire(nil) {
 		defer i.release()
 		i.send(nil, request)
+	}
+}
+
+// Offer is Deliver with a time limit. It reports whether raft was too busy to take the request.
+func (i *Inbox) Offer(request raft.RPC, limit time.Duration) (busy bool) {
+	if i.deliverAtOnce(request) { // the usual case needs no timer, which would wake another thread
+		return false
+	}
+	expired := make(chan struct{})
+	timer := time.AfterFunc(limit, func() { close(expired) })
+	defer timer.Stop()
+	if i.acquire(expired) {
+		defer i.release()
+		if i.send(expired, request) {
+			return false
+		}
+	}
+	select {
+	case <-i.closed:
+		return false
+	default:
+		return true
+	}
+}
+
+func (i *Inbox) deliverAtOnce(request raft.RPC) bool {
+	select {
+	case i.turn <- struct{}{}:
+		defer i.release()
+	default:
+		return false
+	}
+	select {
+	case i.requests <- request:
+		return true
+	default:
+		return false
 	}
 }
 

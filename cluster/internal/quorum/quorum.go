@@ -60,6 +60,13 @@ func (t *Tracker) Acknowledge(follower string, term uint64, round Round) {
 	}
 }
 
+// UpToDate reports whether a follower has confirmed the newest round in a term, so that no read waits for it.
+func (t *Tracker) UpToDate(follower string, term uint64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.acks[follower] == ack{term: term, round: t.round}
+}
+
 // Forget drops the record of a follower that left the cluster.
 func (t *Tracker) Forget(follower string) {
 	t.mu.Lock()

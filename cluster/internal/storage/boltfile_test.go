@@ -57,7 +57,7 @@ func usedLog(t *testing.T, dir string) string {
 		}
 	}
 	must(s.Votes.SetUint64([]byte("CurrentTerm"), 7))
-	must(s.Votes.Set([]byte("LastVoteCand"), []byte("10.0.0.1:7701")))
+	must(s.Votes.Set([]byte("LastVoteCand"), []byte(anonymousCandidate)))
 	for index := uint64(1); index <= 24; index++ {
 		log := command(index, fmt.Sprintf("entry %d %s", index, strings.Repeat("x", int(index*40))))
 		switch index % 5 {

@@ -70,11 +70,11 @@ func Open(directory string, log *slog.Logger, end func(error)) (*Disk, error) {
 func OpenWith(entries raft.LogStore, votes raft.StableStore, directory string, log *slog.Logger, end func(error)) (*Disk, error) {
 	stop := &failStop{}
 	d := &Disk{checked: &checkedLog{LogStore: entries, failStop: stop, sizes: sizes{grown: make(chan struct{}, 1)}}}
-	checked := &checkedVotes{StableStore: votes, failStop: stop}
+	checked := &checkedVotes{StableStore: votes, failStop: stop, timer: &d.checked.timer}
 	if err := errors.Join(checked.verify(), d.checked.verify()); err != nil {
 		return nil, err
 	}
-	d.Votes = withWindows(checked)
+	d.Votes = withWindows(&anonymousVotes{StableStore: checked})
 	if err := d.openSnapshots(directory, log, stop); err != nil {
 		return nil, err
 	}
@@ -162,9 +162,6 @@ func (d *Disk) Uncovered(index uint64) int64 {
 
 // Newest returns how many of the newest entries of the log have at most so many bytes together.
 func (d *Disk) Newest(bytes int64) uint64 { return d.checked.sizes.newest(bytes) }
-
-// Writing returns how long the present write to the log has taken, or 0.
-func (d *Disk) Writing() time.Duration { return d.checked.writing() }
 
 // Writes returns how many writes to the log have ended, each with an fsync, and how long they took together.
 func (d *Disk) Writes() (count uint64, took time.Duration) {

@@ -92,7 +92,7 @@ func TestErase(t *testing.T) {
 	must(err)
 	var entry raft.Log
 	must(d.Log.GetLog(6, &entry))
-	if first != 5 || last != 7 || term != 7 || string(candidate) != "node1" || string(entry.Data) != "something else" {
+	if first != 5 || last != 7 || term != 7 || string(candidate) != anonymousCandidate || string(entry.Data) != "something else" {
 		t.Errorf("entries %d to %d, term %d, candidate %s, entry %q", first, last, term, candidate, entry.Data)
 	}
 }

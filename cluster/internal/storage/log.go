@@ -25,8 +25,7 @@ type checkedLog struct {
 	sizes    sizes
 	writes   atomic.Uint64
 	written  atomic.Int64 // nanoseconds, of all writes
-	// since is when the write that is under way began, in Unix nanoseconds; 0 if none is.
-	since atomic.Int64
+	timer    writeTimer
 }
 
 // Seal returns the log entry of a command with its checksum, which travels and is
@@ -121,9 +120,7 @@ func (l *checkedLog) StoreLogs(logs []*raft.Log) error {
 		stored[i] = onDisk(log)
 	}
 	start := time.Now()
-	l.since.Store(start.UnixNano())
-	err := l.failStop.write(LogFile, func() error { return l.LogStore.StoreLogs(stored) })
-	l.since.Store(0)
+	err := l.write(func() error { return l.LogStore.StoreLogs(stored) })
 	l.writes.Add(1)
 	l.written.Add(int64(time.Since(start)))
 	if err == nil {
@@ -132,13 +129,8 @@ func (l *checkedLog) StoreLogs(logs []*raft.Log) error {
 	return err
 }
 
-// writing returns how long the present write has taken, or 0.
-func (l *checkedLog) writing() time.Duration {
-	since := l.since.Load()
-	if since == 0 {
-		return 0
-	}
-	return time.Since(time.Unix(0, since))
+func (l *checkedLog) write(do func() error) error {
+	return l.failStop.write(LogFile, l.timer.timed(do))
 }
 
 // StoreLog is StoreLogs of one entry.
@@ -146,7 +138,7 @@ func (l *checkedLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.
 
 // DeleteRange deletes entries that a snapshot covers, or that the leader does not have.
 func (l *checkedLog) DeleteRange(first, last uint64) error {
-	err := l.failStop.write(LogFile, func() error { return l.LogStore.DeleteRange(first, last) })
+	err := l.write(func() error { return l.LogStore.DeleteRange(first, last) })
 	if err == nil {
 		l.sizes.remove(first, last)
 	}

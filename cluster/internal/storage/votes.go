@@ -20,6 +20,7 @@ import (
 type checkedVotes struct {
 	raft.StableStore
 	failStop *failStop
+	timer    *writeTimer
 }
 
 // numberSize is the size of a number on disk, without its checksum.
@@ -43,8 +44,13 @@ func (v *checkedVotes) Set(key, value []byte) error {
 	return v.put(key, slices.Concat(textMark[:], value, valueChecksum(key, value)))
 }
 
+// put skips a value that is stored already, such as the term when a candidate becomes a follower. What it reads is
+// durable: opening the file commits a transaction, and after a failed write nothing counts as stored.
 func (v *checkedVotes) put(key, content []byte) error {
-	err := v.failStop.write(LogFile, func() error { return v.StableStore.Set(key, content) })
+	if stored, err := v.StableStore.Get(key); err == nil && bytes.Equal(stored, content) && v.failStop.failure() == nil {
+		return nil
+	}
+	err := v.failStop.write(LogFile, v.timer.timed(func() error { return v.StableStore.Set(key, content) }))
 	if err != nil && v.failStop.left.Load() {
 		// Raft panics if it cannot store its term, and the process has to go on. So only raft's main loop ends, and with
 		// it the answer to whoever asked for the vote.
