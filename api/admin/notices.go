@@ -53,6 +53,8 @@ func (v serverView) problems() (found []health.Finding, reachable bool) {
 			Code: health.NodeDown.Code, Message: fmt.Sprintf("did not answer %s within %s", v.status.NodeID, inspectionTime),
 			Remedy: fmt.Sprintf("start it, or look at its log messages; %s has to be reachable", v.node.GRPCAddress),
 		})
+	case v.disk().Hangs():
+		found = append(found, v.disk().Findings()...)
 	case !v.node.Available:
 		report(health.Finding{
 			Code: health.NodeProblem.Code, Message: fmt.Sprintf("unavailable since %s although it answers", v.since()),
@@ -102,6 +104,14 @@ func (v serverView) absence() (health.Finding, bool) {
 		return health.Finding{Code: health.NodeDown.Code, Message: message, Remedy: remedy}, true
 	}
 	return health.Finding{}, false
+}
+
+// disk returns what the member reports of its disk.
+func (v serverView) disk() health.Disk {
+	return health.Disk{
+		Fsync:   time.Duration(v.answer.GetFsyncMs()) * time.Millisecond,
+		Writing: time.Duration(v.answer.GetPendingWriteMs()) * time.Millisecond,
+	}
 }
 
 func (v serverView) since() string { return time.UnixMilli(v.node.Since).UTC().Format(time.RFC3339) }

@@ -55,6 +55,12 @@ func TestReadiness(t *testing.T) {
 			n.state = c.Store().State()
 		}, time.Second, 200, "behind", "serves activation 1, the newest is 2"},
 		{"its disk hangs", func(n *testNode, _ *admintest.Node) { n.contact.Writing = 3 * time.Second }, time.Second, 200, "disk-hangs", "its disk hangs"},
+		{"its disk is slow", func(n *testNode, _ *admintest.Node) { n.contact.Fsync = 121 * time.Millisecond },
+			time.Second, 200, "", `"warnings":[{"code":"disk-slow","message":"its disk is slow: an fsync takes 120ms`},
+		{"no leader on a slow disk", func(n *testNode, _ *admintest.Node) {
+			n.contact.LeaderID = ""
+			n.contact.Fsync = time.Second
+		}, time.Second, 200, "no-leader", "slow or hung disk of this node"},
 		{"catching up", func(n *testNode, _ *admintest.Node) { n.contact.CaughtUp = false }, time.Second, 200, "catching-up", "reading what it missed"},
 		{"from disk, before raft is up", func(n *testNode, _ *admintest.Node) {
 			n.state, n.contact = fsm.New(), Contact{NodeID: "n1"}

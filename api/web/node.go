@@ -34,6 +34,8 @@ type Contact struct {
 	CommitIndex  uint64
 	// Writing is how long the present write to its log has taken.
 	Writing time.Duration
+	// Fsync is the recent latency of an fsync of the log.
+	Fsync time.Duration
 	// Halted is the reason why the node has halted, or nil.
 	Halted error
 	// Aside is the reason why the node only serves what it has, such as a full disk, or nil.

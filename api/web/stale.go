@@ -62,8 +62,10 @@ func (v view) staleNode() []notice {
 		return notices(health.Halted.With(v.contact.Halted))
 	case v.contact.Aside != nil:
 		return notices(health.DiskNotWritable.With(v.contact.Aside))
-	case v.contact.Writing > hangsAfter:
-		return notices(health.DiskHangs.With(v.contact.Writing.Round(time.Second)))
+	case v.disk().Hangs():
+		return notices(v.disk().Findings()...)
+	case !v.connected() && v.disk().Slow():
+		return notices(health.NoLeaderForDisks.With("this node"))
 	case !v.connected():
 		return notices(health.NoLeader.With("a majority of the"))
 	case !v.contact.CaughtUp:
@@ -72,8 +74,9 @@ func (v view) staleNode() []notice {
 	return nil
 }
 
-// hangsAfter is how long a write to the log may take.
-const hangsAfter = 2 * time.Second
+func (v view) disk() health.Disk {
+	return health.Disk{Fsync: v.contact.Fsync, Writing: v.contact.Writing}
+}
 
 // patience returns how long there may be no successful poll without a notice.
 func (v view) patience() time.Duration { return 3 * v.pollInterval }

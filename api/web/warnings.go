@@ -13,6 +13,9 @@ func (v view) warnings(now time.Time) []notice {
 	if b := v.contact.Backups; b != nil {
 		found = b.findings(now)
 	}
+	if disk := v.disk(); !disk.Hangs() { // a hung disk makes the layers stale, and is reported there
+		found = append(found, disk.Findings()...)
+	}
 	if v.contact.Unwritten != "" {
 		found = append(found, health.FileNotWritten.With(v.contact.Unwritten))
 	}

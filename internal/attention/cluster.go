@@ -31,9 +31,28 @@ func leadership(c Cluster) []*pb.AttentionEntry {
 	case len(c.Nodes) == 0:
 		return clusterEntry(health.NoCluster.With(self))
 	case status.GetLeaderId() == "" || !status.GetHasQuorum():
-		return clusterEntry(health.NoLeader.With(status.GetQuorum()))
+		return clusterEntry(noLeader(c))
 	}
 	return nil
+}
+
+// noLeader blames the disks if enough voters run, and some of their disks are slow or hang.
+func noLeader(c Cluster) health.Finding {
+	running := 0
+	var impaired []string
+	for _, n := range c.Nodes {
+		if !n.GetVoter() || len(down(c, n)) > 0 {
+			continue
+		}
+		running++
+		if n.Disk.Slow() || n.Disk.Hangs() {
+			impaired = append(impaired, n.GetId())
+		}
+	}
+	if len(impaired) > 0 && running >= int(c.Status.GetQuorum()) {
+		return health.NoLeaderForDisks.With(enumerate(impaired, "nodes"))
+	}
+	return health.NoLeader.With(c.Status.GetQuorum())
 }
 
 // maxShortTerms is more than a few rolling restarts in a row cause.

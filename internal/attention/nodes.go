@@ -19,13 +19,14 @@ type Node struct {
 	Behind []string
 	// Faults are what is wrong with the active versions that it serves.
 	Faults []Fault
+	Disk   health.Disk
 }
 
 type nodeRule func(Cluster, Node) []health.Finding
 
 // nodeRules returns the rules for nodes, the most urgent first.
 func nodeRules() []nodeRule {
-	return []nodeRule{down, ownProblems, behind, warnings, backup, overruledSettings}
+	return []nodeRule{down, disk, ownProblems, behind, warnings, backup, overruledSettings}
 }
 
 // nodeEntries applies nodeRules. Nodes with the same finding share an entry.
@@ -64,6 +65,9 @@ func down(_ Cluster, n Node) []health.Finding {
 	}
 	return slices.DeleteFunc(slices.Clone(n.Problems), func(f health.Finding) bool { return f.Code != health.NodeDown.Code })
 }
+
+// disk also reports a slow disk, which is none of the node's Problems: those block a rolling restart.
+func disk(_ Cluster, n Node) []health.Finding { return n.Disk.Findings() }
 
 func ownProblems(_ Cluster, n Node) []health.Finding {
 	return slices.DeleteFunc(slices.Clone(n.Problems), func(f health.Finding) bool { return f.Code == health.NodeDown.Code })

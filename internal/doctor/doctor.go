@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
 
@@ -24,6 +25,8 @@ type Report struct {
 	Valid    bool      `json:"valid"`
 	Problems []Finding `json:"problems"`
 	Warnings []Finding `json:"warnings"`
+	// Fsync is nil if it could not be measured.
+	Fsync *Fsync `json:"fsync,omitempty"`
 }
 
 // Finding is one thing that is wrong or weak, with what to do about it.
@@ -51,7 +54,7 @@ func Examine(ctx context.Context, file, home string, c *config.Config) Report {
 	d := doctor{file: file, config: c, now: time.Now(), home: home}
 	d.examine(ctx)
 	return Report{
-		File: file, Valid: len(d.problems) == 0,
+		File: file, Valid: len(d.problems) == 0, Fsync: d.fsync,
 		Problems: append([]Finding{}, d.problems...), Warnings: append(Findings(c.Warnings), d.warnings...),
 	}
 }
@@ -64,6 +67,7 @@ type doctor struct {
 	home   string
 
 	problems, warnings []Finding
+	fsync              *Fsync
 }
 
 func (d *doctor) examine(ctx context.Context) {
@@ -72,6 +76,7 @@ func (d *doctor) examine(ctx context.Context) {
 	d.checkRepository()
 	d.checkDirectories()
 	d.checkDisk()
+	d.checkFsync(ctx, durable.Disk{})
 	d.checkExposure()
 	d.checkVoters()
 	d.checkPolicies()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
+	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -87,8 +88,10 @@ type Config struct {
 	ScrubIndexes func(ctx context.Context, include func(sha256 string) bool, pace func(bytes int)) bool
 	// FreeBytes returns the free space on the disk of the data directory; optional.
 	FreeBytes func() int64
-	Now       func() time.Time
-	Logger    *slog.Logger
+	// DiskHealth returns the latency of that disk; optional.
+	DiskHealth func() health.Disk
+	Now        func() time.Time
+	Logger     *slog.Logger
 	// Tracer makes the spans of what is done for a commit; nil makes none.
 	Tracer trace.Tracer
 	// IdentifiesReaders means that people can sign in to read private layers. Otherwise the node rejects such layers.

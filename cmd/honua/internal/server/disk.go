@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/honua-io/honua-gitops/api/web"
+	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 )
 
@@ -20,4 +21,9 @@ func (srv *Server) freeBytes() int64 {
 func diskOf(directory string) (web.Disk, error) {
 	space, err := diskspace.Of(directory)
 	return web.Disk{Free: space.Free, Size: space.Size}, err
+}
+
+func (srv *Server) diskHealth() health.Disk {
+	status := srv.cluster.Status()
+	return health.Disk{Fsync: status.Fsync, Writing: status.Writing}
 }

@@ -1737,6 +1737,9 @@ type GetNodeStatusResponse struct {
 	RemovedData []string `protobuf:"bytes,21,rep,name=removed_data,json=removedData,proto3" json:"removed_data,omitempty"`
 	// The free space on the disk of the data directory; 0 if it is not known.
 	FreeBytes int64 `protobuf:"varint,22,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
+	// The recent latency of an fsync of the Raft log, and the age of its unfinished write. Nodes before 0.7.0 leave both 0.
+	FsyncMs        int64 `protobuf:"varint,70,opt,name=fsync_ms,json=fsyncMs,proto3" json:"fsync_ms,omitempty"`
+	PendingWriteMs int64 `protobuf:"varint,71,opt,name=pending_write_ms,json=pendingWriteMs,proto3" json:"pending_write_ms,omitempty"`
 	// On request: the SHA-256 of the files in the data directory that layers read, by path, as last computed.
 	LayerFiles map[string]string `protobuf:"bytes,40,rep,name=layer_files,json=layerFiles,proto3" json:"layer_files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The node answers 503 on /health/ready. Before 0.6.0, only read replicas set it.
@@ -1930,6 +1933,20 @@ func (x *GetNodeStatusResponse) GetRemovedData() []string {
 func (x *GetNodeStatusResponse) GetFreeBytes() int64 {
 	if x != nil {
 		return x.FreeBytes
+	}
+	return 0
+}
+
+func (x *GetNodeStatusResponse) GetFsyncMs() int64 {
+	if x != nil {
+		return x.FsyncMs
+	}
+	return 0
+}
+
+func (x *GetNodeStatusResponse) GetPendingWriteMs() int64 {
+	if x != nil {
+		return x.PendingWriteMs
 	}
 	return 0
 }
@@ -2547,7 +2564,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
 	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\x12:\n" +
-	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xb6\n" +
+	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xfb\n" +
 	"\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
@@ -2575,7 +2592,9 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\bwarnings\x18\x14 \x03(\tR\bwarnings\x12!\n" +
 	"\fremoved_data\x18\x15 \x03(\tR\vremovedData\x12\x1d\n" +
 	"\n" +
-	"free_bytes\x18\x16 \x01(\x03R\tfreeBytes\x12W\n" +
+	"free_bytes\x18\x16 \x01(\x03R\tfreeBytes\x12\x19\n" +
+	"\bfsync_ms\x18F \x01(\x03R\afsyncMs\x12(\n" +
+	"\x10pending_write_ms\x18G \x01(\x03R\x0ependingWriteMs\x12W\n" +
 	"\vlayer_files\x18( \x03(\v26.honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntryR\n" +
 	"layerFiles\x12\x1b\n" +
 	"\tnot_ready\x18) \x01(\bR\bnotReady\x12S\n" +

@@ -27,7 +27,7 @@ func newConfigCheckCommand(s *cli.Session) *cobra.Command {
 		Short: "Check a node's appsettings.json, together with the environment variables",
 		Long: `Validate an appsettings.json, and report all errors. As on a node, this shell's environment variables override the
 file. The command also checks this machine for problems such as world-readable files, certificates that expire soon,
-unknown hosts and clock skew, and suggests a fix for each. It exits with 1 if the node could not run.
+unknown hosts, a slow disk and clock skew, and suggests a fix for each. It exits with 1 if the node could not run.
 
 With --git, it also lists the branches on the Git server, using the node's credentials.
 
@@ -78,6 +78,9 @@ func printConfig(s *cli.Session, shown doctor.Report) error {
 		}
 		for _, flaw := range shown.Warnings {
 			fmt.Fprintln(w, terminal.Sanitize(config.Problem(flaw).String())+" (warning)")
+		}
+		if f := shown.Fsync; f != nil {
+			fmt.Fprintf(w, "an fsync in %s takes %.1f ms\n", terminal.Sanitize(f.Directory), f.Milliseconds)
 		}
 		if shown.Valid {
 			fmt.Fprintf(w, "%s is valid\n", shown.File)
