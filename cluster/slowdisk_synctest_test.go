@@ -108,7 +108,9 @@ func TestLeaderSurvivesSlowDisks(t *testing.T) {
 func TestSlowDisksElectALeader(t *testing.T) {
 	slowDiskCases(t, func(l *lab, leader *machine, fsync time.Duration) {
 		survivors, start := l.followers(), time.Now()
-		l.net.Down(leader.ip)
+		for _, m := range survivors {
+			l.net.Isolate(leader.ip, m.ip)
+		}
 		leads := func(m *machine) bool { return m.node.leading.Load() != nil }
 		l.eventually(time.Minute+240*fsync, "I14: another node leads", func() bool { return slices.ContainsFunc(survivors, leads) })
 		l.t.Logf("%s per fsync: a leader after %s", fsync, time.Since(start))
@@ -121,11 +123,10 @@ func TestSlowVoteLengthensTheCandidatesTimeout(t *testing.T) {
 		l.onFrailDisks(3)
 		leader, followers := l.awaitLeader(), l.followers()
 		fast, slow := followers[0], followers[1]
-		l.net.Down(slow.ip)
+		l.net.Isolate(slow.ip, leader.ip)
 		leader.mustPropose("only the fast node can win")
 		setFsync(400*time.Millisecond, slow)
-		l.net.Down(leader.ip)
-		l.net.Up(slow.ip)
+		l.net.Isolate(leader.ip, fast.ip)
 		l.eventually(time.Minute, "I14: the fast node leads", func() bool { return fast.node.leading.Load() != nil })
 		l.eventually(time.Minute, "its timeout is the configured one again", func() bool {
 			return fast.node.raft.Load().ReloadableConfig().ElectionTimeout == heartbeatTimeout
@@ -142,6 +143,9 @@ func TestLeaderWithoutSuccessorSurvivesAStall(t *testing.T) {
 				stall(leader)
 				if _, err := leader.propose(10*time.Second, poll("stalled")); err == nil {
 					l.t.Error("I3: a write was acknowledged before it was stored")
+				}
+				if _, err := leader.linear(time.Second); err != nil && voters == 1 {
+					l.t.Errorf("a single voter cannot read during a stall: %v", err)
 				}
 				setFsync(0, leader)
 				l.commitsWithin(30*time.Second, leader, "afterwards")

@@ -28,6 +28,8 @@ const (
 	awaitPeerPoll = 50 * time.Millisecond
 	// maxRefusalPause is the longest of the doubling pauses after which a refused replication is retried at once.
 	maxRefusalPause = 8 * time.Millisecond
+	// latePreVote is longer than a round trip, and shorter than a vote on a slow disk.
+	latePreVote = 100 * time.Millisecond
 	// awaitPeerSilence is the time without a heartbeat after which this node does not lead any more.
 	awaitPeerSilence = 2 * time.Second
 )
@@ -141,11 +143,17 @@ func (t *transport) RequestVote(id raft.ServerID, target raft.ServerAddress, arg
 // RequestPreVote tries twice, as RequestVote does.
 func (t *transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	t.callers.inbox.AwaitTurn()
+	start := time.Now()
 	err := twice(func() error {
 		return t.outbound.call(id, func(peer *raft.NetworkTransport) error { return peer.RequestPreVote(id, target, args, resp) })
 	})
 	if err == nil {
 		err = answeredBy(string(id), resp.RPCHeader)
+	}
+	// A peer that answers late has probably been storing its own candidacy, and raft grants a pre-vote even then. Let its
+	// request for a vote arrive first, or the votes are split.
+	if err == nil && resp.Granted && time.Since(start) > latePreVote {
+		t.pause(latePreVote / 2)
 	}
 	return err
 }

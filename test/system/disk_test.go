@@ -183,6 +183,7 @@ func TestHangingDisk(t *testing.T) {
 			}
 			return err
 		})
+		namesDisk(t, c, n, "its disk hangs")
 		goesOn(t, c, n, func() { must(t, fault.Stop()) })
 	})
 	t.Run("of the leader", func(t *testing.T) {
@@ -205,6 +206,40 @@ func TestHangingDisk(t *testing.T) {
 	t.Run("a suspended machine is none", func(t *testing.T) {
 		standStill(t, c, c.Nodes...)
 	})
+}
+
+// namesDisk waits until status, readiness and the log all have a text.
+func namesDisk(t *testing.T, c *harness.Cluster, n *harness.Node, text string) {
+	t.Helper()
+	harness.Eventually(t, harness.StartWithin, func() error {
+		ready, err := n.Get(t.Context(), "/health/ready")
+		if err != nil {
+			return err
+		}
+		status := n.CLI("status", "-o", "json")
+		for _, output := range []string{string(ready.Body), n.Log(), status.Out} {
+			if !strings.Contains(output, text) {
+				return fmt.Errorf("%q is not in:\n%s", text, output)
+			}
+		}
+		return nil
+	})
+}
+
+func TestSingleNodeServesOnASlowAndAHungDisk(t *testing.T) {
+	c := harness.Start(t, harness.Options{Nodes: 1})
+	n := c.Nodes[0]
+	slow := inject(t, n, faults.HangSync(logOf(n), 60*time.Millisecond))
+	active := c.AwaitServed(development, c.Repo.SetTitle(development, "on a slow disk"))
+	namesDisk(t, c, n, "its disk is slow: an fsync takes")
+	must(t, slow.Stop())
+
+	hung := inject(t, n, faults.HangSync(logOf(n), time.Hour))
+	commit := c.Repo.SetTitle(development, "on a hung disk")
+	namesDisk(t, c, n, "its disk hangs")
+	must(t, n.Serves(development, active.GetActiveDigest()))
+	must(t, hung.Stop())
+	c.AwaitServed(development, commit)
 }
 
 // stillFor is longer than the watchdog waits.
