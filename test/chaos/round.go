@@ -169,6 +169,7 @@ func (r *round) start(ctx context.Context) (err error) {
 		Cluster: r.cluster, Network: r.network, Git: r.git, Repository: r.repo, Leader: r.leaders.newest,
 		Disks: r.disks, WebhookSecret: webhookSecret, Applied: r.applied, Begun: r.begun,
 		AdjustReplica: adjustSettings, PollReplica: r.pollReplica, Environment: development, ApproveUntil: r.approveUntil,
+		PatientEnvironment: "staging",
 	})
 	return r.approveUntil(ctx, harness.StartWithin, r.ready)
 }

@@ -127,7 +127,7 @@ func (r *round) checkProgress(ctx context.Context) error {
 		if !kind.ChecksProgress() || !slices.Contains(r.Kinds, kind) {
 			continue
 		}
-		fault := plan.Fault{Number: -1, Kind: kind, At: time.Since(r.begun), Node: int(r.Seed % uint64(r.Nodes))}
+		fault := plan.Fault{Number: -1, Kind: kind, At: time.Since(r.begun), Node: int(r.Seed % uint64(r.Nodes)), Seed: r.Seed}
 		if err := r.doer.Run(ctx, []plan.Fault{fault}); err != nil {
 			return err
 		}

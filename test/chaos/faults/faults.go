@@ -49,6 +49,8 @@ type Config struct {
 	PollReplica   func(ctx context.Context, n *harness.Node) (stop func())
 	// Environment is the one that Repository.CommitData changes.
 	Environment string
+	// PatientEnvironment needs no approvals, and has timeouts that suffice for slow disks.
+	PatientEnvironment string
 	// ApproveUntil approves every deployment that waits, until check returns nil.
 	ApproveUntil func(ctx context.Context, within time.Duration, check func(context.Context) error) error
 }
@@ -145,6 +147,8 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 		return d.lag(ctx, a)
 	case plan.Remove:
 		return d.remove(ctx, a)
+	case plan.SlowDisks:
+		return d.slowDisks(ctx, a)
 	case plan.Webhook:
 		return d.storm(ctx, a)
 	default:

@@ -53,15 +53,17 @@ const (
 	Lag Kind = "lag"
 	// Remove removes a running voter, and restarts it after a deployment.
 	Remove Kind = "remove"
+	// SlowDisks delays each fsync on one node, then on all, and then kills the leader.
+	SlowDisks Kind = "slowdisks"
 )
 
 // ChecksProgress reports whether a kind of fault expects deployments to complete. Other faults and the clients' pauses
 // would excuse a standstill, so it is done once in each round, after the schedule.
-func (k Kind) ChecksProgress() bool { return k == Lag || k == Remove }
+func (k Kind) ChecksProgress() bool { return k == Lag || k == Remove || k == SlowDisks }
 
 // Kinds are all kinds, in the order in which they are shown.
 func Kinds() []Kind {
-	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child, Throttle, Lag, Remove}
+	return []Kind{Kill, Leader, Pause, Partition, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child, Throttle, Lag, Remove, SlowDisks}
 }
 
 // ParseKinds reads a comma-separated list; "all" is all of them.
