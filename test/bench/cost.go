@@ -9,14 +9,16 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/gitserver"
 )
 
-// These name the two sides of a comparison with the last release.
+// These name the two sides of a comparison with a release.
 const (
-	thisBuild   = "this"
-	lastRelease = "0.5.0"
+	thisBuild    = "this"
+	lastRelease  = "0.5.0"
+	sixthRelease = "0.6.0"
 )
 
 // noWorse is the goal of a ratio that should be 1 at most. It allows for the noise between two equal clusters.
@@ -71,6 +73,35 @@ func costOfLayers(ctx context.Context, b *bench) error {
 			return err
 		}
 		return b.compareCPU(ctx, "cost/no-input", sites, editReadme, atMost(1.5))
+	})
+}
+
+// commitPause is long enough for the helper processes of the commit before to exit.
+const commitPause = 2 * time.Second
+
+func costOfCommit(ctx context.Context, b *bench) error {
+	folder, err := released.Prepare(released.Sixth)
+	if err != nil {
+		return err
+	}
+	specs := []siteSpec{{thisBuild, b.program, 1, 1000}, {sixthRelease, filepath.Join(folder, "honua"), 1, 1000}}
+	return b.withSites(ctx, specs, func(sites []*site) error {
+		var second, written [2][]float64
+		first, err := b.alternate(func(side int) (float64, error) {
+			clock.Sleep(ctx, commitPause)
+			costs, err := sites[side].pushTwice(ctx, addRow)
+			second[side] = append(second[side], costs[1].cpu)
+			written[side] = append(written[side], costs[0].written)
+			return costs[0].cpu, err
+		})
+		if err != nil {
+			return err
+		}
+		sides := [2]string{thisBuild, sixthRelease}
+		b.addRatio("cost/after-a-pause", "cpu-ms", sides, first, atMost(0.6))
+		b.addRatio("cost/second-commit", "cpu-ms", sides, [2][]float64{second[0][1:], second[1][1:]}, atMost(0.6))
+		b.addRatio("cost/written", "MB", sides, written, goal{})
+		return nil
 	})
 }
 

@@ -143,19 +143,37 @@ func addFiftyLayers(s *site) string {
 type sample struct {
 	// cpu is that of all nodes and their children. latency lasts from the webhook until every node serves the commit.
 	cpu, latency float64
+	// written is what all nodes wrote to disk, in megabytes.
+	written float64
 }
 
 // afterwork is how long CPU time still counts after a commit is recorded, for cleanup in the background.
 const afterwork = 100 * time.Millisecond
 
 // push commits an edit, and measures its deployment. If timed, it polls the nodes for the latency, which costs them CPU.
-func (s *site) push(ctx context.Context, change edit, timed bool) (result sample, err error) {
+func (s *site) push(ctx context.Context, change edit, timed bool) (sample, error) {
+	ctx, cancel := context.WithTimeout(ctx, readyWithin)
+	defer cancel()
+	s.cluster.awaitNoChildren(ctx)
+	return s.pushAtOnce(ctx, change, timed)
+}
+
+// pushTwice measures a commit, and another one right after it.
+func (s *site) pushTwice(ctx context.Context, change edit) (costs [2]sample, err error) {
+	costs[0], err = s.push(ctx, change, false)
+	if err == nil {
+		costs[1], err = s.pushAtOnce(ctx, change, false)
+	}
+	return costs, err
+}
+
+func (s *site) pushAtOnce(ctx context.Context, change edit, timed bool) (result sample, err error) {
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
 	s.commits++
 	path := change(s)
 	s.repo.commit("Change")
-	s.cluster.awaitNoChildren(ctx)
+	written := writtenBy(s.cluster.pids())
 	pids := [][]int{s.cluster.pids()}
 	before, err := cpuOfAll(pids)
 	if err != nil {
@@ -178,6 +196,7 @@ func (s *site) push(ctx context.Context, change edit, timed bool) (result sample
 	if err != nil {
 		return result, err
 	}
+	result.written = writtenBy(s.cluster.pids()) - written
 	result.cpu = milliseconds(sum(after[0]) - sum(before[0]))
 	return result, nil
 }

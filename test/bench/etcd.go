@@ -24,6 +24,8 @@ const etcdProgram = "etcd"
 // etcdCluster is three processes of etcd.
 type etcdCluster struct {
 	nodes []*etcdNode
+	// patience is how long one node may take to accept a write.
+	patience time.Duration
 }
 
 type etcdNode struct {
@@ -114,7 +116,7 @@ func (b *bench) writesBeside(ctx context.Context, cluster *running, peer *etcdCl
 }
 
 func startEtcd(ctx context.Context, program, dir string) (*etcdCluster, error) {
-	c := &etcdCluster{}
+	c := &etcdCluster{patience: attempt}
 	var members, peers []string
 	for i := range nodeCount {
 		address, err := freeAddress()
@@ -171,7 +173,7 @@ func (c *etcdCluster) pids() (pids []int) {
 	return pids
 }
 
-// attempt is how long one node may take to accept a write. A follower that still waits for a dead leader would take seconds.
+// attempt is the patience on fast disks. A follower that still waits for a dead leader would take seconds.
 const attempt = 100 * time.Millisecond
 
 // write asks one node after the other until one accepts the write.
@@ -180,7 +182,7 @@ func (c *etcdCluster) write(ctx context.Context) error {
 	defer cancel()
 	for {
 		for _, n := range c.nodes {
-			trying, stop := context.WithTimeout(ctx, attempt)
+			trying, stop := context.WithTimeout(ctx, c.patience)
 			err := put(trying, n.conn, 0)
 			stop()
 			if err == nil {

@@ -6,18 +6,16 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"syscall"
 
-	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
 )
 
 // killsPerFreeze is the number of killed leaders for each frozen one.
 const killsPerFreeze = 2
 
-// leaderLoss kills and freezes leaders, in turns with etcd. It also freezes those of 0.4.0, which has no fast path.
+// leaderLoss kills and freezes leaders, in turns with 0.6.0 and etcd.
 func leaderLoss(ctx context.Context, b *bench) error {
 	etcd, err := exec.LookPath(etcdProgram)
 	if err != nil {
@@ -34,26 +32,19 @@ func leaderLoss(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer peer.stop()
-	if err := b.killsBeside(ctx, cluster, peer); err != nil {
-		return err
-	}
-
-	release, err := released.Prepare(released.Fourth)
-	if err != nil {
-		return err
-	}
-	earlier := *b
-	earlier.program, earlier.scratch = filepath.Join(release, "honua"), filepath.Join(b.scratch, "release")
-	old, endOld, err := earlier.small(ctx, neverSeconds)
+	old, endOld, err := b.smallRelease(ctx, neverSeconds)
 	if err != nil {
 		return err
 	}
 	defer endOld()
+	if err := b.killsBeside(ctx, cluster, old, peer); err != nil {
+		return err
+	}
 	return b.freezesBeside(ctx, cluster, old, peer)
 }
 
-func (b *bench) killsBeside(ctx context.Context, cluster *running, peer *etcdCluster) error {
-	var own, others []float64
+func (b *bench) killsBeside(ctx context.Context, cluster, old *running, peer *etcdCluster) error {
+	var own, earlier, others []float64
 	fast := 0
 	for round := range b.rounds {
 		took, byFastPath, err := killAndAttribute(ctx, cluster, round)
@@ -63,6 +54,11 @@ func (b *bench) killsBeside(ctx context.Context, cluster *running, peer *etcdClu
 		if byFastPath {
 			fast++
 		}
+		before, _, err := killAndAttribute(ctx, old, round)
+		if err != nil {
+			return err
+		}
+		earlier = append(earlier, before)
 		other, err := peer.loseLeader(ctx, syscall.SIGKILL)
 		if err != nil {
 			return err
@@ -70,6 +66,8 @@ func (b *bench) killsBeside(ctx context.Context, cluster *running, peer *etcdClu
 		own, others = append(own, took), append(others, other)
 	}
 	b.add("leaderloss/kill/honua", "ms", goal{}, own...)
+	b.add("leaderloss/kill/0.6.0", "ms", goal{}, earlier...)
+	b.add("leaderloss/kill/ratio-to-0.6.0", "times", atMost(1.5), median(own)/median(earlier))
 	b.add("leaderloss/kill/etcd", "ms", goal{}, others...)
 	b.add("leaderloss/kill/percent-of-etcd", "%", atMost(5), 100*median(own)/median(others))
 	b.add("leaderloss/kill/by-the-fast-path", "%", atLeast(96), 100*float64(fast)/float64(b.rounds))
@@ -130,10 +128,10 @@ func (b *bench) freezesBeside(ctx context.Context, cluster, old *running, peer *
 		others = append(others, other)
 	}
 	b.add("leaderloss/freeze/honua", "ms", goal{}, times[cluster]...)
-	b.add("leaderloss/freeze/0.4.0", "ms", goal{}, times[old]...)
+	b.add("leaderloss/freeze/0.6.0", "ms", goal{}, times[old]...)
 	b.add("leaderloss/freeze/etcd", "ms", goal{}, others...)
 	// Election timeouts are random, so that medians of equal builds differ by up to a tenth.
-	b.add("leaderloss/freeze/ratio-to-0.4.0", "times", atMost(1.1), median(times[cluster])/median(times[old]))
+	b.add("leaderloss/freeze/ratio-to-0.6.0", "times", atMost(1.1), median(times[cluster])/median(times[old]))
 	return nil
 }
 

@@ -90,8 +90,18 @@ func peakOfChildren() (total float64) {
 	return total
 }
 
-func statusField(pid int, name string) float64 {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+// writtenBy returns the megabytes that processes and their finished children have sent to the disk.
+func writtenBy(pids []int) (total float64) {
+	for _, pid := range pids {
+		total += procField(pid, "io", "write_bytes:") / 1e6
+	}
+	return total
+}
+
+func statusField(pid int, name string) float64 { return procField(pid, "status", name) * 1024 / 1e6 }
+
+func procField(pid int, file, name string) float64 {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
 	if err != nil {
 		return 0
 	}
@@ -100,11 +110,11 @@ func statusField(pid int, name string) float64 {
 		if !found {
 			continue
 		}
-		kilobytes, err := strconv.ParseFloat(strings.TrimSuffix(strings.TrimSpace(rest), " kB"), 64)
+		value, err := strconv.ParseFloat(strings.TrimSuffix(strings.TrimSpace(rest), " kB"), 64)
 		if err != nil {
 			return 0
 		}
-		return kilobytes * 1024 / 1e6
+		return value
 	}
 	return 0
 }

@@ -13,6 +13,8 @@ func cpuOf(int) (time.Duration, error) { return 0, errors.New("CPU times are mea
 
 func ownCPU() (time.Duration, error) { return 0, errors.New("CPU times are measured on Linux only") }
 
+func writtenBy([]int) float64 { return 0 }
+
 func rssOf(int) float64 { return 0 }
 
 func anonymousOf(int) float64 { return 0 }

@@ -1,0 +1,12 @@
+//go:build !linux
+
+package main
+
+import (
+	"context"
+	"errors"
+)
+
+func slowDisks(context.Context, *bench) error {
+	return errors.New("disks are slowed down on Linux only")
+}
