@@ -91,6 +91,9 @@ var dataFileCodec = codec[DataFile]{
 
 // appendDataFileKey encodes what the state hash covers. The hash of the file stands for its parts.
 func appendDataFileKey(to []byte, f *DataFile) []byte {
+	if f.Parts == nil && f.Hash == nil { // as for all files outside the log
+		return dataFileCodec.append(to, f)
+	}
 	key := *f
 	key.Parts, key.Hash = nil, nil
 	if size := f.CompressedSize(); size > 0 {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -95,6 +96,8 @@ func writeAnswer(to io.Writer, reading *Reading, failed error) error {
 }
 
 func packFiles(files []File) (packed []wireFile, contents [][]byte) {
+	packed = slices.Grow(packed, len(files))
+	contents = slices.Grow(contents, len(files))
 	for _, file := range files {
 		packed = append(packed, wireFile{
 			Path: file.Path, SHA256: file.SHA256, Size: max(file.Size, int64(len(file.Content))), Stored: file.Content == nil,
@@ -173,6 +176,7 @@ func (h frameHeader) files(from io.Reader, limits Limits) (files []File, err err
 		return nil, errOversized
 	}
 	left := limits.MaxBundleBytes
+	files = slices.Grow(files, len(h.Files))
 	for _, f := range h.Files {
 		file := File{Path: f.Path}
 		if f.SHA256 != "" {

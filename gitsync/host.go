@@ -143,9 +143,13 @@ func (c *caller) choose(files []File) (Selection, error) {
 }
 
 func (c *caller) stored(ids []string) (map[string]storedBlob, error) {
-	found := map[string]storedBlob{}
+	has := c.requests[c.next].Store.Has
+	if cache := c.caches[c.next]; cache != nil {
+		has = cache.storeHas()
+	}
+	found := make(map[string]storedBlob, min(len(ids), maxKnownBlobs))
 	for _, id := range ids {
-		if blob, ok := c.known.get(id); ok && c.requests[c.next].Store.Has(blob.SHA256) {
+		if blob, ok := c.known.get(id); ok && has(blob.SHA256) {
 			found[id] = blob
 		}
 	}

@@ -53,7 +53,7 @@ func (l *listing) folder(ctx context.Context, folder entry, depth int) error {
 	if depth > 1 && l.folders > l.limits.MaxFiles { // empty folders take time as well
 		return reject(folder.path, fmt.Sprintf("is one of more than %d folders (GitOps.Limits.MaxFiles)", l.limits.MaxFiles))
 	}
-	names := map[string]string{}
+	names := make(map[string]string, len(entries))
 	for _, e := range entries {
 		child := entry{joinPath(folder.path, e.Name), e.Hash}
 		if err := checkName(names, child.path, e.Name); err != nil {

@@ -152,12 +152,30 @@ func (c *cachedRead) describe(t *task) {
 // retainer is a DataStore with a cheaper form of Has, which does not look at the disk.
 type retainer interface{ Retain(sha256 string) bool }
 
-func (c *cachedRead) answer(query cacheQuery) (cacheAnswer, error) {
-	has := c.request.Store.Has
+// stillHas is the store's Has for a file of the previous read. Damage since then is for the store's scrub to find.
+func (c *cachedRead) stillHas(hash string) bool {
 	if store, ok := c.request.Store.(retainer); ok {
-		has = store.Retain
+		return store.Retain(hash)
 	}
-	lost := func(file File) bool { return file.SHA256 != "" && !has(file.SHA256) }
+	return c.request.Store.Has(hash)
+}
+
+// storeHas returns a form of the store's Has that looks at the disk only for files which the previous read lacked.
+func (c *cachedRead) storeHas() func(hash string) bool {
+	previous := make(map[string]bool, len(c.previous.files))
+	for _, file := range c.previous.files {
+		previous[file.SHA256] = true
+	}
+	return func(hash string) bool {
+		if previous[hash] {
+			return c.stillHas(hash)
+		}
+		return c.request.Store.Has(hash)
+	}
+}
+
+func (c *cachedRead) answer(query cacheQuery) (cacheAnswer, error) {
+	lost := func(file File) bool { return file.SHA256 != "" && !c.stillHas(file.SHA256) }
 	c.reused = query.All && !slices.ContainsFunc(c.previous.files, lost)
 	answer := cacheAnswer{All: c.reused}
 	if query.Inputs != nil {

@@ -113,3 +113,31 @@ func TestCacheQueryWithoutACacheIsRefused(t *testing.T) {
 		t.Errorf("got %v, want %v", err, errUntimely)
 	}
 }
+
+// retainingStore counts its looks at the disk.
+type retainingStore struct {
+	memoryStore
+	looks int
+}
+
+func (s *retainingStore) Retain(hash string) bool { return s.memoryStore.Has(hash) }
+
+func (s *retainingStore) Has(hash string) bool {
+	s.looks++
+	return s.memoryStore.Has(hash)
+}
+
+func TestOnlyReturningDataFilesAreLookedUpOnDisk(t *testing.T) {
+	s := newSite(t)
+	m, store, cache := s.open(s.fileURL()), new(retainingStore), new(ReadCache)
+	for _, content := range []string{"first", "second", "first"} {
+		files := map[string]string{productionList: "maps/*", "maps/a": content, "maps/b": "unchanged"}
+		request := dataRequest(s.repo.Commit(gitserver.Change{Files: gitserver.Texts(files)}), nil)
+		request.Store = store
+		request.Cache = cache
+		read(t, m, request)
+	}
+	if store.looks != 1 {
+		t.Errorf("%d looks at the disk, want 1", store.looks)
+	}
+}

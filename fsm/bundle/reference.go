@@ -1,7 +1,6 @@
 package bundle
 
 import (
-	"encoding/hex"
 	"fmt"
 	"strconv"
 	"strings"
@@ -35,7 +34,7 @@ func References(files []File) (references []Reference, others []File, err error)
 		hash, size, _ := strings.Cut(string(f.Content), " ")
 		r := Reference{Path: path, SHA256: hash}
 		r.Size, err = strconv.ParseInt(size, 10, 64)
-		if err != nil || r.Size < 0 || !IsHash(hash) || string(r.File().Content) != string(f.Content) {
+		if err != nil || r.Size < 0 || !IsHash(hash) || strconv.FormatInt(r.Size, 10) != size {
 			return nil, nil, fmt.Errorf("%w: %.64q does not name a data file", ErrMalformed, f.Path)
 		}
 		references = append(references, r)
@@ -45,6 +44,5 @@ func References(files []File) (references []Reference, others []File, err error)
 
 // IsHash reports whether a text is a SHA-256 in lower-case hexadecimal.
 func IsHash(text string) bool {
-	raw, err := hex.DecodeString(text)
-	return err == nil && len(raw) == 32 && strings.ToLower(text) == text
+	return len(text) == 64 && strings.TrimLeft(text, "0123456789abcdef") == ""
 }

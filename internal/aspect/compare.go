@@ -41,17 +41,35 @@ func changedParts(f *field, before, after reflect.Value) (set Set) {
 	return set
 }
 
-// equal is reflect.DeepEqual, except that an empty list equals nil. Strings, which most fields are, take a fast path.
+// equal is reflect.DeepEqual, except that an empty list equals nil.
 func equal(a, b reflect.Value) bool {
-	kind := a.Kind()
-	if kind == reflect.String {
+	isList := a.Kind() == reflect.Slice || a.Kind() == reflect.Map
+	return (isList && a.Len()+b.Len() == 0) || deepEqual(a, b)
+}
+
+// deepEqual is reflect.DeepEqual. It compares the usual kinds itself, which saves the bookkeeping against cycles.
+func deepEqual(a, b reflect.Value) bool {
+	switch a.Kind() {
+	case reflect.String:
 		return a.String() == b.String()
-	}
-	isList := kind == reflect.Slice || kind == reflect.Map
-	if isList && a.Len()+b.Len() == 0 {
+	case reflect.Bool, reflect.Int, reflect.Int64:
+		return a.Equal(b)
+	case reflect.Struct:
+		for i := range a.NumField() {
+			if !deepEqual(a.Field(i), b.Field(i)) {
+				return false
+			}
+		}
 		return true
+	case reflect.Slice:
+		same := a.Len() == b.Len() && a.IsNil() == b.IsNil()
+		for i := 0; same && i < a.Len(); i++ {
+			same = deepEqual(a.Index(i), b.Index(i))
+		}
+		return same
+	default:
+		return reflect.DeepEqual(a.Interface(), b.Interface())
 	}
-	return reflect.DeepEqual(a.Addr().Interface(), b.Addr().Interface())
 }
 
 // Only returns a copy of a layer or a data source in which the fields of all other aspects are zero, for use in a digest.

@@ -157,6 +157,9 @@ func (s *Service) merge(later Service) {
 		maps.Copy(later.Extra, s.Extra)
 		s.Extra = later.Extra
 	}
+	if len(s.Layers) == cap(s.Layers) { // append grows a long list by a quarter, and layers are large
+		s.Layers = slices.Grow(s.Layers, len(s.Layers))
+	}
 	for _, layer := range later.Layers {
 		layer.Service, layer.Terms = s.ID, layer.Terms.or(later.Terms) // a licence stays with the layers for which it was written
 		s.Layers = append(s.Layers, layer)

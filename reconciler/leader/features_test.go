@@ -38,7 +38,9 @@ func treesOf(sha string, trees int) *gitsync.Reading {
 func (r *rig) activate(c *Candidate) {
 	r.t.Helper()
 	r.upload(c)
-	r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: c.command(r.env().Sequence, r.in.Now)}})
+	create := c.command(r.env().Sequence, r.in.Now)
+	create.Voters = r.in.Voters
+	r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: create}})
 	for range 20 {
 		if active := r.env().Active; active != nil && active.Digest == c.Digest && r.env().Operation == nil {
 			return

@@ -183,12 +183,13 @@ func (line *pipeline) downloadThatAnswers(request gitsync.Request) *download {
 
 // leaseFilesTo adds the downloaded files to a candidate's lease, so that they outlive the download's own. store may be nil.
 func (d *download) leaseFilesTo(store gitsync.DataStore) {
-	if store == nil || d.reading == nil {
+	lease, ok := store.(*blobstore.Lease)
+	if !ok || d.reading == nil {
 		return
 	}
 	for _, file := range d.reading.Files {
 		if file.SHA256 != "" {
-			store.Has(file.SHA256) // a lease pins each file that it is asked about
+			lease.Add(file.SHA256)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -192,6 +193,51 @@ func TestReservationEndsWithItsCandidate(t *testing.T) {
 		r.carryOut()
 		if r.store.State().Reservation("prod") != nil {
 			t.Errorf("%s: the reservation stays", name)
+		}
+	}
+}
+
+func TestI20ReservationLeavesOutReplicatedActiveFiles(t *testing.T) {
+	r := newDataRig(t, fsm.FourthFormat)
+	first := r.poll("c1", "roads", "wells")
+	r.carryOut()
+	r.report("roads", true, "a", "b")
+	r.report("wells", true, "a", "b")
+	r.activate(first)
+	reserves := func(want ...catalog.DataFile) {
+		t.Helper()
+		r.carryOut()
+		if got := r.store.State().Reservation("prod"); !got.Granted() || !slices.Equal(got.Files, references(want)) {
+			t.Fatalf("reserved %+v, want %v", got, want)
+		}
+		r.decides("wake 2000")
+	}
+	c := r.poll("c2", "roads", "dams")
+	reserves(c.Data[1])
+
+	r.report("roads", false, "b") // an unchanged file loses its majority
+	r.report("dams", true, "a", "b")
+	reserves(c.Data...)
+	r.report("roads", true, "c")
+	r.decides("upload prod", "wake 2000")
+}
+
+func TestReservationStartsOverIfItsListChanges(t *testing.T) {
+	files := make([]bundle.Reference, 2000)
+	for i := range files {
+		files[i].Path = fmt.Sprintf("%04d", i)
+	}
+	sent := len(nextReservation(&Candidate{}, files, nil).GetReserveData().GetFiles())
+	for name, test := range map[string]struct {
+		earlier fsm.Reservation
+		offset  int
+	}{
+		"the same list":  {fsm.Reservation{Total: 2000, Files: files[:sent]}, sent},
+		"another length": {fsm.Reservation{Total: 1999, Files: files[:sent]}, 0},
+		"other files":    {fsm.Reservation{Total: 2000, Files: files[1 : sent+1]}, 0},
+	} {
+		if got := nextReservation(&Candidate{}, files, &test.earlier).GetReserveData().GetOffset(); int(got) != test.offset {
+			t.Errorf("%s: continues at %d, want %d", name, got, test.offset)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func newBinder(r *Registry, model *catalog.Model) *binder {
 	for i := range model.DataSources {
 		sources[model.DataSources[i].ID] = i
 	}
-	return &binder{registry: r, model: model, sources: sources, shared: make(map[[2]string]*binding)}
+	return &binder{registry: r, model: model, sources: sources, shared: make(map[[2]string]*binding, len(sources))}
 }
 
 // bind returns the binding from which a layer reads, or nil if its data source is not defined.

@@ -44,8 +44,9 @@ type BuildInput struct {
 func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalog.Problem) {
 	c := &Catalog{
 		environment: in.Environment, digest: in.Digest, label: in.ActivationLabel, checks: in.Checks, model: in.Model,
-		bound: cmp.Or(in.Bound, in.Model), byID: make(map[string]*Layer), drained: make(chan struct{}), retire: r.retire,
+		bound: cmp.Or(in.Bound, in.Model), drained: make(chan struct{}), retire: r.retire,
 	}
+	c.byID = make(map[string]*Layer, 2*c.bound.LayerCount()) // plain and qualified ids
 	c.users.Store(1)
 	c.extents.replaced = make(chan struct{})
 	bindings := newBinder(r, c.bound)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/aspect"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -44,13 +44,13 @@ func (r *Registry) namesStoredFile(connection string) bool {
 
 // datasets returns the dataset of each layer that reads files of the repository.
 func datasets(model *catalog.Model) []Dataset {
-	sources := make(map[string]*catalog.DataSource)
+	sources := make(map[string]*catalog.DataSource, len(model.DataSources))
 	for i := range model.DataSources {
 		if source := &model.DataSources[i]; isCommitted(source) {
 			sources[source.ID] = source
 		}
 	}
-	var found []Dataset
+	found := make([]Dataset, 0, len(sources))
 	for _, service := range model.Services {
 		for i := range service.Layers {
 			if source := sources[service.Layers[i].DataSource]; source != nil {
@@ -80,10 +80,10 @@ func (r *Registry) unserved(model *catalog.Model) []Dataset {
 	return unserved
 }
 
-// layerWith returns the layer that has the very same definition and files as a dataset, or nil.
+// layerWith returns the layer that has the same definition and files as a dataset, or nil.
 func (c *Catalog) layerWith(d Dataset) *Layer {
 	layer := c.byID[d.Layer.ID]
-	if layer == nil || !reflect.DeepEqual(layer.definition, d.Layer) || !reflect.DeepEqual(&layer.binding.spec, d.Source) {
+	if layer == nil || aspect.Changed(layer.definition, d.Layer)|aspect.Changed(&layer.binding.spec, d.Source) != aspect.None {
 		return nil
 	}
 	return layer

@@ -39,6 +39,9 @@ func Printable(path string) string {
 
 // IsHidden reports characters that do not show, or that change how others show.
 func IsHidden(r rune) bool {
+	if r < utf8.RuneSelf {
+		return unicode.IsControl(r)
+	}
 	return unicode.IsControl(r) || unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Co, unicode.Cs) || r == utf8.RuneError
 }
 

@@ -42,7 +42,8 @@ func (r *Replicator) Send(w io.Writer, hash string, offset int64) error {
 
 // FetchBlob is Send over gRPC.
 func (r *Replicator) FetchBlob(request *pb.FetchBlobRequest, out grpc.ServerStreamingServer[pb.FetchBlobResponse]) error {
-	messages := bufio.NewWriterSize(streamWriter{out}, messageBytes)
+	size := cmp.Or(r.size(request.GetSha256()), messageBytes)
+	messages := bufio.NewWriterSize(streamWriter{out}, int(min(size, messageBytes)))
 	err := r.Send(messages, request.GetSha256(), request.GetOffset())
 	switch {
 	case err == nil:
