@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
+	"github.com/honua-io/honua-gitops/test/wait"
 )
 
 // onFrailDisks starts a cluster whose disks can be slowed down.
@@ -97,7 +98,7 @@ func TestLeaderSurvivesSlowDisks(t *testing.T) {
 				}
 			})
 		}
-		clients.Wait()
+		wait.Done(l.t, clients.Wait)
 		if now := leader.node.Status(); now.State != StateLeader || now.Term != term {
 			l.t.Errorf("the leader of term %d is a %s in term %d", term, now.State, now.Term)
 		}

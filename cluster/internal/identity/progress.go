@@ -58,6 +58,8 @@ type Progress struct {
 	mu      sync.Mutex
 	peers   peers
 	changed bool
+	// saved is what this process wrote last.
+	saved peers
 }
 
 // OpenProgress reads the file. It ignores a damaged one, because the other peers know the same, and a number that is
@@ -118,6 +120,19 @@ func (p *Progress) Forget(id string) {
 	}
 }
 
+// maxUnsaved is how many entries a saved position may lack if none of them matters.
+const maxUnsaved = 20
+
+// Covers reports whether the file lacks nothing but a few entries after an index.
+func (p *Progress) Covers(index uint64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return maps.EqualFunc(p.saved, p.peers, func(saved, now peer) bool {
+		sameVotes := saved.Incarnation == now.Incarnation && saved.Term == now.Term
+		return sameVotes && saved.Index >= min(index, now.Index) && now.Index <= saved.Index+maxUnsaved
+	})
+}
+
 // Save writes what changed since it was last written.
 func (p *Progress) Save() error {
 	p.mu.Lock()
@@ -128,10 +143,12 @@ func (p *Progress) Save() error {
 		return nil
 	}
 	err := write(p.path, known)
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	if err != nil {
-		p.mu.Lock()
 		p.changed = true
-		p.mu.Unlock()
+		return err
 	}
-	return err
+	p.saved = known
+	return nil
 }

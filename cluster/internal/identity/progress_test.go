@@ -93,3 +93,33 @@ func TestDamagedProgressIsForgotten(t *testing.T) {
 		t.Errorf("of an earlier build: %v, %v", p, err)
 	}
 }
+
+func TestProgressFileMayLackOnlyAFewIdleEntries(t *testing.T) {
+	for name, test := range map[string]struct {
+		id, incarnation string
+		position        Position
+		lastChange      uint64
+		want            bool
+	}{
+		"idle entries":        {"a", "1", Position{Term: 2, Index: 120}, 100, true},
+		"a peer that is down": {"a", "1", Position{Term: 2, Index: 100}, 500, true},
+		"too many entries":    {"a", "1", Position{Term: 2, Index: 121}, 100, false},
+		"a change":            {"a", "1", Position{Term: 2, Index: 101}, 101, false},
+		"a vote":              {"a", "1", Position{Term: 3, Index: 100}, 100, false},
+		"another directory":   {"a", "2", Position{Term: 2, Index: 100}, 100, false},
+		"another peer":        {"b", "1", Position{Term: 2, Index: 100}, 100, false},
+	} {
+		p, err := OpenProgress(t.TempDir(), slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Note("a", "1", Position{Term: 2, Index: 100})
+		if err := p.Save(); err != nil {
+			t.Fatal(err)
+		}
+		p.Note(test.id, test.incarnation, test.position)
+		if got := p.Covers(test.lastChange); got != test.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
