@@ -27,7 +27,7 @@ func measurements() []measurement {
 	return []measurement{
 		{"failover", "kill -9 of the leader to the next accepted write, against bare raft", 20, failover},
 		{"leaderloss", "killed and frozen leaders, in turns with 0.6.0 and etcd, if that is on the PATH", 50, leaderLoss},
-		{"slowdisks", "a write, a deployment and a killed leader at 50, 120 and 250 ms per fsync, in turns with etcd; strace needed", 5, slowDisks},
+		{"slowdisks", "a write, a deployment and a killed leader at 50, 120 and 250 ms per fsync, in turns with etcd; etcd and strace needed", 5, slowDisks},
 		{"graceful", "SIGTERM to the leader: the longest gap between two accepted writes", 10, graceful},
 		{"deploy", "environment sync to served on all nodes: 1 and 100 layers, 3 and 5 nodes", 20, deploy},
 		{"webhook", "a webhook at any node to served on all nodes: 1 layer on 3 and 5 nodes, 100 layers on 3", 20, webhook},
@@ -43,7 +43,7 @@ func measurements() []measurement {
 		{"environments", "one commit that touches 1, 10, 100 environments", 5, environments(1, 10, 100)},
 		{"environments1000", "one commit that touches 1,000 environments", 3, environments(1000)},
 		{"idle", "CPU of a poll over HTTP, RSS of a node", 3, idle},
-		{"quiet", "CPU time and disk writes of an idle cluster, beside 0.6.0 and etcd", 5, quiet},
+		{"quiet", "CPU time and disk writes of an idle cluster, beside 0.6.0 and etcd; etcd needed", 5, quiet},
 		{"churn", "idle CPU of a leader after 100 read replicas came and went, beside one that saw none", 3, replicaChurn},
 		{"replicas", "a file of 50 MB on three voters and two read replicas: when they switch, also with one throttled", 3, replicaSwitch},
 		{"console", "the first view of 500 environments, 1,000 deployments and 10,000 layers, and what an open console costs its node; Chromium needed", 3, console},

@@ -2,8 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"time"
@@ -34,8 +32,7 @@ func (b *bench) smallRelease(ctx context.Context, pollSeconds int) (*running, fu
 func quiet(ctx context.Context, b *bench) error {
 	etcd, err := exec.LookPath(etcdProgram)
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "  there is no etcd on the PATH, so nothing is compared with it")
-		return nil
+		return err
 	}
 	old, endOld, err := b.smallRelease(ctx, defaultPollSeconds)
 	if err != nil {

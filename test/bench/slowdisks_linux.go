@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
 	"syscall"
@@ -20,8 +19,7 @@ const slowRoundWithin = 3 * time.Minute
 func slowDisks(ctx context.Context, b *bench) error {
 	etcd, err := exec.LookPath(etcdProgram)
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "  there is no etcd on the PATH, so nothing is compared with it")
-		return nil
+		return err
 	}
 	return b.withSites(ctx, []siteSpec{{thisBuild, b.program, 1, 1}}, func(sites []*site) error {
 		peer, err := startEtcd(ctx, etcd, b.scratch)
