@@ -28,7 +28,42 @@
 //     by its address. Each connection begins with a greeting that names them; see greeting.go.
 //   - A read counts only the responses of voters (internal/quorum), and a leader whose process has exited
 //     is replaced without waiting for a timeout (internal/failover).
-//   - After a failed write the process ends, because the content of the disk is unknown.
+//   - After a failed write the node leaves Raft, because the content of the disk is unknown.
 //   - No other package imports raft, raft-boltdb or memberlist. The files on disk are in
 //     internal/storage, and gossip is in internal/gossip.
+//
+// # Log compaction
+//
+// A node takes a snapshot when the log has grown by 4,096 entries or 64 MiB since the last one. It keeps 2,048 trailing
+// entries, up to 32 MiB, so that a node that was briefly offline catches up without a full snapshot. One RPC carries
+// 256 KiB of entries, or a single larger entry.
+//
+// # Removing data
+//
+// Removing data takes one log entry. Each node then takes a snapshot, deletes older snapshots and the log up to that
+// entry, and writes a new raft.db, because deleted entries stay in the free pages of the old one. The file incarnation
+// records the node's progress.
+//
+// # Identity and membership
+//
+// Raft does not check which server answers at a host:port. Each connection therefore starts with a handshake, in which
+// the caller names itself, the cluster, and the node that it expects. A vote belongs to one process of a node, never to
+// a host:port. When IP addresses change, nodes find each other through gossip, and the leader updates the Raft
+// configuration.
+//
+// The Raft configuration alone defines membership. Empty nodes bootstrap a new cluster only if there are exactly
+// BootstrapExpect of them, and all know the same list of nodes. The marker new-cluster replaces that number with a
+// majority of Cluster.Join, once, if no existing cluster makes contact within seven seconds (cluster/marker.go). A node
+// that lost its data directory rejoins as a non-voter, and is promoted after it has kept up for ten seconds. The leader
+// removes non-voters, including read replicas, that have been silent for ten minutes, and an ephemeral replica asks to
+// be removed when it stops. Voters are removed only by an operator. The log records that, so that only expired nodes
+// rejoin without a restart.
+//
+// # Workarounds
+//
+// These files work around defects of the raft library:
+//
+//   - transport.go: https://github.com/hashicorp/raft/issues/612
+//   - moves.go: https://github.com/hashicorp/raft/issues/681
+//   - internal/storage/boundary.go: https://github.com/hashicorp/raft/issues/697
 package cluster

@@ -111,7 +111,7 @@ var kindNames = [...]string{"", "deploy", "rollback", "restore"}
 // String returns the spelling of the list of activations.
 func (k Kind) String() string { return kindNames[k] }
 
-// transitions lists, for each state, the states that can follow it. docs/architecture.md has the same table.
+// transitions lists, for each state, the states that can follow it.
 //
 // A deployment that completed once becomes Completed again when a rollback
 // activates its content. It becomes Pending again when the branch comes back to

@@ -33,4 +33,19 @@
 //
 // Errors carry a code ([Code]) and a kind ([KindOf]) that says what the caller should
 // do: try again later, record the commit as bad, or ask an operator.
+//
+// # The life of a mirror
+//
+// A node clones the repository when it first becomes the leader, and prunes old versions of large files from its clone.
+// It clones again, and logs the reason:
+//
+//   - after 200 fetches
+//   - when the clone reaches MaxMirrorBytes
+//   - without partial clones, when a force push brings back a file version that it has pruned
+//
+// # Limits of the child
+//
+// The child is killed if it uses more than three quarters of GitOps.Limits.FetchMemoryBytes, unpacks less than 1 MiB
+// within GitOps.Limits.FetchTimeout, or runs for 30 times that timeout. The defaults are enough for five million
+// objects.
 package gitsync

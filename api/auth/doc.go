@@ -11,4 +11,15 @@
 // a revoked token stops working even if the other node does not know of it yet.
 // The provider's keys are fetched when the first token arrives, so that a node
 // can start while the provider is down. Each key set has its own lock.
+//
+// # OpenID Connect
+//
+// If an ID token lacks claims, the node queries the issuer's UserInfo endpoint. While that is down, users keep the
+// roles in Auth.Identities, and a request that might depend on a group fails as unavailable.
+//
+// The node verifies the signature, issuer, audience, expiry and algorithm, and never accepts none or a shared-secret
+// algorithm. A withdrawn signing key stops working within five minutes.
+//
+// Without a refresh token, a session expires with its ID token. Signing out invalidates the session on all nodes, and
+// revokes the refresh token unless the issuer is Google.
 package auth

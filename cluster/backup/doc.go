@@ -7,4 +7,12 @@
 //
 // Backups often share a disk with Raft's log, so they never use its reserve. When
 // space runs short the oldest are deleted, but never the newest two.
+//
+// # Disk space
+//
+// Backups never use the space reserved for Raft, which is 256 MiB, or a tenth of a small disk. They also try to leave a
+// margin of the same size on top of that reserve. On the disk that holds the data directory, the margin is at least
+// three times the size of the active data files. To preserve the margin, a node deletes its oldest backups, but never
+// the latest two, and honua status reports how many remain. honua config check warns if the disk could not hold Keep
+// backups of MaxDataBytes each.
 package backup

@@ -2,6 +2,20 @@
 //
 // The reader of a format (package reader) streams features into an index.Writer. That happens in a child process with
 // limits, which sends the index through a pipe. The Cache names it by all that its content depends on.
+//
+// # Imports
+//
+// Only GeoJSON up to 1 MiB is imported by the node itself, which is quicker than
+// starting a process. Indexes are written in aligned blocks of 2 MiB. On a file system with large folios, Linux then
+// maps them in huge pages for as long as they stay in the page cache, which saves most TLB misses of a query.
+//
+// Small imports share a child, which exits after an idle second or a faulty file. If it dies, its file is retried
+// alone. After a commit that needed one, the next webhook or sync starts it in advance.
+//
+// # Integrity
+//
+// The node verifies the checksum of each served index at startup, so a slow disk delays serving. It also verifies them
+// in the background, and when you run honua environment drift. A missing or corrupt index is rebuilt automatically.
 package dataset
 
 import (

@@ -4,6 +4,20 @@
 // The exposure of a version is a list of grants, one for each layer. A gain is a column, for some rows, that no single
 // earlier grant to the same audience or to the public covers. Identity errs on the safe side in both directions: only
 // data that is certainly the same is covered, and data that may be the same counts as private.
+//
+// # Restrictions
+//
+// The state keeps restrictions: what private layers showed, with the public extracts as exceptions. Each restriction is
+// self-contained, so rollbacks, restores and lagging nodes can merge lists of them without weakening any. A rollback
+// replaces a restriction only to exempt a public layer that returns to other database hosts.
+//
+// # Identity of data
+//
+// Data is treated as private if its path, content, table name or layer id could be that of a private layer. Sources are
+// compared after the driver has resolved them.
+//
+// The test for data that was already visible is stricter: the earlier layer must have the same path or content, or the
+// same connection and table. Changing a password or a timeout does not make it a different connection.
 package exposure
 
 // Public is the audience of a grant that needs no credentials.

@@ -1,5 +1,13 @@
 // Package planning computes the plan that leads from one version of an environment to another. The leader, the API and
 // `honua plan` all use it, so that they say the same (I19).
+//
+// # Caching
+//
+// Unchanged inputs are not processed again. The leader reads only the files whose Git ids changed
+// (gitsync/readcache.go), and neither parses nor plans an environment without such files. A node parses each content
+// once, and shares one immutable model per environment and digest (internal/planning/versions.go). The drift check
+// builds its own from the disk. Building a new version's model, logging it and planning it still take time for every
+// layer.
 package planning
 
 import (

@@ -3,6 +3,18 @@
 // Work for one environment must not wait for bulk work of another (I22). So each [Class] of jobs has its own slots, an
 // environment runs one bulk job at a time, and a rollback preempts whatever is in its way. Waiting jobs start by
 // priority, gain priority as they age, and otherwise take turns by environment.
+//
+// # Rules
+//
+//   - priority: rollback, the active version, staging, plans, everything else. A waiting job gains one level every 30
+//     s, and environments take turns.
+//   - slots: two to four for bulk jobs, by the number of cores, and at most one of them per environment; one for small
+//     jobs, such as files up to 4 MiB; eight for downloads.
+//   - memory: a job starts only if its estimate fits into the cgroup's free memory, or if no other job of its kind
+//     runs.
+//   - preemption: a rollback that lacks a slot or memory stops the least urgent job, which starts again later.
+//   - retries: a child that is killed is retried twice. After that, the node abstains from staging, and backs off for
+//     up to a minute. A child that exceeds its own limit fails the commit.
 package scheduler
 
 import (

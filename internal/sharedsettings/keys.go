@@ -1,5 +1,11 @@
 // Package sharedsettings treats the shared settings as keys, spelled as in appsettings.json. It compares settings, tracks
 // which keys changed in a node's file, and copies single keys from a file into the settings in effect.
+//
+// # Changes in files
+//
+// Files change shared settings key by key. The state has the last report of each voter's file, and only a difference
+// between two reports of one incarnation is a change. So a machine that is replaced from an old archive changes
+// nothing.
 package sharedsettings
 
 import (

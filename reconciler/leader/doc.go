@@ -21,4 +21,34 @@
 //   - Plan is a pure function. It looks at the present state, and not at what changed.
 //   - Every command names the term and the sequence of the environment on which it is based.
 //     The state machine refuses it if they are out of date (I10).
+//
+// # Pipelines
+//
+// Each environment has its own pipeline on the leader (reconciler/leader/pipelines.go). A poll fetches only commits,
+// configuration and small files. Downloads, imports and comparisons run in the background, and the poll is recorded for
+// each environment when its own work is done. An environment behind a gate is recorded after the gate's source, because
+// the gate compares the two.
+//
+// Obsolete work is cancelled when no active, staging or newer version needs its files. After three cancellations in a
+// row, the environment finishes its current commit, together with the environments joined to it by a gate. Otherwise a
+// branch that moves faster than its imports would never deploy. A commit that leaves the branch or loses its tag is
+// never finished (I21).
+//
+// Small work finishes on a busy branch. If new heads overtake it twice within a minute, a poll records the head, checks
+// the ancestry (I21), and waits up to five seconds before it reads on. A commit that the next one corrects can
+// therefore go live briefly.
+//
+// Before format 5, deployments are created independently too, but a poll is recorded for the whole branch, and no slow
+// voter is skipped.
+//
+// # Slow and rejoined voters
+//
+// A voter that is still transferring or importing at the deadline is skipped if a majority has staged, and delays no
+// further deployment until it has caught up. If too few participants remain for a majority, the leader also asks voters
+// that have rejoined; they cannot reject the version. Read replicas stage too, but cannot reject it.
+//
+// # The policy of a rollback
+//
+// The state machine cannot read windows, so the leader combines the two policies (reconciler/policy/stricter.go). The
+// activation carries the result with both digests, and is refused if either policy has changed since (I24).
 package leader

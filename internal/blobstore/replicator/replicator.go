@@ -3,6 +3,14 @@
 //
 // Each step compares the newest state with the disk, so a step that was lost or repeated does no harm. Run takes the
 // steps, or the simulator does.
+//
+// # Holders and disk space
+//
+// Data files are replicated outside the log. The state has their hashes, sizes and holders: the incarnations that
+// reported a verified, synced copy. Each node fetches all retained files from any holder, over a separate connection,
+// and scrubs them at 16 MiB/s to detect corruption. It leaves a reserve free for Raft. A node without enough space
+// abstains from staging, and keeps serving its current version. A leader's reservations are released when its term
+// ends. A joining node becomes a voter only after it has the files that the other nodes have.
 package replicator
 
 import (

@@ -6,6 +6,21 @@
 //
 // Filters and sorts use column indexes, which are separate files that are built on demand. A query binds its filter to
 // those that exist (binder.go), and chooses the cheapest way to its page (search.go).
+//
+// # Column indexes
+//
+// Column indexes are built on first use, so imports pay nothing for them, and nobody has to configure them. Each has
+// the features in sorted order and a rank for each feature, but no values. A condition becomes ranges of ranks, which
+// give its count without reading a feature. They are only an optimisation: each is verified by its checksum when it is
+// opened, and a layer's filter is re-evaluated on every feature that is sent, so corruption cannot reveal a hidden row.
+//
+// A column index takes 8 to 12 bytes per feature. It is stored next to the file's main index and deleted along with it,
+// including by honua data remove. A file's column indexes are limited to twice the size of its main index. A node
+// builds one at a time, using 24 bytes of memory per feature, up to half of the limit for an import.
+//
+// A missing or corrupt column index is rebuilt the next time it is needed. If a limit or a full disk prevents that,
+// requests fall back to scanning, and the node logs a warning and retries after a minute. Indexes that are held in
+// memory get no column indexes.
 package index
 
 import (

@@ -6,6 +6,17 @@
 //
 // Memory grows with the number of features, not with their size, and time does not grow with its square, even if all
 // features lie on one point. Equal inputs give equal results.
+//
+// # What a plan counts
+//
+// Features do not need ids. They are matched by location, values and unique columns, or by id if that yields no more
+// differences. Rows and columns that the layer hides are ignored.
+//
+// A moved feature has a different geometry. A changed feature differs only in its values. Differences below a millionth
+// of a degree, and reversed rings, count as rounded. Distances are measured between the centres of bounding boxes.
+//
+// Exports often rewrite a whole column, such as a timestamp. If a column differs in 90% of at least 20 features, the
+// plan mentions it just once.
 package pairing
 
 import (
