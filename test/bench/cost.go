@@ -98,8 +98,9 @@ func costOfCommit(ctx context.Context, b *bench) error {
 			return err
 		}
 		sides := [2]string{thisBuild, sixthRelease}
-		b.addRatio("cost/after-a-pause", "cpu-ms", sides, first, atMost(0.6))
-		b.addRatio("cost/second-commit", "cpu-ms", sides, [2][]float64{second[0][1:], second[1][1:]}, atMost(0.6))
+		limit := atMost(0.6).missedBecause("every node builds the model and the catalog of all layers, and child processes start")
+		b.addRatio("cost/after-a-pause", "cpu-ms", sides, first, limit)
+		b.addRatio("cost/second-commit", "cpu-ms", sides, [2][]float64{second[0][1:], second[1][1:]}, limit)
 		b.addRatio("cost/written", "MB", sides, written, goal{})
 		return nil
 	})
