@@ -108,8 +108,8 @@ func missingChecks(checks, other []Check) []Check {
 	return slices.DeleteFunc(slices.Clone(checks), func(c Check) bool { return keys[c.key()] })
 }
 
-// rewordsCheck reports whether one of the new checks has a message that its rule did not have.
-func rewordsCheck(old, next []Check) bool {
+// addsOrRewordsCheck reports whether one of the next checks is new, or has a new message.
+func addsOrRewordsCheck(old, next []Check) bool {
 	return slices.ContainsFunc(next, func(c Check) bool {
 		return !slices.ContainsFunc(old, func(was Check) bool { return was.Message == c.Message && was.key() == c.key() })
 	})
@@ -132,7 +132,7 @@ func (l *fieldList) guards(old, next *Layer) {
 	}
 	if len(missingChecks(next.Checks, old.Checks)) > 0 {
 		*l = append(*l, fieldChange{field: "checks", rule: changeCheckAdded})
-	} else if rewordsCheck(old.Checks, next.Checks) {
+	} else if addsOrRewordsCheck(old.Checks, next.Checks) {
 		*l = append(*l, fieldChange{field: "checks", rule: changeCheckReworded})
 	}
 	before, after := old.ExpectedChanges(), next.ExpectedChanges()

@@ -133,5 +133,5 @@ func (p DataPair) same() bool {
 	if changed.Any(aspect.FilePath) && p.NewSource.Options.FileColumn != "" {
 		return false
 	}
-	return !changed.Any(aspect.Checks) || len(missingChecks(p.After.Checks, p.Before.Checks)) == 0
+	return !changed.Any(aspect.Checks) || !addsOrRewordsCheck(p.Before.Checks, p.After.Checks)
 }

@@ -32,6 +32,7 @@ window.maplibregl = { Map: function ({ container, bounds, style: { sources, laye
 function Options(options) { Object.assign(this, options); }
 window.ol = {
 	source: { VectorTile: Options }, layer: { VectorTile: Options }, format: { MVT: Options }, proj: { transformExtent: (box) => box },
+	View: Options,
 	Map: function ({ layers }) { this.getView = () => ({ fit: (box) => box.length === 4 && tile(layers[0].source.urls[0]) }); },
 };`
 

@@ -214,7 +214,7 @@ func TestFaultyParts(t *testing.T) {
 	for geometry, want := range map[string]string{
 		`"POINT(7 51)"`:                             "neither an object nor null",
 		`{"type":"Point","coordinates":[]}`:         "a point without coordinates",
-		`{"type":"Point","coordinates":["7","51"]}`: "coordinates are not those of its type",
+		`{"type":"Point","coordinates":["7","51"]}`: "coordinates are not those of its type: a coordinate is a string, not a number",
 		`{"type":"LineString"}`:                     "coordinates are not those of its type",
 		`{"type":"LineString","coordinates":{}}`:    "coordinates are not those of its type",
 		`{"type":"GeometryCollection","geometries":{"type":"Point","coordinates":[7,51]}}`: `a GeometryCollection without an array "geometries"`,
