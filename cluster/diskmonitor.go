@@ -33,7 +33,7 @@ func (n *Node) monitorDisk(ctx context.Context) error {
 	for clock.Sleep(ctx, diskCheckInterval) {
 		n.adaptElectionTimeout() // a slow vote may have expired
 		if needsProbe(n.disk.Latency()) {
-			probes.Go(func() { _ = n.disk.Probe() }) // a failed write ends the node by itself
+			probes.Go(func() { _ = n.disk.Probe() }) // a failed write already stops the node
 		}
 		findings := n.diskHealth().Findings()
 		if len(findings) == 0 && loggedCode != "" {
