@@ -8,6 +8,9 @@ func Changed[T any](before, after *T) Set {
 	if before == nil || after == nil {
 		return All
 	}
+	if before == after { // models share their unchanged parts
+		return None
+	}
 	return changed(tableOf(reflect.TypeFor[T]()), reflect.ValueOf(before).Elem(), reflect.ValueOf(after).Elem())
 }
 
@@ -63,6 +66,9 @@ func deepEqual(a, b reflect.Value) bool {
 		return true
 	case reflect.Slice:
 		same := a.Len() == b.Len() && a.IsNil() == b.IsNil()
+		if same && a.Pointer() == b.Pointer() {
+			return true
+		}
 		for i := 0; same && i < a.Len(); i++ {
 			same = deepEqual(a.Index(i), b.Index(i))
 		}

@@ -19,23 +19,74 @@ type LayerFingerprint struct {
 	Full uint64
 }
 
+// fingerprintedLayer is a fingerprint with the parts of a model that it covers.
+type fingerprintedLayer struct {
+	layer       *catalog.Layer
+	source      *catalog.DataSource // nil if the model does not define it
+	fingerprint LayerFingerprint
+}
+
 // LayerFingerprints yields the id and the fingerprint of each layer of a model.
 func LayerFingerprints(model *catalog.Model) iter.Seq2[string, LayerFingerprint] {
-	return func(yield func(string, LayerFingerprint) bool) {
-		type sourceDigests struct{ definition, data string }
-		var d digester
-		sources := make(map[string]sourceDigests, len(model.DataSources))
-		for _, s := range model.DataSources {
-			sources[s.ID] = sourceDigests{definition: d.digest(s.Type, s.ConnectionString, s.Options), data: dataDigest(s)}
+	return byLayerID(fingerprintLayers(model, nil))
+}
+
+// LayerFingerprints is like the function of that name, for an immutable model. It reuses the fingerprints of the layers
+// that the model shares with the environment's last one.
+func (c *Versions) LayerFingerprints(model *catalog.Model) iter.Seq2[string, LayerFingerprint] {
+	if c == nil {
+		return LayerFingerprints(model)
+	}
+	last, _ := c.fingerprints.Get(model.Environment)
+	layers := fingerprintLayers(model, last)
+	c.fingerprints.Add(model.Environment, layers, 1)
+	return byLayerID(layers)
+}
+
+func fingerprintLayers(model *catalog.Model, last []fingerprintedLayer) []fingerprintedLayer {
+	type sourceDigests struct{ definition, data string }
+	var d digester
+	digests := map[*catalog.DataSource]sourceDigests{nil: {}}
+	layers := layersWithSources(model)
+	for i := range layers {
+		l := &layers[i]
+		if i < len(last) && last[i].layer == l.layer && aspect.Changed(last[i].source, l.source) == aspect.None {
+			l.fingerprint = last[i].fingerprint
+			continue
 		}
-		for _, service := range model.Services {
-			for _, layer := range service.Layers {
-				source := sources[layer.DataSource]
-				definition := d.digest(aspect.Only(layer, visible), source.definition)
-				full, _ := strconv.ParseUint(d.digest(definition, source.data)[:16], 16, 64) // a digest is hexadecimal
-				if !yield(layer.ID, LayerFingerprint{Definition: definition, Full: full}) {
-					return
-				}
+		source, known := digests[l.source]
+		if !known {
+			source.definition = d.digest(l.source.Type, l.source.ConnectionString, l.source.Options)
+			source.data = dataDigest(*l.source)
+			digests[l.source] = source
+		}
+		definition := d.digest(aspect.Only(*l.layer, visible), source.definition)
+		full, _ := strconv.ParseUint(d.digest(definition, source.data)[:16], 16, 64) // a digest is hexadecimal
+		l.fingerprint = LayerFingerprint{Definition: definition, Full: full}
+	}
+	return layers
+}
+
+func layersWithSources(model *catalog.Model) []fingerprintedLayer {
+	sources := make(map[string]*catalog.DataSource, len(model.DataSources))
+	for i := range model.DataSources {
+		sources[model.DataSources[i].ID] = &model.DataSources[i]
+	}
+	layers := make([]fingerprintedLayer, 0, model.LayerCount())
+	for _, service := range model.Services {
+		for i := range service.Layers {
+			layer := &service.Layers[i]
+			layers = append(layers, fingerprintedLayer{layer: layer, source: sources[layer.DataSource]})
+		}
+	}
+	return layers
+}
+
+func byLayerID(layers []fingerprintedLayer) iter.Seq2[string, LayerFingerprint] {
+	return func(yield func(string, LayerFingerprint) bool) {
+		for _, l := range layers {
+			if !yield(l.layer.ID, l.fingerprint) {
+				return
 			}
 		}
 	}

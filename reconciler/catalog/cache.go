@@ -26,6 +26,7 @@ type Cache struct {
 	logger *slog.Logger
 	syntax *lru.Cache[syntaxKey, *syntax]
 	named  *lru.Cache[[sha256.Size]byte, namedFiles]
+	models *lru.Cache[string, *sharedModel] // by environment
 }
 
 // syntaxKey is all that the lenient syntax of a file depends on.
@@ -43,6 +44,7 @@ func NewCache(logger *slog.Logger) *Cache {
 		logger: cmp.Or(logger, slog.New(slog.DiscardHandler)),
 		syntax: lru.New[syntaxKey, *syntax](maxCachedFiles, maxSyntaxBytes),
 		named:  lru.New[[sha256.Size]byte, namedFiles](maxCachedNames, maxNameBytes),
+		models: lru.New[string, *sharedModel](maxSharedModels, maxSharedBytes),
 	}
 }
 

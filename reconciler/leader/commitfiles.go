@@ -47,7 +47,7 @@ func newCommitFiles(reading *gitsync.Reading, stored func(sha256 string) io.Writ
 }
 
 func (f commitFiles) parse(dialect catalog.Dialect, environment string) catalog.Parsed {
-	return f.cache.Parse(dialect, environment, f.files, slices.Concat(f.data, f.unread))
+	return f.cache.ParseShared(dialect, environment, f.files, slices.Concat(f.data, f.unread))
 }
 
 // bundle returns what is stored of the files. If no data source names a data file, the content has every file as it is,

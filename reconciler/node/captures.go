@@ -135,7 +135,7 @@ func (n *Node) swapCaptures(ctx context.Context, environment string, loaded func
 		return err
 	}
 	a := &activation{entry: known.Entry, built: built, captures: next}
-	a.setTimes(known.times)
+	a.setTimes(n.config.Versions, known.times)
 	if err := n.saveBindings([]*activation{a}); err != nil {
 		built.Release()
 		return err

@@ -199,12 +199,12 @@ func (n *Node) rebuild(ctx context.Context, s Serving, model *catalog.Model, fin
 	if !ok || known.Epoch != s.Epoch || known.ActivationIndex != s.ActivationIndex || n.catalogDifference(s, fingerprint) == "" {
 		return false, nil
 	}
-	n.config.Versions.Forget(s.Environment, s.Digest)
+	n.config.Versions.Forget(s.Environment)
 	built, err := n.build(ctx, s.Environment, s.Digest, s.DeploymentID, model, known.captures)
 	if err != nil {
 		return false, err
 	}
-	(&activation{built: built, captures: known.captures}).setTimes(known.times)
+	(&activation{built: built, captures: known.captures}).setTimes(n.config.Versions, known.times)
 	entry := known.Entry
 	entry.Phase, entry.Recovered, entry.Time = Resumed, false, n.timestamp()
 	if err := n.journal.Append(entry); err != nil {

@@ -45,7 +45,7 @@ func (n *Node) saveLayerTimes(ready []*activation) error {
 }
 
 // setTimes tells the catalog of an activation when its layers last changed.
-func (a *activation) setTimes(times []fsm.LayerTime) {
+func (a *activation) setTimes(versions *planning.Versions, times []fsm.LayerTime) {
 	a.times = times
 	if len(times)+len(a.captures) == 0 {
 		return
@@ -55,7 +55,7 @@ func (a *activation) setTimes(times []fsm.LayerTime) {
 		byFingerprint[t.Fingerprint] = time.UnixMilli(t.Updated).UTC()
 	}
 	byID := make(map[string]time.Time, len(times))
-	for id, fingerprint := range planning.LayerFingerprints(a.built.Model()) {
+	for id, fingerprint := range versions.LayerFingerprints(a.built.Model()) {
 		byID[id] = byFingerprint[fingerprint.Full]
 	}
 	addCaptureTimes(byID, a.built.Model(), a.captures)

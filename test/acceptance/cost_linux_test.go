@@ -67,10 +67,10 @@ func TestWorkForACommitFollowsItsChange(t *testing.T) {
 		path, content string
 		want          commitWork
 	}{
-		// The models are the leader's candidate, and two on each node.
-		{folder + "/data/layer0.csv", csvRows(development+"layer0", 21), commitWork{models: 7, importers: 3, fetchers: 1}},
+		// New data need no new model, except for each node's check for drift.
+		{folder + "/data/layer0.csv", csvRows(development+"layer0", 21), commitWork{models: 3, importers: 3, fetchers: 1}},
 		// After a commit with an import, each node starts an importer in advance.
-		{folder + "/layers/layer1.yaml", csvLayer("layer1", "Second", "data/layer1.csv"), commitWork{files: 3, models: 7, importers: 3, fetchers: 1}},
+		{folder + "/layers/layer1.yaml", csvLayer("layer1", "Second", "data/layer1.csv"), commitWork{files: 3, models: 6, importers: 3, fetchers: 1}},
 		{"README.md", "No input changes.", commitWork{fetchers: 1}},
 	} {
 		harness.Eventually(t, harness.DeployWithin, func() error {
