@@ -103,7 +103,7 @@ func (w *worker) converse(c *confined.Process, in io.WriteCloser, out io.Reader)
 // or reports one for all requests. A write that fails needs no check, because that child gives no answer.
 func (w *worker) listen(in io.Writer, out io.Reader) error {
 	replies := json.NewEncoder(in)
-	_ = replies.Encode(w.job) //nolint:gosec // the child needs the password, and reads it from a pipe
+	_ = writeJob(in, w.job)
 	for w.to.next < len(w.to.requests) {
 		header, err := readHeader(out)
 		switch {
@@ -159,6 +159,10 @@ func (w *worker) reply(question frameHeader, out io.Reader) (r reply, err error)
 		files, err = question.files(out, w.job.Limits)
 		if err == nil {
 			r.Selection, err = w.to.choose(files)
+		}
+		r.SameData = request.isDeployed(r.Selection.Data)
+		if r.SameData {
+			r.Selection.Data = nil
 		}
 	case question.Kind == frameCache:
 		r.Cached, err = w.to.cached(question.Query)

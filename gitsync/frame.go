@@ -12,7 +12,7 @@ import (
 )
 
 // The child sends frames: the length of a header, the header in JSON, and the contents that it announces. The parent
-// sends JSON: the job, and a reply to each question. It limits all sizes, because it does not trust the child: the child
+// sends the job, and a JSON reply to each question. It limits all sizes, because it does not trust the child: the child
 // reads data that nobody checked.
 
 // maxHeaderBytes bounds paths, history and contributors.
@@ -68,9 +68,11 @@ type wireFile struct {
 type reply struct {
 	Error     *wireError
 	Selection Selection
-	Stored    map[string]storedBlob `json:",omitempty"`
-	SHA256    string
-	Cached    cacheAnswer `json:",omitzero"`
+	// SameData stands for a Selection.Data that equals the request's DeployedData.
+	SameData bool                  `json:",omitempty"`
+	Stored   map[string]storedBlob `json:",omitempty"`
+	SHA256   string
+	Cached   cacheAnswer `json:",omitzero"`
 }
 
 // wireError is an error of this package in a form that survives the pipe.

@@ -39,6 +39,8 @@ type task struct {
 	Request
 	Selects, Streams, Caches bool
 	Previous                 previousRead `json:",omitzero"`
+	// DeployedBytes is the length of DeployedData in the pipe.
+	DeployedBytes int `json:",omitempty"`
 }
 
 func tasks(requests ...Request) []task {

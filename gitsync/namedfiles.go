@@ -117,6 +117,17 @@ func (n *namedFiles) compareFolder(ctx context.Context, path string, versions []
 
 func (r Request) deployedPatterns() []string { return strings.Split(r.DeployedData, "\n") }
 
+// isDeployed reports whether there are patterns, and the deployed commit has the same ones.
+func (r Request) isDeployed(patterns []string) bool {
+	for deployed := range strings.SplitSeq(r.DeployedData, "\n") {
+		if len(patterns) == 0 || patterns[0] != deployed {
+			return false
+		}
+		patterns = patterns[1:]
+	}
+	return len(patterns) == 0
+}
+
 // changedElsewhere counts the data files outside the folders of environments that the commit changes, names for the
 // first time, or names no longer.
 func (c *collector) changedElsewhere(ctx context.Context, deployed plumbing.Hash) (int, error) {

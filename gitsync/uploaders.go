@@ -32,6 +32,9 @@ func (c *collector) newlyNamed() []string {
 	if c.reused {
 		return c.task.Previous.NewlyNamed
 	}
+	if c.sameData {
+		return nil
+	}
 	return newlyNamed(c.read, c.task.deployedPatterns())
 }
 

@@ -1,10 +1,12 @@
 package gitsync
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
 	"io"
+	"runtime"
 
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
 )
@@ -16,20 +18,24 @@ const WorkerCommand = "git-worker"
 // chunkBytes is how much of a data file is in memory on its way to the parent.
 const chunkBytes = 64 << 10
 
+// ballastBytes is memory that is never touched. It spares a small job most garbage collections.
+const ballastBytes = 8 * mib
+
 // WorkerMain fetches and reads for one job. The job comes from stdin, and the answers go to stdout. It limits its own
 // memory first, because the data are not trusted. It returns the exit code of the process, which is 0 if all answers
 // were written, even if they are errors.
 func WorkerMain(ctx context.Context, stdin io.Reader, stdout io.Writer) int {
-	var j job
-	from := json.NewDecoder(stdin)
-	if err := from.Decode(&j); err != nil || len(j.Requests) == 0 {
+	defer runtime.KeepAlive(make([]byte, ballastBytes))
+	from := bufio.NewReader(stdin)
+	j, err := readJob(from)
+	if err != nil || len(j.Requests) == 0 {
 		return exitBadRequest
 	}
 	ctx, stop := context.WithCancel(ctx)
 	watch := confined.LimitMemory(ctx, j.Limits.childMemory())
 	defer watch.Wait()
 	defer stop()
-	to := &parent{to: stdout, from: from, chunk: make([]byte, chunkBytes)}
+	to := &parent{to: stdout, from: json.NewDecoder(from), pending: j.Requests, chunk: make([]byte, chunkBytes)}
 	if err := j.run(ctx, to, to.report); err != nil && !to.begun {
 		to.failed = writeAnswer(stdout, nil, err)
 	}
@@ -45,6 +51,8 @@ type parent struct {
 	from  *json.Decoder
 	chunk []byte
 	begun bool
+	// pending are the requests without an answer.
+	pending []task
 	// failed is the first error of the pipes.
 	failed error
 }
@@ -75,6 +83,7 @@ func (p *parent) ready() error {
 }
 
 func (p *parent) answer(reading *Reading, err error) error {
+	p.pending = p.pending[1:]
 	if p.failed == nil {
 		p.failed = writeAnswer(p.to, reading, err)
 	}
@@ -88,6 +97,9 @@ func (p *parent) report(event mirrorEvent) { p.send(frameHeader{Kind: frameEvent
 func (p *parent) choose(files []File) (Selection, error) {
 	packed, contents := packFiles(files)
 	r, err := p.ask(frameHeader{Kind: frameChoose, Files: packed}, contents...)
+	if r.SameData {
+		r.Selection.Data = p.pending[0].deployedPatterns()
+	}
 	return r.Selection, err
 }
 
