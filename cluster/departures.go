@@ -19,7 +19,7 @@ type departures struct{ n *Node }
 
 // run sweeps periodically, not once per removal: a call that was in flight can open a connection again.
 func (d departures) run(ctx context.Context) error {
-	for clock.Sleep(ctx, sweepInterval) {
+	for clock.Tick(ctx, sweepInterval) {
 		if err := d.sweep(); err != nil && !errors.Is(err, ErrFileLimit) {
 			return err
 		}

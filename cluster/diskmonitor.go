@@ -30,7 +30,7 @@ func (n *Node) monitorDisk(ctx context.Context) error {
 	defer probes.Wait()
 	var loggedCode string
 	var loggedAt time.Time
-	for clock.Sleep(ctx, diskCheckInterval) {
+	for clock.Tick(ctx, diskCheckInterval) {
 		n.adaptElectionTimeout() // a slow vote may have expired
 		if needsProbe(n.disk.Latency()) {
 			probes.Go(func() { _ = n.disk.Probe() }) // a failed write already stops the node

@@ -85,7 +85,7 @@ func (s *peerService) GetStateHash(ctx context.Context, r *pb.GetStateHashReques
 // differently. If a majority of the voters has another state, this node ends,
 // and begins again with an empty log.
 func (n *Node) compareStates(ctx context.Context) error {
-	for clock.Sleep(ctx, compareInterval) {
+	for clock.Tick(ctx, compareInterval) {
 		index, own, ok := n.adapter.hashes.last()
 		if !ok {
 			continue

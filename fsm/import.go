@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,8 +20,8 @@ const (
 )
 
 var (
-	importedID     = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
-	importedCommit = regexp.MustCompile(`^[0-9a-f]{7,64}$`)
+	isImportedID     = matcher(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+	isImportedCommit = matcher(`^[0-9a-f]{7,64}$`)
 )
 
 // Importer is named as the initiator of every imported record. The initiator
@@ -112,9 +111,9 @@ func clampTime(ms, now int64) int64 { return min(max(ms, 0), now) }
 // checkImported says what is wrong with a record, beginning with its field.
 func checkImported(environment string, m *pb.ImportedDeployment) error {
 	switch {
-	case !importedID.MatchString(m.GetId()) || !strings.HasPrefix(m.GetId(), environment+"-"):
+	case !isImportedID(m.GetId()) || !strings.HasPrefix(m.GetId(), environment+"-"):
 		return fmt.Errorf("id: %q is no id of environment %q: it looks like %s-20251023-143022", m.GetId(), environment, environment)
-	case !importedCommit.MatchString(m.GetCommit()):
+	case !isImportedCommit(m.GetCommit()):
 		return fmt.Errorf("commit: %q is no commit: 7 to 64 lower-case hexadecimal digits", m.GetCommit())
 	case m.GetState() == uint32(StateNone) || m.GetState() > uint32(Superseded):
 		return fmt.Errorf("state: %d is no state", m.GetState())

@@ -83,7 +83,7 @@ func (n *Notification) check(inForce uint32) error {
 		return refuse(ClassInvalid, "bad_notification", "notification %q: "+format, append([]any{n.Name}, args...)...)
 	}
 	switch {
-	case !environmentName.MatchString(n.Name):
+	case !isEnvironmentName(n.Name):
 		return bad("a name has letters, digits, '.', '_' and '-', at most 63")
 	case !slices.Contains(NotificationTypes(), n.Type):
 		return bad("there is no type %q", n.Type)

@@ -58,10 +58,13 @@ const describePatience = time.Second
 //go:embed html
 var htmlFiles embed.FS
 
-var pageTemplates = template.Must(template.New("").Funcs(template.FuncMap{
-	"text": cellText, "link": linkOf, "path": localPath, "segment": url.PathEscape, "number": groupDigits, "property": propertyText,
-	"crs": crsLabel,
-}).ParseFS(htmlFiles, "html/*.html"))
+// pageTemplates are parsed on first use, because every child process and CLI command initialises this package.
+var pageTemplates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(template.FuncMap{
+		"text": cellText, "link": linkOf, "path": localPath, "segment": url.PathEscape, "number": groupDigits, "property": propertyText,
+		"crs": crsLabel,
+	}).ParseFS(htmlFiles, "html/*.html"))
+})
 
 // wantsPage reports whether a request gets an HTML page: it has f=html, or its header Accept prefers HTML to JSON.
 func (h *Handler) wantsPage(r *http.Request) bool {
@@ -234,7 +237,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 		filled.Document = document
 		filled.complete(r.URL.Query(), about.properties)
 		out := bufio.NewWriter(page)
-		return errors.Join(pageTemplates.ExecuteTemplate(out, "page.html", filled), out.Flush())
+		return errors.Join(pageTemplates().ExecuteTemplate(out, "page.html", filled), out.Flush())
 	})
 	if errors.Is(err, admission.ErrBusy) || errors.Is(err, spool.ErrFull) {
 		(&exchange{h: h, w: w, r: r}).busy()

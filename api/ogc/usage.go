@@ -4,6 +4,7 @@ import (
 	"embed"
 	"encoding/json"
 	"strings"
+	"sync"
 	"text/template"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
@@ -20,7 +21,9 @@ type Usage struct {
 //go:embed samples
 var sampleFiles embed.FS
 
-var sampleTemplates = template.Must(template.New("").Funcs(template.FuncMap{"string": quotedText}).ParseFS(sampleFiles, "samples/*"))
+var sampleTemplates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(template.FuncMap{"string": quotedText}).ParseFS(sampleFiles, "samples/*"))
+})
 
 // webSample is the input of the templates in samples.
 type webSample struct {
@@ -68,7 +71,7 @@ func usages(base, layer string, private bool) []Usage {
 // usage returns the page for a map library.
 func (s webSample) usage(library string) Usage {
 	var text strings.Builder
-	_ = sampleTemplates.ExecuteTemplate(&text, strings.ToLower(library)+".html", s) // the templates only print strings
+	_ = sampleTemplates().ExecuteTemplate(&text, strings.ToLower(library)+".html", s) // the templates only print strings
 	return Usage{Program: library, Text: strings.TrimSpace(text.String()), Web: true}
 }
 

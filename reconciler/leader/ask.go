@@ -153,7 +153,7 @@ func (t *tenure) watchNode(ctx context.Context, id string) {
 		if status, err := t.status(ctx, id); err == nil {
 			t.post(ctx, func() { t.planner.Heard(id, status, t.Now().UnixMilli()) })
 		}
-		if !clock.Sleep(ctx, statusInterval) {
+		if !clock.Tick(ctx, statusInterval) {
 			return
 		}
 	}

@@ -21,7 +21,7 @@ const (
 
 // followLayers keeps the health of layers up to date between two searches for drift.
 func (n *Node) followLayers(ctx context.Context) {
-	for clock.Sleep(ctx, refreshInterval) {
+	for clock.Tick(ctx, refreshInterval) {
 		for _, s := range n.Serves() {
 			if s.Problem == "" && n.probes.needsRefresh(s) {
 				n.refreshLayers(ctx, s)

@@ -15,6 +15,9 @@ const retryInterval = time.Second
 // find nothing when there are many changes.
 const followPauseMax = 10 * time.Millisecond
 
+// shortLook is the duration below which another look costs less than a timer.
+const shortLook = 200 * time.Microsecond
+
 // caughtUpInterval is how often a starting node looks whether it has caught up.
 const caughtUpInterval = 20 * time.Millisecond
 
@@ -76,7 +79,9 @@ func (n *Node) follow(ctx context.Context) error {
 		if behind {
 			retry = retryInterval
 		}
-		clock.Sleep(ctx, min(n.config.Now().Sub(begun), followPauseMax))
+		if took := n.config.Now().Sub(begun); took >= shortLook {
+			clock.Sleep(ctx, min(took, followPauseMax))
+		}
 		timer := time.NewTimer(retry)
 		select {
 		case <-ctx.Done():

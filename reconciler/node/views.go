@@ -52,6 +52,7 @@ func (n *Node) writeViews(ctx context.Context) {
 	inspect := time.NewTicker(viewInterval)
 	defer inspect.Stop()
 	for {
+		n.awaitOutcome(ctx)
 		changed := n.config.Store.Changed()
 		if n.ShowViews(ctx, n.config.Store.State()) {
 			if !clock.Sleep(ctx, viewPause) {
@@ -69,6 +70,32 @@ func (n *Node) writeViews(ctx context.Context) {
 			v.answer(ctx, ask)
 		}
 	}
+}
+
+// awaitOutcome waits up to a viewPause while only the files of deployments that are under way are out of date. Such a
+// deployment changes every few milliseconds, and each change would replace a file.
+func (n *Node) awaitOutcome(ctx context.Context) {
+	ready := func(state *fsm.State) bool { return !n.views.lacksOnlyProgress(state) }
+	if ready(n.config.Store.State()) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, viewPause)
+	defer cancel()
+	_, _ = n.config.Store.Until(ctx, ready) // after the timeout the files show the progress
+}
+
+func (v *views) lacksOnlyProgress(state *fsm.State) bool {
+	outdated := 0
+	for env := range state.Environments() {
+		if v.shown[env.Name] == env.Changed {
+			continue
+		}
+		outdated++
+		if !underWay(state, env) || outdated > viewBatch { // due handles a storm of changes
+			return false
+		}
+	}
+	return outdated > 0
 }
 
 // answer writes the files that are behind the state, and then looks for edited files of an environment. A change of the

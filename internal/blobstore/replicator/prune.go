@@ -63,5 +63,5 @@ func (r *Replicator) recentlyReserved(within time.Duration) map[string]time.Time
 		f := state.DataFile(hash)
 		return f == nil || !f.Complete() || r.blobs.Has(hash) || !r.working.has(state, hash)
 	})
-	return maps.Clone(r.releasedAt)
+	return maps.Collect(maps.All(r.releasedAt)) // maps.Clone would copy the buckets of all deleted entries
 }

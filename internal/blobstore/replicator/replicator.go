@@ -142,20 +142,57 @@ func (r *Replicator) Run(ctx context.Context) {
 
 func (r *Replicator) repeat(ctx context.Context, step func(context.Context) error, wake <-chan struct{}) {
 	for ctx.Err() == nil {
-		changed, begun := r.config.Store.Changed(), time.Now()
+		seen := r.observe()
+		begun := time.Now()
 		if err := step(ctx); err != nil {
 			r.config.Logger.DebugContext(ctx, "data files are not replicated yet", "error", err)
 			clock.Sleep(ctx, retryPause)
 			continue
 		}
 		clock.Sleep(ctx, min(max(minPause, 4*time.Since(begun)), maxPause))
-		select {
-		case <-ctx.Done():
-		case <-changed:
-		case <-wake:
-		case <-time.After(idlePause):
-		}
+		r.awaitChange(ctx, seen, wake)
 	}
+}
+
+// observation is the input of a step.
+type observation struct {
+	state *fsm.State
+	disk  blobstore.Revision
+}
+
+func (r *Replicator) observe() observation {
+	return observation{state: r.config.Store.State(), disk: r.blobs.Revision()}
+}
+
+// awaitChange waits until a step may have new work. A step looks at every file, and most entries concern none.
+func (r *Replicator) awaitChange(ctx context.Context, seen observation, wake <-chan struct{}) {
+	idle := time.After(clock.UntilTick(idlePause))
+	for {
+		changed := r.config.Store.Changed()
+		if r.differs(seen, r.observe()) {
+			return
+		}
+		select {
+		case <-changed:
+			continue
+		case <-ctx.Done():
+		case <-wake:
+		case <-idle:
+		}
+		return
+	}
+}
+
+func (r *Replicator) differs(a, b observation) bool {
+	if a.state == b.state {
+		return false
+	}
+	if r.config.Ephemeral { // its working set follows the environments
+		return true
+	}
+	sameNode := a.state.Node(r.config.NodeID) == b.state.Node(r.config.NodeID)
+	sameFormat := a.state.Meta().Format == b.state.Meta().Format
+	return a.disk != b.disk || !sameNode || !sameFormat || !a.state.SameData(b.state)
 }
 
 func (r *Replicator) noteDiskChanged() {

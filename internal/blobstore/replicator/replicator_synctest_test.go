@@ -469,3 +469,43 @@ func TestBackupKeepsFilesThatTheStateDropsMeanwhile(t *testing.T) {
 		}
 	})
 }
+
+// I20: no step waits for a timer after a change that concerns it.
+func TestOnlyRelevantEntriesCauseAStep(t *testing.T) {
+	inLab(t, func(l *lab) {
+		r := l.nodes["a"]
+		lease := r.Blobs().Lease()
+		defer lease.Release()
+		upgrade := func(id string) {
+			status := &pb.ObserveNode{NodeId: id, Incarnation: id, Available: true, Format: fsm.FormatVersion}
+			l.apply(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: status}})
+		}
+		for _, test := range []struct {
+			name   string
+			change func()
+			want   bool
+		}{
+			{"no entry", func() {}, false},
+			{"another node", func() { upgrade("b") }, false},
+			{"a new file on disk", func() {
+				_, err := lease.Put(int64(len(served)), strings.NewReader(served))
+				l.must(err)
+				upgrade("b")
+			}, true},
+			{"a reservation", func() {
+				l.apply(fsm.ReserveData("prod", "digest", "commit", []bundle.Reference{{Path: "p", SHA256: hashOf(parcels), Size: 10}})[0])
+			}, true},
+			{"this node", func() { upgrade("a") }, true},
+			{"a new format", func() {
+				l.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}})
+			}, true},
+		} {
+			synctest.Wait()
+			before := r.observe()
+			test.change()
+			if got := r.differs(before, r.observe()); got != test.want {
+				l.t.Errorf("%s causes a step: %t", test.name, got)
+			}
+		}
+	})
+}

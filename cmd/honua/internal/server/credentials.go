@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
@@ -81,18 +82,16 @@ func (c *credentialStore) upToDate() bool {
 
 // Run keeps the file up to date until the context ends.
 func (c *credentialStore) Run(ctx context.Context) error {
-	tick := time.NewTicker(contactInterval)
-	defer tick.Stop()
 	for {
 		changed := c.store.Changed()
 		c.save(ctx.Err() == nil && c.connected())
 		if ctx.Err() != nil {
-			return nil
+			return nil //nolint:nilerr // the end of the context is the normal way to stop
 		}
 		select {
 		case <-ctx.Done():
 		case <-changed:
-		case <-tick.C:
+		case <-time.After(clock.UntilTick(contactInterval)):
 		}
 	}
 }

@@ -91,6 +91,9 @@ func (s *supervisor) run(ctx context.Context) error {
 func (s *supervisor) next(ctx context.Context, srv *Server, done <-chan error) (*Server, error) {
 	look := time.NewTicker(roomInterval)
 	defer look.Stop()
+	if srv.aside == nil { // only a server that has left Raft waits for its disk
+		look.Stop()
+	}
 	logged := ""
 	for {
 		select {
@@ -107,7 +110,7 @@ func (s *supervisor) next(ctx context.Context, srv *Server, done <-chan error) (
 			return next, nil
 		case <-look.C:
 		}
-		if srv.aside == nil || durable.TryWrite(s.config.Cluster.DataDirectory) != nil {
+		if durable.TryWrite(s.config.Cluster.DataDirectory) != nil {
 			continue
 		}
 		next, err := s.open(ctx, nil)

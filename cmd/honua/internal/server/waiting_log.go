@@ -18,7 +18,7 @@ const waitingLogPause = time.Second
 func (srv *Server) logWaiting(ctx context.Context) error {
 	store, logger := srv.cluster.Store(), srv.component("reconciler")
 	logged := map[string]string{}
-	for clock.Sleep(ctx, waitingLogPause) {
+	for clock.Tick(ctx, waitingLogPause) {
 		if !srv.cluster.Status().CaughtUp {
 			continue
 		}
