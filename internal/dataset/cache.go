@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"os"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
@@ -59,8 +60,11 @@ const (
 
 // Cache builds each index once, and keeps it until it is pruned. Its methods may be called concurrently.
 type Cache struct {
-	config Config
-	statfs func(directory string) (diskspace.Space, error)
+	config    Config
+	statfs    func(directory string) (diskspace.Space, error)
+	removeAll func(path string) error
+	// pruning is held by Prune, before mu, so that no call returns while another is still deleting files.
+	pruning sync.Mutex
 
 	idle idleChild
 
@@ -112,7 +116,7 @@ func NewCache(config Config) *Cache {
 		config.Jobs = scheduler.New(scheduler.Config{})
 	}
 	return &Cache{
-		config: config, statfs: diskspace.Of, entries: map[string]*entry{},
+		config: config, removeAll: os.RemoveAll, statfs: diskspace.Of, entries: map[string]*entry{},
 		idle:    idleChild{timeout: idleTimeout},
 		columns: columnQueue{blocked: map[columnID]time.Time{}},
 	}

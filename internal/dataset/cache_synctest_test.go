@@ -21,12 +21,12 @@ func TestPruneKeepsWhatIsNeeded(t *testing.T) {
 		l.must(errors.Join(earlier.Import(t.Context(), previous, nil), earlier.Import(t.Context(), forgotten, nil), c.Import(t.Context(), planned, nil), c.Import(t.Context(), replaced, nil)))
 		l.must(os.WriteFile(filepath.Join(l.indexes, previous.Key()+".1"+temporaryEnding), nil, 0o600))
 		x := l.open(c, served)
-		l.must(c.Prune([]Spec{previous, replaced}, nil))
+		l.must(c.Prune(keep(previous, replaced), nil))
 		l.expectOnDisk(previous, served, planned, replaced)
-		l.must(c.Prune([]Spec{previous}, nil))
+		l.must(c.Prune(keep(previous), nil))
 		l.expectOnDisk(previous, served, planned)
 		time.Sleep(grace)
-		l.must(c.Prune([]Spec{previous}, nil))
+		l.must(c.Prune(keep(previous), nil))
 		l.expectOnDisk(previous, served)
 		if x.Revoked() {
 			t.Error("the served index is revoked")
@@ -48,7 +48,7 @@ func TestRemovalReachesEveryIndex(t *testing.T) {
 		outcome := make(chan error, 1)
 		go func() { outcome <- c.Import(t.Context(), waiting, nil) }()
 		synctest.Wait()
-		l.must(c.Prune([]Spec{served, unopened, waiting}, func(hash string) bool { return hash == served.Files[0].SHA256 }))
+		l.must(c.Prune(keep(served, unopened, waiting), func(hash string) bool { return hash == served.Files[0].SHA256 }))
 		if err := <-outcome; !errors.Is(err, errRemoved) || !deleted.Revoked() || !rebuilt.Revoked() || innocent.Revoked() {
 			t.Errorf("%v; revoked: %t, %t, %t", err, deleted.Revoked(), rebuilt.Revoked(), innocent.Revoked())
 		}

@@ -31,8 +31,10 @@ func (c *Cache) InheritColumns(ctx context.Context, predecessor, spec Spec) {
 		select {
 		case <-done:
 		case <-ctx.Done():
+			return
 		}
 	}
+	x.WarmColumns()
 }
 
 // retainOpen returns an index that is open already, or nil. The caller closes it.

@@ -111,11 +111,11 @@ func TestColumnsAreBuiltOnceAndOneAtATime(t *testing.T) {
 		g.open(nil)
 		l.sortBy(x, "a")
 		l.sortBy(x, "b")
-		l.must(c.Prune([]Spec{spec}, nil))
+		l.must(c.Prune(keep(spec), nil))
 		l.expectColumns(c, ColumnStats{Open: 2, Built: 2})
 
 		restarted := l.start(Config{ColumnScheduler: idleScheduler()})
-		l.must(restarted.Prune([]Spec{spec}, nil))
+		l.must(restarted.Prune(keep(spec), nil))
 		x = l.open(restarted, spec)
 		l.sortBy(x, "a")
 		l.sortBy(x, "b")
@@ -164,7 +164,7 @@ func TestDamagedColumnIndexIsRebuilt(t *testing.T) {
 						c, want.Built = l.start(Config{ColumnScheduler: idleScheduler()}), 1
 						x = l.open(c, spec)
 						l.must(os.WriteFile(filepath.Join(l.indexes, spec.Key()+".1"+temporaryEnding), content[:100], 0o600))
-						l.must(c.Prune([]Spec{spec}, nil))
+						l.must(c.Prune(keep(spec), nil))
 					}
 					l.sortBy(x, "a")
 					l.sortBy(x, "a")
@@ -227,7 +227,7 @@ func TestLimitsOfColumnIndexes(t *testing.T) {
 // One column has its index, one is being built, and one waits.
 func TestColumnIndexesEndWithTheirData(t *testing.T) {
 	for name, end := range map[string]func(*Cache, Spec) error{
-		"removed": func(c *Cache, spec Spec) error { return c.Prune([]Spec{spec}, func(string) bool { return true }) },
+		"removed": func(c *Cache, spec Spec) error { return c.Prune(keep(spec), func(string) bool { return true }) },
 		"replaced": func(c *Cache, spec Spec) error {
 			c.Discard(spec)
 			synctest.Wait()

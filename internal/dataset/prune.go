@@ -12,25 +12,51 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // errRemoved ends the import of a file that must not be kept.
 var errRemoved = errors.New("a data file has been removed from the cluster")
 
+// trashPrefix marks a file that is being deleted.
+const trashPrefix = "deleted."
+
+// Kept names an index that Prune retains, by the Key and the Files of its Spec.
+type Kept struct {
+	Key   string
+	Files []catalog.DataFile
+}
+
 // Prune deletes unused indexes, their column indexes, and files left by a crash. It retains indexes that are listed in keep, in
 // use or new, unless removed reports their data file as removed: those are always deleted and revoked. removed may be nil.
-func (c *Cache) Prune(keep []Spec, removed func(sha256 string) bool) error {
+func (c *Cache) Prune(keep []Kept, removed func(sha256 string) bool) error {
+	isRemoved := func(file catalog.DataFile) bool { return removed != nil && removed(file.SHA256) }
 	kept := make(map[string]bool, len(keep))
-	for _, spec := range keep {
-		kept[spec.Key()] = !spec.has(removed)
+	for _, k := range keep {
+		kept[k.Key] = !slices.ContainsFunc(k.Files, isRemoved)
 	}
 	for _, done := range c.cancelImports(removed) {
 		<-done
 	}
+	c.pruning.Lock()
+	defer c.pruning.Unlock()
+	trash, err := c.evictUnused(kept, removed)
+	for _, path := range trash {
+		err = errors.Join(err, c.removeAll(path))
+	}
+	if len(trash) > 0 { // removed data must not come back after a power loss
+		err = errors.Join(err, durable.SyncDirectory(c.config.Directory))
+	}
+	return err
+}
+
+// evictUnused drops the entries that Prune does not retain, and returns the files to delete. Deleting a large file takes
+// too long for the lock, which the first request for each new index needs.
+func (c *Cache) evictUnused(kept map[string]bool, removed func(sha256 string) bool) (trash []string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.entries == nil {
-		return ErrClosed
+		return nil, ErrClosed
 	}
 	now := time.Now()
 	maps.DeleteFunc(c.entries, func(key string, e *entry) bool {
@@ -75,29 +101,30 @@ func (e *entry) evict(removed, recent bool) bool {
 	return true
 }
 
-// sweep deletes the files that belong to no entry and are not kept.
-func (c *Cache) sweep(kept map[string]bool) error {
+// sweep renames the files that belong to no entry and are not kept, so that new imports can use their names.
+func (c *Cache) sweep(kept map[string]bool) (trash []string, err error) {
 	files, err := os.ReadDir(c.config.Directory)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
-		return nil
+		return nil, nil
 	}
-	deleted := false
 	for _, file := range files {
 		key, _, _ := strings.Cut(file.Name(), ".")
 		e := c.entries[key]
 		building := e != nil && e.building()
 		sorting := e != nil && c.columns.running != nil && c.columns.running.key == key
-		complete := file.Name() == key+indexEnding || strings.HasSuffix(file.Name(), columnEnding)
+		complete := file.Name()[len(key):] == indexEnding || strings.HasSuffix(file.Name(), columnEnding)
 		needed := complete && (e != nil || kept[key])
 		if building || sorting || needed {
 			continue
 		}
-		deleted, err = true, errors.Join(err, os.RemoveAll(filepath.Join(c.config.Directory, file.Name())))
+		from := filepath.Join(c.config.Directory, file.Name())
+		to := filepath.Join(c.config.Directory, trashPrefix+strings.TrimPrefix(file.Name(), trashPrefix))
+		if os.Rename(from, to) != nil { // a full disk may have no room for the name
+			err = errors.Join(err, c.removeAll(from))
+		}
+		trash = append(trash, to)
 	}
-	if deleted { // removed data must not come back after a power loss
-		err = errors.Join(err, durable.SyncDirectory(c.config.Directory))
-	}
-	return err
+	return trash, err
 }
 
 // Discard deletes the index of a file that has been replaced. Those who have it open can go on using it.

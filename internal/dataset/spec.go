@@ -51,10 +51,7 @@ type Spec struct {
 // SpecOf returns how a layer reads a source with files of the repository. It leaves out what does not matter for the format,
 // so that layers share an index where they can.
 func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
-	spec := Spec{Type: source.Type, Files: source.Files, FileColumn: source.Options.FileColumn, IDColumn: layer.IDColumn}
-	if len(spec.Files) == 0 {
-		spec.Files = []catalog.DataFile{source.Data}
-	}
+	spec := Spec{Type: source.Type, Files: FilesOf(&source), FileColumn: source.Options.FileColumn, IDColumn: layer.IDColumn}
 	if source.Type == fileformat.Capture {
 		return Spec{Options: reader.Options{Dialect: source.Dialect}, Type: spec.Type, Files: spec.Files, View: capturefile.ViewOf(layer)}
 	}
@@ -74,6 +71,14 @@ func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
 		spec.Types[p.Name] = p.Type
 	}
 	return spec
+}
+
+// FilesOf returns the files from which a source's indexes are built.
+func FilesOf(source *catalog.DataSource) []catalog.DataFile {
+	if len(source.Files) == 0 {
+		return []catalog.DataFile{source.Data}
+	}
+	return source.Files
 }
 
 // Key names the index. The folder of a single file does not count, so that a copy for another environment needs no import.

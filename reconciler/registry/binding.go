@@ -20,9 +20,8 @@ type binding struct {
 	driver   Driver
 	registry *Registry
 	index    int // of the source in its model
-	// dataset and key are set for an Importer. A source has one binding for each way in which layers read its files.
+	// dataset is set for an Importer. A source has one binding for each way in which layers read its files.
 	dataset Dataset
-	key     string
 
 	open atomic.Pointer[opened]
 	// probes limits the background probes of a database server.
@@ -48,6 +47,7 @@ type binder struct {
 	sources  map[string]int         // positions in the model, by id
 	shared   map[[2]string]*binding // by id of the source and key of the dataset
 	all      []*binding
+	served   *Catalog // may be nil
 }
 
 func newBinder(r *Registry, model *catalog.Model) *binder {
@@ -65,21 +65,35 @@ func (m *binder) bind(layer *catalog.Layer) *binding {
 		return nil
 	}
 	source := &m.model.DataSources[index]
-	driver, dataset, key := m.registry.config.Drivers[source.Type], Dataset{}, ""
+	driver := m.registry.config.Drivers[source.Type]
+	var dataset Dataset
 	if importer := m.registry.config.Importer; importer != nil && isCommitted(source) {
-		driver, dataset = importer, Dataset{Source: source, Layer: layer}
-		key, _ = importer.Identify(dataset)
+		driver = importer
+		dataset = Dataset{Source: source, Layer: layer}
+		dataset.Key = m.identify(dataset)
 	}
-	b := m.shared[[2]string{source.ID, key}]
+	key := [2]string{source.ID, dataset.Key}
+	b := m.shared[key]
 	if b == nil {
-		b = &binding{spec: *source, driver: driver, registry: m.registry, index: index, dataset: dataset, key: key, token: make(chan struct{}, 1)}
+		b = &binding{spec: *source, driver: driver, registry: m.registry, index: index, dataset: dataset, token: make(chan struct{}, 1)}
 		if source.Type == catalog.TypePostgreSQL {
 			b.probes = newLanes(probesPerLane)
 		}
-		m.shared[[2]string{source.ID, key}] = b
+		m.shared[key] = b
 		m.all = append(m.all, b)
 	}
 	return b
+}
+
+// identify returns the key of a dataset. A comparison with the served layer is cheaper than a new hash.
+func (m *binder) identify(d Dataset) string {
+	if m.served != nil {
+		if layer := m.served.layerWith(d); layer != nil {
+			return layer.binding.dataset.Key
+		}
+	}
+	key, _ := m.registry.config.Importer.Identify(d)
+	return key
 }
 
 // source returns the open source. If the last attempt to open it failed a moment ago, it returns the same error.
@@ -132,7 +146,7 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 	}
 	kind := b.spec.Type
 	if isCommitted(&b.spec) { // a kind of their own, so that no connection string can name them
-		kind, key = "committed "+kind, cmp.Or(b.key, b.spec.Data.SHA256)
+		kind, key = "committed "+kind, cmp.Or(b.dataset.Key, b.spec.Data.SHA256)
 	}
 	entry, err := b.registry.pool.acquire(ctx, kind, key, func() (Source, error) {
 		return b.driver.Open(ctx, Spec{

@@ -50,6 +50,11 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 	c.users.Store(1)
 	c.extents.replaced = make(chan struct{})
 	bindings := newBinder(r, c.bound)
+	current, release, ok := r.Current(in.Environment)
+	if ok {
+		defer release()
+		bindings.served = current
+	}
 	problems := c.addLayers(bindings)
 	c.bindings = bindings.all
 	slices.SortStableFunc(c.bindings, func(a, b *binding) int { return a.index - b.index })
@@ -59,9 +64,7 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []catalo
 		return c, problems
 	}
 	var unchanged map[*Layer]*Layer
-	current, release, ok := r.Current(in.Environment)
 	if ok {
-		defer release()
 		unchanged = c.unchangedFrom(current)
 	}
 	c.inheritKeys(current)

@@ -18,6 +18,8 @@ type Dataset struct {
 	Layer  *catalog.Layer
 	// Predecessor is the dataset from which the layer is served now. Only Prepare sets it, and it may be nil.
 	Predecessor *Dataset
+	// Key is the result of Importer.Identify, or empty if that is not known yet.
+	Key string
 }
 
 // Importer is the Driver of all files of the repository. It serves them from indexes, which it keeps as a cache. Its Open
@@ -59,6 +61,17 @@ func datasets(model *catalog.Model) []Dataset {
 		}
 	}
 	return found
+}
+
+// appendDatasets adds the datasets that the catalog's layers read, with their keys.
+func (c *Catalog) appendDatasets(list []Dataset) []Dataset {
+	list = slices.Grow(list, len(c.bindings))
+	for _, b := range c.bindings {
+		if b.dataset.Source != nil {
+			list = append(list, b.dataset)
+		}
+	}
+	return list
 }
 
 // unserved returns the datasets of a model, except for those that its environment serves without a fault.
@@ -134,7 +147,7 @@ func (r *Registry) Prune(keep []*catalog.Model, removed func(sha256 string) bool
 	r.mu.Lock()
 	for c := range r.live {
 		listed[c.environment] = c
-		kept = append(kept, datasets(c.bound)...)
+		kept = c.appendDatasets(kept)
 	}
 	r.mu.Unlock()
 	for _, model := range keep {

@@ -90,7 +90,11 @@ func TestEachDatasetIsImportedOnce(t *testing.T) {
 
 func TestDatasetsOfLiveCatalogsAreKept(t *testing.T) {
 	importer := &notingImporter{}
-	r := &Registry{config: Config{Importer: importer}, live: map[*Catalog]struct{}{{bound: modelWithFiles("served")}: {}}}
+	r := &Registry{config: Config{Importer: importer}, live: map[*Catalog]struct{}{}}
+	r.current.Store(&map[string]*Catalog{})
+	if _, problems := r.Build(t.Context(), BuildInput{Model: modelWithFiles("served")}); len(problems) > 0 {
+		t.Fatal(problems)
+	}
 	if err := r.Prune([]*catalog.Model{modelWithFiles("retained")}, nil); err != nil || !slices.Equal(importer.kept, []string{"served", "retained"}) {
 		t.Errorf("%q, %v", importer.kept, err)
 	}

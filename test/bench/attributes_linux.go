@@ -127,6 +127,12 @@ func awaitAddresses(ctx context.Context, n *node) error {
 
 // fetch returns the body of a successful answer, and the milliseconds that it took.
 func fetch(ctx context.Context, client *http.Client, n *node, path string) (body []byte, took float64, err error) {
+	return fetchInto(ctx, new(bytes.Buffer), client, n, path)
+}
+
+// fetchInto is fetch with a buffer that the caller reuses, so that its allocation is not timed.
+func fetchInto(ctx context.Context, content *bytes.Buffer, client *http.Client, n *node, path string) ([]byte, float64, error) {
+	content.Reset()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.http+path, nil)
 	if err != nil {
 		return nil, 0, err
@@ -138,9 +144,8 @@ func fetch(ctx context.Context, client *http.Client, n *node, path string) (body
 		return nil, 0, err
 	}
 	defer response.Body.Close()
-	var content bytes.Buffer
 	content.Grow(int(max(0, response.ContentLength)) + bytes.MinRead)
-	_, err = io.Copy(&content, response.Body)
+	_, err = io.Copy(content, response.Body)
 	if err == nil && response.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%w: %s: %s: %s", errAnswer, request.URL, response.Status, content.Bytes())
 	}

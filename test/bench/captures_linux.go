@@ -29,6 +29,7 @@ type captureRun struct {
 	name string
 	// samples has the results of all rounds, by their names.
 	samples map[string][]float64
+	body    bytes.Buffer
 }
 
 // laterPages is the number of pages of each kind after the first one. They take less than a millisecond.
@@ -213,7 +214,8 @@ func (r *captureRun) pages(ctx context.Context, when string) error {
 	for _, page := range capturePages() {
 		var took []float64
 		for _, environment := range []string{urgentEnvironment, bulkEnvironment} {
-			_, ms, err := fetch(ctx, http.DefaultClient, r.nodes[0], "/environments/"+environment+"/ogc/collections/parcels/items?limit=100&"+page[1])
+			path := "/environments/" + environment + "/ogc/collections/parcels/items?limit=100&" + page[1]
+			_, ms, err := fetchInto(ctx, &r.body, http.DefaultClient, r.nodes[0], path)
 			if err != nil {
 				return err
 			}

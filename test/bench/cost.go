@@ -98,8 +98,8 @@ func costOfCommit(ctx context.Context, b *bench) error {
 			return err
 		}
 		sides := [2]string{thisBuild, sixthRelease}
-		limit := atMost(0.6).missedBecause("every node builds the model and the catalog of all layers, and child processes start")
-		b.addRatio("cost/after-a-pause", "cpu-ms", sides, first, limit)
+		limit := atMost(0.6)
+		b.addRatio("cost/after-a-pause", "cpu-ms", sides, first, limit.missedBecause("four child processes start, as in 0.6.0"))
 		b.addRatio("cost/second-commit", "cpu-ms", sides, [2][]float64{second[0][1:], second[1][1:]}, limit)
 		b.addRatio("cost/written", "MB", sides, written, goal{})
 		return nil

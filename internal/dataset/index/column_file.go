@@ -115,6 +115,7 @@ func (x *Index) openColumn(c Column, path string) (*columnIndex, error) {
 		m.release()
 		return nil, ErrDamaged
 	}
+	m.keepOpen() // every query checks the file twice
 	return opened, nil
 }
 

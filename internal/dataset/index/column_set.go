@@ -61,9 +61,7 @@ func (x *Index) AttachedColumns() (count int, size int64) {
 
 // MissingColumnsOf returns the column indexes that another index has, and that this one could use but lacks.
 func (x *Index) MissingColumnsOf(other *Index) []Column {
-	other.indexed.mu.Lock()
-	columns := slices.Collect(maps.Keys(other.indexed.open))
-	other.indexed.mu.Unlock()
+	columns := other.indexed.names()
 	x.indexed.mu.Lock()
 	defer x.indexed.mu.Unlock()
 	return slices.DeleteFunc(columns, func(c Column) bool {
@@ -73,6 +71,12 @@ func (x *Index) MissingColumnsOf(other *Index) []Column {
 
 func (x *Index) mayIndex(c Column) bool {
 	return x.Len() >= minIndexedFeatures && x.meta.Summary.byName[c.Name] != nil
+}
+
+func (s *columnSet) names() []Column {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.open))
 }
 
 // acquire returns a column index, which the caller releases, or nil. One whose file was changed or deleted is dropped.

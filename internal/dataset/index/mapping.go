@@ -14,6 +14,8 @@ type mapping struct {
 	content []byte
 	path    string
 	file    fs.FileInfo // nil if the content is on the heap
+	// handle is nil unless keepOpen has succeeded.
+	handle  *os.File
 	users   atomic.Int64
 	revoked atomic.Bool
 }
@@ -65,6 +67,9 @@ func (m *mapping) release() bool {
 	if last && m.file != nil {
 		_ = mmap.Unmap(m.content) // it fails only for memory that is not mapped
 	}
+	if last && m.handle != nil {
+		_ = m.handle.Close() // it was only read
+	}
 	return last
 }
 
@@ -78,7 +83,7 @@ func (m *mapping) Revoked() bool { return m.revoked.Load() }
 // file was only deleted can still be read.
 func (m *mapping) Intact() bool {
 	if m.file != nil {
-		now, err := os.Stat(m.path)
+		now, err := m.stat()
 		if err != nil || !os.SameFile(now, m.file) {
 			return false
 		}
@@ -87,6 +92,20 @@ func (m *mapping) Intact() bool {
 		}
 	}
 	return !m.Revoked()
+}
+
+// keepOpen spends a file descriptor to save Intact the lookup of the path. Call it before the mapping is shared.
+func (m *mapping) keepOpen() { m.handle = m.reopen() }
+
+func (m *mapping) stat() (fs.FileInfo, error) {
+	if m.handle == nil {
+		return os.Stat(m.path)
+	}
+	info, err := m.handle.Stat()
+	if err == nil && mmap.Unlinked(info) {
+		return nil, fs.ErrNotExist
+	}
+	return info, err
 }
 
 // Path returns the file of the index, or "" if it is in memory.

@@ -65,3 +65,32 @@ func (k *sortKey) prefetch(x *Index, features []int) {
 	}
 	runtime.KeepAlive(sum)
 }
+
+// warmedValues is how many values of a column WarmColumns reads. The kernel also maps the pages around each.
+const warmedValues = 1 << 12
+
+// WarmColumns maps the pages with which searches in the attached column indexes begin. Without that, the first query takes a
+// page fault at each step.
+func (x *Index) WarmColumns() {
+	for _, name := range x.indexed.names() {
+		c := x.indexed.acquire(name)
+		if c == nil {
+			continue
+		}
+		_ = x.Guard(func() error { // it revokes a damaged index, which is then built again
+			c.warm(x)
+			return nil
+		})
+		c.release()
+	}
+}
+
+func (c *columnIndex) warm(x *Index) {
+	features := make([]int, min(c.meta.Values, warmedValues))
+	for i := range features {
+		rank := i * c.meta.Values / len(features)
+		features[i] = int(c.order[c.starts[rank]])
+	}
+	x.prefetchRecords(features)
+	(&sortKey{index: c}).prefetch(x, features)
+}

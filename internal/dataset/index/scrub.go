@@ -6,9 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"maps"
 	"os"
-	"slices"
 )
 
 // Scrub verifies the checksum of an open index again, and revokes the index if it is damaged. That finds changes which
@@ -24,10 +22,7 @@ func (x *Index) Scrub(ctx context.Context, pace func(bytes int)) (damaged bool) 
 
 // ScrubColumns is Scrub for the attached column indexes. A damaged one is rebuilt at its next use.
 func (x *Index) ScrubColumns(ctx context.Context, pace func(bytes int)) (damaged bool) {
-	x.indexed.mu.Lock()
-	columns := slices.Collect(maps.Keys(x.indexed.open))
-	x.indexed.mu.Unlock()
-	for _, name := range columns {
+	for _, name := range x.indexed.names() {
 		c := x.indexed.acquire(name)
 		if c == nil {
 			continue

@@ -18,3 +18,6 @@ func Map(file *os.File, size int) ([]byte, error) {
 
 // Unmap releases a slice that Map returned.
 func Unmap(content []byte) error { return unmap(content) }
+
+// Unlinked reports whether a mapped file has been deleted or replaced. info is the result of Stat on the open file.
+func Unlinked(info os.FileInfo) bool { return unlinked(info) }

@@ -4,6 +4,7 @@ package mmap
 
 import (
 	"os"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -13,3 +14,8 @@ func mapFile(file *os.File, size int) ([]byte, error) {
 }
 
 func unmap(content []byte) error { return unix.Munmap(content) }
+
+func unlinked(info os.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	return ok && stat.Nlink == 0
+}

@@ -24,3 +24,5 @@ func mapFile(file *os.File, size int) ([]byte, error) {
 func unmap(content []byte) error {
 	return windows.UnmapViewOfFile(uintptr(unsafe.Pointer(unsafe.SliceData(content))))
 }
+
+func unlinked(os.FileInfo) bool { return false } // see Map

@@ -38,11 +38,14 @@ func (d *Driver) Import(ctx context.Context, set registry.Dataset, progress func
 
 // Prune implements registry.Importer.
 func (d *Driver) Prune(keep []registry.Dataset, removed func(sha256 string) bool) error {
-	specs := make([]dataset.Spec, len(keep))
+	kept := make([]dataset.Kept, len(keep))
 	for i, set := range keep {
-		specs[i] = specOf(set)
+		if set.Key == "" {
+			set.Key = specOf(set).Key()
+		}
+		kept[i] = dataset.Kept{Key: set.Key, Files: dataset.FilesOf(set.Source)}
 	}
-	return d.indexes().Prune(specs, removed)
+	return d.indexes().Prune(kept, removed)
 }
 
 // indexes returns the cache of the configuration, or else one in memory that goes when its user does.
