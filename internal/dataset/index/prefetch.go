@@ -67,7 +67,7 @@ func (k *sortKey) prefetch(x *Index, features []int) {
 }
 
 // warmedValues is how many values of a column WarmColumns reads. The kernel also maps the pages around each.
-const warmedValues = 1 << 12
+const warmedValues = 1 << 15
 
 // WarmColumns maps the pages with which searches in the attached column indexes begin. Without that, the first query takes a
 // page fault at each step.
