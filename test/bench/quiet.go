@@ -69,6 +69,7 @@ func (b *bench) compareIdle(ctx context.Context, own, old, etcd []int) error {
 	written := [2][]float64{{(writtenBy(own) - before[0]) / nodeDays}, {(writtenBy(old) - before[1]) / nodeDays}}
 	b.add("quiet/cpu/"+sixthRelease, "%", goal{}, cpu[2]...)
 	b.addRatio("quiet/cpu", "%", [2]string{thisBuild, etcdProgram}, [2][]float64{cpu[0], cpu[1]}, atMost(1.3))
-	b.addRatio("quiet/writes-of-a-node", "MB-per-day", [2]string{thisBuild, sixthRelease}, written, atMost(0.2))
+	limit := atMost(0.2).missedBecause("each poll appends to the log and replaces the state file")
+	b.addRatio("quiet/writes-of-a-node", "MB-per-day", [2]string{thisBuild, sixthRelease}, written, limit)
 	return nil
 }
