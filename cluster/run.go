@@ -228,11 +228,30 @@ func (n *Node) giveAway() {
 	cancel()
 	for try := 0; try < transferTries && r.State() == raft.Leader && n.hasSuccessor(); try++ {
 		ctx, cancel := context.WithTimeout(context.Background(), transferTimeout) //nolint:forbidigo // stopping begins when the context has ended
-		if err := n.handOver(ctx, r, "", ""); err != nil {
+		var err error
+		if try > 0 {
+			err = n.awaitCurrentVoter(ctx, r)
+		}
+		if err == nil {
+			err = n.handOver(ctx, r, "", "")
+		}
+		if err != nil {
 			n.log.Warn("leadership not transferred", "try", try+1, "error", err)
 		}
 		cancel()
 	}
+}
+
+// awaitCurrentVoter waits until another voter has the whole log. A transfer that timed out leaves its request in the queue
+// of a lagging follower, and a second one can block behind it for ever (raft.go, leadershipTransfer).
+func (n *Node) awaitCurrentVoter(ctx context.Context, r *raft.Raft) error {
+	isCurrent := func(id string) bool { return n.contacts.get(raft.ServerID(id)).lastLog >= r.LastIndex() }
+	for clock.Sleep(ctx, drainPoll) { // first, because raft answers a transfer just before it accepts the next one
+		if r.State() != raft.Leader || slices.ContainsFunc(n.voters(), isCurrent) {
+			return nil
+		}
+	}
+	return errors.New("no other voter has caught up")
 }
 
 // hasSuccessor reports whether another voter could lead.

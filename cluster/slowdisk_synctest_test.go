@@ -238,3 +238,25 @@ func TestLogNamesSlowHungAndRecoveredDisks(t *testing.T) {
 		wantOnce("disk has recovered")
 	})
 }
+
+// A goroutine that a repeated transfer leaves behind would fail the bubble.
+func TestLeaderStopsWhileItsFollowersWrite(t *testing.T) {
+	for round := range 8 { // raft ends a replication or serves the transfer, at random
+		t.Run(fmt.Sprint(round), func(t *testing.T) {
+			bubble(t, func(l *lab) {
+				l.onFrailDisks(3)
+				leader := l.awaitLeader()
+				followers := l.followers()
+				setFsync(3*time.Second, followers...)
+				if _, err := leader.propose(100*time.Millisecond, poll("in flight")); err == nil {
+					l.t.Fatal("I3: a write was acknowledged before it was stored")
+				}
+				setFsync(0, followers...)
+				if err := leader.stop(); err != nil {
+					l.t.Error(err)
+				}
+				l.commitsWithin(time.Minute, l.awaitLeader(), "afterwards")
+			})
+		})
+	}
+}
