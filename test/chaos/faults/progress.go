@@ -171,10 +171,14 @@ func (d *Doer) remove(ctx context.Context, a *history.Applied) error {
 	}
 	n.Start()
 	first, err := awaitStatus(ctx, n, layers, http.StatusOK)
-	if err == nil && first.Digest() == earlier.Digest() {
+	if err != nil {
+		return err
+	}
+	if first.Digest() == earlier.Digest() {
 		return fmt.Errorf("I26: after its restart, %s served the version from before its removal", n.ID)
 	}
-	return err
+	n.AwaitVoter() // until then, the next fault could take the quorum with a single kill
+	return nil
 }
 
 // removeMember can be repeated after an unknown outcome.
