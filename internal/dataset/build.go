@@ -18,9 +18,13 @@ import (
 )
 
 const (
-	// inlineBytes is the size up to which GeoJSON is imported in this process, and without waiting for other imports. That
-	// takes less time than to start a child, and the reader's memory is bounded by the size of the file.
-	inlineBytes = 1 << 20
+	// Up to these sizes, a file is imported inline: in this process, and without waiting for other imports. That takes less
+	// time than to start a child, and the reader's memory is bounded by the size of the file. The limit of CSV is lower,
+	// because a short row costs as much as a row with all columns.
+	inlineGeoJSONBytes = 1 << 20
+	inlineCSVBytes     = 64 << 10
+	// inlineIndexBytes is the size of an index beyond which an inline import is abandoned, and left to a child.
+	inlineIndexBytes = 4 << 20
 	// smallBytes is the size up to which an import is a small job.
 	smallBytes = 4 << 20
 	// childBytes is about what a child needs apart from its features.
@@ -35,6 +39,9 @@ const (
 
 // ErrNoRoom says that an index fits neither on the disk nor into memory.
 var ErrNoRoom = errors.New("there is no room for the index")
+
+// errTooLargeInline means that the index of an inline import exceeds inlineIndexBytes.
+var errTooLargeInline = errors.New("the index is too large for an inline import")
 
 // openStored returns the index that is on disk, or nil.
 func (c *Cache) openStored(ctx context.Context, key string, spec Spec) *index.Index {
@@ -53,7 +60,7 @@ func (c *Cache) openStored(ctx context.Context, key string, spec Spec) *index.In
 
 // newJob locates the files of a request.
 func (c *Cache) newJob(r request) (*job, error) {
-	j := &job{Spec: r.spec, Memory: c.config.MaxMemory}
+	j := &job{Spec: r.spec, Memory: c.config.MaxMemory, inline: fitsInline(r.spec)}
 	if r.spec.Dialect < format.DialectFileFormats { // such files had no limit when they were deployed
 		j.Memory += 8 * r.spec.Size()
 	}
@@ -114,8 +121,15 @@ func (c *Cache) runImport(ctx context.Context, key string, j *job, e *entry) (*i
 
 func (j *job) isSmall() bool { return j.Spec.Size() <= smallBytes }
 
-func (j *job) isInline() bool {
-	return j.Spec.Type == catalog.TypeGeoJSON && j.Spec.Size() <= inlineBytes
+// fitsInline is false for binary formats, which can be compressed or have readers that are not memory-safe.
+func fitsInline(spec Spec) bool {
+	switch spec.Type {
+	case catalog.TypeGeoJSON:
+		return spec.Size() <= inlineGeoJSONBytes
+	case catalog.TypeCSV:
+		return spec.Size() <= inlineCSVBytes
+	}
+	return false
 }
 
 // buildOnDisk does not sync the file: if a power loss damages it, its checksum shows that.
@@ -182,7 +196,7 @@ func (c *Cache) buildInMemory(ctx context.Context, m *meter) (*index.Index, erro
 // build runs an import. If the destination ended it, that is the error, whatever the reader made of it.
 func (c *Cache) build(ctx context.Context, m *meter, write func([]byte) error) (err error) {
 	m.write, m.written, m.err = write, 0, nil
-	if c.config.Executable == "" || m.job.isInline() {
+	if c.config.Executable == "" || m.job.inline {
 		err = m.job.run(ctx, m)
 	} else {
 		err = c.runChild(ctx, m.job, m, m.report)
@@ -211,10 +225,15 @@ func (m *meter) noRoom(err error) error {
 
 func (m *meter) Write(part []byte) (int, error) {
 	m.written += int64(len(part))
-	if m.written > maxIndexBytes {
+	switch {
+	case m.job.inline && m.written > inlineIndexBytes:
+		m.err = errTooLargeInline
+	case m.written > maxIndexBytes:
 		m.err = m.job.invalid("its index would be larger than %d GiB; split it into several layers", maxIndexBytes>>30)
-	} else if err := m.write(part); err != nil {
-		m.err = m.noRoom(err)
+	default:
+		if err := m.write(part); err != nil {
+			m.err = m.noRoom(err)
+		}
 	}
 	return len(part), cmp.Or(m.err, m.advance(len(part)))
 }

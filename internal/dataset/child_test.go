@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -27,10 +28,13 @@ func (l *lab) commitCSV(content string) Spec {
 	return spec
 }
 
+// padded adds blank lines to a CSV file, so that it is too large for an inline import.
+func padded(content string) string { return content + strings.Repeat("\n", inlineCSVBytes) }
+
 // importRow imports a file in a child, and compares its index with the one that this process builds.
 func (l *lab) importRow(c *Cache, n int) {
 	l.Helper()
-	spec := l.commitCSV(fmt.Sprintf("n%d,lon,lat\n%[1]d,7.5,51.5\n", n))
+	spec := l.commitCSV(padded(fmt.Sprintf("n%d,lon,lat\n%[1]d,7.5,51.5\n", n)))
 	got, err := os.ReadFile(l.open(c, spec).Path())
 	l.must(err)
 	own := &lab{T: l.T, data: l.data, indexes: l.TempDir()}
@@ -38,6 +42,36 @@ func (l *lab) importRow(c *Cache, n int) {
 	l.must(err)
 	if !bytes.Equal(got, want) {
 		l.Errorf("the index of file %d differs", n)
+	}
+}
+
+func TestCSVIsImportedInlineOnlyIfFileAndIndexAreSmall(t *testing.T) {
+	const table = "lon,lat,name\n7.5,51.5,a\n"
+	wideHeader := "lon,lat"
+	for i := range 100 {
+		wideHeader += fmt.Sprintf(",c%0200d", i)
+	}
+	for name, test := range map[string]struct {
+		content  string
+		features int
+		inChild  bool
+	}{
+		"at the limit":              {padded(table)[:inlineCSVBytes], 1, false},
+		"above the limit":           {padded(table)[:inlineCSVBytes+1], 1, true},
+		"long names and short rows": {wideHeader + strings.Repeat("\n7.5,51.5", 500), 500, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLab(t)
+			c := l.startSharing()
+			spec := l.commitCSV(test.content)
+			if got := l.open(c, spec).Len(); got != test.features {
+				t.Errorf("got %d features, want %d", got, test.features)
+			}
+			if inChild := c.idle.child != nil; inChild != test.inChild {
+				t.Errorf("imported in a child: %t", inChild)
+			}
+			l.expectOnDisk(spec)
+		})
 	}
 }
 
@@ -50,7 +84,7 @@ func TestSmallImportsShareAChildUntilAFileIsFaulty(t *testing.T) {
 	if first == nil || c.idle.child != first {
 		t.Fatal("the second file got another child")
 	}
-	if err := c.Import(t.Context(), l.commitCSV("no,coordinates\na,b\n"), nil); !errors.Is(err, ErrInvalid) {
+	if err := c.Import(t.Context(), l.commitCSV(padded("no,coordinates\na,b\n")), nil); !errors.Is(err, ErrInvalid) {
 		t.Errorf("got %v, want ErrInvalid", err)
 	}
 	if c.idle.child != nil || first.process.State() == nil {

@@ -71,6 +71,8 @@ type job struct {
 	Memory int64
 	// alone gives it a child of its own.
 	alone bool
+	// inline runs it in the process that wants the index, without the scheduler.
+	inline bool
 }
 
 // invalid returns an error about the files as a whole.

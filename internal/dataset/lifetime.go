@@ -37,18 +37,22 @@ func (c *Cache) start(ctx context.Context, key string, e *entry, first request) 
 	shared.OnProgress = e.waiters.report
 	ctx = scheduler.WithRequester(ctx, shared)
 	j, err := c.newJob(first)
-	switch {
-	case err != nil:
+	if err != nil {
 		c.publish(ctx, key, e, nil, err)
-	case j.isInline():
-		x, err := c.runImport(ctx, key, j, e)
-		c.publish(ctx, key, e, x, err)
-	default:
-		go func() { // Close waits for e.done
-			x, err := c.importWhileWanted(ctx, key, j, e)
-			c.publish(ctx, key, e, x, err)
-		}()
+		return
 	}
+	if j.inline {
+		x, err := c.runImport(ctx, key, j, e)
+		if !errors.Is(err, errTooLargeInline) {
+			c.publish(ctx, key, e, x, err)
+			return
+		}
+		j.inline = false
+	}
+	go func() { // Close waits for e.done
+		x, err := c.importWhileWanted(ctx, key, j, e)
+		c.publish(ctx, key, e, x, err)
+	}()
 }
 
 func (c *Cache) importWhileWanted(ctx context.Context, key string, j *job, e *entry) (*index.Index, error) {

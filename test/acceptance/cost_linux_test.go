@@ -28,6 +28,7 @@ func workOf(c *harness.Cluster) commitWork {
 func TestWorkForACommitFollowsItsChange(t *testing.T) {
 	t.Parallel()
 	const layers = 20
+	const rowsForAChild = 4000 // a smaller file is imported by the node itself
 	environments := []string{development, "lab"}
 	c := harness.Start(t, harness.Options{
 		Idle: true, Environments: environments, PollSeconds: 3600,
@@ -42,7 +43,7 @@ func TestWorkForACommitFollowsItsChange(t *testing.T) {
 		for i := range layers {
 			id := fmt.Sprint("layer", i)
 			c.Repo.Write(folder+"/layers/"+id+".yaml", csvLayer(id, "First", "data/"+id+".csv"))
-			c.Repo.Write(folder+"/data/"+id+".csv", csvRows(environment+id, 20))
+			c.Repo.Write(folder+"/data/"+id+".csv", csvRows(environment+id, rowsForAChild))
 		}
 	}
 	first := c.Repo.Commit("Add the layers")
@@ -68,10 +69,11 @@ func TestWorkForACommitFollowsItsChange(t *testing.T) {
 		want          commitWork
 	}{
 		// New data need no new model, except for each node's check for drift.
-		{folder + "/data/layer0.csv", csvRows(development+"layer0", 21), commitWork{models: 3, importers: 3, fetchers: 1}},
+		{folder + "/data/layer0.csv", csvRows(development+"layer0", rowsForAChild+1), commitWork{models: 3, importers: 3, fetchers: 1}},
 		// After a commit with an import, each node starts an importer in advance.
 		{folder + "/layers/layer1.yaml", csvLayer("layer1", "Second", "data/layer1.csv"), commitWork{files: 3, models: 6, importers: 3, fetchers: 1}},
 		{"README.md", "No input changes.", commitWork{fetchers: 1}},
+		{folder + "/data/layer2.csv", csvRows(development+"layer2", 20), commitWork{models: 3, fetchers: 1}},
 	} {
 		harness.Eventually(t, harness.DeployWithin, func() error {
 			if slices.ContainsFunc(c.Nodes, func(n *harness.Node) bool { return len(n.Children()) > 0 }) {
