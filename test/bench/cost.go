@@ -99,7 +99,7 @@ func costOfCommit(ctx context.Context, b *bench) error {
 		}
 		sides := [2]string{thisBuild, sixthRelease}
 		limit := atMost(0.6)
-		b.addRatio("cost/after-a-pause", "cpu-ms", sides, first, limit.missedBecause("four child processes start, as in 0.6.0"))
+		b.addRatio("cost/after-a-pause", "cpu-ms", sides, first, limit)
 		b.addRatio("cost/second-commit", "cpu-ms", sides, [2][]float64{second[0][1:], second[1][1:]}, limit)
 		b.addRatio("cost/written", "MB", sides, written, goal{})
 		return nil

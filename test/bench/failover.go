@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/compat/released"
 )
 
 const (
@@ -65,6 +66,18 @@ func startBoth(ctx context.Context, b *bench) (*running, *bareCluster, func(), e
 // small starts a cluster with the example configuration of one environment.
 func (b *bench) small(ctx context.Context, pollSeconds int) (*running, func(), error) {
 	return b.smallOf(ctx, pollSeconds, fileExample)
+}
+
+// smallRelease is small for 0.6.0.
+func (b *bench) smallRelease(ctx context.Context, pollSeconds int) (*running, func(), error) {
+	release, err := released.Prepare(released.Sixth)
+	if err != nil {
+		return nil, nil, err
+	}
+	earlier := *b
+	earlier.program = filepath.Join(release, "honua")
+	earlier.scratch = filepath.Join(b.scratch, "release")
+	return earlier.small(ctx, pollSeconds)
 }
 
 // smallOf does the same as small, with another example.

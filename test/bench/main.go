@@ -43,7 +43,7 @@ func measurements() []measurement {
 		{"environments", "one commit that touches 1, 10, 100 environments", 5, environments(1, 10, 100)},
 		{"environments1000", "one commit that touches 1,000 environments", 3, environments(1000)},
 		{"idle", "CPU of a poll over HTTP, RSS of a node", 3, idle},
-		{"quiet", "CPU time and disk writes of an idle cluster, beside 0.6.0 and etcd; etcd needed", 5, quiet},
+		{"quiet", "CPU time and disk writes of an idle cluster, beside 0.6.0 and etcd; etcd and root needed", 5, quiet},
 		{"churn", "idle CPU of a leader after 100 read replicas came and went, beside one that saw none", 3, replicaChurn},
 		{"replicas", "a file of 50 MB on three voters and two read replicas: when they switch, also with one throttled", 3, replicaSwitch},
 		{"console", "the first view of 500 environments, 1,000 deployments and 10,000 layers, and what an open console costs its node; Chromium needed", 3, console},

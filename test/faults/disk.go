@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -116,6 +117,27 @@ func (d *Disk) MakeRoom() error {
 		return err
 	}
 	return durable.SyncDirectory(d.Path)
+}
+
+// Written returns the bytes that have reached the block device, including the file system's metadata and journal.
+func (d *Disk) Written() (int64, error) {
+	// These are defined in the kernel's Documentation/block/stat.rst.
+	const sectorsWritten, sectorBytes = 6, 512
+	var mounted unix.Stat_t
+	if err := unix.Stat(d.Path, &mounted); err != nil {
+		return 0, err
+	}
+	path := fmt.Sprintf("/sys/dev/block/%d:%d/stat", unix.Major(mounted.Dev), unix.Minor(mounted.Dev))
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return 0, err
+	}
+	fields := strings.Fields(string(content))
+	if len(fields) <= sectorsWritten {
+		return 0, fmt.Errorf("%s has only %d fields", path, len(fields))
+	}
+	sectors, err := strconv.ParseInt(fields[sectorsWritten], 10, 64)
+	return sectors * sectorBytes, err
 }
 
 // Close unmounts the disk and deletes it. Processes that still use it keep it alive until they end.

@@ -87,6 +87,20 @@ func TestFullAndReadOnlyDisk(t *testing.T) {
 	}
 }
 
+func TestWrittenCountsSyncedBytes(t *testing.T) {
+	const size = 1 << 20
+	d := newDisk(t)
+	before, beforeErr := d.Written()
+	putErr := put(filepath.Join(d.Path, "file"), strings.Repeat("x", size), true)
+	after, afterErr := d.Written()
+	if err := errors.Join(beforeErr, putErr, afterErr); err != nil {
+		t.Fatal(err)
+	}
+	if got := after - before; got < size || got >= 2*size {
+		t.Errorf("got %d bytes, want %d and some metadata", got, size)
+	}
+}
+
 // After MakeRoom the disk stays usable, even after a power loss. Otherwise its node could never start again.
 func TestRoomSurvivesAPowerLoss(t *testing.T) {
 	d := newDisk(t)

@@ -10,3 +10,7 @@ import (
 func slowDisks(context.Context, *bench) error {
 	return errors.New("disks are slowed down on Linux only")
 }
+
+func quiet(context.Context, *bench) error {
+	return errors.New("disk writes are counted on Linux only")
+}
