@@ -5,8 +5,10 @@
 //
 // # Imports
 //
-// Only GeoJSON up to 1 MiB is imported by the node itself, which is quicker than
-// starting a process. Indexes are written in aligned blocks of 2 MiB. On a file system with large folios, Linux then
+// The node itself imports GeoJSON up to 1 MiB and CSV up to 64 KiB, which is quicker than starting a process. If such
+// an index exceeds 4 MiB, the import is repeated in a child.
+//
+// Indexes are written in aligned blocks of 2 MiB. On a file system with large folios, Linux then
 // maps them in huge pages for as long as they stay in the page cache, which saves most TLB misses of a query.
 //
 // Small imports share a child, which exits after an idle second or a faulty file. If it dies, its file is retried
