@@ -18,12 +18,12 @@ import (
 )
 
 const (
-	// Up to these sizes, a file is imported inline: in this process, and without waiting for other imports. That takes less
-	// time than to start a child, and the reader's memory is bounded by the size of the file. The limit of CSV is lower,
-	// because a short row costs as much as a row with all columns.
+	// Files up to these sizes are imported inline: in this process, bypassing the scheduler. That is faster than starting
+	// a child process, and the file size bounds the reader's memory. The CSV limit is lower because the reader pads each
+	// short row to the width of the header.
 	inlineGeoJSONBytes = 1 << 20
 	inlineCSVBytes     = 64 << 10
-	// inlineIndexBytes is the size of an index beyond which an inline import is abandoned, and left to a child.
+	// inlineIndexBytes limits the index of an inline import. An import that exceeds it restarts in a child process.
 	inlineIndexBytes = 4 << 20
 	// smallBytes is the size up to which an import is a small job.
 	smallBytes = 4 << 20
@@ -121,7 +121,8 @@ func (c *Cache) runImport(ctx context.Context, key string, j *job, e *entry) (*i
 
 func (j *job) isSmall() bool { return j.Spec.Size() <= smallBytes }
 
-// fitsInline is false for binary formats, which can be compressed or have readers that are not memory-safe.
+// fitsInline reports whether a source is small enough for an inline import. Binary formats never qualify, because they
+// can be compressed, or have readers that are not memory-safe.
 func fitsInline(spec Spec) bool {
 	switch spec.Type {
 	case catalog.TypeGeoJSON:

@@ -71,7 +71,7 @@ type job struct {
 	Memory int64
 	// alone gives it a child of its own.
 	alone bool
-	// inline runs it in the process that wants the index, without the scheduler.
+	// inline runs the import in the calling process, bypassing the scheduler.
 	inline bool
 }
 

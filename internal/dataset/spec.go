@@ -5,8 +5,8 @@
 //
 // # Imports
 //
-// The node itself imports GeoJSON up to 1 MiB and CSV up to 64 KiB, which is quicker than starting a process. If such
-// an index exceeds 4 MiB, the import is repeated in a child.
+// The node itself imports GeoJSON up to 1 MiB and CSV up to 64 KiB, which is quicker than starting a process. If the
+// index exceeds 4 MiB, the import restarts in a child process.
 //
 // Indexes are written in aligned blocks of 2 MiB. On a file system with large folios, Linux then
 // maps them in huge pages for as long as they stay in the page cache, which saves most TLB misses of a query.

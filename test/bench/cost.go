@@ -137,7 +137,7 @@ func (b *bench) compareWithRelease(ctx context.Context, name string, limit goal,
 }
 
 func costOfWebhook(ctx context.Context, b *bench) error {
-	limit := atMost(0.6).missedBecause("the Git server, the fetch process and three importers start on the same cores")
+	limit := atMost(0.6).missedBecause("the Git server and the fetch process start on the same cores")
 	return b.compareWithRelease(ctx, "cost/webhook-to-served", limit, func(s *site) (float64, error) {
 		cost, err := s.push(ctx, addRow, true)
 		return cost.latency, err

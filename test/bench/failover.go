@@ -68,7 +68,7 @@ func (b *bench) small(ctx context.Context, pollSeconds int) (*running, func(), e
 	return b.smallOf(ctx, pollSeconds, fileExample)
 }
 
-// smallRelease is small for 0.6.0.
+// smallRelease starts the same cluster as small, with the binary of 0.6.0.
 func (b *bench) smallRelease(ctx context.Context, pollSeconds int) (*running, func(), error) {
 	release, err := released.Prepare(released.Sixth)
 	if err != nil {

@@ -21,8 +21,8 @@ const (
 
 // quiet measures idle clusters of this build, 0.6.0 and etcd at the same time, each with its default settings.
 //
-// Each cluster has a block device of its own, which counts its writes. A process's counter would miss the file system's
-// journal, and would charge a whole folio of the page cache for one changed block.
+// Writes are counted on a separate block device for each cluster. write_bytes in /proc/PID/io is too inaccurate: it omits
+// the file system's journal, and counts a whole page cache folio when only one of its blocks is written.
 func quiet(ctx context.Context, b *bench) (err error) {
 	etcd, err := exec.LookPath(etcdProgram)
 	if err != nil {
@@ -62,7 +62,7 @@ func quiet(ctx context.Context, b *bench) (err error) {
 	})
 }
 
-// on returns a bench whose files are on a disk.
+// on returns a copy of b with its scratch directory on disk.
 func (b *bench) on(disk *faults.Disk) *bench {
 	moved := *b
 	moved.scratch = disk.Path
