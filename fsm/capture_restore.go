@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -16,6 +18,8 @@ func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
 	for _, use := range chosen {
 		uses[join(use.GetEnvironment(), use.GetTable())] = use
 	}
+	// Not saved.captures: ending the backup's deployments has already released some of their files.
+	replaced := slices.Collect(c.captures.all(""))
 	c.capturedTables.clear()
 	c.captures.clear()
 	for _, from := range []*State{before, saved} {
@@ -26,7 +30,7 @@ func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
 			return err
 		}
 	}
-	for capture := range saved.captures.all("") { // last, so that the files of adopted captures stay on record
+	for _, capture := range replaced { // last, so that the files of adopted captures stay on record
 		if capture.Retained {
 			c.unreferFile(capture.SHA256)
 		}
