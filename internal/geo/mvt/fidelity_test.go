@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/paulmach/orb"
+	"github.com/paulmach/orb/planar"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/test/tiles"
@@ -62,6 +63,32 @@ func FuzzVisiblePolygonsKeepTheirIDsAndValues(f *testing.F) {
 			t.Errorf("%d of %d polygons with %d columns are missing or redrawn", len(visible), count, len(names))
 		}
 	})
+}
+
+// Ids say nothing about places, so rounding must even out among neighbours and not among features with similar ids.
+func TestEvenDensityIsDrawnEvenly(t *testing.T) {
+	const side, regionSide = 512, 32 // in pixels
+	const buildingArea = 0.375       // every 2 by 2 pixels
+	b := newTestBuilder(geo.Tile{}, 100)
+	for i, key := range rand.New(rand.NewPCG(1, 1)).Perm(side * side / 4) {
+		x, y := float64(i%(side/2)*2), float64(i/(side/2)*2)
+		b.Add(uint64(key), box(x+0.25, y+0.25, 0.5, buildingArea/0.5))
+	}
+	var painted [side / regionSide][side / regionSide]float64
+	for _, f := range drawn(t, b) {
+		for _, ring := range f.Rings() {
+			centre := ring.Bound().Center()
+			painted[int(centre[1])/pixel/regionSide][int(centre[0])/pixel/regionSide] += planar.Area(ring) / pixelArea
+		}
+	}
+	const want = buildingArea * regionSide * regionSide / 4
+	for y, row := range &painted {
+		for x, got := range row {
+			if math.Abs(got-want) > 0.1*want {
+				t.Fatalf("region %d, %d has %.1f pixels, not %.1f", x, y, got, want)
+			}
+		}
+	}
 }
 
 func TestLargestColumnsAreOmittedBeyondTheLimits(t *testing.T) {

@@ -15,6 +15,7 @@ type patch struct {
 	corner orb.Point
 	area   float64
 	dots   [patchSide * patchSide]float32
+	filled uint16 // a mask of the dots to draw, or 0 if the area is less than a dot
 }
 
 // patchwork draws a coverage. In each patch it fills the most covered dots, until they have the patch's area.
@@ -22,6 +23,7 @@ type patchwork struct {
 	patches []patch
 	dotBits int
 	// Rounding errors are carried to the next patch. On a regular pattern they would otherwise all have the same sign.
+	// Dots are large enough to see, so their error goes to the neighbour and not to the patch that is drawn next.
 	dotError, speckError float64
 }
 
@@ -50,6 +52,7 @@ func newPatchwork(c *coverage, blocks grid, expected int) *patchwork {
 			}
 			if p.area > 0 {
 				p.corner = blocks.corner(top/blockPixels*blocks.width + column)
+				p.filled = w.chooseDots(&p)
 				w.patches = append(w.patches, p)
 			}
 		}
@@ -85,10 +88,8 @@ func (w *patchwork) dotCorner(p *patch, dot int) orb.Point {
 }
 
 func (w *patchwork) draw(out *pen, p *patch, isolated func(orb.Point) bool) {
-	size := int32(1) << w.dotBits
-	dotArea := float64(size * size)
-	if p.area >= dotArea {
-		w.drawDots(out, p, w.chooseDots(p, dotArea))
+	if p.filled != 0 {
+		w.drawDots(out, p, p.filled)
 		return
 	}
 	at := w.dotCorner(p, p.fullest(0))
@@ -96,6 +97,7 @@ func (w *patchwork) draw(out *pen, p *patch, isolated func(orb.Point) bool) {
 		out.rectangle(at, pixel, pixel)
 		return
 	}
+	size := int32(1) << w.dotBits
 	area := p.area + w.speckError
 	width := min(size, int32(math.Sqrt(max(area, 0)))+1)
 	height := max(0, min(size, int32(area/float64(width)+0.5)))
@@ -106,8 +108,12 @@ func (w *patchwork) draw(out *pen, p *patch, isolated func(orb.Point) bool) {
 }
 
 // chooseDots returns a mask of the dots to fill.
-func (w *patchwork) chooseDots(p *patch, dotArea float64) (filled uint16) {
+func (w *patchwork) chooseDots(p *patch) (filled uint16) {
 	const nearlyFull = 0.99
+	dotArea := float64(int(1) << (2 * w.dotBits))
+	if p.area < dotArea {
+		return 0
+	}
 	touched := 0
 	for i, area := range &p.dots {
 		if area > 0 {
