@@ -299,6 +299,8 @@ root node1 'chown honua /etc/honua/webhook-secret'
 eventually 'nothing needs attention' operator 'honua status --exit-code'
 
 say 'behind the proxy, the leader loses power'
+# The small disk of node3 is in memory, and would not survive.
+[[ $(leader) != node3 ]] || operator 'honua cluster transfer-leader node1'
 old=$(leader)
 start_readers
 # The pause leaves requests in progress. Without its network, the machine can then neither close nor refuse a connection.
