@@ -19,9 +19,9 @@ type policy struct {
 	Approvers    int
 }
 
-// weakens reports whether p is less strict than current in any field.
-func (p policy) weakens(current policy) bool {
-	return (current.Always && !p.Always) || (current.Gate && !p.Gate) || p.Approvers < current.Approvers
+// stricter returns the stricter value of each field.
+func (p policy) stricter(other policy) policy {
+	return policy{Always: p.Always || other.Always, Gate: p.Gate || other.Gate, Approvers: max(p.Approvers, other.Approvers)}
 }
 
 type layer struct {

@@ -93,11 +93,11 @@ func TestThePlanIsTrue(t *testing.T) {
 	}
 }
 
-// I24: a rollback keeps a stricter policy, so the next deployment needs that policy's approvals.
+// I24: a rollback keeps the stricter value of each field, so the next deployment needs those approvals.
 func TestRetainedPolicyGovernsTheNextDeployment(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, 1, harness.Options{})
-	s.begin(policy{Approvers: 1})
+	s.begin(policy{Always: true, Approvers: 1})
 	deploy := func(p policy) {
 		s.commit(config{Layers: s.configs[s.head].Layers, Policy: p}, "policy")
 		s.poll()
@@ -112,7 +112,7 @@ func TestRetainedPolicyGovernsTheNextDeployment(t *testing.T) {
 	if kind := s.checked[production].GetKind(); kind != "rollback" {
 		t.Fatalf("the last activation is a %s, want a rollback", kind)
 	}
-	deploy(policy{Always: true, Approvers: 1})
+	deploy(policy{Approvers: 1})
 }
 
 func newStory(t *testing.T, seed uint64, options harness.Options) *story {
@@ -357,8 +357,8 @@ func (s *story) check(e *pb.Environment) {
 // policyAfter returns the policy that is in effect after an activation in production. A rollback never weakens it (I24).
 func (s *story) policyAfter(a *pb.Activation) policy {
 	next := s.configs[a.GetCommit()].Policy
-	if a.GetKind() == "rollback" && next.weakens(s.policy) {
-		return s.policy
+	if a.GetKind() == "rollback" {
+		return next.stricter(s.policy)
 	}
 	return next
 }
