@@ -158,8 +158,27 @@ func TestPolicyInWordsAndApprovedRollback(t *testing.T) {
 	p.fill("Your name", "grace")
 	p.fill("Reason", "faulty")
 	p.press("Roll back")
+	p.approvalWaitsForTheEnvironment()
 	p.press("Approve")
 	p.await("the plan of the rollback", "/Removed.*faults/s.test(document.querySelector('dialog .changes')?.innerText)")
 	p.press("Approve the rollback")
 	c.AwaitServed("production", strict)
+}
+
+// approvalWaitsForTheEnvironment delays the event that names the target of a waiting rollback, which can follow the deployment's.
+func (p *page) approvalWaitsForTheEnvironment() {
+	p.t.Helper()
+	const button = "document.querySelector('button[data-key=Approve]')"
+	p.await("the button Approve", button)
+	evaluate[any](p, `void import('/ui/static/live.js').then(({ live, changed }) => {
+		const { environments } = live;
+		environments.get = (name) => ({ ...Map.prototype.get.call(environments, name), operation: undefined });
+		window.deliverEvent = () => {
+			delete environments.get;
+			changed();
+		};
+		changed();
+	})`)
+	p.await("a rollback that cannot be approved yet", "!"+button)
+	evaluate[any](p, "void deliverEvent()")
 }

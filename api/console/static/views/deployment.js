@@ -12,7 +12,7 @@ import { beforeApproval, planKey } from './gate.js';
 import { Maps } from './maps.js';
 import { nextDecision } from './overview.js';
 import { warningsOf, whatChanges } from './plan.js';
-import { confirmRollback } from './rollback.js';
+import { confirmRollback, rollbackKnown } from './rollback.js';
 import { isSerious, riskReasons, seriousReasons } from './verdict.js';
 import { by, duration, phaseOf, riskOf, short, stateOf } from '../text.js';
 
@@ -133,7 +133,7 @@ function progress(d, plan, undo) {
       asked && 'Somebody else has to approve, too.'),
     scheduled(d) && h('p.soft', { 'data-key': 'begins' }, begins(d)),
     beforeApproval(d),
-    buttons(d, asked, plan, undo),
+    buttons(d, asked && (!gated(d) || rollbackKnown(d)), plan, undo),
     problems(d));
 }
 

@@ -3,6 +3,7 @@
 
 import { h, show } from '../dom.js';
 import { call } from '../api.js';
+import { live } from '../live.js';
 import { ask, riskBadge } from '../parts.js';
 import { riskOf } from '../text.js';
 import { changesOf, line } from './plan.js';
@@ -37,6 +38,15 @@ function planOf(request) {
     h('ul.changes', changesOf(answer).map(line)),
     (answer.plan.warnings || []).map((/** @type {string} */ text) => h('p.notice.tone-wait', text)),
   ], (error) => h('p.notice.tone-bad', error.message));
+}
+
+/**
+ * Reports whether the target of a deployment's rollback is known. It comes with the environment's event, which can follow the deployment's.
+ * @param {{id: string, environment: string}} deployment
+ */
+export function rollbackKnown({ id, environment }) {
+  const operation = live.environments.get(environment)?.operation;
+  return operation?.deploymentId === id && operation.targetId !== id;
 }
 
 /**
