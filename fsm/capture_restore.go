@@ -18,7 +18,7 @@ func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
 	for _, use := range chosen {
 		uses[join(use.GetEnvironment(), use.GetTable())] = use
 	}
-	// Not saved.captures: ending the backup's deployments has already released some of their files.
+	// The restore has already released some captures of the backup. Iterating over saved.captures would release them twice.
 	replaced := slices.Collect(c.captures.all(""))
 	c.capturedTables.clear()
 	c.captures.clear()

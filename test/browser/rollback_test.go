@@ -165,7 +165,7 @@ func TestPolicyInWordsAndApprovedRollback(t *testing.T) {
 	c.AwaitServed("production", strict)
 }
 
-// approvalWaitsForTheEnvironment delays the event that names the target of a waiting rollback, which can follow the deployment's.
+// approvalWaitsForTheEnvironment simulates a late environment event, and checks that Approve is hidden until it arrives.
 func (p *page) approvalWaitsForTheEnvironment() {
 	p.t.Helper()
 	const button = "document.querySelector('button[data-key=Approve]')"

@@ -93,7 +93,7 @@ func TestThePlanIsTrue(t *testing.T) {
 	}
 }
 
-// I24: a rollback keeps the stricter value of each field, so the next deployment needs those approvals.
+// I24: a rollback keeps the stricter value of each policy field, and the resulting policy applies to the next deployment.
 func TestRetainedPolicyGovernsTheNextDeployment(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, 1, harness.Options{})

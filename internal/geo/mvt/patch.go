@@ -23,7 +23,7 @@ type patchwork struct {
 	patches []patch
 	dotBits int
 	// Rounding errors are carried to the next patch. On a regular pattern they would otherwise all have the same sign.
-	// Dots are large enough to see, so their error goes to the neighbour and not to the patch that is drawn next.
+	// dotError is carried in row order, so that it stays local. speckError is too small to see, and is carried in drawing order.
 	dotError, speckError float64
 }
 

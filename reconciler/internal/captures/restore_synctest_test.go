@@ -7,8 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// I20, I27: a restore fails the deployment that the backup interrupted, and drops that deployment's captures. A published
-// capture of the same rows keeps the file that they share.
+// I20, I27: if a backup was taken during a deployment, restoring it fails that deployment and releases its pending captures.
+// A file that is shared with a published capture must remain.
 func TestRestoreKeepsTheFileThatAPendingCaptureShares(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.db.load("a", visible(places(100), true))

@@ -41,7 +41,7 @@ function planOf(request) {
 }
 
 /**
- * Reports whether the target of a deployment's rollback is known. It comes with the environment's event, which can follow the deployment's.
+ * Reports whether the rollback's target is known. The target is in the environment event, which can arrive after the deployment event.
  * @param {{id: string, environment: string}} deployment
  */
 export function rollbackKnown({ id, environment }) {
