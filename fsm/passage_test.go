@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -45,13 +46,23 @@ func withApproval(p *pb.PolicyValue) { p.RequiresApproval = true }
 // record does what a leader does for a commit, and returns its deployments; "" where it has nothing new.
 func (g *layered) record(inProduction, inStaging string) (production, staging string) {
 	g.t.Helper()
+	production, staging, poll := g.create(inProduction, inStaging)
+	g.ok(g.lead(poll))
+	return production, staging
+}
+
+// create is record without its last step. It also returns the poll, which is not recorded.
+func (g *layered) create(inProduction, inStaging string) (production, staging string, poll *pb.ObservePoll) {
+	g.t.Helper()
 	g.advance(second)
 	g.commits++
-	poll := &pb.ObservePoll{Branch: "main", Head: fmt.Sprint("c", g.commits)}
+	poll = &pb.ObservePoll{Branch: "main", Head: fmt.Sprint("c", g.commits)}
 	create := func(name, layers string) (id string) {
 		digest := g.upload(name + layers)
 		poll.Findings = append(poll.Findings, &pb.PollFinding{Environment: name, Commit: poll.GetHead(), Digest: digest})
-		if env := g.env(name); digest != env.LatestDigest && digest != env.Base().Digest {
+		env := g.env(name)
+		waits := slices.ContainsFunc(env.Waiting, func(id string) bool { return g.state.Deployment(id).Digest == digest })
+		if !waits && digest != env.LatestDigest && digest != env.Base().Digest {
 			id = g.ok(g.lead(g.creation(name, poll.GetHead(), name+layers))).DeploymentID
 		}
 		for i, layer := range strings.Fields(layers) {
@@ -64,9 +75,7 @@ func (g *layered) record(inProduction, inStaging string) (production, staging st
 		}
 		return id
 	}
-	production, staging = create("production", inProduction), create("staging", inStaging)
-	g.ok(g.lead(poll))
-	return production, staging
+	return create("production", inProduction), create("staging", inStaging), poll
 }
 
 // push records a commit on top of the others, which staging serves.
@@ -224,6 +233,28 @@ func TestGateCountsTheOriginalCommitAfterARollback(t *testing.T) {
 	g.ok(g.lead(g.replanning(original)))
 	g.serve(original)
 	g.opensAt(id, g.now+hour)
+}
+
+// The leader creates both deployments of a commit, and fails before it records the poll. The next commit changes only
+// staging, where it fails. The gate opens once staging has served the first commit for the whole trial (I5).
+func TestGateCountsACommitWhosePollWasNotRecorded(t *testing.T) {
+	for _, enabled := range []uint32{format.UnrecordedPolls - 1, format.UnrecordedPolls} {
+		g := newLayered(t)
+		g.raise(enabled)
+		id, original, _ := g.create(mistake, "roads:d1:x1 wells:d1:y2")
+		g.serve(original)
+		_, newer := g.record(mistake, "roads:d1:x1 wells:d1:y3")
+		polled := g.now
+		g.ok(g.lead(&pb.ObserveAncestry{DeploymentId: id, Head: g.env("production").LatestCommit, OnBranch: true}))
+		g.ok(g.begin("staging", newer))
+		g.ok(g.stage("staging", "a: no such table", "b", "c"))
+		if enabled == format.UnrecordedPolls {
+			g.opensAt(id, polled+hour)
+			continue
+		}
+		g.watch(hour)
+		g.closed(id) // format 6 is released, so its result must not change (I11)
+	}
 }
 
 // Format 4 is released, so its audit chain must not get the record (I11).
