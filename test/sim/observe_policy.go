@@ -37,12 +37,18 @@ const gateDemand = "after staging for "
 // demands lists everything that a policy demands. One policy weakens another if it lacks one of its demands. This shares
 // no code with the leader's comparison.
 func (t *transition) demands(environment, policy string) []string {
+	ignoresGate := false
 	if policy == "" {
-		policy = string(t.prev.Settings().Environment(environment).Policy.Canonical)
+		stored := t.prev.Settings().Environment(environment).Policy
+		policy = string(stored.Canonical)
+		ignoresGate = stored.After == nil // settings from before format 3 have their gate only in the text
 	}
 	var values map[string]any
 	if err := json.Unmarshal([]byte(policy), &values); err != nil {
 		t.broken("simulator", "%v", err)
+	}
+	if ignoresGate {
+		delete(values, "after")
 	}
 	var list []string
 	for key, value := range values {

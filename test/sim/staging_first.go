@@ -180,7 +180,7 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 			tested = later
 		}
 	}
-	if head, _ := w.git.headOf(d.Branch); other != nil && head.content[name] != nil && head.content[name].digest == digestOf(other.Active) {
+	if head, _ := w.git.headOf(d.Branch); servesVariant(other, head.content[name]) {
 		tested = head.content[name] // it has the same content for this environment, so it counts too
 	}
 	_, words := admin.WaitsFor(state, d)
@@ -199,12 +199,12 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 		w.count("gates: rolled back or refused")
 		names("--override")
 	case other.Operation != nil && other.Operation.Gated:
-		names("rolled back", "rollback", "replaced", "which is", "healthy for", "is paused")
+		names("rolled back", "rollback", "changed again during the trial", "which is", "healthy for", "is paused")
 	case other.Health != fsm.Healthy && state.Passage(d, state.Now()).Replaced:
-		names("replaced")
+		names("changed again during the trial")
 	case tested != nil && state.Hold(name, tested.digest) != nil:
 		names("refused", "which is "+other.Health.String()) // it may have been served before it was refused
-	case tested != nil && digestOf(other.Active) == tested.digest && other.Operation == nil:
+	case servesVariant(other, tested) && other.Operation == nil:
 		if other.Health != fsm.Healthy {
 			names("which is "+other.Health.String(), "refused", "where deployment") // the last names one that would mend it
 			return
@@ -213,6 +213,11 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	case strings.HasSuffix(words, d.Commit[:7]):
 		w.broken("gates", "deployment %s waits, and status does not say what keeps %s", d.ID, name)
 	}
+}
+
+// servesVariant reports whether v is the active version of an environment. Both may be nil.
+func servesVariant(env *fsm.Environment, v *variant) bool {
+	return env != nil && env.Active != nil && v != nil && env.Active.Digest == v.digest
 }
 
 // breakData damages the data of staging for a while, or until the end of the run. The nodes find that out when they look
