@@ -122,7 +122,7 @@ func (t *transition) restored() {
 	b.memory = saved.book.clone()
 	b.restoredInFormat = t.next.Meta().Format
 	for _, name := range environmentNames {
-		t.completedByRestore(name)
+		t.completedByRestore(name, saved)
 	}
 	b.executions[t.header.RequestID] = execution{index: t.index, result: t.result}
 	for _, r := range b.requests {
@@ -134,14 +134,21 @@ func (t *transition) restored() {
 }
 
 // completedByRestore notes that a restore completes the active deployment, even
-// if its verification had not ended.
-func (t *transition) completedByRestore(name string) {
+// if its verification had not ended. In that case its trial begins now.
+func (t *transition) completedByRestore(name string, saved *backup) {
 	env := t.next.Environment(name)
 	if env == nil || env.Active == nil {
 		return
 	}
-	if d := t.next.Deployment(env.Active.DeploymentID); d != nil && d.State == fsm.Completed {
-		t.b.completed[d.ID] = true
+	d := t.next.Deployment(env.Active.DeploymentID)
+	if d == nil || d.State != fsm.Completed {
+		return
+	}
+	t.b.completed[d.ID] = true
+	if op := saved.state.Environment(name).Operation; op != nil && op.Phase == fsm.Verifying {
+		trials := t.b.trials[name].clone()
+		trials.complete(d.Digest, op.Kind == fsm.Rollback, t.b.w.now)
+		t.b.trials[name] = trials
 	}
 }
 
