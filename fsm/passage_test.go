@@ -43,7 +43,7 @@ func newLayered(t *testing.T, alter ...func(*pb.PolicyValue)) *layered {
 
 func withApproval(p *pb.PolicyValue) { p.RequiresApproval = true }
 
-// record does what a leader does for a commit, and returns its deployments; "" where it has nothing new.
+// record creates the deployments of a new commit and records the poll. An id is "" if that environment is unchanged.
 func (g *layered) record(inProduction, inStaging string) (production, staging string) {
 	g.t.Helper()
 	production, staging, poll := g.create(inProduction, inStaging)
@@ -51,7 +51,7 @@ func (g *layered) record(inProduction, inStaging string) (production, staging st
 	return production, staging
 }
 
-// create is record without its last step. It also returns the poll, which is not recorded.
+// create creates the deployments of a new commit. It returns their ids, and the ObservePoll command for the caller to apply.
 func (g *layered) create(inProduction, inStaging string) (production, staging string, poll *pb.ObservePoll) {
 	g.t.Helper()
 	g.advance(second)
@@ -235,8 +235,9 @@ func TestGateCountsTheOriginalCommitAfterARollback(t *testing.T) {
 	g.opensAt(id, g.now+hour)
 }
 
-// The leader creates both deployments of a commit, and fails before it records the poll. The next commit changes only
-// staging, where it fails. The gate opens once staging has served the first commit for the whole trial (I5).
+// The leader creates a commit's deployments for staging and production, but crashes before it records the poll. The next
+// commit changes only staging, and fails to deploy. The gate opens once staging has served the first commit for the whole
+// trial (I5).
 func TestGateCountsACommitWhosePollWasNotRecorded(t *testing.T) {
 	for _, enabled := range []uint32{format.UnrecordedPolls - 1, format.UnrecordedPolls} {
 		g := newLayered(t)

@@ -133,8 +133,8 @@ func (t *transition) restored() {
 	t.policiesMatch()
 }
 
-// completedByRestore notes that a restore completes the active deployment, even
-// if its verification had not ended. In that case its trial begins now.
+// completedByRestore marks the active deployment as completed. If the backup was
+// taken during its verification, its trial starts at the time of the restore.
 func (t *transition) completedByRestore(name string, saved *backup) {
 	env := t.next.Environment(name)
 	if env == nil || env.Active == nil {

@@ -215,7 +215,7 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	}
 }
 
-// servesVariant reports whether v is the active version of an environment. Both may be nil.
+// servesVariant reports whether v is the active version of env. It returns false if either is nil.
 func servesVariant(env *fsm.Environment, v *variant) bool {
 	return env != nil && env.Active != nil && v != nil && env.Active.Digest == v.digest
 }

@@ -110,7 +110,7 @@ func (w *world) heldRightly(state *fsm.State, env *fsm.Environment, hold *fsm.Ho
 			w.broken("liveness", "%.7s of %s is held as failing, and it fails nowhere", hold.Digest, env.Name)
 		}
 	}
-	// A superseded or completed deployment keeps its state if the branch returns to its commit, and that fails now.
+	// If the branch returns to an earlier commit that now fails validation, its deployment stays superseded or completed.
 	failedAgain := len(d.Problems) > 0 && d.ReasonCode == hold.Reason
 	if d.State != fsm.Failed && d.State != fsm.RolledBack && !failedAgain {
 		w.broken("liveness", "%.7s of %s is held for deployment %s, which is %s", hold.Digest, env.Name, d.ID, d.State)

@@ -23,7 +23,7 @@ type patchwork struct {
 	patches []patch
 	dotBits int
 	// Rounding errors are carried to the next patch. On a regular pattern they would otherwise all have the same sign.
-	// dotError is carried in row order, so that it stays local. speckError is too small to see, and is carried in drawing order.
+	// dotError is visible, so it is carried in row order, to a nearby patch. speckError is not, so drawing order is enough.
 	dotError, speckError float64
 }
 
