@@ -49,11 +49,10 @@ func TestClustersGoOn(t *testing.T) {
 func compareAnswers(t *testing.T, c *harness.Cluster, name string) {
 	t.Helper()
 	answers, _ := decode(t, data.File(t, name, "answers.json")).(map[string]any)
+	histories := []string{"audit list", "deployment list", "deployment history", "environment history", "capture list"}
 	compared := 0
 	for question, recorded := range answers {
-		if !slices.ContainsFunc([]string{"audit list", "deployment list", "deployment history", "environment history"}, func(kept string) bool {
-			return strings.HasPrefix(question, kept)
-		}) {
+		if !slices.ContainsFunc(histories, func(kept string) bool { return strings.HasPrefix(question, kept) }) {
 			continue // the other commands show the present state
 		}
 		now := decode(t, []byte(c.CLI(append(strings.Fields(question), "-o", "json")...).Expect(t, 0).Out))

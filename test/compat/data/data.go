@@ -19,7 +19,9 @@ import (
 )
 
 // Clusters returns the names of all recorded clusters.
-func Clusters() []string { return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched} }
+func Clusters() []string {
+	return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched, Captured}
+}
 
 // These are the recorded clusters.
 const (
@@ -37,7 +39,15 @@ const (
 	Checked = "checked"
 	// Watched has one node of 0.6.0, with open findings about database rows, a retained policy, and applied settings.
 	Watched = "watched"
+	// Captured has one node of 0.7.0, with captures that are published, waiting, rejected, rolled back and erased.
+	Captured = "captured"
 )
+
+// DatabaseVariable is the environment variable from which the node of Captured takes its connection string.
+const DatabaseVariable = "RECORDED_DATABASE"
+
+// CapturedLayers returns the layers of Captured. Each reads the table of the same name.
+func CapturedLayers() []string { return []string{"benches", "homes", "kiosks", "trees", "wells"} }
 
 // Placeholder is in the nodes' settings in place of the cluster's folder.
 const Placeholder = "/placeholder-of-the-cluster"
@@ -58,7 +68,7 @@ func File(t testing.TB, cluster, name string) []byte {
 
 // Host returns the addresses of a cluster's nodes. They cannot change, because they are in the nodes' directories.
 func Host(cluster string) func(i int) string {
-	third := map[string]int{Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7}[cluster]
+	third := map[string]int{Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7, Captured: 8}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
 
@@ -138,7 +148,7 @@ func taken(file string) string {
 }
 
 // Questions returns the commands whose answers were recorded. Together they show all records of a cluster.
-func Questions(c *harness.Cluster) [][]string {
+func Questions(cluster string, c *harness.Cluster) [][]string {
 	questions := [][]string{
 		{"status"}, {"environment", "list"}, {"deployment", "list"}, {"audit", "list", "--limit", "0"}, {"token", "list"},
 		{"settings", "show"}, {"cluster", "members"},
@@ -146,6 +156,12 @@ func Questions(c *harness.Cluster) [][]string {
 	for _, environment := range c.Environments {
 		questions = append(questions, []string{"environment", "show", environment}, []string{"environment", "history", environment},
 			[]string{"deployment", "history", "-e", environment})
+	}
+	if cluster == Captured {
+		questions = append(questions, []string{"data", "list"})
+		for _, layer := range CapturedLayers() {
+			questions = append(questions, []string{"capture", "list", layer, "-e", "production"})
+		}
 	}
 	return questions
 }

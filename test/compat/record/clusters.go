@@ -39,6 +39,7 @@ func clusters() map[string]recorded {
 		data.Tagged:   {released.Fourth, tagged},
 		data.Checked:  {released.Fifth, checked},
 		data.Watched:  {released.Sixth, watched},
+		data.Captured: {released.Seventh, captured},
 	}
 }
 

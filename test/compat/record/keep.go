@@ -17,13 +17,14 @@ import (
 
 func write(path, content string) error { return os.WriteFile(path, []byte(content), 0o644) }
 
-// keep stops a cluster, and writes to a folder: its nodes' directories and its repository, the answers of the command
+// keep stops a cluster, and writes to its folder: its nodes' directories and its repository, the answers of the command
 // line, and the state of each node as the released program reads it.
-func keep(t testing.TB, c *harness.Cluster, to string) {
+func keep(t testing.TB, name string, c *harness.Cluster) {
+	to := filepath.Join(recordings, name)
 	must(t, os.RemoveAll(to))
 	must(t, os.MkdirAll(to, 0o755))
 	answers := map[string]json.RawMessage{}
-	for _, question := range data.Questions(c) {
+	for _, question := range data.Questions(name, c) {
 		var answer json.RawMessage
 		c.CLI(append(question, "-o", "json")...).Expect(t, 0).Decode(t, &answer)
 		answers[strings.Join(question, " ")] = answer

@@ -59,7 +59,7 @@ func record(ctx context.Context, what string) error {
 			return
 		}
 		must(t, harness.SetBinary(released.Binary(t, cluster.release)))
-		keep(t, cluster.run(t), filepath.Join(recordings, name))
+		keep(t, name, cluster.run(t))
 	})
 }
 

@@ -28,12 +28,14 @@ const (
 	Fifth = "2d39fc700474a22ae2522769f1e97fda6683cc1a"
 	// Sixth is 0.6.0, which brought format 6.
 	Sixth = "6643afe864d01974c2dd55162666f2c4b1514042"
+	// Seventh is 0.7.0, which brought format 7.
+	Seventh = "bda86a5b4d15f6af243d356f4e84868e7970fa43"
 	// Newest is the newest release.
-	Newest = Sixth
+	Newest = Seventh
 )
 
 // Commits returns the released builds, the oldest first.
-func Commits() []string { return []string{First, Second, Third, Fourth, Fifth, Sixth} }
+func Commits() []string { return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh} }
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
 

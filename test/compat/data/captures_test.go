@@ -1,0 +1,63 @@
+//go:build linux
+
+package data_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/test/compat/data"
+	"github.com/honua-io/honua-gitops/test/harness"
+)
+
+// The captures of 0.7.0 keep their effect without the database (I27). The numbers follow from test/compat/record/captured.go.
+func TestCapturesOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
+	t.Parallel()
+	c := data.Open(t, data.Captured)
+	c.Nodes[0].Start()
+	c.AwaitReady()
+	c.Leader()
+	for layer, features := range map[string]int{"trees": 39, "wells": 40, "benches": 40, "kiosks": 40, "homes": 39} {
+		wantFeatures(t, c, layer, features)
+	}
+
+	waiting := capturesOf(t, c, "wells")[0]
+	c.CLI("capture", "approve", waiting.ID, "--approver", "operator").Expect(t, 0)
+	wantFeatures(t, c, "wells", 20)
+
+	rejected := capturesOf(t, c, "benches")[0]
+	if refusal := c.CLI("capture", "approve", rejected.ID, "--approver", "operator").Expect(t, 1).Err; !strings.Contains(refusal, "Rejected") {
+		t.Errorf("the approval of a rejected capture is refused with %q", refusal)
+	}
+	for _, erased := range capturesOf(t, c, "homes")[1:] {
+		c.CLI("capture", "rollback", "homes", "-e", "production", "--to", erased.ID, "--reason", "a test").Expect(t, 1)
+	}
+	wantFeatures(t, c, "homes", 39)
+
+	c.CLI("capture", "rollback", "trees", "-e", "production", "--reason", "a test").Expect(t, 0)
+	wantFeatures(t, c, "trees", 40)
+}
+
+// capturesOf returns the captures of a layer, the newest first. Each recorded table has at least two.
+func capturesOf(t *testing.T, c *harness.Cluster, layer string) []view.Capture {
+	t.Helper()
+	var answer struct{ Captures []view.Capture }
+	c.CLI("capture", "list", layer, "-e", "production", "-o", "json").Expect(t, 0).Decode(t, &answer)
+	if len(answer.Captures) < 2 {
+		t.Fatalf("%s has the captures %+v", layer, answer.Captures)
+	}
+	return answer.Captures
+}
+
+func wantFeatures(t *testing.T, c *harness.Cluster, layer string, want int) {
+	t.Helper()
+	response, err := c.Nodes[0].Get(t.Context(), "/environments/production/ogc/collections/"+layer+"/items")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var page struct{ NumberMatched int }
+	if err := response.Decode(&page); err != nil || page.NumberMatched != want {
+		t.Errorf("%s has %d features, want %d: %v %.200s", layer, page.NumberMatched, want, err, response.Body)
+	}
+}
