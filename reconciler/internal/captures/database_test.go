@@ -39,8 +39,10 @@ type database struct {
 	mu     sync.Mutex
 	tables map[string][]row
 	// err fails every read.
-	err   error
-	reads map[string]int
+	err error
+	// rowSecurity says whether row-level security applies to reads.
+	rowSecurity bool
+	reads       map[string]int
 	// files has the rows of each file that was written, and unfiltered whether a layer without a filter asked for it.
 	files      map[string][]row
 	unfiltered map[string]bool
@@ -100,7 +102,7 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	case !exists:
 		return capturefile.Result{Misfits: map[string][]geo.Finding{layer.ID: {{Message: "found no table"}}}}, nil
 	}
-	header := capturefile.Header{Version: capturefile.Version, Key: "id", Columns: []capturefile.Column{
+	header := capturefile.Header{Version: capturefile.Version, Key: "id", RowSecurity: d.rowSecurity, Columns: []capturefile.Column{
 		{Name: "id", Type: capturefile.TypeID},
 		{Name: "geom", Type: capturefile.TypeGeometry, LayerSRID: geo.WGS84, SRID: geo.WGS84},
 		{Name: "name", Type: "string", Natural: true},

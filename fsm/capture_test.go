@@ -1,0 +1,191 @@
+package fsm_test
+
+import (
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+const roads = "db:roads"
+
+// captureLab is a cluster whose production serves a capture of the table roads. Suspicious captures need two approvers.
+type captureLab struct{ *lab }
+
+func newCaptureLab(t testing.TB) captureLab {
+	t.Helper()
+	policy := plainPolicy()
+	policy.MinimumApprovers = 2
+	l := captureLab{newLab(t, environment("production", policy))}
+	l.raise(format.Captures)
+	owner := l.commit("production", "c1")
+	first := l.ok(l.readTable(owner, "first rows", &pb.CaptureComparison{Covered: true})).Message
+	l.ok(l.begin("production", owner))
+	l.ok(l.stage("production", "a", "b", "c"))
+	use := &pb.CaptureUse{Environment: "production", Table: roads, CaptureId: first, Serving: []string{first}, Sequence: l.tableFence().GetSequence()}
+	l.ok(l.lead(&pb.Activate{
+		Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production"),
+		Voters: threeVoters(), Captures: []*pb.CaptureUse{use},
+	}))
+	l.ok(l.finish("production", "a", "b", "c"))
+	return l
+}
+
+func (l captureLab) tableFence() *pb.CaptureFence {
+	fence := &pb.CaptureFence{Environment: "production", Table: roads, Activation: l.env("production").LastActivation}
+	if table := l.state.CapturedTable("production", roads); table != nil {
+		fence.Sequence = table.Sequence
+	}
+	return fence
+}
+
+// readTable proposes a capture whose file is a text, for a deployment, or for the active version if owner is empty.
+func (l captureLab) readTable(owner, rows string, comparison *pb.CaptureComparison) fsm.Result {
+	l.t.Helper()
+	hash := hashOf([]byte(rows))
+	l.ok(l.reserve(fsm.CaptureReservation("production", roads), hash, rows))
+	l.holdsFiles("a", rows)
+	l.holdsFiles("b", rows)
+	return l.lead(&pb.CreateCapture{
+		Fence: l.tableFence(), DeploymentId: owner, Sha256: hash, Size: int64(len(rows)), Voters: threeVoters(), Comparison: comparison,
+	})
+}
+
+func (l captureLab) publishCapture(id string) fsm.Result {
+	l.t.Helper()
+	for _, node := range threeVoters() {
+		l.ok(l.lead(&pb.RecordCaptureImports{NodeId: node, Incarnation: node + "1", CaptureIds: []string{id}}))
+	}
+	return l.lead(&pb.PublishCapture{Fence: l.tableFence(), Voters: threeVoters()})
+}
+
+func suspicious(signs ...string) *pb.CaptureComparison {
+	return &pb.CaptureComparison{Risk: uint32(fsm.High), Signs: signs}
+}
+
+func TestI27CaptureNeedsDistinctApprovers(t *testing.T) {
+	l := newCaptureLab(t)
+	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+	for _, who := range []string{"ann", "Ann"} {
+		l.ok(l.ask(who, &pb.ApproveCaptureCommand{CaptureId: id}))
+		l.refused(l.publishCapture(id), fsm.ClassPrecondition, "not_approved")
+	}
+	l.ok(l.ask("bob", &pb.ApproveCaptureCommand{CaptureId: id}))
+	l.ok(l.publishCapture(id))
+	if got := l.state.CapturedTable("production", roads).Published(); got != id {
+		t.Errorf("readers get %s, want %s", got, id)
+	}
+}
+
+func TestI27ApprovalOfAnOutdatedComparisonIsRefused(t *testing.T) {
+	l := newCaptureLab(t)
+	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+	seen := l.state.Capture(id).Revision
+	l.ok(l.lead(&pb.RecompareCapture{Fence: l.tableFence(), Comparison: suspicious("count-dropped")}))
+	l.refused(l.ask("ann", &pb.ApproveCaptureCommand{CaptureId: id, ExpectedRevision: seen}), fsm.ClassPrecondition, "changed")
+	l.ok(l.ask("ann", &pb.ApproveCaptureCommand{CaptureId: id, ExpectedRevision: seen + 1}))
+}
+
+func TestI27NewReasonClearsTheApprovalsOfACapture(t *testing.T) {
+	for name, test := range map[string]struct {
+		again         *pb.CaptureComparison
+		wantApprovals int
+	}{
+		"the same signs":  {suspicious("count-dropped", "outliers"), 2},
+		"fewer signs":     {suspicious("outliers"), 2},
+		"another sign":    {suspicious("count-dropped", "duplicates"), 0},
+		"a higher risk":   {&pb.CaptureComparison{Risk: uint32(fsm.Critical), Signs: []string{"outliers"}}, 0},
+		"approval always": {&pb.CaptureComparison{Risk: uint32(fsm.High), ApproveAlways: true}, 0},
+	} {
+		l := newCaptureLab(t)
+		id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped", "outliers"))).Message
+		l.ok(l.ask("ann", &pb.ApproveCaptureCommand{CaptureId: id}))
+		l.ok(l.ask("bob", &pb.ApproveCaptureCommand{CaptureId: id}))
+		l.ok(l.lead(&pb.RecompareCapture{Fence: l.tableFence(), Comparison: test.again}))
+		got := l.state.Capture(id)
+		if len(got.Approvals) != test.wantApprovals || (got.State == fsm.CapturePending) != (test.wantApprovals == 2) {
+			t.Errorf("%s: the capture is %s with %d approvals, want %d", name, got.State, len(got.Approvals), test.wantApprovals)
+		}
+	}
+}
+
+func TestRejectedRowsAreProposedAgainOnlyOnRequest(t *testing.T) {
+	l := newCaptureLab(t)
+	const rows = "half of the rows"
+	id := l.ok(l.readTable("", rows, suspicious("count-dropped"))).Message
+	l.ok(l.ask("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "incomplete"}))
+	l.refused(l.readTable("", rows, suspicious("count-dropped")), fsm.ClassPrecondition, "capture_waits")
+
+	request := l.ok(l.ask("loader", &pb.RequestCapture{Environment: "production"})).Value
+	l.ok(l.lead(&pb.CreateCapture{
+		Fence: l.tableFence(), Request: request, Sha256: hashOf([]byte(rows)), Size: int64(len(rows)),
+		Voters: threeVoters(), Comparison: suspicious("count-dropped"),
+	}))
+}
+
+// load publishes harmless rows, and returns the id of their capture.
+func (l captureLab) load(rows string) string {
+	l.t.Helper()
+	id := l.ok(l.readTable("", rows, &pb.CaptureComparison{Risk: uint32(fsm.Low)})).Message
+	return l.ok(l.publishCapture(id)).Message
+}
+
+func (l captureLab) removeRows(rows string) fsm.Result {
+	l.t.Helper()
+	return l.ask("admin", &pb.RemoveData{Sha256: hashOf([]byte(rows)), Reason: "personal data"})
+}
+
+func (l captureLab) rollBackRows(to string) fsm.Result {
+	l.t.Helper()
+	return l.ask("ann", &pb.RollbackCaptureCommand{Environment: "production", Table: roads, ToId: to, Reason: "wrong"})
+}
+
+func TestRemovingACaptureRemovesTheEarlierOnes(t *testing.T) {
+	l := newCaptureLab(t)
+	first := l.state.CapturedTable("production", roads).Published()
+	removed := l.load("rows with a name")
+	l.refused(l.removeRows("rows with a name"), fsm.ClassPrecondition, "data_in_use")
+	later := l.load("corrected rows")
+	l.load("newest rows")
+	l.ok(l.removeRows("rows with a name"))
+	for _, id := range []string{first, removed} {
+		l.refused(l.rollBackRows(id), fsm.ClassPrecondition, "no_content")
+	}
+	l.ok(l.rollBackRows(later))
+}
+
+func TestCaptureRollbackGoesOnlyToOtherPublishedRows(t *testing.T) {
+	l := newCaptureLab(t)
+	l.refused(l.rollBackRows(""), fsm.ClassPrecondition, "no_target")
+	served := l.load("second rows")
+	waiting := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+	l.refused(l.rollBackRows("production-0"), fsm.ClassNotFound, "unknown_capture")
+	l.refused(l.rollBackRows(served), fsm.ClassPrecondition, "active")
+	l.refused(l.rollBackRows(waiting), fsm.ClassPrecondition, "never_published")
+
+	rollback := l.ok(l.rollBackRows("")).Message
+	l.ok(l.publishCapture(rollback))
+	if got := l.state.Capture(rollback).SHA256; got != hashOf([]byte("first rows")) {
+		t.Errorf("the rollback serves the file %.8s", got)
+	}
+}
+
+func TestNewClusterAdoptsTheCapturesOfABackup(t *testing.T) {
+	old := newCaptureLab(t)
+	old.ok(old.ask("loader", &pb.RequestCapture{Environment: "production"}))
+	served := old.load("second rows")
+	waiting := old.ok(old.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+
+	l := newLab(t)
+	l.raise(format.Captures)
+	digest := l.bringBackup(old.save(), 10_000)
+	use := &pb.CaptureUse{Environment: "production", Table: roads, CaptureId: served, Serving: []string{served}}
+	l.ok(l.ask("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Force: true, Reason: "a fire", Captures: []*pb.CaptureUse{use}}))
+	if got := l.state.CapturedTable("production", roads).Published(); got != served {
+		t.Errorf("readers get %q, want %s", got, served)
+	}
+	if got := l.state.Capture(waiting).State; got != fsm.CaptureSuperseded {
+		t.Errorf("the waiting capture is %s", got)
+	}
+}
