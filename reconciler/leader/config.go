@@ -16,7 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/internal/captures"
+	"github.com/honua-io/honua-gitops/reconciler/internal/captureloop"
 	"github.com/honua-io/honua-gitops/reconciler/internal/rows"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
@@ -112,7 +112,7 @@ type Leader struct {
 	// rows is nil without Config.WatchRows.
 	rows *rows.Watcher
 	// captures is nil without Config.Data or a registry.
-	captures *captures.Controller
+	captures *captureloop.Controller
 }
 
 // New checks the configuration.

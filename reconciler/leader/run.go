@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
-	"github.com/honua-io/honua-gitops/reconciler/internal/captures"
+	"github.com/honua-io/honua-gitops/reconciler/internal/captureloop"
 )
 
 // Pauses of the loop.
@@ -101,7 +101,7 @@ type tenure struct {
 	transferred *sync.Map
 	jobs        *scheduler.Scheduler
 	// captures may be nil.
-	captures *captures.Controller
+	captures *captureloop.Controller
 }
 
 func (t *tenure) run(ctx context.Context) {

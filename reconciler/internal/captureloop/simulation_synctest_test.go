@@ -1,4 +1,4 @@
-package captures_test
+package captureloop_test
 
 import (
 	"bytes"

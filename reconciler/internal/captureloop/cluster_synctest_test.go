@@ -1,4 +1,4 @@
-package captures_test
+package captureloop_test
 
 import (
 	"bytes"
@@ -27,7 +27,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
-	"github.com/honua-io/honua-gitops/reconciler/internal/captures"
+	"github.com/honua-io/honua-gitops/reconciler/internal/captureloop"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 	"github.com/honua-io/honua-gitops/test/wait"
@@ -72,7 +72,7 @@ type cluster struct {
 	comparer *compare.Comparer
 	versions *planning.Versions
 
-	controller *captures.Controller
+	controller *captureloop.Controller
 	stopLeader func()
 	// byDigest has the versions that were committed.
 	byDigest map[string]version
@@ -139,7 +139,7 @@ func (c *cluster) elect() {
 		c.stopLeader()
 	}
 	var err error
-	c.controller, err = captures.New(captures.Config{
+	c.controller, err = captureloop.New(captureloop.Config{
 		Store: c.store, Proposer: c, Voters: voters, Files: c, Comparer: c.comparer, Versions: c.versions, Now: time.Now,
 		Logger: slog.New(slog.DiscardHandler),
 	})
