@@ -148,9 +148,9 @@ func (c *change) captureObstacle(env *Environment, t *CapturedTable, command *pb
 	if !undecided || command.GetComparison() == nil {
 		return nil
 	}
-	comparison := comparisonOf(command.GetComparison())
-	needsApproval := len(captureApprovalReasons(policyInForce(c.meta.Settings, env, env.Name), t, &comparison)) > 0
-	if needsApproval || len(comparison.Problems) > 0 {
+	proposed := &Capture{Comparison: comparisonOf(command.GetComparison())}
+	needsApproval := len(captureApprovalReasons(policyInForce(c.meta.Settings, env, env.Name), t, proposed)) > 0
+	if needsApproval || len(proposed.Comparison.Problems) > 0 {
 		return waiting
 	}
 	return nil

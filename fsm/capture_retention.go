@@ -14,35 +14,71 @@ const (
 	keepCaptureRecords = 50
 )
 
-// needs reports whether a capture is served or waits.
-func (t *CapturedTable) needs(id string) bool { return id == t.Published() || id == t.Waiting }
-
 // servedBefore reports whether a capture is the last one that served the previous version.
 func (t *CapturedTable) servedBefore(id string) bool {
 	return t.Previous != nil && t.Previous.CaptureID == id
 }
 
+// keepReason says why a table keeps a capture.
+type keepReason string
+
+const (
+	// These keep the file and the record.
+	keepServed   keepReason = "served"
+	keepWaiting  keepReason = "waiting"
+	keepPrevious keepReason = "served the previous version"
+	keepRecent   keepReason = "recent"
+	keepDaily    keepReason = "last of its day"
+	// These keep only the record. A rejection is remembered for longer, because it keeps its rows from being proposed again.
+	keepHistory   keepReason = "history"
+	keepRejection keepReason = "rejection"
+
+	keepNothing keepReason = "none"
+)
+
+// keepReasons returns a reason for each capture of a table at a time. The captures are sorted from new to old.
+func keepReasons(t *CapturedTable, captures []*Capture, now int64) []keepReason {
+	reasons := make([]keepReason, len(captures))
+	oldestDay := now/captureDay - keepCaptureDays
+	var days []int64 // of the published captures with a file, so far
+	for i, capture := range captures {
+		restorable := capture.Retained && capture.PublishedAt != 0
+		day := capture.PublishedAt / captureDay
+		switch {
+		case capture.ID == t.Published():
+			reasons[i] = keepServed
+		case capture.ID == t.Waiting:
+			reasons[i] = keepWaiting
+		case t.servedBefore(capture.ID):
+			reasons[i] = keepPrevious
+		case restorable && len(days) < keepCaptures:
+			reasons[i] = keepRecent
+		case restorable && day >= oldestDay && !slices.Contains(days, day):
+			reasons[i] = keepDaily
+		case i < keepCaptureRecords:
+			reasons[i] = keepHistory
+		case i < 2*keepCaptureRecords && capture.State == CaptureRejected:
+			reasons[i] = keepRejection
+		default:
+			reasons[i] = keepNothing
+		}
+		if restorable {
+			days = append(days, day)
+		}
+	}
+	return reasons
+}
+
 // retainCaptures releases the files and drops the records that a table no longer keeps.
 func (c *change) retainCaptures(t *CapturedTable) {
-	var records, published int
-	var days []int64
-	for capture := range c.capturesOf(t.Environment, t.Name) {
-		records++
-		keep := t.needs(capture.ID) || t.servedBefore(capture.ID)
-		if capture.Retained && capture.PublishedAt != 0 {
-			published++
-			day := capture.PublishedAt / captureDay
-			lastOfDay := !slices.Contains(days, day) && day >= c.now()/captureDay-keepCaptureDays
-			days = append(days, day)
-			keep = keep || published <= keepCaptures || lastOfDay
-		}
-		if keep {
-			continue
-		}
-		c.releaseCapture(capture)
-		// A rejection is remembered for longer, because it keeps its rows from being proposed again.
-		if records > 2*keepCaptureRecords || (records > keepCaptureRecords && capture.State != CaptureRejected) {
-			c.captures.drop(capture.ID)
+	captures := slices.Collect(c.capturesOf(t.Environment, t.Name))
+	for i, reason := range keepReasons(t, captures, c.now()) {
+		switch reason {
+		case keepHistory, keepRejection:
+			c.releaseCapture(captures[i])
+		case keepNothing:
+			c.releaseCapture(captures[i])
+			c.captures.drop(captures[i].ID)
 		}
 	}
 }

@@ -18,29 +18,29 @@ func TestCaptureServesVersionsThatShowNoMore(t *testing.T) {
 	const open = `filter: "status = 'open'"`
 	for name, test := range map[string]struct {
 		taken, reads version
-		want         bool
+		want         Mismatch
 	}{
-		"the same version":      {version{columns: "name"}, version{columns: "name"}, true},
-		"fewer columns":         {version{columns: "name phone"}, version{columns: "name"}, true},
-		"a list instead of all": {version{}, version{columns: "name"}, true},
-		"a new filter":          {version{}, version{more: open}, true},
-		"made private":          {version{}, version{more: "access: private"}, true},
-		"another host":          {version{}, version{connection: "Host=standby;Database=gis"}, true},
+		"the same version":      {version{columns: "name"}, version{columns: "name"}, NoMismatch},
+		"fewer columns":         {version{columns: "name phone"}, version{columns: "name"}, NoMismatch},
+		"a list instead of all": {version{}, version{columns: "name"}, NoMismatch},
+		"a new filter":          {version{}, version{more: open}, NoMismatch},
+		"made private":          {version{}, version{more: "access: private"}, NoMismatch},
+		"another host":          {version{}, version{connection: "Host=standby;Database=gis"}, NoMismatch},
 
-		"another table":    {version{}, version{table: "houses"}, false},
-		"another database": {version{}, version{connection: "Host=db;Database=archive"}, false},
+		"another table":    {version{}, version{table: "houses"}, OtherTable},
+		"another database": {version{}, version{connection: "Host=db;Database=archive"}, OtherDatabase},
 
-		"one more column":            {version{columns: "name"}, version{columns: "name phone"}, false},
-		"all columns instead":        {version{columns: "name"}, version{}, false},
-		"a filter on another column": {version{columns: "name"}, version{columns: "name", more: open}, false},
-		"another id column":          {version{}, version{more: "idColumn: name"}, false},
+		"one more column":            {version{columns: "name"}, version{columns: "name phone"}, MissingColumns},
+		"all columns instead":        {version{columns: "name"}, version{}, MissingColumns},
+		"a filter on another column": {version{columns: "name"}, version{columns: "name", more: open}, MissingColumns},
+		"another id column":          {version{}, version{more: "idColumn: name"}, MissingColumns},
 
-		"the filter is removed":     {version{more: open}, version{}, false},
-		"the filter's column shows": {version{columns: "name", more: open}, version{columns: "name status", more: open}, false},
-		"made public":               {version{more: "access: private"}, version{}, false},
+		"the filter is removed":     {version{more: open}, version{}, ShowedLess},
+		"the filter's column shows": {version{columns: "name", more: open}, version{columns: "name status", more: open}, ShowedLess},
+		"made public":               {version{more: "access: private"}, version{}, ShowedLess},
 	} {
-		if got := tableOf(t, test.reads).ServedBy(takenFor(t, test.taken)); got != test.want {
-			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		if got := tableOf(t, test.reads).Mismatch(takenFor(t, test.taken)); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
 		}
 	}
 }

@@ -1,5 +1,3 @@
-// Package capture decides which captured tables a version has, and which captures serve it (I27). It is pure. The leader,
-// the nodes and the API all use it, so that deployments, rollbacks and restores apply one test.
 package capture
 
 import (

@@ -94,8 +94,11 @@ func (n *Node) previewBinding(d *fsm.Deployment) capture.Binding {
 func (n *Node) previewCapture(ctx context.Context, state *fsm.State, c *fsm.Capture) (*registry.Catalog, error) {
 	tables, err := capture.ReadersOf(n.config.Versions, state, c)
 	table := capture.Named(tables, c.Table)
-	if table == nil || !table.ServedBy(c) {
-		return nil, errors.Join(fmt.Errorf("%w: capture %s is not retained, or does not serve the present layers", ErrNoPreview, c.ID), err)
+	if table == nil {
+		return nil, errors.Join(fmt.Errorf("%w: no layer reads the table of capture %s", ErrNoPreview, c.ID), err)
+	}
+	if mismatch := table.Mismatch(c); mismatch != capture.NoMismatch {
+		return nil, fmt.Errorf("%w: capture %s %s", ErrNoPreview, c.ID, mismatch)
 	}
 	model := table.Model(c.Environment, capture.FileOf(c))
 	model.Settings = catalog.DefaultSettings() // they have the page sizes

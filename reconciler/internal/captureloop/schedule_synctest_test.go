@@ -7,9 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/sharedsettings"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -150,6 +153,42 @@ func TestPauseHoldsCapturesUnlessOverridden(t *testing.T) {
 		c.must(c.ask("ann", &pb.ApproveCaptureCommand{CaptureId: c.waiting("a").ID, Override: true, Comment: "needed now"}).Err())
 		c.settle()
 		c.want("a", 101, -1)
+	})
+}
+
+// A held capture would otherwise be published with rows that are as old as the pause.
+func TestReadsContinueWhileCapturesAreHeld(t *testing.T) {
+	dryRun := func(c *cluster) proto.Message {
+		settings := sharedsettings.ValueOf(c.store.State().Settings())
+		settings.DryRun = true
+		return &pb.SetSettings{Settings: settings}
+	}
+	for _, hold := range []func(*cluster) proto.Message{
+		func(*cluster) proto.Message { return &pb.PauseCommand{Environment: production, Reason: "an incident"} },
+		func(*cluster) proto.Message { return &pb.PauseCommand{All: true, Reason: "an incident"} },
+		dryRun,
+	} {
+		inCluster(t, func(c *cluster) {
+			c.deploy(hourly())
+			c.must(c.ask("ann", hold(c)).Err())
+			for _, rows := range []int{101, 102} {
+				c.db.load("a", places(rows))
+				time.Sleep(time.Hour)
+				c.want("a", 100, rows)
+			}
+		})
+	}
+}
+
+func TestDeploymentReadsATableOnceWhileItsCaptureWaits(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.db.load("a", nil)
+		c.commit(hourly(), false)
+		c.settle()
+		time.Sleep(2 * time.Hour)
+		if reads := c.db.readsOf("a"); reads != 1 || c.waiting("a") == nil {
+			t.Errorf("after %d reads, the waiting capture is %+v", reads, c.waiting("a"))
+		}
 	})
 }
 

@@ -1,0 +1,101 @@
+package fsm
+
+import (
+	"slices"
+	"strconv"
+	"testing"
+)
+
+func TestI27ReasonsForTheApprovalOfACapture(t *testing.T) {
+	rated := func(risk Risk) Capture { return Capture{Comparison: CaptureComparison{Risk: risk}} }
+	strict := CapturedTable{Use: &TableUse{ApproveAlways: true}, AfterRollback: true}
+	rollback := Capture{RollbackTo: "earlier", Comparison: CaptureComparison{Risk: High}}
+	for name, test := range map[string]struct {
+		policy  Policy
+		table   CapturedTable
+		capture Capture
+		want    []string
+	}{
+		"low risk":                        {capture: rated(Low)},
+		"medium risk":                     {capture: rated(Medium)},
+		"high risk":                       {capture: rated(High), want: []string{"risk"}},
+		"a lower threshold":               {policy: Policy{MinimumRisk: Medium}, capture: rated(Medium), want: []string{"risk"}},
+		"a higher threshold is ignored":   {policy: Policy{MinimumRisk: Critical}, capture: rated(High), want: []string{"risk"}},
+		"requiresApproval is for commits": {policy: Policy{RequiresApproval: true}, capture: rated(Low)},
+
+		"approval always, in effect": {table: CapturedTable{Use: &TableUse{ApproveAlways: true}}, capture: rated(Low), want: []string{"approval_always"}},
+		"approval always, upcoming":  {capture: Capture{Comparison: CaptureComparison{Risk: Low, ApproveAlways: true}}, want: []string{"approval_always"}},
+		"after a rollback":           {table: CapturedTable{AfterRollback: true}, capture: rated(Low), want: []string{"after_rollback"}},
+		"all at once":                {table: strict, capture: rated(High), want: []string{"risk", "approval_always", "after_rollback"}},
+
+		"readers see no change":    {table: strict, capture: Capture{Comparison: CaptureComparison{Risk: Low, Invisible: true}}},
+		"its deployment covers it": {table: strict, capture: Capture{Comparison: CaptureComparison{Risk: High, Covered: true}}},
+		"a rollback":               {table: strict, capture: rollback},
+		"a rollback under review":  {policy: Policy{RollbackRequiresApproval: true}, table: strict, capture: rollback, want: []string{"rollback"}},
+		"a load under that policy": {policy: Policy{RollbackRequiresApproval: true}, capture: rated(Low)},
+	} {
+		if got := captureApprovalReasons(&test.policy, &test.table, &test.capture); !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestReasonsToKeepACapture(t *testing.T) {
+	const today = 100
+	published := func(count, daysAgo int) []Capture {
+		return slices.Repeat([]Capture{{State: CapturePublished, Retained: true, PublishedAt: int64(today-daysAgo) * captureDay}}, count)
+	}
+	inState := func(count int, state CaptureState) []Capture {
+		return slices.Repeat([]Capture{{State: state, Retained: true}}, count)
+	}
+	removed := slices.Repeat([]Capture{{State: CapturePublished, PublishedAt: today * captureDay}}, 10)
+	// A capture's id is its position, from the newest on. Each case names the reasons of some positions.
+	for name, test := range map[string]struct {
+		table    CapturedTable
+		captures []Capture
+		want     map[int]keepReason
+	}{
+		"the last ten publications": {
+			table:    CapturedTable{Waiting: "0", Use: &TableUse{CaptureID: "1"}},
+			captures: slices.Concat(inState(1, CaptureAwaitingApproval), published(11, 0)),
+			want:     map[int]keepReason{0: keepWaiting, 1: keepServed, 2: keepRecent, 10: keepRecent, 11: keepHistory},
+		},
+		"however old they are": {
+			captures: published(11, 90),
+			want:     map[int]keepReason{9: keepRecent, 10: keepHistory},
+		},
+		"one for each day of a week": {
+			captures: slices.Concat(published(10, 0), published(2, 1), published(1, 7), published(1, 8)),
+			want:     map[int]keepReason{10: keepDaily, 11: keepHistory, 12: keepDaily, 13: keepHistory},
+		},
+		"the captures of two versions, beyond all limits": {
+			table:    CapturedTable{Use: &TableUse{CaptureID: "110"}, Previous: &TableUse{CaptureID: "111"}},
+			captures: published(113, 30),
+			want:     map[int]keepReason{109: keepNothing, 110: keepServed, 111: keepPrevious, 112: keepNothing},
+		},
+		"captures without a file or a publication take no place": {
+			captures: slices.Concat(removed, inState(10, CaptureSuperseded), published(10, 30)),
+			want:     map[int]keepReason{0: keepHistory, 10: keepHistory, 29: keepRecent},
+		},
+		"fifty records": {
+			captures: inState(51, CaptureFailed),
+			want:     map[int]keepReason{49: keepHistory, 50: keepNothing},
+		},
+		"a hundred rejections": {
+			captures: inState(101, CaptureRejected),
+			want:     map[int]keepReason{49: keepHistory, 50: keepRejection, 99: keepRejection, 100: keepNothing},
+		},
+	} {
+		var captures []*Capture
+		for i, capture := range test.captures {
+			capture.ID = strconv.Itoa(i)
+			captures = append(captures, &capture)
+		}
+		got := keepReasons(&test.table, captures, today*captureDay+1)
+		for i, want := range test.want {
+			if got[i] != want {
+				t.Errorf("%s: capture %d has the reason %q, want %q", name, i, got[i], want)
+			}
+		}
+	}
+}

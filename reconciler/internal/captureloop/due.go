@@ -1,0 +1,107 @@
+package captureloop
+
+import (
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+)
+
+// dueReason says why a table is read, or why it is not.
+type dueReason string
+
+// Reasons for a read.
+const (
+	dueRequested  dueReason = "requested"
+	dueRetry      dueReason = "the last read had no result"
+	dueNoCapture  dueReason = "no capture serves the version"
+	dueApproved   dueReason = "the table may have changed while people decided"
+	dueAfterError dueReason = "an earlier read failed"
+	dueMoved      dueReason = "the database has moved"
+	dueInterval   dueReason = "the interval has passed"
+)
+
+// Reasons against a read.
+const (
+	idleDeployment dueReason = "the deployment has its capture"
+	idlePublishing dueReason = "a capture is about to be published"
+	idleRollback   dueReason = "a rollback waits"
+	idleNoInterval dueReason = "the table is read only on request"
+)
+
+// due is the next read of a table.
+type due struct {
+	reason dueReason
+	// scheduled is false if only a change of the state can cause a read.
+	scheduled bool
+	// at is the earliest time of the read. The zero time means now.
+	at time.Time
+}
+
+func dueNow(reason dueReason) due              { return due{reason: reason, scheduled: true} }
+func dueAt(at time.Time, reason dueReason) due { return due{reason: reason, scheduled: true, at: at} }
+func notDue(reason dueReason) due              { return due{reason: reason} }
+
+// tableState is what the replicated state says about a table.
+type tableState struct {
+	record *fsm.CapturedTable
+	// published and waiting may be nil.
+	published, waiting *fsm.Capture
+	// paused means that no capture is published automatically now.
+	paused bool
+}
+
+func (t *target) replicated(state *fsm.State) tableState {
+	record := t.record(state)
+	return tableState{
+		record:    record,
+		published: state.Capture(record.Published()),
+		waiting:   state.Capture(record.Waiting),
+		paused:    state.Environment(t.environment).Pause != nil || state.Meta().Freeze != nil || state.Settings().DryRun,
+	}
+}
+
+// nextRead returns when and why a table is read next. It is pure. The first rule that applies decides.
+func nextRead(on *target, s tableState, table *tracked) due {
+	// alreadyRead is false for a new leader, and for a version that reads the table in another way.
+	alreadyRead := table.last != nil && table.last.sameRead(on)
+	lastRead := time.UnixMilli(s.record.ReadAt)
+	if table.last != nil { // a read that finds no change is not replicated
+		lastRead = table.started
+	}
+	forDeployment := on.owner != ""
+	waitsForTarget := s.waiting != nil && s.waiting.DeploymentID == on.owner
+	lacksCapture := forDeployment || (s.published == nil && s.waiting == nil)
+
+	switch {
+	case s.record.Requested > max(s.record.Answered, table.request):
+		return dueNow(dueRequested)
+	case s.record.Requested > s.record.Answered: // this leader has tried, and met a lock for example
+		return dueAt(table.retryAt, dueRetry)
+	case waitsForTarget && forDeployment:
+		return notDue(idleDeployment)
+	case waitsForTarget && s.waiting.State == fsm.CapturePending && !s.paused: // a newer one would make the nodes start over
+		return notDue(idlePublishing)
+	case s.waiting != nil && s.waiting.RollbackTo != "":
+		return notDue(idleRollback)
+	case !table.retryAt.IsZero():
+		return dueAt(table.retryAt, dueRetry)
+	case lacksCapture && alreadyRead: // its rows were rejected, for example
+		return dueAt(table.started.Add(maxRetry), dueNoCapture)
+	case lacksCapture:
+		return dueNow(dueNoCapture)
+	case approvedSince(s.published, lastRead):
+		return dueNow(dueApproved)
+	case !alreadyRead && (s.record.Failure != "" || s.record.AnswerError != ""):
+		return dueNow(dueAfterError)
+	case !alreadyRead && s.published != nil && on.Moved(s.published):
+		return dueNow(dueMoved)
+	case on.Settings.Every > 0:
+		return dueAt(lastRead.Add(on.Settings.Every), dueInterval)
+	}
+	return notDue(idleNoInterval)
+}
+
+// approvedSince reports whether a capture needed approval for its rows, and was published after a time. c may be nil.
+func approvedSince(c *fsm.Capture, at time.Time) bool {
+	return c != nil && c.Required > 0 && c.RollbackTo == "" && c.PublishedAt > at.UnixMilli()
+}

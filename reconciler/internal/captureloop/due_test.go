@@ -1,0 +1,128 @@
+package captureloop
+
+import (
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+func minute(n int) time.Time { return time.UnixMilli(0).Add(time.Duration(n) * time.Minute) }
+
+// dueCase has the arguments of nextRead.
+type dueCase struct {
+	tableState
+
+	on    *target
+	table *tracked
+}
+
+// newDueCase returns an hourly table whose capture was read and published at minute 10. This leader read it at minute 70.
+func newDueCase() *dueCase {
+	on := &target{Table: &capture.Table{
+		Name: "db:roads", Source: &catalog.DataSource{ConnectionString: "Host=db"}, Settings: catalog.Capture{Every: time.Hour},
+	}}
+	return &dueCase{
+		on: on, table: &tracked{last: on, started: minute(70)},
+		tableState: tableState{
+			record:    &fsm.CapturedTable{ReadAt: minute(10).UnixMilli()},
+			published: &fsm.Capture{PublishedAt: minute(10).UnixMilli(), Scope: on.Scope(capturefile.Header{})},
+		},
+	}
+}
+
+func TestNextRead(t *testing.T) {
+	type edits = []func(*dueCase)
+	var (
+		newLeader     = func(c *dueCase) { c.table = &tracked{} }
+		noInterval    = func(c *dueCase) { c.on.Settings.Every = 0 }
+		requested     = func(c *dueCase) { c.record.Requested = 7 }
+		answered      = func(c *dueCase) { c.record.Answered = 7 }
+		triedRequest  = func(c *dueCase) { c.table.request = 7 }
+		retrying      = func(c *dueCase) { c.table.retryAt = minute(72) }
+		finding       = func(c *dueCase) { c.record.Failure = "no connection" }
+		failedRequest = func(c *dueCase) { c.record.AnswerError = "no connection" }
+		moved         = func(c *dueCase) { c.on.Source.ConnectionString = "Host=standby" }
+		paused        = func(c *dueCase) { c.paused = true }
+		deployment    = func(c *dueCase) { c.on.owner = "d1" }
+		unpublished   = func(c *dueCase) { c.published = nil }
+		pending       = func(c *dueCase) { c.waiting = &fsm.Capture{State: fsm.CapturePending} }
+		held          = func(c *dueCase) { c.waiting = &fsm.Capture{State: fsm.CaptureAwaitingApproval} }
+		ofDeployment  = func(c *dueCase) { c.waiting.DeploymentID = "d1" }
+		ofRollback    = func(c *dueCase) { c.waiting.RollbackTo = "earlier" }
+		approved      = func(c *dueCase) { c.published.Required = 1 }
+		justPublished = func(c *dueCase) { c.published.PublishedAt = minute(80).UnixMilli() }
+		rolledBack    = func(c *dueCase) { c.published.RollbackTo = "earlier" }
+	)
+	onSchedule := dueAt(minute(130), dueInterval)
+	for name, test := range map[string]struct {
+		edits edits
+		want  due
+	}{
+		"an hour after the last read":          {nil, onSchedule},
+		"a new leader knows the recorded read": {edits{newLeader}, dueAt(minute(70), dueInterval)},
+		"no interval":                          {edits{noInterval, newLeader}, notDue(idleNoInterval)},
+
+		"a request":                   {edits{noInterval, requested}, dueNow(dueRequested)},
+		"a request ends a back-off":   {edits{retrying, requested}, dueNow(dueRequested)},
+		"a request while one waits":   {edits{pending, requested}, dueNow(dueRequested)},
+		"a request that met a lock":   {edits{requested, triedRequest, retrying, pending}, dueAt(minute(72), dueRetry)},
+		"a request that was answered": {edits{requested, answered}, onSchedule},
+
+		"a failed read":                     {edits{retrying, noInterval}, dueAt(minute(72), dueRetry)},
+		"another leader's finding":          {edits{newLeader, finding}, dueNow(dueAfterError)},
+		"another leader's failed request":   {edits{newLeader, failedRequest}, dueNow(dueAfterError)},
+		"a finding that this leader knows":  {edits{finding}, onSchedule},
+		"another host":                      {edits{newLeader, moved}, dueNow(dueMoved)},
+		"another host, which was read once": {edits{moved}, onSchedule},
+
+		"the nodes are importing":     {edits{pending}, notDue(idlePublishing)},
+		"a pause holds a capture":     {edits{pending, paused}, onSchedule},
+		"a capture awaits approval":   {edits{held}, onSchedule},
+		"a rollback awaits approval":  {edits{held, ofRollback}, notDue(idleRollback)},
+		"an approval was published":   {edits{approved, justPublished}, dueNow(dueApproved)},
+		"an approval, and read since": {edits{approved}, onSchedule},
+		"an automatic publication":    {edits{justPublished}, onSchedule},
+		"an approved rollback":        {edits{approved, justPublished, rolledBack}, onSchedule},
+
+		"a deployment needs a capture":     {edits{deployment, newLeader, pending}, dueNow(dueNoCapture)},
+		"its read gave none":               {edits{deployment}, dueAt(minute(74), dueNoCapture)},
+		"its capture awaits approval":      {edits{deployment, held, ofDeployment}, notDue(idleDeployment)},
+		"a restore left no capture":        {edits{unpublished, newLeader}, dueNow(dueNoCapture)},
+		"the first one after that is held": {edits{unpublished, held, newLeader}, dueAt(minute(70), dueInterval)},
+	} {
+		c := newDueCase()
+		for _, edit := range test.edits {
+			edit(c)
+		}
+		if got := nextRead(c.on, c.tableState, c.table); got != test.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
+		}
+	}
+}
+
+func TestShrunkenTableCountsOnceItHasSettled(t *testing.T) {
+	// Each case has the row counts of reads that are one minute apart. Only the last read counts.
+	for name, reads := range map[string][]int64{
+		"it stays as it is":       {50, 50},
+		"a load fills it":         {0, 20, 40, 40},
+		"a missing table returns": {-1, 0, 0},
+		"a load empties it first": {50, 0, 30, 30},
+		"it goes on shrinking":    {50, 40, 30},
+	} {
+		var wait *settling
+		for i, rows := range reads {
+			wait = wait.settle(rows, minute(i))
+			if last := i == len(reads)-1; (wait == nil) != last {
+				t.Errorf("%s: after read %d the wait is %+v", name, i+1, wait)
+			}
+		}
+	}
+	growing := &settling{since: minute(0), rows: 10}
+	if growing.settle(11, minute(59)) == nil || growing.settle(11, minute(60)) != nil {
+		t.Error("the wait for a table that never rests does not end after an hour")
+	}
+}
