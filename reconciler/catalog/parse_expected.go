@@ -48,21 +48,13 @@ func (p *parser) expectedChanges(v value, l *Layer) {
 	if p.problems.dialect < format.DialectChecks || v.kind() == kindNull {
 		return
 	}
-	known := SignCodes()
-	switch {
-	case p.problems.dialect < format.DialectDefects:
-		known = signCodesV5()
-	case p.problems.dialect < format.DialectValueSigns:
-		known = signCodesV6()
-	}
+	known := signCodesIn(p.problems.dialect)
 	for element := range v.elements() {
 		code := p.word(element, "sign", known)
-		switch {
-		case code == "":
-		case !slices.Contains(signCodesV6(), code):
-			element.needDialect(format.DialectValueSigns, "the sign "+code)
-		case !slices.Contains(signCodesV5(), code):
-			element.needDialect(format.DialectDefects, "the sign "+code)
+		for _, sign := range knownSigns {
+			if sign.code == code && sign.since > format.DialectChecks { // the first dialect that reads the key refuses later codes
+				element.needDialect(sign.since, "the sign "+code)
+			}
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -115,6 +116,20 @@ func TestModels(t *testing.T) {
 	}
 }
 
+// A large capture is compared in a child process, which has to know that its threshold is lower than that of a file.
+func TestChildAppliesTheThresholdOfCaptures(t *testing.T) {
+	c := &Comparer{Executable: os.Args[0], Indexes: onDisk(t)}
+	old := viewOfText(t, c, stops(100, 100, `"zone":#`))
+	next := viewOfText(t, c, stops(90, 90, `"zone":#`))
+	for kind, wantSigns := range map[viewKind]int{fileView: 0, captureView: 1} {
+		next.kind = kind
+		change, err := c.inChild(t.Context(), old, next)
+		if err != nil || len(change.Signs) != wantSigns {
+			t.Errorf("kind %d: the signs are %v, want %d: %v", kind, change.Signs, wantSigns, err)
+		}
+	}
+}
+
 // A layer that appears or goes away is counted, whatever ids its features have.
 func TestNewAndRemovedLayers(t *testing.T) {
 	files := store{}
@@ -162,6 +177,29 @@ func TestLimits(t *testing.T) {
 	c := Comparer{Executable: smallWorker(t), Indexes: indexes, MaxMemory: 32 << 20}
 	if found := c.Models(t.Context(), before, large, files.open); found[0].Change.Reason != errMemory.Error() {
 		t.Errorf("too much memory: %v", found)
+	}
+}
+
+// A layer can expect not-compared, so that sign must not stand for a comparison that failed.
+func TestOnlyNewDataBeyondTheSizeLimitsAreNotCompared(t *testing.T) {
+	files := store{}
+	three := stops(3, 3, `"zone":#`)
+	before := files.model(catalog.Layer{}, three)
+	newData := files.model(catalog.Layer{}, stops(4, 4, `"zone":#`))
+	for name, test := range map[string]struct {
+		comparer *Comparer
+		after    *catalog.Model
+		want     bool
+	}{
+		"new data":      {&Comparer{MaxFeatures: 2}, newData, true},
+		"the same file": {&Comparer{MaxFeatures: 2}, files.model(catalog.Layer{IDColumn: "zone"}, three), false},
+		"a timeout":     {&Comparer{MaxTime: time.Nanosecond}, newData, false},
+	} {
+		change := test.comparer.Models(t.Context(), before, test.after, files.open)[0].Change
+		got := slices.ContainsFunc(change.Signs, func(s catalog.Sign) bool { return s.Code == catalog.SignNotCompared })
+		if change.Compared || got != test.want {
+			t.Errorf("%s: compared is %t, and the signs are %v", name, change.Compared, change.Signs)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"path"
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -62,6 +63,9 @@ func (f *files) view(ctx context.Context, source *catalog.DataSource, layer *cat
 	}
 	v.indexKey = spec.Key()
 	v.fileName = path.Base(spec.Files[0].Path)
+	if source.Type == fileformat.Capture {
+		v.kind = captureView
+	}
 	return v, nil
 }
 

@@ -17,6 +17,8 @@ type ReviewSide struct {
 	Layer *catalog.Layer
 	// FileName names the file in the rows of signs.
 	FileName string
+	// X, Y and WKT are the options that name the geometry of a CSV file. They are empty if the importer detected it.
+	X, Y, WKT string
 }
 
 // Review is a comparison together with its features, for outputs that leave the cluster's access control. It therefore has
@@ -65,6 +67,9 @@ func (s ReviewSide) view(ctx context.Context) (*view, error) {
 		return nil, err
 	}
 	v.fileName = s.FileName
+	v.kind = reviewView
+	detected := s.Index.Detected()
+	v.coordinateColumns = []string{s.X, s.Y, s.WKT, detected["x"], detected["y"], detected["wkt"]}
 	return v, nil
 }
 
@@ -82,9 +87,12 @@ func (r *Review) compare(ctx context.Context) (err error) {
 	}
 	change := r.result.Change
 	if replaced {
-		r.signs = slices.Concat(newDefects(r.old, r.next, r.result), r.result.Assess())
+		r.signs, err = findSigns(ctx, r.old, r.next, r.result)
+		if err != nil {
+			return err
+		}
 		change = r.result.Change
-		change.Signs = slices.Concat(signsOf(r.signs, r.old, r.next), catalog.CountDropped(r.old.count(), r.next.count()))
+		change.Signs = signsOf(r.signs, r.old, r.next)
 	} else {
 		change.Columns = &catalog.ColumnChanges{}
 	}

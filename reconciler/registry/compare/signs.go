@@ -8,7 +8,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
-	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -17,14 +16,38 @@ import (
 // a load before.
 const captureDropPercent = 5
 
-// assess completes a comparison, and returns the signs of a broken export.
-func assess(ctx context.Context, result *pairing.Result, old, next *view) ([]pairing.Evidence, error) {
+// findSigns returns the signs of a broken export, for plans, captures and reviews alike, and completes the result with what it
+// learns on the way. result is nil if the features could not be paired. Plan.AddData adds the signs that follow from the
+// counts alone, which plans of earlier releases have too.
+func findSigns(ctx context.Context, old, next *view, result *pairing.Result) ([]pairing.Evidence, error) {
+	if result == nil {
+		// A layer may expect that it is not compared. That must not switch off the guard of its filter.
+		hidden := hiddenRowsSign(ctx, old, next, estimateHiddenRows(old, next))
+		return slices.Concat(countDropped(old, next), hidden, newDefects(old, next, nil)), nil
+	}
+	found := slices.Concat(newDefects(old, next, result), result.Assess(), countDropped(old, next))
+	if next.kind == reviewView {
+		// A review must say nothing about hidden rows. It also has no policy, which in a plan rates lost geometries and columns.
+		return withTotalLoss(found, old, next, result.Change), nil
+	}
 	hidden, err := followHiddenRows(ctx, result, old, next)
 	if err != nil {
 		return nil, err
 	}
 	result.Change.Revealed = hidden.revealed
-	return slices.Concat(hiddenRowsSign(ctx, old, next, hidden), newDefects(old, next, result), result.Assess()), nil
+	return slices.Concat(hiddenRowsSign(ctx, old, next, hidden), found), nil
+}
+
+// countDropped returns the sign count-dropped, or nothing.
+func countDropped(old, next *view) (found []pairing.Evidence) {
+	signs := catalog.CountDropped(old.count(), next.count())
+	if next.kind == captureView {
+		signs = catalog.CountDroppedBy(captureDropPercent, old.count(), next.count())
+	}
+	for _, sign := range signs {
+		found = append(found, pairing.Evidence{Code: sign.Code, Message: sign.Message, Rows: ascending(nil)})
+	}
+	return found
 }
 
 // signsOf returns the signs as a plan stores them.
@@ -64,8 +87,9 @@ func ascending(rows []int) iter.Seq[int] {
 	return slices.Values(slices.Compact(rows))
 }
 
-// addSigns adds the signs that need no pairs. err says why the features were not paired, or is nil.
-func addSigns(ctx context.Context, data *catalog.LayerData, p catalog.DataPair, old, next *view, err error) {
+// completeSigns finishes the signs of a layer that reads files before and after. err says why the features were not paired,
+// or is nil.
+func completeSigns(ctx context.Context, data *catalog.LayerData, p catalog.DataPair, old, next *view, err error) {
 	change := &data.Change
 	tooLarge := isTooLarge(err)
 	if err != nil && !tooLarge {
@@ -76,27 +100,23 @@ func addSigns(ctx context.Context, data *catalog.LayerData, p catalog.DataPair, 
 		change.Signs = nil
 		return
 	}
-	dropped := catalog.CountDropped(old.count(), next.count())
-	if p.NewSource.Type == fileformat.Capture {
-		dropped = catalog.CountDroppedBy(captureDropPercent, old.count(), next.count())
-	}
-	change.Signs = slices.Concat(change.Signs, dropped) // the first list is shared
-	if !tooLarge || sameFile {
+	if err == nil {
 		return
 	}
-	// A layer may expect that it is not compared. That must not switch off the guard of its filter.
 	readErr := guardBoth(old, next, func() error {
-		found := slices.Concat(hiddenRowsSign(ctx, old, next, estimateHiddenRows(old, next)), newDefects(old, next, nil))
-		change.Signs = append(change.Signs, signsOf(found, old, next)...)
-		return nil
+		found, err := findSigns(ctx, old, next, nil)
+		change.Signs = signsOf(found, old, next)
+		return err
 	})
 	if readErr != nil {
 		data.Failure = readErr.Error()
 	}
-	change.Signs = append(change.Signs, catalog.Sign{
-		Code:    catalog.SignNotCompared,
-		Message: fmt.Sprintf("the %s features exceed the size limits of the comparison, so damage may go unnoticed", quantity.Number(max(old.count(), next.count()))),
-	})
+	if tooLarge && !sameFile {
+		change.Signs = append(change.Signs, catalog.Sign{
+			Code:    catalog.SignNotCompared,
+			Message: fmt.Sprintf("the %s features exceed the size limits of the comparison, so damage may go unnoticed", quantity.Number(max(old.count(), next.count()))),
+		})
+	}
 }
 
 // expectedSigns returns the codes that a layer lists both before and after a change: a commit cannot excuse itself.

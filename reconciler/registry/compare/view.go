@@ -19,7 +19,19 @@ type view struct {
 	fileName string
 	layer    *catalog.Layer
 	side     pairing.Side
+	kind     viewKind
+	// coordinateColumns have the geometry of a CSV file. They are known only in a review.
+	coordinateColumns []string
 }
+
+// viewKind says what a view is compared for. findSigns has the few rules that depend on it.
+type viewKind uint8
+
+const (
+	fileView viewKind = iota
+	captureView
+	reviewView
+)
 
 // indexTable is an index with the ids of one layer.
 type indexTable struct {
@@ -121,7 +133,7 @@ func compareViews(ctx context.Context, old, next *view) (change catalog.DataChan
 		if err != nil {
 			return err
 		}
-		found, err := assess(ctx, result, old, next)
+		found, err := findSigns(ctx, old, next, result)
 		change = result.Change
 		change.Signs = signsOf(found, old, next)
 		return err

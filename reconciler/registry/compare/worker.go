@@ -28,11 +28,12 @@ type job struct {
 type jobSide struct {
 	Index, FileName, IDColumn, Filter string
 	Properties                        []catalog.Property
+	Kind                              viewKind
 }
 
 func (v *view) jobSide() jobSide {
 	return jobSide{
-		Index: v.index.Path(), FileName: v.fileName,
+		Index: v.index.Path(), FileName: v.fileName, Kind: v.kind,
 		IDColumn: v.layer.IDColumn, Filter: v.layer.Filter, Properties: v.layer.Properties,
 	}
 }
@@ -47,6 +48,7 @@ func (s jobSide) open(ctx context.Context) (*view, error) {
 		return nil, err
 	}
 	v.fileName = s.FileName
+	v.kind = s.Kind
 	return v, nil
 }
 

@@ -215,7 +215,10 @@ func (s *side) forReview() compare.ReviewSide {
 	if s.index == nil {
 		return compare.ReviewSide{}
 	}
-	return compare.ReviewSide{Index: s.index, Layer: &s.layer, FileName: path.Base(s.files[0].Path)}
+	o := s.source.Options
+	return compare.ReviewSide{
+		Index: s.index, Layer: &s.layer, FileName: path.Base(s.files[0].Path), X: o.X, Y: o.Y, WKT: o.WKT,
+	}
 }
 
 func (s *side) close() {
