@@ -53,6 +53,7 @@ func folderRules() []folderRule {
 		{"api/client", []string{"proto"}, "programs that call a cluster do not link its server"},
 		{"internal", []string{"proto"}, "what everybody may import can import nothing of the server"},
 		{"internal/nodecondition", []string{"fsm"}, "the leader, the APIs and the CLI all consult it"},
+		{"internal/config", []string{"fsm"}, "a settings file can choose exactly the events that the state machine knows"},
 		{"internal/fileformat", nil, "the parser and the readers both consult it"},
 		{"internal/geo", []string{"reconciler/catalog"}, "geometries, CRSs, filters and tiles are values, whichever source they come from"},
 		{"internal/dataset", []string{"reconciler/catalog"}, "data files are read and indexed without a cluster, and without the registry that serves them"},

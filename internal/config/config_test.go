@@ -225,3 +225,10 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestTargetCanChooseTheEventCaptured(t *testing.T) {
+	target := `, "Notifications": {"chat": {"Type": "teams", "Url": "${HOOK}", "Events": ["captured"]}} }`
+	if _, err := Parse("f.json", []byte(strings.TrimSuffix(minimal, "}")+target), nil); err != nil {
+		t.Error(err)
+	}
+}

@@ -5,6 +5,8 @@ import (
 	"net/mail"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
 )
 
 // Notification is a target of notifications. It is part of the shared settings, so it names secrets and never has their
@@ -54,9 +56,7 @@ func (n *Notification) describe(t *table) {
 	one(t, "From", plain(), &n.From, preset{}, "The sender of mails.")
 	list(t, "To", plain(), &n.To, "The recipients of mails.")
 	list(t, "Environments", plain(), &n.Environments, "The environments whose events it gets. Default: all.")
-	list(t, "Events", oneOf("approval", "reminder", "expired", "approved", "rejected", "completed", "failed", "rolled-back",
-		"degraded", "recovered", "paused", "resumed", "node-lost", "node-back", "git-unreachable", "git-back"), &n.Events,
-		"The events that it gets. Default: all except those of nodes and Git.")
+	list(t, "Events", oneOf(fsm.EventNames()...), &n.Events, "The events that it gets. Default: all except captured and those of nodes and Git.")
 	one(t, "OnUnknown", oneOf("resend", "skip"), &n.OnUnknown, defaultsTo("resend"),
 		"Whether a message that may have arrived is sent again. A commit status is always corrected.")
 }

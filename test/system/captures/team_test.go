@@ -77,10 +77,10 @@ func newTeam(t *testing.T, options harness.Options) *team {
 	}
 	adjust := options.Adjust
 	options.Adjust = func(n *harness.Node, settings harness.Section) {
+		settings["Notifications"] = harness.Section{"team": harness.Section{"Type": "webhook", "Url": "${file:" + hook + "}"}}
 		if adjust != nil {
 			adjust(n, settings)
 		}
-		settings["Notifications"] = harness.Section{"team": harness.Section{"Type": "webhook", "Url": "${file:" + hook + "}"}}
 	}
 	m.Cluster = harness.Start(t, options)
 	for _, environment := range m.Environments {
