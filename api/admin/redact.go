@@ -10,6 +10,7 @@ import (
 	"github.com/tailscale/hujson"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 )
@@ -42,10 +43,7 @@ func publicValue(name, value string) string {
 	} else {
 		value = redactValue(secretName().MatchString(name), value)
 	}
-	if shown := []rune(value); len(shown) > maxValue {
-		return string(shown[:maxValue]) + "…"
-	}
-	return value
+	return excerpt.Runes(value, maxValue)
 }
 
 // redactValue redacts a decoded value. secret means that its name calls it one.

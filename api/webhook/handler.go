@@ -16,6 +16,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/network/remote"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -138,7 +139,7 @@ func (h *Handler) believed(r *http.Request, sender *provider, body []byte) outco
 		return outcome{provider: sender.name, status: http.StatusOK, result: ResultPing}
 	}
 	if !pushed {
-		return ignored(sender, fmt.Sprintf("the event %q is not a push", truncate(r.Header.Get(sender.event))))
+		return ignored(sender, fmt.Sprintf("the event %q is not a push", excerpt.Bytes(r.Header.Get(sender.event), shownBytes)))
 	}
 	document, err := sender.document(r.Header, body)
 	if err != nil {
@@ -231,11 +232,4 @@ func requestID(sender, number, branch string, body []byte) string {
 		fmt.Fprintf(id, "%d:%s", len(part), part)
 	}
 	return "webhook-" + hex.EncodeToString(id.Sum(nil))
-}
-
-func truncate(text string) string {
-	if len(text) > shownBytes {
-		return text[:shownBytes] + "…"
-	}
-	return text
 }

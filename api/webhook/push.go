@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/tagrange"
 )
 
@@ -36,9 +37,9 @@ func (p push) concerns(followed string) bool {
 // subject names the first branch or tag.
 func (p push) subject() string {
 	if len(p.branches) == 0 {
-		return fmt.Sprintf("tag %q", truncate(p.tags[0]))
+		return fmt.Sprintf("tag %q", excerpt.Bytes(p.tags[0], shownBytes))
 	}
-	return fmt.Sprintf("branch %q", truncate(p.branches[0]))
+	return fmt.Sprintf("branch %q", excerpt.Bytes(p.branches[0], shownBytes))
 }
 
 var errPayload = errors.New("the payload cannot be read")

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -88,10 +89,7 @@ func (c Check) Name() string {
 	if name == "" {
 		name = c.String()
 	}
-	if len(name) > maxName {
-		name = strings.ToValidUTF8(name[:maxName], "") + "…"
-	}
-	return strconv.Quote(name)
+	return strconv.Quote(excerpt.Bytes(name, maxName))
 }
 
 // key is equal for checks that differ only in their position and their message.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -41,10 +42,7 @@ func diffJSON(before, after []byte, secret func(field string, value []byte) bool
 		if json.Unmarshal(value, &text) != nil || text == "" {
 			text = string(value)
 		}
-		if runes := []rune(text); len(runes) > maxValueLength {
-			return string(runes[:maxValueLength]) + "…"
-		}
-		return text
+		return excerpt.Runes(text, maxValueLength)
 	}
 	for _, field := range changedNames(old, now) {
 		changes = append(changes, FieldChange{Field: field, Before: show(field, old[field]), After: show(field, now[field])})

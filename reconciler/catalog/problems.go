@@ -106,11 +106,3 @@ func shorten(text string) string {
 	}
 	return strconv.Quote(strings.ToValidUTF8(text[:maxQuoted], "")) + "…"
 }
-
-// clip cuts a number at 64 bytes.
-func clip(number string) string {
-	if len(number) <= maxQuoted {
-		return number
-	}
-	return number[:maxQuoted] + "…"
-}

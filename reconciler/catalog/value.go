@@ -7,6 +7,8 @@ import (
 	"iter"
 	"math"
 	"strconv"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // value is a node with its path, so that a problem can name the place and the path. With a fifth field, the
@@ -143,7 +145,7 @@ func (v value) integer(least, limit int) (int, bool) {
 		n, err = int(f), nil
 	}
 	if err != nil || n < least || n > limit {
-		v.fail(CodeOutOfRange, "must be an integer from %d to %d, not %s", least, limit, clip(string(v.raw())))
+		v.fail(CodeOutOfRange, "must be an integer from %d to %d, not %s", least, limit, excerpt.Bytes(string(v.raw()), maxQuoted))
 		return 0, false
 	}
 	return n, true
@@ -156,7 +158,7 @@ func (v value) number() (float64, bool) {
 	}
 	f, err := strconv.ParseFloat(string(v.raw()), 64)
 	if err != nil {
-		v.fail(CodeOutOfRange, "is too large a number: %s", clip(string(v.raw())))
+		v.fail(CodeOutOfRange, "is too large a number: %s", excerpt.Bytes(string(v.raw()), maxQuoted))
 		return 0, false
 	}
 	return f, true

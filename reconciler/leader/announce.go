@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 func sprintf(format string, args ...any) string { return fmt.Sprintf(format, args...) }
@@ -19,10 +20,7 @@ const maxErrorText = 1000
 func errorText(err error) string { return truncate(err.Error(), maxErrorText) }
 
 func truncate(text string, limit int) string {
-	if len(text) > limit {
-		text = text[:limit] + "…"
-	}
-	return strings.ToValidUTF8(text, "\uFFFD")
+	return strings.ToValidUTF8(excerpt.Bytes(text, limit), "\uFFFD")
 }
 
 // maxPollSilence is the longest time without a line about polls at the default log level, unless polls are rarer.

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // Kind is the kind of a token.
@@ -40,10 +42,7 @@ func (t Token) IsWord(keyword string) bool {
 // Excerpt returns the token as the text spells it, truncated if it is long.
 func (t Token) Excerpt(text string) string {
 	const limit = 40
-	if written := text[t.At:t.End]; len(written) <= limit {
-		return written
-	}
-	return strings.ToValidUTF8(text[t.At:t.At+limit], "") + "…"
+	return excerpt.Bytes(text[t.At:t.End], limit)
 }
 
 // IsCall reports whether a parenthesis follows the token in the text. A Z for heights may be between them.

@@ -9,6 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // findings returns what staging would find, given a view or the error of opening it. Trouble of this machine is no finding:
@@ -36,8 +37,5 @@ const maxReason = 300
 
 func firstLine(text string) string {
 	text, _, _ = strings.Cut(text, "\n")
-	if len(text) > maxReason {
-		return strings.ToValidUTF8(text[:maxReason], "") + "…"
-	}
-	return text
+	return excerpt.Bytes(text, maxReason)
 }

@@ -1,0 +1,26 @@
+// Package excerpt shortens long texts for messages.
+package excerpt
+
+import "strings"
+
+const ellipsis = "…"
+
+// Bytes cuts a text after limit bytes, and marks the cut with an ellipsis. It leaves no broken character there.
+func Bytes(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit], "") + ellipsis
+}
+
+// Runes cuts a text after limit characters, and marks the cut with an ellipsis.
+func Runes(text string, limit int) string {
+	count := 0
+	for at := range text {
+		if count == limit {
+			return text[:at] + ellipsis
+		}
+		count++
+	}
+	return text
+}

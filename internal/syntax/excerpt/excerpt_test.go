@@ -1,0 +1,24 @@
+package excerpt
+
+import "testing"
+
+func TestLongTextsAreCutBetweenCharacters(t *testing.T) {
+	for _, test := range []struct {
+		text                 string
+		limit                int
+		wantBytes, wantRunes string
+	}{
+		{"", 0, "", ""},
+		{"Bern", 4, "Bern", "Bern"},
+		{"Basel", 4, "Base…", "Base…"},
+		{"Zürich", 2, "Z…", "Zü…"},
+		{"Zürich", 6, "Züric…", "Zürich"},
+	} {
+		if got := Bytes(test.text, test.limit); got != test.wantBytes {
+			t.Errorf("Bytes(%q, %d) is %q, want %q", test.text, test.limit, got, test.wantBytes)
+		}
+		if got := Runes(test.text, test.limit); got != test.wantRunes {
+			t.Errorf("Runes(%q, %d) is %q, want %q", test.text, test.limit, got, test.wantRunes)
+		}
+	}
+}
