@@ -101,7 +101,7 @@ func All() []Defect {
 		},
 		{
 			Name: "count an approval twice", Breaks: []string{"I5"}, Faults: crashes,
-			Edits: []Edit{{"fsm/gate.go", "uint32(len(d.Approvals)) >= d.Required", "2*uint32(len(d.Approvals)) >= d.Required"}},
+			Edits: []Edit{{"fsm/approvers.go", "uint32(len(approvals)) >= required", "2*uint32(len(approvals)) >= required"}},
 		},
 		{
 			Name: "ignore the expected sequence", Breaks: []string{"I11"}, Faults: cuts,

@@ -1,0 +1,41 @@
+package fsm
+
+import (
+	"slices"
+	"strings"
+)
+
+// Deployments, rollbacks and captures all count their approvers with the functions of this file.
+
+// requiredApprovers returns how many people have to approve whatever needs approval.
+func (p *Policy) requiredApprovers() uint32 { return max(1, p.MinimumApprovers) }
+
+// enoughApprovals reports whether the required number of people have approved.
+func enoughApprovals(approvals []Approval, required uint32) bool {
+	return uint32(len(approvals)) >= required
+}
+
+func approvedBy(approvals []Approval, identity string) bool {
+	return slices.ContainsFunc(approvals, func(a Approval) bool { return strings.EqualFold(a.Approver, identity) })
+}
+
+// withApproval returns some approvals and that of the caller. It copies them, because earlier states share the list.
+func (c *change) withApproval(approvals []Approval, comment string) []Approval {
+	return append(slices.Clip(approvals), Approval{Approver: c.actor(), At: c.now(), Comment: comment})
+}
+
+// identified refuses a caller without an identity.
+func (c *change) identified() error {
+	if c.actor() == Watcher {
+		return refuse(ClassDenied, "no_identity", "an approval needs an identity")
+	}
+	return nil
+}
+
+// checkOverrideReason refuses an override that does not say why the approvals are skipped.
+func checkOverrideReason(reason string) error {
+	if strings.TrimSpace(reason) == "" {
+		return refuse(ClassInvalid, "no_reason", "an override needs a reason")
+	}
+	return nil
+}
