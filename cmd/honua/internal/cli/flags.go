@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"errors"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/honua-io/honua-gitops/api/client"
@@ -73,6 +75,8 @@ type WriteFlags struct {
 	RequestID string
 	Approver  string
 	Reason    string
+	Comment   string
+	Override  bool
 	Async     bool
 	ExitCode  bool
 }
@@ -87,6 +91,34 @@ func (w *WriteFlags) Register(flags *pflag.FlagSet) {
 func (w *WriteFlags) RegisterWait(flags *pflag.FlagSet) {
 	flags.BoolVar(&w.Async, "async", false, "return as soon as the change is accepted, do not wait for its outcome")
 	flags.BoolVar(&w.ExitCode, "exit-code", false, "exit with 2 if approval is pending")
+}
+
+// RequireReason adds --reason to a command that must have one.
+func (w *WriteFlags) RequireReason(command *cobra.Command) {
+	command.Flags().StringVar(&w.Reason, "reason", "", "why (required)")
+	RequireFlag(command, "reason")
+}
+
+// RegisterOverride adds --override and its --reason. effect says what the flag does. Call CheckOverride before the change.
+func (w *WriteFlags) RegisterOverride(flags *pflag.FlagSet, effect string) {
+	flags.BoolVar(&w.Override, "override", false, effect+" (for admins; audited)")
+	flags.StringVar(&w.Reason, "reason", "", "why; required with --override")
+}
+
+// CheckOverride refuses an override without a reason.
+func (w *WriteFlags) CheckOverride() error {
+	if w.Override && w.Reason == "" {
+		return errors.New("--override needs a --reason; it is written to the audit trail")
+	}
+	return nil
+}
+
+// RegisterApproval adds the flags of a command that approves something. overrideEffect is as for RegisterOverride.
+func (w *WriteFlags) RegisterApproval(flags *pflag.FlagSet, overrideEffect string) {
+	flags.StringVar(&w.Comment, "comment", "", "a comment for the audit")
+	w.RegisterOverride(flags, overrideEffect)
+	w.Register(flags)
+	w.RegisterWait(flags)
 }
 
 // ID returns the request id of this change.

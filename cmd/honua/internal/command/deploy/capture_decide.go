@@ -2,7 +2,6 @@ package deploy
 
 import (
 	"context"
-	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -53,25 +52,23 @@ func newCaptureApproveCommand(s *cli.Session) *cobra.Command {
   honua capture approve production-42-3f9a01b --override --reason "the second approver is away"`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if request.GetOverride() && write.Reason == "" {
-				return errors.New("--override needs a --reason; it is written to the audit trail")
+			if err := write.CheckOverride(); err != nil {
+				return err
 			}
 			request.RequestId = write.ID()
 			request.Id = args[0]
 			request.Reason = write.Reason
 			request.Approver = write.Approver
+			request.Comment = write.Comment
+			request.Override = write.Override
 			return decideCapture(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (*pb.Capture, error) {
 				answer, err := c.Captures().ApproveCapture(ctx, request)
 				return answer.GetCapture(), err
 			})
 		},
 	}
-	command.Flags().StringVar(&request.Comment, "comment", "", "a comment for the audit")
 	command.Flags().Uint32Var(&request.ExpectedRevision, "revision", 0, "approve only if it has not been compared again (revision in JSON)")
-	command.Flags().BoolVar(&request.Override, "override", false, "publish despite missing approvals or a pause (for admins; audited)")
-	command.Flags().StringVar(&write.Reason, "reason", "", "why; required with --override")
-	write.Register(command.Flags())
-	write.RegisterWait(command.Flags())
+	write.RegisterApproval(command.Flags(), "publish despite missing approvals or a pause")
 	return command
 }
 
@@ -91,8 +88,7 @@ func newCaptureRejectCommand(s *cli.Session) *cobra.Command {
 			})
 		},
 	}
-	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
-	cli.RequireFlag(command, "reason")
+	write.RequireReason(command)
 	write.Register(command.Flags())
 	return command
 }
@@ -121,9 +117,8 @@ despite a pause. Afterwards, every capture of the table needs approval until one
 	command.Flags().StringVarP(&request.Environment, "environment", "e", "", "the environment (required)")
 	command.Flags().StringVar(&request.FromId, "from", "", "roll back only if this capture is still the published one")
 	command.Flags().StringVar(&request.ToId, "to", "", "the capture to serve; by default the one before the published one")
-	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
 	cli.RequireFlag(command, "environment")
-	cli.RequireFlag(command, "reason")
+	write.RequireReason(command)
 	write.Register(command.Flags())
 	write.RegisterWait(command.Flags())
 	return command

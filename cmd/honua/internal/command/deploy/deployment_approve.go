@@ -12,10 +12,11 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// overrideEffect is what --override does to a deployment.
+const overrideEffect = "start despite missing approvals, a gate, the deployment window or a pause"
+
 func newDeploymentApproveCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
-	var override bool
-	var comment string
 	var choice deploymentChoice
 	command := &cobra.Command{
 		Use:   "approve ID | -e ENVIRONMENT",
@@ -27,14 +28,14 @@ script cannot approve a commit that arrived a second ago.`,
   honua deployment approve production-20261121-143022
   honua deployment approve production-20261121-143022 --override --reason "fixes the outage"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if override && write.Reason == "" {
-				return errors.New("--override needs a --reason; it is written to the audit trail")
+			if err := write.CheckOverride(); err != nil {
+				return err
 			}
 			request := &pb.ApproveDeploymentRequest{
-				Comment: comment, ExpectedCommit: choice.commit, ExpectedPlanId: choice.plan,
-				Override: override, Reason: write.Reason, Approver: write.Approver,
+				Comment: write.Comment, ExpectedCommit: choice.commit, ExpectedPlanId: choice.plan,
+				Override: write.Override, Reason: write.Reason, Approver: write.Approver,
 			}
-			choice.undecided = !override
+			choice.undecided = !write.Override
 			if len(args) > 0 {
 				request.Id = args[0]
 			} else if err := chooseApproval(cmd.Context(), s, choice, request); err != nil {
@@ -47,14 +48,10 @@ script cannot approve a commit that arrived a second ago.`,
 			})
 		},
 	}
-	command.Flags().StringVar(&comment, "comment", "", "a comment for the audit")
 	command.Flags().StringVar(&choice.commit, "commit", "", "approve only if the deployment is of this commit (40 digits; with -e, 7 are enough)")
 	command.Flags().StringVar(&choice.plan, "plan", "", "approve only if this is still its plan (planId in JSON)")
 	choice.register(command)
-	command.Flags().BoolVar(&override, "override", false, "start despite missing approvals, a gate, the deployment window or a pause (for admins; audited)")
-	command.Flags().StringVar(&write.Reason, "reason", "", "why; required with --override")
-	write.Register(command.Flags())
-	write.RegisterWait(command.Flags())
+	write.RegisterApproval(command.Flags(), overrideEffect)
 	return command
 }
 
@@ -96,18 +93,17 @@ func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice
 
 func newDeploymentRetryCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
-	var override bool
 	command := &cobra.Command{
 		Use:     "retry ID",
 		Short:   "Retry a failed or rolled-back deployment, and wait for its outcome",
 		Example: "  honua deployment retry production-20261121-143022",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if override && write.Reason == "" {
-				return errors.New("--override needs a --reason; it is written to the audit trail")
+			if err := write.CheckOverride(); err != nil {
+				return err
 			}
 			request := &pb.RetryDeploymentRequest{
-				RequestId: write.ID(), Id: args[0], Override: override, Reason: write.Reason, Actor: write.Approver,
+				RequestId: write.ID(), Id: args[0], Override: write.Override, Reason: write.Reason, Actor: write.Approver,
 			}
 			return decide(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (decided, error) {
 				answer, err := c.Deployments().RetryDeployment(ctx, request)
@@ -115,8 +111,7 @@ func newDeploymentRetryCommand(s *cli.Session) *cobra.Command {
 			})
 		},
 	}
-	command.Flags().BoolVar(&override, "override", false, "start despite missing approvals, a gate, the deployment window or a pause (for admins; audited)")
-	command.Flags().StringVar(&write.Reason, "reason", "", "why; required with --override")
+	write.RegisterOverride(command.Flags(), overrideEffect)
 	write.Register(command.Flags())
 	write.RegisterWait(command.Flags())
 	return command

@@ -30,8 +30,7 @@ func newDeploymentRejectCommand(s *cli.Session) *cobra.Command {
 			})
 		},
 	}
-	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
-	cli.RequireFlag(command, "reason")
+	write.RequireReason(command)
 	choice.register(command)
 	write.Register(command.Flags())
 	return command
