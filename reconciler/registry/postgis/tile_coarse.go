@@ -150,7 +150,6 @@ func (c *coarseScan) selectGeometries() *statement {
 	}
 	p.addFrom(s)
 	c.conditions.whereWith(s, func(s *statement) { p.overlaps(s, c.tile, c.stats) })
-	s.add(" /* tile in EPSG:3857 */") // identifies the scan in the server's log, also if this node converts the geometries
 	return s
 }
 
