@@ -111,7 +111,8 @@ func (w *world) heldRightly(state *fsm.State, env *fsm.Environment, hold *fsm.Ho
 		}
 	}
 	// If the branch returns to an earlier commit that now fails validation, its deployment stays superseded or completed.
-	failedAgain := len(d.Problems) > 0 && d.ReasonCode == hold.Reason
+	keptState := d.State == fsm.Superseded || d.State == fsm.Completed
+	failedAgain := keptState && len(d.Problems) > 0 && d.ReasonCode == hold.Reason
 	if d.State != fsm.Failed && d.State != fsm.RolledBack && !failedAgain {
 		w.broken("liveness", "%.7s of %s is held for deployment %s, which is %s", hold.Digest, env.Name, d.ID, d.State)
 	}
