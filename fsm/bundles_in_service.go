@@ -7,13 +7,13 @@ import "slices"
 func (s *State) BundlesInService(env *Environment) []*Bundle {
 	var bundles []*Bundle
 	if env.Active != nil {
-		bundles = append(bundles, s.bundles.get(env.Active.Digest))
+		bundles = append(bundles, tablesOf(s).bundles.get(env.Active.Digest))
 	}
 	if env.Operation != nil {
-		bundles = append(bundles, s.bundles.get(env.Operation.Digest))
+		bundles = append(bundles, tablesOf(s).bundles.get(env.Operation.Digest))
 	}
 	if d := newChange(s, Entry{}, nil).previousVersion(env); d != nil {
-		bundles = append(bundles, s.bundles.get(d.Digest))
+		bundles = append(bundles, tablesOf(s).bundles.get(d.Digest))
 	}
 	return slices.DeleteFunc(bundles, func(b *Bundle) bool { return b == nil })
 }

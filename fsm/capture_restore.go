@@ -47,7 +47,7 @@ func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
 // adoptTables copies the tables of a state that have no captures yet, with their captures. A new cluster has such a record
 // if it could not read the table.
 func (c *change) adoptTables(from *State) {
-	for t := range from.capturedTables.all("") {
+	for t := range tablesOf(from).capturedTables.all("") {
 		known := c.capturedTables.get(join(t.Environment, t.Name))
 		if c.environments.get(t.Environment) == nil || (known != nil && c.hasCaptures(known)) {
 			continue
@@ -55,7 +55,7 @@ func (c *change) adoptTables(from *State) {
 		if known == nil {
 			c.capturedTables.put(t)
 		}
-		for capture := range from.capturesOf(t.Environment, t.Name) {
+		for capture := range tablesOf(from).capturesOf(t.Environment, t.Name) {
 			if known == nil || !capture.State.Waiting() {
 				c.adoptCapture(from, *capture)
 			}
@@ -105,7 +105,7 @@ func (c *change) adoptCapture(from *State, capture Capture) {
 		return
 	}
 	if c.dataFiles.get(capture.SHA256) == nil {
-		f := *from.dataFiles.get(capture.SHA256)
+		f := *tablesOf(from).dataFiles.get(capture.SHA256)
 		f.Refs = 0
 		f.Reservations = 0
 		c.dataFiles.put(&f)

@@ -189,4 +189,4 @@ func (c *change) removeCaptures(hash, reason string) error {
 }
 
 // CapturesInUse yields the captures of all environments that are served or wait.
-func (s *State) CapturesInUse() iter.Seq[*Capture] { return s.capturesInUse() }
+func (s *State) CapturesInUse() iter.Seq[*Capture] { return tablesOf(s).capturesInUse() }

@@ -11,20 +11,20 @@ import (
 
 // CapturedTable returns the record of a table, or nil.
 func (s *State) CapturedTable(environment, name string) *CapturedTable {
-	return s.capturedTables.get(join(environment, name))
+	return tablesOf(s).capturedTables.get(join(environment, name))
 }
 
 // CapturedTables yields the records of an environment's tables, sorted by name.
 func (s *State) CapturedTables(environment string) iter.Seq[*CapturedTable] {
-	return s.capturedTables.all(environment + "\x00")
+	return tablesOf(s).capturedTables.all(environment + "\x00")
 }
 
 // Capture returns a capture, or nil.
-func (s *State) Capture(id string) *Capture { return s.captures.get(id) }
+func (s *State) Capture(id string) *Capture { return tablesOf(s).captures.get(id) }
 
 // Captures yields the captures of a table, the newest first.
 func (s *State) Captures(environment, table string) iter.Seq[*Capture] {
-	return s.capturesOf(environment, table)
+	return tablesOf(s).capturesOf(environment, table)
 }
 
 func (t *tables) capturesOf(environment, table string) iter.Seq[*Capture] {

@@ -27,13 +27,13 @@ type change struct {
 }
 
 func newChange(s *State, e Entry, envelope *pb.Envelope) *change {
-	return &change{entry: e, envelope: envelope, base: s, meta: s.meta, tables: s.tables, told: s.meta.AuditSequence}
+	return &change{entry: e, envelope: envelope, base: s, meta: s.meta, tables: *tablesOf(s), told: s.meta.AuditSequence}
 }
 
 func (c *change) commit() *State {
 	c.chainAudit()
 	c.seal()
-	return &State{meta: c.meta, tables: c.tables}
+	return newState(c.meta, c.tables)
 }
 
 // now returns the replicated clock, Unix milliseconds.

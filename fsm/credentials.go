@@ -5,11 +5,12 @@ package fsm
 func (s *State) Credentials() *State {
 	part := New()
 	part.meta.Format, part.meta.ClusterID, part.meta.Epoch, part.meta.Index = s.meta.Format, s.meta.ClusterID, s.meta.Epoch, s.meta.Index
-	part.tokens, part.sessions = s.tokens, s.sessions
+	tablesOf(part).tokens = tablesOf(s).tokens
+	tablesOf(part).sessions = tablesOf(s).sessions
 	return part
 }
 
 // SameCredentials reports in constant time whether two states have the same tokens and sessions.
 func (s *State) SameCredentials(other *State) bool {
-	return s.tokens.sum() == other.tokens.sum() && s.sessions.sum() == other.sessions.sum()
+	return tablesOf(s).tokens.sum() == tablesOf(other).tokens.sum() && tablesOf(s).sessions.sum() == tablesOf(other).sessions.sum()
 }

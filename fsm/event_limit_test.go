@@ -50,7 +50,7 @@ func TestEventsAreDroppedBeyondTheLimit(t *testing.T) {
 		c.emit(Event{Kind: EventPaused, Environment: "e"})
 	}
 	s := c.commit()
-	if n := s.events.len(); n != maxEvents {
+	if n := tablesOf(s).events.len(); n != maxEvents {
 		t.Errorf("%d events are kept", n)
 	}
 	waiting := slices.Collect(s.Undelivered("all"))

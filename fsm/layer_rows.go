@@ -81,12 +81,12 @@ func (f RowFinding) Same(o RowFinding) bool { return f.Code == o.Code && f.Subje
 
 // LayerRows returns the record of a layer, or nil.
 func (s *State) LayerRows(environment, layer string) *LayerRows {
-	return s.layerRows.get(join(environment, layer))
+	return tablesOf(s).layerRows.get(join(environment, layer))
 }
 
 // WatchedLayers yields the records of an environment's database layers, sorted by layer.
 func (s *State) WatchedLayers(environment string) iter.Seq[*LayerRows] {
-	return s.layerRows.all(environment + "\x00")
+	return tablesOf(s).layerRows.all(environment + "\x00")
 }
 
 // observeRows replaces the records of some layers. It emits one event for all new findings, and one for all that cleared.
@@ -162,13 +162,13 @@ func (c *change) announceFindings(env *Environment, kind EventKind, action strin
 // resetBaselines makes the leader take new baselines after a restore. The findings are those that people were told of.
 // Keys stay, the present ones before those of the backup, or else a restore could publish a new primary key.
 func (c *change) resetBaselines(before *State) {
-	for saved := range c.base.layerRows.all("") {
+	for saved := range tablesOf(c.base).layerRows.all("") {
 		c.layerRows.drop(join(saved.Environment, saved.Layer))
 		if saved.Key != "" {
 			c.layerRows.put(&LayerRows{Environment: saved.Environment, Layer: saved.Layer, Key: saved.Key, KeyTable: saved.KeyTable})
 		}
 	}
-	for known := range before.layerRows.all("") {
+	for known := range tablesOf(before).layerRows.all("") {
 		next := &LayerRows{Environment: known.Environment, Layer: known.Layer, Findings: known.Findings, Key: known.Key, KeyTable: known.KeyTable}
 		saved := c.base.LayerRows(known.Environment, known.Layer)
 		if saved != nil && saved.Key != "" && saved.KeyTable != known.KeyTable { // the restored layer reads another table

@@ -35,7 +35,7 @@ var layerTimesCodec = codec[layerTimes]{
 // LayerTimes returns when the layers of an environment's active bundle last changed. It is empty before the first activation
 // in the fifth format. The caller must not change it.
 func (s *State) LayerTimes(environment string) []LayerTime {
-	if t := s.layerTimes.get(environment); t != nil {
+	if t := tablesOf(s).layerTimes.get(environment); t != nil {
 		return t.Layers
 	}
 	return nil
@@ -74,11 +74,11 @@ func (c *change) stampLayers(environment string, layers []*pb.LayerValue) {
 // stampRestoredLayers treats a restore like a rollback: the layers that it changes are updated now. An environment that served
 // nothing keeps the times of the backup.
 func (c *change) stampRestoredLayers(before *State) {
-	for saved := range c.base.layerTimes.all("") {
-		if env := before.environments.get(saved.Environment); env == nil || env.Active == nil {
+	for saved := range tablesOf(c.base).layerTimes.all("") {
+		if env := tablesOf(before).environments.get(saved.Environment); env == nil || env.Active == nil {
 			continue
 		}
-		updated := before.layerTimes.get(saved.Environment).byFingerprint()
+		updated := tablesOf(before).layerTimes.get(saved.Environment).byFingerprint()
 		next := &layerTimes{Environment: saved.Environment, Layers: slices.Clone(saved.Layers)}
 		for i, layer := range next.Layers {
 			next.Layers[i].Updated = cmp.Or(updated[layer.Fingerprint], c.now())

@@ -10,7 +10,7 @@ import (
 
 // Manifest returns the manifest of an environment's bundle, or nil until it is complete.
 func (s *State) Manifest(environment, digest string) *Manifest {
-	return s.manifest(environment, digest)
+	return tablesOf(s).manifest(environment, digest)
 }
 
 func (t *tables) manifest(environment, digest string) *Manifest {

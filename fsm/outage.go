@@ -72,7 +72,7 @@ type observation struct {
 func (s *State) observations() []observation {
 	var found []observation
 	if s.Notifies(Event{Kind: EventNodeLost}) || s.Notifies(Event{Kind: EventNodeBack}) {
-		for n := range s.nodes.all("") {
+		for n := range tablesOf(s).nodes.all("") {
 			e := Event{Kind: EventNodeBack, NodeID: n.ID}
 			if !n.Available {
 				e.Kind = EventNodeLost
@@ -82,7 +82,7 @@ func (s *State) observations() []observation {
 	}
 	if s.Notifies(Event{Kind: EventGitUnreachable}) || s.Notifies(Event{Kind: EventGitBack}) {
 		git := observation{gitSubject, false, 0, Event{Kind: EventGitBack}}
-		for env := range s.environments.all("") {
+		for env := range tablesOf(s).environments.all("") {
 			if !env.Retired && slices.Contains(unreachableCodes, env.PollErrorCode) {
 				git.down, git.event = true, Event{Kind: EventGitUnreachable, Reason: env.PollError}
 				break
@@ -97,7 +97,7 @@ func (s *State) observations() []observation {
 func (s *State) OutagesDue() int64 {
 	due, followed, now := int64(0), 0, max(s.meta.Now, 1)
 	for _, seen := range s.observations() {
-		o := s.outages.get(seen.subject)
+		o := tablesOf(s).outages.get(seen.subject)
 		if o == nil && !seen.down {
 			continue
 		}
@@ -109,7 +109,7 @@ func (s *State) OutagesDue() int64 {
 			due = at
 		}
 	}
-	if followed < s.outages.len() {
+	if followed < tablesOf(s).outages.len() {
 		return now
 	}
 	return due
@@ -120,12 +120,12 @@ func (c *change) observeOutages(*pb.ObserveOutages) (Result, error) {
 	if due := c.base.OutagesDue(); due == 0 || due > c.now() {
 		return Result{}, refuse(ClassAborted, "not_due", "no outage has begun, ended or lasted long enough")
 	}
-	for o := range c.base.outages.all("") {
+	for o := range tablesOf(c.base).outages.all("") {
 		c.outages.drop(o.Subject)
 	}
 	for _, seen := range c.base.observations() {
 		o := outage{Subject: seen.subject}
-		if known := c.base.outages.get(seen.subject); known != nil {
+		if known := tablesOf(c.base).outages.get(seen.subject); known != nil {
 			o = *known
 		}
 		if o.Down != seen.down || o.Since > c.now() { // the clock may have been set back

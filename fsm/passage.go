@@ -72,7 +72,7 @@ func (c *change) observeGates(command *pb.ObserveGates) (Result, error) {
 }
 
 // Gates yields the environments that have a gate, with that of the policy in force or those of their first deployments.
-func (s *State) Gates() iter.Seq2[*Environment, *Gate] { return s.gates(s.meta.Settings) }
+func (s *State) Gates() iter.Seq2[*Environment, *Gate] { return tablesOf(s).gates(s.meta.Settings) }
 
 func (t *tables) gates(settings *Settings) iter.Seq2[*Environment, *Gate] {
 	return func(yield func(*Environment, *Gate) bool) {

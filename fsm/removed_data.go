@@ -12,7 +12,7 @@ type RemovedData struct{ files []*DataFile }
 // RemovedData returns the files that were removed.
 func (s *State) RemovedData() RemovedData {
 	var r RemovedData
-	for f := range s.dataFiles.all("") {
+	for f := range tablesOf(s).dataFiles.all("") {
 		if f.RemovedAtMs != 0 {
 			r.files = append(r.files, f)
 		}
@@ -47,19 +47,19 @@ func (r RemovedData) in(digest string) bool {
 func (r RemovedData) Strip(s *State) *State {
 	c, found := newChange(s, Entry{Index: s.meta.Index, Term: s.meta.Term}, nil), false
 	for _, gone := range r.files {
-		if known := s.dataFiles.get(gone.SHA256); known != nil && known.RemovedAtMs == 0 {
+		if known := tablesOf(s).dataFiles.get(gone.SHA256); known != nil && known.RemovedAtMs == 0 {
 			c.releaseFile(gone.SHA256)
 			c.dataFiles.put(gone)
 			found = true
 		}
 	}
-	for b := range s.bundles.all("") {
+	for b := range tablesOf(s).bundles.all("") {
 		if r.in(b.Digest) {
 			c.bundles.drop(b.Digest)
 			found = true
 		}
 	}
-	for u := range s.uploads.all("") { // unfinished ones, of contents and backups
+	for u := range tablesOf(s).uploads.all("") { // unfinished ones, of contents and backups
 		c.uploads.drop(u.ID)
 		found = true
 	}

@@ -23,7 +23,7 @@ var removedNodeCodec = codec[removedNode]{
 }
 
 // NodeRemoved reports whether an operator has removed a node since it was last admitted.
-func (s *State) NodeRemoved(id string) bool { return s.removedNodes.get(id) != nil }
+func (s *State) NodeRemoved(id string) bool { return tablesOf(s).removedNodes.get(id) != nil }
 
 // recordRemoval lets every later leader tell a node that it was removed, and did not merely expire (I26).
 func (c *change) recordRemoval(command *pb.RecordRemoval) (Result, error) {

@@ -38,7 +38,7 @@ func (c *change) restoreData(before *State) {
 		}
 		f := *saved
 		f.Copies, f.Since = nil, c.entry.Index
-		if present := before.dataFiles.get(f.SHA256); present != nil && present.Complete() && (f.Detached || !present.Detached) {
+		if present := tablesOf(before).dataFiles.get(f.SHA256); present != nil && present.Complete() && (f.Detached || !present.Detached) {
 			f.Copies, f.Since, f.Detached, f.Parts = present.Copies, present.Since, present.Detached, present.Parts
 		}
 		c.dataFiles.put(&f)
@@ -51,11 +51,11 @@ func (c *change) restoreData(before *State) {
 		}
 		again := *gone
 		again.RemovedIndex = c.entry.Index
-		if saved := c.base.dataFiles.get(gone.SHA256); saved != nil && again.Path == "" {
+		if saved := tablesOf(c.base).dataFiles.get(gone.SHA256); saved != nil && again.Path == "" {
 			again.Path, again.Size = saved.Path, saved.Size
 		}
 		c.dataFiles.put(&again)
-		if saved := c.base.dataFiles.get(gone.SHA256); saved == nil || saved.RemovedAtMs == 0 { // else the audit of the backup has it
+		if saved := tablesOf(c.base).dataFiles.get(gone.SHA256); saved == nil || saved.RemovedAtMs == 0 { // else the audit of the backup has it
 			c.audit("data.remove", "", gone.SHA256, gone.Reason, "removed by "+gone.RemovedBy+" before the restore")
 		}
 	}

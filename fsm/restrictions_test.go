@@ -14,9 +14,9 @@ func TestOnlyDeploymentsLiftRestrictions(t *testing.T) {
 		c.bundles.put(&Bundle{Digest: "next", Restrictions: []string{"a", "z"}})
 		c.putRestrictions("production", strings.Fields("a b c d e f g h i j"))
 		c.putRestrictions("staging", []string{"b"})
-		lifted := (&State{tables: c.tables}).LiftedRestrictions("production", func(entry string) bool { return entry == "a" || entry == "b" || entry == "i" })
+		lifted := newState(Meta{}, c.tables).LiftedRestrictions("production", func(entry string) bool { return entry == "a" || entry == "b" || entry == "i" })
 		c.restrict("production", &Operation{Kind: kind, Digest: "next"}, lifted)
-		after := &State{tables: c.tables}
+		after := newState(Meta{}, c.tables)
 		if got := strings.Join(after.Restrictions("production"), " "); got != want || len(after.Restrictions("staging")) != 1 {
 			t.Errorf("%s: %s, and in staging %q", kind, got, after.Restrictions("staging"))
 		}
@@ -28,8 +28,8 @@ func TestRestoreMergesRestrictions(t *testing.T) {
 	present.putRestrictions("production", []string{"b"})
 	present.putRestrictions("staging", []string{"c"})
 	backup.putRestrictions("production", []string{"a"})
-	backup.keepRestrictions(&State{tables: present.tables})
-	after := &State{tables: backup.tables}
+	backup.keepRestrictions(newState(Meta{}, present.tables))
+	after := newState(Meta{}, backup.tables)
 	if got := slices.Concat(after.Restrictions("production"), after.Restrictions("staging")); !slices.Equal(got, []string{"a", "b", "c"}) {
 		t.Errorf("%q", got)
 	}

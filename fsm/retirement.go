@@ -9,7 +9,7 @@ import (
 
 // RetiredEnvironments returns the environments that nodes still serve, although the settings or a restored backup lack
 // them, sorted.
-func (s *State) RetiredEnvironments() []string { return s.retiredEnvironments() }
+func (s *State) RetiredEnvironments() []string { return tablesOf(s).retiredEnvironments() }
 
 func (t *tables) retiredEnvironments() (names []string) {
 	for env := range t.environments.all("") {

@@ -21,7 +21,7 @@ func (r *rollbackRecord) key() string { return join(r.Environment, number(r.Outc
 
 // RollbackOutcome returns how a rollback ended, or nil if it is unknown, still running, or no longer retained.
 func (s *State) RollbackOutcome(env *Environment, operation uint64) *Outcome {
-	if r := s.rollbacks.get(join(env.Name, number(operation))); r != nil {
+	if r := tablesOf(s).rollbacks.get(join(env.Name, number(operation))); r != nil {
 		return &r.Outcome
 	}
 	if last := env.LastOutcome; last != nil && last.Kind == Rollback && last.Operation == operation {
@@ -46,7 +46,7 @@ func (c *change) recordRollback(environment string, outcome *Outcome) {
 // keepRollbacks keeps this cluster's rollbacks through a restore, instead of the backup's. Their ids are indexes of this
 // cluster's log, and callers may still be waiting for them.
 func (c *change) keepRollbacks(before *State) {
-	c.rollbacks = before.rollbacks
+	c.rollbacks = tablesOf(before).rollbacks
 	for env := range before.Environments() {
 		if op := env.Operation; op != nil {
 			c.recordRollback(env.Name, c.outcomeOf(op, false, "interrupted by a restore"))

@@ -26,8 +26,9 @@ func (c *change) rules() rules {
 }
 
 func (s *State) rules() rules {
+	t := tablesOf(s)
 	return rules{
-		node: s.nodes.get, hold: s.holds.get, bundle: s.bundles.get, environment: s.environments.get, deployment: s.deployments.get,
+		node: t.nodes.get, hold: t.holds.get, bundle: t.bundles.get, environment: t.environments.get, deployment: t.deployments.get,
 		freeze: s.meta.Freeze, now: s.meta.Now, observed: s.meta.Now, format: s.meta.Format,
 	}
 }

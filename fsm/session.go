@@ -42,7 +42,7 @@ func (s *State) SessionKeys() [][]byte {
 }
 
 // SessionEnded reports whether somebody has ended a session.
-func (s *State) SessionEnded(id string) bool { return s.sessions.get(id) != nil }
+func (s *State) SessionEnded(id string) bool { return tablesOf(s).sessions.get(id) != nil }
 
 // NeedsSessionKey reports whether the leader has to make a key now, given in Unix milliseconds.
 func (s *State) NeedsSessionKey(now int64) bool {
@@ -53,7 +53,7 @@ func (s *State) NeedsSessionKey(now int64) bool {
 	return len(keys) == 0 || now-keys[0].At >= SessionKeyLife
 }
 
-func (s *State) sessionKeys() []*SessionRecord { return newestKeys(s.sessions.view) }
+func (s *State) sessionKeys() []*SessionRecord { return newestKeys(tablesOf(s).sessions.view) }
 
 // keyRecord begins the ids of keys. Behind it is a number that grows, so that keys are in the order of their age.
 const keyRecord = "key "
@@ -103,7 +103,7 @@ func (c *change) keepSessions(before *State) {
 	for r := range c.sessions.all("") {
 		c.sessions.drop(r.ID)
 	}
-	for r := range before.sessions.all("") {
+	for r := range tablesOf(before).sessions.all("") {
 		c.sessions.put(r)
 	}
 }

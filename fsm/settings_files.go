@@ -27,7 +27,9 @@ var settingsFileCodec = codec[SettingsFile]{
 }
 
 // SettingsFile returns the last report of a node's file, or nil.
-func (s *State) SettingsFile(nodeID string) *SettingsFile { return s.settingsFiles.get(nodeID) }
+func (s *State) SettingsFile(nodeID string) *SettingsFile {
+	return tablesOf(s).settingsFiles.get(nodeID)
+}
 
 // recordSettingsFile stores a report. It changes no setting. The first one ends the time in which files replace the settings
 // as a whole.

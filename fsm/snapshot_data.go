@@ -22,7 +22,7 @@ func WriteBackup(w io.Writer, s *State, content func(io.Writer, *DataFile) error
 	f := newFrameWriter(w)
 	f.state(s)
 	parts := &dataPartWriter{to: f, compressor: bundle.NewCompressor()}
-	for file := range s.dataFiles.all("") {
+	for file := range tablesOf(s).dataFiles.all("") {
 		if f.err == nil && file.Detached && file.Refs > 0 && !s.DataLost(file) {
 			if err := parts.writeFile(file, content); err != nil {
 				return fmt.Errorf("the backup cannot be written: data file %s: %w", file.Path, err)
@@ -81,7 +81,7 @@ func ReadBackup(r io.Reader, store func(hash string, size int64, content io.Read
 		return nil, err
 	}
 	c := newChange(s, Entry{Index: s.meta.Index, Term: s.meta.Term}, nil)
-	for f := range s.dataFiles.all("") {
+	for f := range tablesOf(s).dataFiles.all("") {
 		if !f.Complete() || f.Detached {
 			continue
 		}

@@ -103,25 +103,25 @@ func checkSameState(t *testing.T, want, got *State) {
 	if diff := cmp.Diff(want.meta, got.meta); diff != "" {
 		t.Error(diff)
 	}
-	checkSameTable(t, want.environments.view, got.environments.view)
-	checkSameTable(t, want.deployments.view, got.deployments.view)
-	checkSameTable(t, want.deployments.by(byAge), got.deployments.by(byAge))
-	checkSameTable(t, want.deployments.by(byBundle), got.deployments.by(byBundle))
-	checkSameTable(t, want.activations.view, got.activations.view)
-	checkSameTable(t, want.bundles.view, got.bundles.view)
-	checkSameTable(t, want.uploads.view, got.uploads.view)
-	checkSameTable(t, want.nodes.view, got.nodes.view)
-	checkSameTable(t, want.holds.view, got.holds.view)
-	checkSameTable(t, want.requests.view, got.requests.view)
-	checkSameTable(t, want.requests.by(byAge), got.requests.by(byAge))
-	checkSameTable(t, want.audits.view, got.audits.view)
-	checkSameTable(t, want.tokens.view, got.tokens.view)
-	checkSameTable(t, want.sessions.view, got.sessions.view)
-	checkSameTable(t, want.events.view, got.events.view)
-	checkSameTable(t, want.deliveries.view, got.deliveries.view)
-	checkSameTable(t, want.dataFiles.view, got.dataFiles.view)
-	checkSameTable(t, want.capturedTables.view, got.capturedTables.view)
-	checkSameTable(t, want.captures.by(byAge), got.captures.by(byAge))
+	checkSameTable(t, tablesOf(want).environments.view, tablesOf(got).environments.view)
+	checkSameTable(t, tablesOf(want).deployments.view, tablesOf(got).deployments.view)
+	checkSameTable(t, tablesOf(want).deployments.by(byAge), tablesOf(got).deployments.by(byAge))
+	checkSameTable(t, tablesOf(want).deployments.by(byBundle), tablesOf(got).deployments.by(byBundle))
+	checkSameTable(t, tablesOf(want).activations.view, tablesOf(got).activations.view)
+	checkSameTable(t, tablesOf(want).bundles.view, tablesOf(got).bundles.view)
+	checkSameTable(t, tablesOf(want).uploads.view, tablesOf(got).uploads.view)
+	checkSameTable(t, tablesOf(want).nodes.view, tablesOf(got).nodes.view)
+	checkSameTable(t, tablesOf(want).holds.view, tablesOf(got).holds.view)
+	checkSameTable(t, tablesOf(want).requests.view, tablesOf(got).requests.view)
+	checkSameTable(t, tablesOf(want).requests.by(byAge), tablesOf(got).requests.by(byAge))
+	checkSameTable(t, tablesOf(want).audits.view, tablesOf(got).audits.view)
+	checkSameTable(t, tablesOf(want).tokens.view, tablesOf(got).tokens.view)
+	checkSameTable(t, tablesOf(want).sessions.view, tablesOf(got).sessions.view)
+	checkSameTable(t, tablesOf(want).events.view, tablesOf(got).events.view)
+	checkSameTable(t, tablesOf(want).deliveries.view, tablesOf(got).deliveries.view)
+	checkSameTable(t, tablesOf(want).dataFiles.view, tablesOf(got).dataFiles.view)
+	checkSameTable(t, tablesOf(want).capturedTables.view, tablesOf(got).capturedTables.view)
+	checkSameTable(t, tablesOf(want).captures.by(byAge), tablesOf(got).captures.by(byAge))
 }
 
 func checkSameTable[T any](t *testing.T, want, got view[T]) {
@@ -262,7 +262,7 @@ func TestMigrations(t *testing.T) {
 		}
 		return nil
 	})
-	if err != nil || len(reasons) != 1 || reasons[0] != records(s.holds.view)[0].Reason+", migrated, migrated" {
+	if err != nil || len(reasons) != 1 || reasons[0] != records(tablesOf(s).holds.view)[0].Reason+", migrated, migrated" {
 		t.Errorf("the reasons are %q, the error %v", reasons, err)
 	}
 	for name, test := range map[string]struct {

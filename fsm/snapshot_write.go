@@ -25,7 +25,7 @@ func (f *frameWriter) state(s *State) {
 	f.header(s)
 	writeRecord(f, pb.SnapshotKind_SNAPSHOT_KIND_META, metaCodec, &s.meta)
 	for _, d := range declarations {
-		d.of(&s.tables).write(f)
+		d.of(tablesOf(s)).write(f)
 	}
 }
 

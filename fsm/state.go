@@ -50,8 +50,18 @@ type Meta struct {
 // State is everything that the cluster has decided. It is immutable.
 type State struct {
 	meta Meta
-	tables
+	// tables is a *tables; use tablesOf. If the type were visible here, or in the signature of a method, Go would compile
+	// all generic tables again for each package that imports this one, which takes three seconds each time.
+	tables any
 }
+
+func newState(meta Meta, records tables) *State { return &State{meta: meta, tables: &records} }
+
+// tablesOf returns the records of a state. If it were inlined, so would be the methods that call it, and their callers in
+// other packages would see the type.
+//
+//go:noinline
+func tablesOf(s *State) *tables { return s.tables.(*tables) }
 
 func deploymentAge(d *Deployment) string { return join(d.Environment, number(d.Ordinal)) }
 
@@ -91,13 +101,13 @@ func deploymentBundleKey(environment, commit, digest string) string {
 // whatever the build knows, so that a log leads to the same state everywhere
 // (I11).
 func New() *State {
-	return &State{meta: Meta{Format: format.Initial, Epoch: 1, Ordinal: importedOrdinals}, tables: newTables()}
+	return newState(Meta{Format: format.Initial, Epoch: 1, Ordinal: importedOrdinals}, newTables())
 }
 
 // Hash returns the state hash at the applied index. Nodes with equal indexes
 // have equal hashes (I11).
 func (s *State) Hash() [32]byte {
-	sum := s.sum().plus(memberHash(0, "meta", encodeMeta(&s.meta)))
+	sum := tablesOf(s).sum().plus(memberHash(0, "meta", encodeMeta(&s.meta)))
 	lanes := make([]byte, 0, sha256.Size)
 	for _, lane := range sum {
 		lanes = binary.BigEndian.AppendUint64(lanes, lane)
@@ -118,18 +128,18 @@ func (s *State) Now() int64 { return s.meta.Now }
 func (s *State) Settings() *Settings { return s.meta.Settings }
 
 // Environment returns one environment, or nil.
-func (s *State) Environment(name string) *Environment { return s.environments.get(name) }
+func (s *State) Environment(name string) *Environment { return tablesOf(s).environments.get(name) }
 
 // Environments yields all environments by name.
-func (s *State) Environments() iter.Seq[*Environment] { return s.environments.all("") }
+func (s *State) Environments() iter.Seq[*Environment] { return tablesOf(s).environments.all("") }
 
 // Deployment returns one deployment, or nil.
-func (s *State) Deployment(id string) *Deployment { return s.deployments.get(id) }
+func (s *State) Deployment(id string) *Deployment { return tablesOf(s).deployments.get(id) }
 
 // DeploymentByContent returns the deployment of a commit and digest, or nil (I12). A commit that could not be read has
 // no digest, and then its only record is returned.
 func (s *State) DeploymentByContent(environment, commit, digest string) *Deployment {
-	return recordOf(s.deployments.by(byBundle), environment, commit, digest)
+	return recordOf(tablesOf(s).deployments.by(byBundle), environment, commit, digest)
 }
 
 // Deployments yields an environment's deployments, the newest first.
@@ -142,7 +152,7 @@ func (s *State) DeploymentsBefore(environment string, ordinal uint64) iter.Seq[*
 	if ordinal == 0 {
 		return func(func(*Deployment) bool) {}
 	}
-	return s.deployments.by(byAge).back(environment+"\x00", join(environment, number(ordinal-1)))
+	return tablesOf(s).deployments.by(byAge).back(environment+"\x00", join(environment, number(ordinal-1)))
 }
 
 // Activations yields what an environment served, the newest first.
@@ -155,53 +165,61 @@ func (s *State) ActivationsBefore(environment string, index uint64) iter.Seq[*Ac
 	if index == 0 {
 		return func(func(*Activation) bool) {}
 	}
-	return s.activations.back(environment+"\x00", join(environment, number(index-1)))
+	return tablesOf(s).activations.back(environment+"\x00", join(environment, number(index-1)))
 }
 
 // Activation returns one activation, or nil.
 func (s *State) Activation(environment string, index uint64) *Activation {
-	return s.activations.get(join(environment, number(index)))
+	return tablesOf(s).activations.get(join(environment, number(index)))
 }
 
 // Bundle returns a stored bundle, or nil.
-func (s *State) Bundle(digest string) *Bundle { return s.bundles.get(digest) }
+func (s *State) Bundle(digest string) *Bundle { return tablesOf(s).bundles.get(digest) }
 
 // Bundles yields all stored bundles.
-func (s *State) Bundles() iter.Seq[*Bundle] { return s.bundles.all("") }
+func (s *State) Bundles() iter.Seq[*Bundle] { return tablesOf(s).bundles.all("") }
 
 // Upload returns an unfinished upload, or nil.
-func (s *State) Upload(id string) *Upload { return s.uploads.get(id) }
+func (s *State) Upload(id string) *Upload { return tablesOf(s).uploads.get(id) }
 
 // Node returns a member's replicated status, or nil.
-func (s *State) Node(id string) *Node { return s.nodes.get(id) }
+func (s *State) Node(id string) *Node { return tablesOf(s).nodes.get(id) }
 
 // Nodes yields the members by id.
-func (s *State) Nodes() iter.Seq[*Node] { return s.nodes.all("") }
+func (s *State) Nodes() iter.Seq[*Node] { return tablesOf(s).nodes.all("") }
 
 // Hold returns what keeps a digest from being deployed, or nil.
-func (s *State) Hold(environment, digest string) *Hold { return s.holds.get(join(environment, digest)) }
+func (s *State) Hold(environment, digest string) *Hold {
+	return tablesOf(s).holds.get(join(environment, digest))
+}
 
 // Holds yields an environment's holds.
-func (s *State) Holds(environment string) iter.Seq[*Hold] { return s.holds.all(environment + "\x00") }
+func (s *State) Holds(environment string) iter.Seq[*Hold] {
+	return tablesOf(s).holds.all(environment + "\x00")
+}
 
 // Audit yields audit records from a sequence on, the oldest first.
-func (s *State) Audit(from uint64) iter.Seq[*AuditRecord] { return s.audits.from("", number(from)) }
+func (s *State) Audit(from uint64) iter.Seq[*AuditRecord] {
+	return tablesOf(s).audits.from("", number(from))
+}
 
 // AuditBack yields audit records up to a sequence, the newest first.
-func (s *State) AuditBack(to uint64) iter.Seq[*AuditRecord] { return s.audits.back("", number(to)) }
+func (s *State) AuditBack(to uint64) iter.Seq[*AuditRecord] {
+	return tablesOf(s).audits.back("", number(to))
+}
 
 // FirstAudit returns the sequence of the oldest record that is kept; 0 if there is none.
 func (s *State) FirstAudit() uint64 {
-	for r := range s.audits.all("") {
+	for r := range tablesOf(s).audits.all("") {
 		return r.Sequence
 	}
 	return 0
 }
 
 // Request returns the remembered result of a request, or nil.
-func (s *State) Request(id string) *Request { return s.requests.get(id) }
+func (s *State) Request(id string) *Request { return tablesOf(s).requests.get(id) }
 
 // Counts returns the number of deployments, bundles and remembered requests.
 func (s *State) Counts() (deployments, bundles, requests int) {
-	return s.deployments.len(), s.bundles.len(), s.requests.len()
+	return tablesOf(s).deployments.len(), tablesOf(s).bundles.len(), tablesOf(s).requests.len()
 }

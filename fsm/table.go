@@ -54,8 +54,7 @@ func memberHash(table byte, key string, encoded []byte) setHash {
 // row is a record with its key and its hash, so that the record is encoded only once. The
 // hash is nil for a record of an index, and zero for one that was put during the
 // present change. The type does not depend on the record, so that all tables
-// share one kind of tree. One for each type would be compiled again for every
-// package that imports this one.
+// share one kind of tree, which is compiled only once.
 type row struct {
 	key   string
 	value any

@@ -69,10 +69,10 @@ const (
 func TokenID(hash [32]byte) string { return hex.EncodeToString(hash[:8]) }
 
 // Token returns a token by its id, or nil.
-func (s *State) Token(id string) *Token { return s.tokens.get(id) }
+func (s *State) Token(id string) *Token { return tablesOf(s).tokens.get(id) }
 
 // Tokens yields all tokens by id.
-func (s *State) Tokens() iter.Seq[*Token] { return s.tokens.all("") }
+func (s *State) Tokens() iter.Seq[*Token] { return tablesOf(s).tokens.all("") }
 
 // admitted refuses a command if the caller's token was revoked, or has expired
 // by the replicated clock, since the command arrived at its node.
