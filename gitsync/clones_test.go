@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -120,6 +121,11 @@ func TestLineEndingsAreReadAsGitCommitsThem(t *testing.T) {
 			"environments/production/committed": "a\r\nc\r\n", "environments/production/binary": "\x00\r\n", "environments/production/lone": "a\rb\r\n",
 		} {
 			must(t, writeFile(clone, name, []byte(content)))
+		}
+		// New attributes apply only to files that git reads again. Without this, it does so only if the clone took place
+		// within one second.
+		for name := range strings.SplitSeq(strings.Trim(gitserver.Git(t, clone, "ls-files", "-z"), "\x00"), "\x00") {
+			must(t, os.Chtimes(filepath.Join(clone, name), time.Time{}, time.Unix(1, 0)))
 		}
 		onDisk := readLocally(t, clone, "")
 		gitserver.Git(t, clone, "add", "-A")
