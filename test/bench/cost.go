@@ -102,7 +102,7 @@ func costOfCommit(ctx context.Context, b *bench) error {
 		b.addRatio("cost/after-a-pause", "cpu-ms", sides, first, limit)
 		b.addRatio("cost/second-commit", "cpu-ms", sides, [2][]float64{second[0][1:], second[1][1:]}, limit)
 		b.addRatio("cost/written", "MB", sides, written, goal{})
-		return nil
+		return b.compareCPU(ctx, "cost/above-64-KiB", sites, addRowToLargeFile, limit.missedBecause("each node starts an import process"))
 	})
 }
 

@@ -34,8 +34,12 @@ services:
           - {name: name, type: string}
 `
 
-// smallRows is the number of rows with which a layer starts.
-const smallRows = 20
+const (
+	// smallRows is the number of rows with which a layer starts.
+	smallRows = 20
+	// largeRows make a CSV file of 117 KiB. Above 64 KiB, a node imports it in a child process.
+	largeRows = 3000
+)
 
 // putLayer writes the two files of a layer, whose format is CSV or GeoJSON. No two layers have the same data.
 func (r *repository) putLayer(environment, id, format string, rows int) {
@@ -118,10 +122,17 @@ func (b *bench) withSites(ctx context.Context, specs []siteSpec, use func([]*sit
 type edit func(*site) (path string)
 
 // addRow appends a row to the first layer of the first environment.
-func addRow(s *site) string {
-	rows := strings.Count(s.repo.files["environments/development/data/layer0.csv"], "\n") // with the header
-	s.repo.putLayer("development", "layer0", "CSV", rows)
-	return fmt.Sprint("/ogc/collections/layer0/items/", rows)
+func addRow(s *site) string { return s.appendRow("layer0", smallRows) }
+
+// addRowToLargeFile is addRow for the second layer, which it first fills with largeRows.
+func addRowToLargeFile(s *site) string { return s.appendRow("layer1", largeRows) }
+
+// appendRow adds a row to a CSV layer of the first environment, or as many as it takes to have minRows.
+func (s *site) appendRow(layer string, minRows int) string {
+	lines := strings.Count(s.repo.files["environments/development/data/"+layer+".csv"], "\n") // with the header
+	rows := max(lines, minRows)
+	s.repo.putLayer("development", layer, "CSV", rows)
+	return fmt.Sprintf("/ogc/collections/%s/items/%d", layer, rows)
 }
 
 func editReadme(s *site) string {

@@ -33,7 +33,7 @@ func measurements() []measurement {
 		{"webhook", "a webhook at any node to served on all nodes: 1 layer on 3 and 5 nodes, 100 layers on 3", 20, webhook},
 		{"deploy10k", "environment sync to served with 10,000 layers, in turns with 0.5.0", 5, deployLarge},
 		{"cost-layers", "CPU time of one row, and of a commit that touches no input: 1,000 layers against 100", 9, costOfLayers},
-		{"cost-commit", "CPU time of one row among 1,000 layers, after a pause and right after another commit, in turns with 0.6.0", 9, costOfCommit},
+		{"cost-commit", "CPU time of one row among 1,000 layers, after a pause, right after another commit, and in a file above 64 KiB, in turns with 0.6.0", 9, costOfCommit},
 		{"cost-environments", "CPU time of one row in one of 30 environments, against 3", 9, costOfEnvironments},
 		{"cost-formats", "CPU time of 50 new small CSV layers, against GeoJSON", 3, costOfFormats},
 		{"cost-webhook", "webhook to served for one row of a small CSV file, in turns with 0.5.0", 15, costOfWebhook},
