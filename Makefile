@@ -35,8 +35,10 @@ LEADERS    ?= 120
 PARTITIONS ?= 20
 TARGETS    ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
 
-# Every checkout shares Go's cache, and programs without debugging information are linked faster.
-export GOFLAGS ?= -trimpath -ldflags=-w
+# With -trimpath, every checkout shares Go's cache, and so do the binary and the tests. Programs without debugging information
+# are linked faster. The flags of the environment follow, and win.
+override GOFLAGS := -trimpath -ldflags=-w $(filter-out -trimpath -ldflags=-w,$(GOFLAGS))
+export GOFLAGS
 # The program has no cgo. Without it here, each package is compiled once for the program, the linter and the tests.
 lint cross proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants: export CGO_ENABLED = 0
 
@@ -58,7 +60,7 @@ $(TEST_BIN):
 
 .PHONY: run
 run: ## build honua and run a three-node cluster on this machine; the first run holds back a broken export (DEV_FLAGS=…)
-	@echo "building $(BIN); the first build takes about three minutes on two cores"
+	@echo "building $(BIN); the first build takes two to three minutes on two cores"
 	@$(MAKE) --no-print-directory --silent build
 	@exec $(BIN) dev $(or $(DEV_FLAGS),$(if $(wildcard .honua-dev),,--demo))
 
@@ -68,7 +70,7 @@ build: ## build the static binary bin/honua
 	CGO_ENABLED=0 bash $(TOOLS)/build.sh -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/honua
 
 .PHONY: test
-test: $(TEST_BIN) ## the tests for every change: each package, 2,000 simulated clusters, 100 lost leaders, one real cluster
+test: $(TEST_BIN) ## the tests for every change: each package with a tenth of its seeds, and one real cluster
 	@bash $(TOOLS)/test.sh short
 
 .PHONY: lint
@@ -96,6 +98,10 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^##@ / { printf "%s%s:\n", gap, substr($$0, 5); gap = "\n" } /^[a-z-]+:.*## / { printf "  %-24s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 ##@ Further checks
+
+.PHONY: test-race
+test-race: ## what test leaves out: the race detector, 2,000 simulated clusters and all other seeds; needs a C compiler
+	@bash $(TOOLS)/test.sh race
 
 .PHONY: test-long
 test-long: $(TEST_BIN) ## the other real clusters, and the released builds beside this one
@@ -224,7 +230,7 @@ bench-compare: ## compare dist/bench/results.txt with an earlier one (BASE=…)
 test-release: ## before a release: random seeds, runs in bulk, the race detector for all packages, installed packages; needs root
 	@export HONUA_TEST_SEED=$${HONUA_TEST_SEED:-$$((RANDOM * 32768 + RANDOM + 1))}; echo "HONUA_TEST_SEED=$$HONUA_TEST_SEED"; \
 	bash $(TOOLS)/test.sh release; \
-	$(MAKE) --no-print-directory test test-long sim losses stories test-system test-packages FROM=$$HONUA_TEST_SEED
+	$(MAKE) --no-print-directory test test-race test-long sim losses stories test-system test-packages FROM=$$HONUA_TEST_SEED
 
 .PHONY: test-docker
 test-docker: ## a cluster of containers, deployed to, killed, cut off and out of memory; needs Docker, docker-compose, curl and jq

@@ -68,7 +68,7 @@ func typists() map[string]typist {
 func parsed() map[string][]string {
 	return map[string][]string{
 		"it is what the tests are, or longer": {
-			"make test", "make test-long", ".ci/run", "make fuzz", "make lint", "make proto",
+			"make test", "make test-race", "make test-long", ".ci/run", "make fuzz", "make lint", "make proto",
 			"make sim", "SEEDS=100000 FROM=200000 make sim", "make sim TAGS=honua_next_format", "make losses", "LOSSES=250 FROM=1000 make losses",
 		},
 		"it takes minutes to hours on a machine of its own": {

@@ -21,11 +21,19 @@ func Get(t testing.TB) uint64 {
 	return seed
 }
 
-// Run runs numbered subtests, each with its own random generator, and stops at the first that fails.
+// Count returns how many of a test's seeds run: all of them, or a tenth with -short, which make test passes.
+func Count(all int) int {
+	if testing.Short() {
+		return (all + 9) / 10
+	}
+	return all
+}
+
+// Run runs Count(runs) numbered subtests, each with its own random generator, and stops at the first that fails.
 func Run(t *testing.T, runs int, test func(t *testing.T, random *rand.Rand)) {
 	t.Helper()
 	seed := Get(t)
-	for run := range uint64(runs) {
+	for run := range uint64(Count(runs)) {
 		if !t.Run(fmt.Sprint(run), func(t *testing.T) { test(t, rand.New(rand.NewPCG(seed, run))) }) {
 			return
 		}

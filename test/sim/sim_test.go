@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/test/seed"
 	"github.com/honua-io/honua-gitops/test/wait"
 )
 
@@ -60,14 +61,14 @@ type bulk struct {
 
 func (b *bulk) work(t *testing.T) {
 	for !t.Failed() {
-		seed := b.next.Add(1) - 1
-		if seed >= *from+uint64(*seeds) {
+		config := Config{Seed: b.next.Add(1) - 1}
+		if config.Seed >= *from+uint64(seed.Count(*seeds)) {
 			return
 		}
-		r := Run(t.Context(), b.library, Config{Seed: seed})
+		r := Run(t.Context(), b.library, config)
 		b.add(r)
 		if r.Violation != nil {
-			t.Error(Shrink(t.Context(), b.library, r, Config{Seed: seed}))
+			t.Error(Shrink(t.Context(), b.library, r, config))
 		}
 	}
 }

@@ -16,18 +16,19 @@ func TestDefectsAreWhole(t *testing.T) {
 	}
 }
 
-// The product's code changes over time. Each edit still finds its text, and the product still compiles with all
-// edits.
+// The product's code changes over time. Each edit still finds its text.
 func TestDefectsFitTheProduct(t *testing.T) {
-	together := Defect{Name: "all of them"}
 	for _, d := range All() {
 		if _, err := d.overlay(t.Context(), t.TempDir()); err != nil {
 			t.Error(err)
 		}
-		together.Edits = append(together.Edits, d.Edits...)
 	}
-	if t.Failed() {
-		return
+}
+
+func TestProductCompilesWithAllDefects(t *testing.T) {
+	together := Defect{Name: "all of them"}
+	for _, d := range All() {
+		together.Edits = append(together.Edits, d.Edits...)
 	}
 	overlay, err := together.overlay(t.Context(), t.TempDir())
 	if err != nil {
