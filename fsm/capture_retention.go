@@ -29,7 +29,7 @@ const (
 	keepPrevious keepReason = "served the previous version"
 	keepRecent   keepReason = "recent"
 	keepDaily    keepReason = "last of its day"
-	// These keep only the record. A rejection is remembered for longer, because it keeps its rows from being proposed again.
+	// These keep only the record. That of a rejected capture stays longer, so that the same rows are not proposed again.
 	keepHistory   keepReason = "history"
 	keepRejection keepReason = "rejection"
 

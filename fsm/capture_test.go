@@ -10,7 +10,7 @@ import (
 
 const roads = "db:roads"
 
-// captureLab is a cluster whose production serves a capture of the table roads. Suspicious captures need two approvers.
+// captureLab is a cluster that serves a capture of the table roads in production. A High-risk capture needs two approvers.
 type captureLab struct{ *lab }
 
 func newCaptureLab(t testing.TB) captureLab {

@@ -20,7 +20,7 @@ type dueCase struct {
 	table *tracked
 }
 
-// newDueCase returns an hourly table whose capture was read and published at minute 10. This leader read it at minute 70.
+// newDueCase returns a table that is read hourly. Its capture dates from minute 10, and this leader last read it at minute 70.
 func newDueCase() *dueCase {
 	on := &target{Table: &capture.Table{
 		Name: "db:roads", Source: &catalog.DataSource{ConnectionString: "Host=db"}, Settings: catalog.Capture{Every: time.Hour},

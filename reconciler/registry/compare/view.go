@@ -20,7 +20,7 @@ type view struct {
 	layer    *catalog.Layer
 	side     pairing.Side
 	kind     viewKind
-	// coordinateColumns have the geometry of a CSV file. They are known only in a review.
+	// coordinateColumns are the columns of a CSV file from which its geometry is read. Only a review sets them.
 	coordinateColumns []string
 }
 
