@@ -133,6 +133,9 @@ func (c *change) markPublished(t *CapturedTable, capture *Capture) {
 	if capture.Required > 0 && capture.RollbackTo == "" {
 		t.AfterRollback = false
 	}
+	if capture.DeploymentID == "" || capture.Required > 0 { // it was approved, or shows the same features as before
+		t.forgetRejection()
+	}
 	t.Waiting = ""
 	c.captures.put(capture)
 }

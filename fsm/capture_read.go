@@ -71,6 +71,9 @@ func (c *change) recordRead(command *pb.RecordRead) (Result, error) {
 	if c.captures.get(t.Waiting).Scheduled() && command.GetCaptureId() == t.Published() {
 		c.endCapture(t, CaptureSuperseded, "the table has the published rows again")
 	}
+	if command.GetCaptureId() == t.Published() {
+		t.forgetRejection()
+	}
 	c.decideTable(t)
 	return Result{Environment: t.Environment}, nil
 }
@@ -288,5 +291,6 @@ func comparisonOf(m *pb.CaptureComparison) CaptureComparison {
 		Risk: Risk(min(m.GetRisk(), uint32(Critical))).known(), Plan: m.GetPlan(), Signs: m.GetSigns(), Risks: m.GetRisks(),
 		Summary: m.GetSummary(), Definition: m.GetDefinition(), Invisible: m.GetInvisible(), Covered: m.GetCovered(),
 		ApproveAlways: m.GetApproveAlways(), Problems: m.GetProblems(), Removed: m.GetRemoved(),
+		Limited: m.GetLimited(), Counts: m.GetCounts(), Advice: m.GetAdvice(),
 	}
 }

@@ -27,6 +27,10 @@ type CapturedTable struct {
 	ReadAt int64
 	// Failed is the capture of the newest read if that failed, and otherwise "".
 	Failed string
+	// Rejected is the capture that was rejected at RejectedAt. It makes every changed capture need approval, until one is
+	// published or the table has the published rows again.
+	Rejected   string
+	RejectedAt int64
 }
 
 var capturedTableCodec = codec[CapturedTable]{
@@ -46,6 +50,8 @@ var capturedTableCodec = codec[CapturedTable]{
 	numberField(14, func(t *CapturedTable) *int64 { return &t.FailedSince }),
 	numberField(15, func(t *CapturedTable) *int64 { return &t.ReadAt }),
 	textField(16, func(t *CapturedTable) *string { return &t.Failed }),
+	textField(17, func(t *CapturedTable) *string { return &t.Rejected }),
+	numberField(18, func(t *CapturedTable) *int64 { return &t.RejectedAt }),
 }
 
 // Published returns the id of the capture that readers get, or "". t may be nil.
@@ -133,6 +139,8 @@ type Capture struct {
 	Overridden      bool
 	// HeldSince is when the table's rows began to await approval, in this capture or in those that it superseded.
 	HeldSince int64
+	// MutedUntil is set while nobody has been notified of the capture, because its reasons were just rejected.
+	MutedUntil int64
 	// Imports are the incarnations of the nodes that can serve the capture, while it waits.
 	Imports []string
 	// Message says why the capture ended as it did, or is the reason of a rollback.
@@ -171,6 +179,7 @@ var captureCodec = codec[Capture]{
 	textsField(27, func(c *Capture) *[]string { return &c.Imports }),
 	textField(28, func(c *Capture) *string { return &c.Message }),
 	numberField(29, func(c *Capture) *int64 { return &c.HeldSince }),
+	numberField(30, func(c *Capture) *int64 { return &c.MutedUntil }),
 }
 
 // CaptureComparison is the leader's verdict on a capture. The message CaptureComparison in capture_command.proto
@@ -186,6 +195,9 @@ type CaptureComparison struct {
 	ApproveAlways bool
 	Problems      []string
 	Removed       uint64
+	Limited       bool
+	Counts        []byte
+	Advice        string
 }
 
 var captureComparisonCodec = codec[CaptureComparison]{
@@ -200,4 +212,7 @@ var captureComparisonCodec = codec[CaptureComparison]{
 	flagField(9, func(c *CaptureComparison) *bool { return &c.ApproveAlways }),
 	textsField(10, func(c *CaptureComparison) *[]string { return &c.Problems }),
 	numberField(11, func(c *CaptureComparison) *uint64 { return &c.Removed }),
+	flagField(12, func(c *CaptureComparison) *bool { return &c.Limited }),
+	blobField(13, func(c *CaptureComparison) *[]byte { return &c.Counts }),
+	textField(14, func(c *CaptureComparison) *string { return &c.Advice }),
 }

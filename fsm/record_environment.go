@@ -195,6 +195,9 @@ type Active struct {
 	PreviousPolicy *PreviousPolicy
 	// Reexposed describes the withdrawn rows and columns that an automatic rollback made visible again.
 	Reexposed string
+	// ChangeLimits are the change limits in effect (I29), as sorted lines that only the leader interprets.
+	// PreviousChangeLimits is what an automatic rollback returns to.
+	ChangeLimits, PreviousChangeLimits string
 }
 
 var activeCodec = codec[Active]{
@@ -210,6 +213,8 @@ var activeCodec = codec[Active]{
 	textField(10, func(a *Active) *string { return &a.PolicyCommit }),
 	optionalField(11, previousPolicyCodec, func(a *Active) **PreviousPolicy { return &a.PreviousPolicy }),
 	textField(12, func(a *Active) *string { return &a.Reexposed }),
+	textField(13, func(a *Active) *string { return &a.ChangeLimits }),
+	textField(14, func(a *Active) *string { return &a.PreviousChangeLimits }),
 }
 
 // Pause keeps new content from being applied.

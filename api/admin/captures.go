@@ -176,8 +176,14 @@ func (s *captures) ListCaptures(ctx context.Context, r *pb.ListCapturesRequest) 
 		return nil, err
 	}
 	answer := &pb.ListCapturesResponse{AppliedIndex: state.Index()}
+	layers := s.limitedLayers(state, r.GetEnvironment(), table, r.GetLayer())
+	for _, layer := range layers {
+		answer.Limits = append(answer.Limits, layer.messages()...)
+	}
 	for one := range state.Captures(r.GetEnvironment(), table) {
-		answer.Captures = append(answer.Captures, captureMessage(state, one))
+		m := captureMessage(state, one)
+		m.Changes = changeMessages(one, layers)
+		answer.Captures = append(answer.Captures, m)
 	}
 	return answer, nil
 }

@@ -18,6 +18,7 @@ func capturedTableMessage(state *fsm.State, t *fsm.CapturedTable) *pb.CapturedTa
 		Failed:    captureMessage(state, state.Capture(t.Failed)),
 		Failure:   t.Failure, FailedSince: timestamp(t.FailedSince),
 		Answered: t.Answered, Answer: captureMessage(state, state.Capture(t.Answer)), AnswerError: t.AnswerError,
+		AfterRejection: t.Rejected != "",
 	}
 	if t.Use != nil {
 		m.EverySeconds = uint64(t.Use.Every / 1000)
@@ -55,6 +56,9 @@ func captureMessage(state *fsm.State, c *fsm.Capture) *pb.Capture {
 	}
 	for _, a := range c.Approvals {
 		m.Approvals = append(m.Approvals, &pb.Approval{Approver: a.Approver, At: timestamp(a.At), Comment: a.Comment})
+	}
+	if c.State == fsm.CaptureAwaitingApproval && c.RollbackTo == "" {
+		m.Message = c.Comparison.Advice
 	}
 	if c.State == fsm.CapturePending {
 		w := captureWait(state, c)

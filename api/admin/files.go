@@ -106,6 +106,7 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 	if answer.GetRollback() {
 		keepPolicy(&request, state, d)
 		keepRestrictions(&request, state, d)
+		keepChangeLimits(&request, state)
 	}
 	plan, _ := planning.Make(request) // what cannot be served has its reason in the plan
 	answer.Plan = planning.Message(plan)

@@ -39,9 +39,11 @@ const (
 	Columns
 	// Checks are the assertions about the rows.
 	Checks
+	// Limits bound how much of the layer may change without approval.
+	Limits
 
 	// All has every aspect.
-	All = Checks<<1 - 1
+	All = Limits<<1 - 1
 	// None is the aspect of a field that readers cannot notice, such as a position in a file.
 	None Set = 0
 	// Origin has the aspects that decide where the rows come from. It includes the whole connection string, because

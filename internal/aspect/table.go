@@ -54,6 +54,8 @@ var tables = map[string][]field{
 		{name: "AccessFile", aspect: None},
 		{name: "MinZoom", aspect: Listing},
 		{name: "MaxZoom", aspect: Listing},
+		{name: "ChangeLimits", aspect: Limits},
+		{name: "RetainedLimits", aspect: Limits},
 	},
 	"DataSource": {
 		{name: "ID", aspect: SourceName},

@@ -31,7 +31,8 @@ func Active(versions *planning.Versions, state *fsm.State, env *fsm.Environment)
 	if err != nil {
 		return nil, err
 	}
-	return tablesOf(active.Model.Restricted(state.Restrictions(env.Name)), func(layer *catalog.Layer) *catalog.Capture {
+	inEffect := active.Model.Restricted(state.Restrictions(env.Name)).WithLimits(planning.RetainedLimits(env))
+	return tablesOf(inEffect, func(layer *catalog.Layer) *catalog.Capture {
 		if t := state.CapturedTable(env.Name, Name(layer)); t != nil {
 			return settingsOf(t.Use)
 		}

@@ -10,15 +10,16 @@
 //  1. A table becomes due: its interval has passed, somebody ran honua capture take, or an approved deployment has no
 //     capture that serves it. The rule is nextRead in captureloop.
 //  2. The leader reads the table in one transaction, and writes the rows to a file. If the file equals the published
-//     capture, nothing more happens. If a scheduled read finds fewer rows, the leader first waits for the table to settle,
-//     because a load may be in progress.
+//     capture, nothing more happens. If a scheduled read finds fewer rows, or would need approval, it counts only if the
+//     table is the same a minute later, because a load may be in progress.
 //  3. The leader compares the new rows with the published ones, layer by layer, as it would compare two versions of a
-//     file. Once a majority of the voters has the file (I20), it proposes the capture together with that comparison and
-//     its [Scope].
+//     file. A change beyond a layer's limits is High (I29, package changelimit). Once a majority of the voters has the file
+//     (I20), the leader proposes the capture together with that comparison and its [Scope].
 //  4. The state machine judges the comparison by the policy. The capture is Failed if it does not fit its layers or fails
 //     a check. Otherwise it is AwaitingApproval or Pending. The rule is captureApprovalReasons in fsm.
 //  5. The capture waits while people decide and the nodes import it. A table has at most one waiting capture. It can be
-//     Rejected, or Superseded by a newer one. If the published capture, the policy or a layer changes meanwhile, the
+//     Superseded by a newer one, or Rejected, after which the next one needs approval too.
+//     If the published capture, the policy or a layer changes meanwhile, the
 //     leader compares it again, and a new reason for approval discards the approvals.
 //  6. One log entry makes it Published. For a capture that was taken for a deployment, that entry is the activation. Each
 //     node then serves the table's layers from the file, through a [Binding].

@@ -14,6 +14,8 @@ func Capture(state *fsm.State, environment string, changes []catalog.LayerData) 
 	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes)
 	r.applySignRules(changes)
 	plan.AddData(changes)
+	r.suggestLossRule(&plan, changes)
+	warnOfDefaultLimits(&plan, changes)
 	var errs []catalog.Problem
 	for _, change := range changes {
 		errs = append(errs, addDataWarnings(&plan, change)...)

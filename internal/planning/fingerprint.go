@@ -9,7 +9,7 @@ import (
 )
 
 // visible has the aspects of a layer that its readers can notice.
-const visible = aspect.All &^ (aspect.SourceName | aspect.Checks)
+const visible = aspect.All &^ (aspect.SourceName | aspect.Checks | aspect.Limits)
 
 // LayerFingerprint identifies a layer as it is served.
 type LayerFingerprint struct {

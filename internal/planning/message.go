@@ -23,6 +23,9 @@ func Message(plan catalog.Plan) *pb.Plan {
 	for _, r := range plan.Reasons {
 		m.Reasons = append(m.Reasons, &pb.PlanReason{Code: r.Code, Risk: pb.RiskLevel(r.Risk), Subject: r.Subject, Message: r.Message, Rows: r.Rows})
 	}
+	for _, s := range plan.Suggestions {
+		m.Suggestions = append(m.Suggestions, &pb.PlanSuggestion{Place: s.Place, Lines: s.Lines})
+	}
 	reasons := map[string][]string{}
 	for _, b := range plan.Breaking {
 		m.Breaking = append(m.Breaking, fmt.Sprintf("%s %s: %s", b.Kind, b.ID, b.Reason))

@@ -70,6 +70,7 @@ func Make(r Request) (catalog.Plan, []catalog.Problem) {
 	default:
 		plan.AddPolicy(r.Environment, policy.File, r.policyChanges())
 	}
+	r.announceDefaultLimits(&plan)
 	plan, errs := r.complete(plan, changes)
 	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
@@ -106,6 +107,7 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 		policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes) // a commit cannot relax the policy for itself
 		r.applySignRules(changes)
 		plan.AddData(changes)
+		r.suggestLossRule(&plan, changes)
 	}
 	var errs []catalog.Problem
 	for _, change := range changes {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -19,6 +20,10 @@ type SignRules struct {
 	WarnOnly bool
 	// TablesWarnOnly means that format 6, which brings the signs of database layers, is not enabled yet.
 	TablesWarnOnly bool
+	// IgnoreLimits means that change limits do not judge the data, as in a rollback.
+	IgnoreLimits bool
+	// LastCaptures returns what the last capture of each layer changed, by the layer's id in lower case. It may be nil.
+	LastCaptures func() map[string]changelimit.Counts
 }
 
 // SignRulesOf returns the rules of an environment.
@@ -32,7 +37,8 @@ func SignRulesOf(state *fsm.State, environment string) SignRules {
 	return rules
 }
 
-func (s SignRules) isFeed(layer string) bool {
+// IsFeed reports whether a layer is among the Feeds.
+func (s SignRules) IsFeed(layer string) bool {
 	return slices.ContainsFunc(s.Feeds, func(feed string) bool { return strings.EqualFold(feed, layer) })
 }
 
@@ -43,7 +49,8 @@ func (r Request) applySignRules(changes []catalog.LayerData) {
 	ownLossRule := r.hasOwnLossRule()
 	for i := range changes {
 		c := &changes[i]
-		c.Feed, c.WarnOnly = rules.isFeed(c.Layer.ID), rules.WarnOnly
+		c.Feed, c.WarnOnly = rules.IsFeed(c.Layer.ID), rules.WarnOnly
+		c.Unlimited = rules.IgnoreLimits
 		if c.Table != nil {
 			c.WarnOnly = rules.TablesWarnOnly
 			if c.Table.Replaced && !c.WarnOnly {

@@ -44,7 +44,7 @@ func SignedLayers(state *fsm.State, env *fsm.Environment) []SignedLayer {
 		for _, layer := range service.Layers {
 			unattended := found[strings.ToLower(layer.ID)]
 			maps.DeleteFunc(unattended, func(code string, _ bool) bool {
-				expectedOfFeed := feeds.isFeed(layer.ID) && slices.Contains(catalog.FeedSigns(), code)
+				expectedOfFeed := feeds.IsFeed(layer.ID) && slices.Contains(catalog.FeedSigns(), code)
 				implied := code == catalog.SignCellsEmptied && slices.Contains(layer.ExpectedChanges(), catalog.SignColumnEmptied)
 				return expectedOfFeed || implied || slices.Contains(layer.ExpectedChanges(), code)
 			})

@@ -133,5 +133,8 @@ func (p DataPair) same() bool {
 	if changed.Any(aspect.FilePath) && p.NewSource.Options.FileColumn != "" {
 		return false
 	}
+	if changed.Any(aspect.Limits) && p.committed() && p.limitsNewColumn() {
+		return false
+	}
 	return !changed.Any(aspect.Checks) || !addsOrRewordsCheck(p.Before.Checks, p.After.Checks)
 }

@@ -150,6 +150,7 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 	fields.check("bbox", !slices.Equal(old.BBox, next.BBox))
 	fields.zoomRange(old, next)
 	fields.guards(old, next)
+	fields.changeLimits(p)
 	fields.extras(old.unknown(), next.unknown())
 	return fields
 }

@@ -3,6 +3,8 @@ package catalog
 import (
 	"encoding/json"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/changelimit"
 )
 
 // File is one file of a bundle: a slash-separated path from the repository's root and its bytes.
@@ -72,6 +74,11 @@ type Layer struct {
 	// MinZoom and MaxZoom limit the zoom levels of tiles; see ZoomRange.
 	MinZoom int  `json:",omitempty"`
 	MaxZoom *int `json:",omitempty"`
+	// ChangeLimits are those that this version gives the layer. They are nil for a live table, for a file without the key, and
+	// in earlier dialects.
+	ChangeLimits *changelimit.Limits `json:",omitempty"`
+	// RetainedLimits apply too, because a rollback or a restore kept them; see Model.WithLimits.
+	RetainedLimits changelimit.Set `json:",omitempty"`
 }
 
 // Property is a column that features show. Type is one of PropertyTypes.

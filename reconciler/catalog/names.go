@@ -59,6 +59,9 @@ func namesOf(dialect Dialect) names {
 	if dialect >= format.DialectZoomRange {
 		n.layer = append(n.layer, "minZoom", "maxZoom")
 	}
+	if dialect >= format.DialectChangeLimits {
+		n.layer = append(n.layer, changeLimitsKey)
+	}
 	return n
 }
 

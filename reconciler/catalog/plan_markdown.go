@@ -72,6 +72,13 @@ func markdownVerdict(w *bytes.Buffer, p Plan) {
 	if slices.ContainsFunc(p.Reasons, isSign) {
 		fmt.Fprintf(w, "\n%s\n", expectedChangesHint)
 	}
+	markdownList(w, strings.TrimSuffix(suggestionsTitle, ":"), p.Suggestions, func(s Suggestion) string {
+		text := code(s.Place)
+		for _, line := range s.Lines {
+			text += "\n  - " + code(line)
+		}
+		return text
+	})
 }
 
 func markdownItem(i Item) string {

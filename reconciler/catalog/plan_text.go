@@ -78,6 +78,23 @@ func writeVerdict(w *bytes.Buffer, p Plan) {
 	if slices.ContainsFunc(p.Reasons, isSign) {
 		fmt.Fprintf(w, "  %s\n", expectedChangesHint)
 	}
+	w.WriteString(p.SuggestionsText())
+}
+
+// SuggestionsText returns the suggestions as a section of a plan's text, or "" if there are none.
+func (p Plan) SuggestionsText() string {
+	if len(p.Suggestions) == 0 {
+		return ""
+	}
+	var text strings.Builder
+	fmt.Fprintf(&text, "\n%s\n", suggestionsTitle)
+	for _, s := range p.Suggestions {
+		fmt.Fprintf(&text, "  %s:\n", printable(s.Place))
+		for _, line := range s.Lines {
+			fmt.Fprintf(&text, "    %s\n", printable(line))
+		}
+	}
+	return text.String()
 }
 
 func warningSection(w *bytes.Buffer, title string, warnings []string) {

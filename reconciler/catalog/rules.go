@@ -114,6 +114,8 @@ func Rules() []Rule {
 		{KindLayer, changeCheckRemoved, RiskHigh, false, ""},
 		{KindLayer, changeExpectedAdded, RiskHigh, false, ""},
 		{KindLayer, changeExpectedRemoved, RiskLow, false, ""},
+		{KindLayer, changeLimitRaised, RiskHigh, false, ""},
+		{KindLayer, changeLimitLowered, RiskLow, false, ""},
 		{KindLayer, "bbox", RiskLow, false, ""},
 		{KindLayer, changeZoomNarrowed, RiskMedium, false, ""},
 		{KindLayer, changeZoomWidened, RiskLow, false, ""},

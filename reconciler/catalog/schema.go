@@ -43,7 +43,7 @@ func MetadataSchema() Schema {
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
 		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
 		"access": suggested(accessValues()), "checks": listOf(checkSchema()), expectedChangesKey: listOf(Schema{"enum": SignCodes()}),
-		"minZoom": zoom, "maxZoom": zoom,
+		"minZoom": zoom, "maxZoom": zoom, changeLimitsKey: changeLimitsSchema(),
 	}, "id")
 	service := object(n.service, Schema{"layers": listOf(layer), "enabled": typed("boolean"), "ogc": typed("object"), "license": license, "access": suggested(accessValues())}, "id")
 	return object(append(n.metadata, "catalog", "datasources"), Schema{

@@ -98,6 +98,7 @@ func shortened(plan catalog.Plan, keep int) catalog.Plan {
 	}
 	plan.Migrations, plan.Warnings = firstOf(plan.Migrations, keep), firstOf(plan.Warnings, keep)
 	plan.ExistingWarnings = firstOf(plan.ExistingWarnings, keep)
+	plan.Suggestions = plan.Suggestions[:min(keep, len(plan.Suggestions))]
 	plan.Modified = slices.Clone(plan.Modified)
 	for i := range plan.Modified {
 		line := &plan.Modified[i]

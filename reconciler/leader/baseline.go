@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -38,10 +40,11 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b := *known
 	b.policy = planning.ActivePolicy(env.Active, known.policy)
 	b.retained = retainedPolicy(env)
-	b.model = b.model.Restricted(state.Restrictions(env.Name))
+	b.model = b.model.Restricted(state.Restrictions(env.Name)).WithLimits(planning.RetainedLimits(env))
 	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
 	b.dialect, b.signs = dialect, planning.SignRulesOf(state, env.Name)
+	b.signs.LastCaptures = func() map[string]changelimit.Counts { return capture.LastCounts(state, env.Name) }
 	b.commit = env.SyncedCommit
 	if b.commit == "" {
 		b.commit = env.Active.Commit
@@ -50,12 +53,12 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	return &b, nil
 }
 
-// retainedPolicy identifies the policy that a rollback retained, or is "" if the active version's own one is in effect.
+// retainedPolicy identifies the policy and the change limits that a rollback retained. It is "" if there are none.
 func retainedPolicy(env *fsm.Environment) string {
 	if env.Active == nil || !env.Active.PolicyRetained {
-		return ""
+		return planning.RetainedLimits(env)
 	}
-	return cmp.Or(env.Active.Policy.Digest(), "settings")
+	return cmp.Or(env.Active.Policy.Digest(), "settings") + planning.RetainedLimits(env)
 }
 
 func readActive(versions *planning.Versions, state *fsm.State, env *fsm.Environment) (*baseline, error) {

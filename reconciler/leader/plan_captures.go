@@ -54,3 +54,9 @@ func operationCaptures(in Inputs, env *fsm.Environment) ([]*pb.CaptureUse, bool)
 	}
 	return choice.Uses(), len(choice.Missing()) == 0
 }
+
+// changeLimitsOf returns the change limits of the version that an operation activates (I29).
+func changeLimitsOf(in Inputs, env *fsm.Environment, op *fsm.Operation) []string {
+	next, _ := in.versions.Stored(in.State, env.Name, op.Digest) // the nodes cannot stage a version that cannot be read
+	return next.Model.LimitEntries()
+}

@@ -80,3 +80,26 @@ func (l *Layer) ListTables(ctx context.Context) ([]ListedTable, error) {
 	}
 	return tables, nil
 }
+
+// surveyor is a Source that can tell which columns of a table are keys.
+type surveyor interface {
+	SurveyColumns(ctx context.Context, table string, columns []string) (map[string]geo.ColumnSurvey, error)
+}
+
+// SurveyColumns looks at the values of some columns of the layer's table. The error wraps errors.ErrUnsupported if its source
+// cannot.
+func (l *Layer) SurveyColumns(ctx context.Context, columns []string) (map[string]geo.ColumnSurvey, error) {
+	open, err := l.binding.source(ctx)
+	if err != nil {
+		return nil, err
+	}
+	source, ok := open.entry.source.(surveyor)
+	if !ok {
+		return nil, fmt.Errorf("survey the table of layer %q: %w", l.definition.ID, errors.ErrUnsupported)
+	}
+	found, err := source.SurveyColumns(ctx, l.definition.Table, columns)
+	if err != nil {
+		return nil, l.binding.fail(open, err)
+	}
+	return found, nil
+}

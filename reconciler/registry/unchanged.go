@@ -7,7 +7,7 @@ import (
 )
 
 // reading has the aspects that may affect how a layer's data are read.
-const reading = aspect.All &^ (aspect.Labels | aspect.Access)
+const reading = aspect.All &^ (aspect.Labels | aspect.Access | aspect.Limits)
 
 // unchangedFrom maps each layer to the layer of an earlier catalog that reads the same data in the same way.
 func (c *Catalog) unchangedFrom(earlier *Catalog) map[*Layer]*Layer {

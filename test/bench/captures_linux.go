@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/harness"
 	"github.com/honua-io/honua-gitops/test/postgres"
 )
@@ -63,7 +64,44 @@ func captures(ctx context.Context, b *bench) (err error) {
 		took = append(took, median(run.samples["take"]))
 	}
 	b.add("captures/ten-times-the-rows", "times", atMost(12), took[1]/took[0])
-	return nil
+	return r.compareWithRelease(ctx)
+}
+
+// compareWithRelease records the CPU time of capturing the same load with this build and with 0.7.0, which has no change limits.
+func (r *tableRun) compareWithRelease(ctx context.Context) error {
+	folder, err := released.Prepare(released.Seventh)
+	if err != nil {
+		return err
+	}
+	var sides [2]*captureRun
+	for i, program := range []string{r.program, filepath.Join(folder, "honua")} {
+		own := *r.bench
+		own.program = program
+		layers := map[string][]string{bulkEnvironment: {tableLayer("parcels", "parcels", "")}, urgentEnvironment: nil}
+		sides[i] = &captureRun{tableRun: &tableRun{bench: &own, server: r.server, admin: r.admin, captured: bulkEnvironment, layers: layers}}
+		stop, err := sides[i].start(ctx, fmt.Sprint("captures-side", i), nil)
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
+	loads := 0
+	values, err := r.alternate(func(side int) (float64, error) {
+		if side == 0 {
+			loads++
+			const load = `UPDATE parcels SET name = name || 'b', geom = CASE WHEN id % 200 < 100 THEN ST_Translate(geom, 0, 1e-4) ELSE geom END
+				WHERE id % 100 = $1`
+			if _, err := r.admin.Exec(ctx, load, loads); err != nil {
+				return 0, err
+			}
+		}
+		took, err := sides[side].take(ctx, "Published")
+		return milliseconds(took.cpu), err
+	})
+	if err == nil {
+		r.addRatio("captures/cpu", "ms", [2]string{thisBuild, "0.7.0"}, values, atMost(noWorse))
+	}
+	return err
 }
 
 func (r *captureRun) measure(ctx context.Context, rows int) error {

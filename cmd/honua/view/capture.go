@@ -8,11 +8,13 @@ type CapturedTable struct {
 	Table       string   `json:"table"`
 	Layers      []string `json:"layers"`
 	// EverySeconds is 0 if the table is read only on request.
-	EverySeconds  uint64   `json:"everySeconds"`
-	ApproveAlways bool     `json:"approveAlways"`
-	AfterRollback bool     `json:"afterRollback"`
-	Published     *Capture `json:"published"`
-	Waiting       *Capture `json:"waiting"`
+	EverySeconds  uint64 `json:"everySeconds"`
+	ApproveAlways bool   `json:"approveAlways"`
+	AfterRollback bool   `json:"afterRollback"`
+	// AfterRejection means that a changed capture needs approval, because an earlier one was rejected.
+	AfterRejection bool     `json:"afterRejection"`
+	Published      *Capture `json:"published"`
+	Waiting        *Capture `json:"waiting"`
 	// Failed is the capture of the newest read if that failed, and Failure why the table cannot be read.
 	Failed       *Capture `json:"failed"`
 	Failure      string   `json:"failure"`
@@ -51,6 +53,53 @@ type Capture struct {
 	Approvals         []Approval `json:"approvals"`
 	Overridden        bool       `json:"overridden"`
 	Message           string     `json:"message"`
+	// Changes are set only in the history of a layer.
+	Changes []LayerChanges `json:"changes,omitempty"`
+}
+
+// LayerChanges is what a capture changes in one layer, as the layer's present change limits count it.
+type LayerChanges struct {
+	Layer string `json:"layer"`
+	// Features is the size of the layer before the capture.
+	Features uint64 `json:"features"`
+	Compared bool   `json:"compared"`
+	Removed  uint64 `json:"removed"`
+	Added    uint64 `json:"added"`
+	Moved    uint64 `json:"moved"`
+	// Changed is the number of values that change in ChangedColumn.
+	Changed       uint64   `json:"changed"`
+	ChangedColumn string   `json:"changedColumn"`
+	Exceeded      []string `json:"exceeded"`
+}
+
+// LayerLimits are change limits of one layer.
+type LayerLimits struct {
+	Layer   string            `json:"layer"`
+	Removed string            `json:"removed"`
+	Added   string            `json:"added"`
+	Moved   string            `json:"moved"`
+	Changed string            `json:"changed"`
+	Columns map[string]string `json:"columns,omitempty"`
+	// InEffect is false if they apply only from the next deployment on.
+	InEffect bool `json:"inEffect"`
+}
+
+// NewLayerLimits converts the limits of some layers.
+func NewLayerLimits(list []*pb.LayerLimits) []LayerLimits {
+	return each(list, func(l *pb.LayerLimits) LayerLimits {
+		return LayerLimits{
+			Layer: l.GetLayer(), Removed: l.GetRemoved(), Added: l.GetAdded(), Moved: l.GetMoved(), Changed: l.GetChanged(),
+			Columns: l.GetColumns(), InEffect: l.GetInEffect(),
+		}
+	})
+}
+
+func newLayerChanges(c *pb.LayerChanges) LayerChanges {
+	return LayerChanges{
+		Layer: c.GetLayer(), Features: c.GetFeatures(), Compared: c.GetCompared(),
+		Removed: c.GetRemoved(), Added: c.GetAdded(), Moved: c.GetMoved(),
+		Changed: c.GetChanged(), ChangedColumn: c.GetChangedColumn(), Exceeded: texts(c.GetExceeded()),
+	}
 }
 
 // NewCapturedTable converts a table.
@@ -58,7 +107,8 @@ func NewCapturedTable(t *pb.CapturedTable) CapturedTable {
 	return CapturedTable{
 		Environment: t.GetEnvironment(), Table: t.GetName(), Layers: texts(t.GetLayers()),
 		EverySeconds: t.GetEverySeconds(), ApproveAlways: t.GetApproveAlways(), AfterRollback: t.GetAfterRollback(),
-		Published: NewCapture(t.GetPublished()), Waiting: NewCapture(t.GetWaiting()), Failed: NewCapture(t.GetFailed()),
+		AfterRejection: t.GetAfterRejection(),
+		Published:      NewCapture(t.GetPublished()), Waiting: NewCapture(t.GetWaiting()), Failed: NewCapture(t.GetFailed()),
 		Failure: t.GetFailure(), LastReadAt: moment(t.GetLastReadAt()), LaggingNodes: texts(t.GetLaggingNodes()),
 	}
 }
@@ -78,5 +128,6 @@ func NewCapture(c *pb.Capture) *Capture {
 		Reasons: texts(c.GetReasons()), Problems: texts(c.GetProblems()), RemovedFeatures: c.GetRemovedFeatures(),
 		ApprovalReasons: texts(c.GetApprovalReasons()), RequiredApprovers: c.GetRequiredApprovers(),
 		Approvals: each(c.GetApprovals(), newApproval), Overridden: c.GetOverridden(), Message: c.GetMessage(),
+		Changes: each(c.GetChanges(), newLayerChanges),
 	}
 }

@@ -43,16 +43,22 @@ type version struct {
 	filtered bool
 	// capture are the settings of the data source, as JSON.
 	capture string
+	// limits is the value of changeLimits, or "". legacy gives the version the dialect of 0.7.0, which has no limits.
+	limits string
+	legacy bool
 }
 
 func (v version) files() []catalog.File {
-	filter := ""
+	keys := ""
 	if v.filtered {
-		filter = `, "filter": "secret = false"`
+		keys = `, "filter": "secret = false"`
+	}
+	if v.limits != "" {
+		keys += `, "changeLimits": ` + v.limits
 	}
 	layer := func(id string) string {
 		return fmt.Sprintf(`{"id": %q, "title": "%d", "datasource": "db", "table": %[1]q, "geometryColumn": "geom", "geometryType": "Point",
-			"srid": 4326, "properties": [{"name": "name", "type": "string"}]%[3]s}`, id, v.serial, filter)
+			"srid": 4326, "properties": [{"name": "name", "type": "string"}]%[3]s}`, id, v.serial, keys)
 	}
 	return []catalog.File{
 		{Path: "environments/production/datasources.json", Content: []byte(
@@ -124,9 +130,9 @@ func (c *cluster) initialise() {
 	}}).Err())
 	for _, id := range voters() {
 		c.must(c.lead(&pb.RegisterNode{NodeId: id, Incarnation: id, Voter: true}).Err())
-		c.must(c.lead(&pb.ObserveNode{NodeId: id, Incarnation: id, Available: true, Format: format.Captures}).Err())
+		c.must(c.lead(&pb.ObserveNode{NodeId: id, Incarnation: id, Available: true, Format: format.Newest}).Err())
 	}
-	c.must(c.lead(&pb.RaiseFormat{Format: format.Captures}).Err())
+	c.must(c.lead(&pb.RaiseFormat{Format: format.Newest}).Err())
 }
 
 // elect ends the leader's term, wherever it is, and starts one that remembers nothing.
@@ -263,7 +269,11 @@ func (c *cluster) served(name string) []row {
 
 // commit creates a deployment, which needs approval if it is critical.
 func (c *cluster) commit(v version, critical bool) string {
-	encoded, digest, err := content.Encode(content.Bundle{Dialect: format.DialectCaptures, Files: v.files()})
+	files := content.Bundle{Dialect: format.DialectNewest, Files: v.files()}
+	if v.legacy {
+		files.Dialect = format.DialectCaptures
+	}
+	encoded, digest, err := content.Encode(files)
 	c.must(err)
 	c.mu.Lock()
 	c.byDigest[digest] = v
@@ -310,7 +320,12 @@ func (c *cluster) advance(broken bool) {
 		c.lead(&pb.RecordStaging{Environment: production, ExpectedSequence: env.Sequence, Operation: op.ID, Answers: answers})
 	default:
 		time.Sleep(10 * time.Millisecond) // the choice may be outdated when it arrives
-		c.lead(&pb.Activate{Environment: production, ExpectedSequence: env.Sequence, Operation: op.ID, Voters: voters(), Captures: choice.Uses()})
+		next, err := c.versions.Stored(state, production, op.Digest)
+		c.must(err)
+		c.lead(&pb.Activate{
+			Environment: production, ExpectedSequence: env.Sequence, Operation: op.ID, Voters: voters(),
+			Captures: choice.Uses(), ChangeLimits: next.Model.LimitEntries(),
+		})
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
@@ -22,6 +23,8 @@ import (
 type row struct {
 	id     int
 	secret bool
+	// moves and edits count how often its geometry and its name have changed.
+	moves, edits int
 }
 
 // places returns rows with the ids 1 to count, of which every tenth is secret.
@@ -42,7 +45,9 @@ type database struct {
 	err error
 	// rowSecurity says whether row-level security applies to reads.
 	rowSecurity bool
-	reads       map[string]int
+	// definition stands for the SQL of a view.
+	definition string
+	reads      map[string]int
 	// files has the rows of each file that was written, and unfiltered whether a layer without a filter asked for it.
 	files      map[string][]row
 	unfiltered map[string]bool
@@ -115,7 +120,7 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	hash := hex.EncodeToString(sum.Sum(nil))
 	d.files[hash] = slices.Clone(rows)
 	d.unfiltered[hash] = d.unfiltered[hash] || layer.Filter == ""
-	return capturefile.Result{Header: header, Rows: uint64(len(rows))}, nil
+	return capturefile.Result{Header: header, Rows: uint64(len(rows)), Definition: "digest of " + d.definition}, nil
 }
 
 func writeRows(to io.Writer, header capturefile.Header, table string, rows []row) error {
@@ -125,10 +130,10 @@ func writeRows(to io.Writer, header capturefile.Header, table string, rows []row
 	}
 	for _, r := range rows {
 		point := binary.LittleEndian.AppendUint32([]byte{1}, 1)
-		point = binary.LittleEndian.AppendUint64(point, math.Float64bits(10+float64(r.id%13)/100))
+		point = binary.LittleEndian.AppendUint64(point, math.Float64bits(10+float64(r.id%13)/100+float64(r.moves)/10_000))
 		point = binary.LittleEndian.AppendUint64(point, math.Float64bits(50+float64(r.id%7)/100))
 		for _, cell := range [][]byte{
-			[]byte(strconv.Itoa(r.id)), point, fmt.Appendf(nil, `"%s %d"`, table, r.id), []byte(strconv.FormatBool(r.secret)),
+			[]byte(strconv.Itoa(r.id)), point, fmt.Appendf(nil, `"%s %d%s"`, table, r.id, strings.Repeat("a", r.edits)), []byte(strconv.FormatBool(r.secret)),
 		} {
 			if err := w.Cell(cell); err != nil {
 				return err

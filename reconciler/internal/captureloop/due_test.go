@@ -29,7 +29,7 @@ func newDueCase() *dueCase {
 		on: on, table: &tracked{last: on, started: minute(70)},
 		tableState: tableState{
 			record:    &fsm.CapturedTable{ReadAt: minute(10).UnixMilli()},
-			published: &fsm.Capture{PublishedAt: minute(10).UnixMilli(), Scope: on.Scope(capturefile.Header{})},
+			published: &fsm.Capture{PublishedAt: minute(10).UnixMilli(), Scope: on.Scope(capturefile.Header{}, "")},
 		},
 	}
 }

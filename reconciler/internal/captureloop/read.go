@@ -27,12 +27,17 @@ type rowSet struct {
 	header capturefile.Header
 	count  uint64
 	taken  time.Time
+	// definition is as in capturefile.Result.
+	definition string
 	// misfits say why the table does not fit its layers. There is no file then.
 	misfits []string
 }
 
 // errMisfit discards the file of a table that does not fit its layers.
 var errMisfit = errors.New("the table does not fit its layers")
+
+// errUnrested means that a scheduled read would need a person, and that the table may still be loading.
+var errUnrested = errors.New("the table has not rested")
 
 // read reads a table, and records the result. It returns a settling if that has to be confirmed by another read.
 func (t *tenure) read(ctx context.Context, r *reading) (*settling, error) {
@@ -45,6 +50,9 @@ func (t *tenure) read(ctx context.Context, r *reading) (*settling, error) {
 			return next, nil
 		}
 		err = t.record(ctx, r, rows)
+	}
+	if errors.Is(err, errUnrested) {
+		return r.settling.restart(rows, t.config.Now()), nil
 	}
 	waitsForLock := errors.Is(err, registry.ErrLocked) && !r.failLock
 	if err != nil && ctx.Err() == nil && !waitsForLock {
@@ -70,10 +78,19 @@ func (t *tenure) unsettled(r *reading, rows rowSet) *settling {
 	if waiting := state.Capture(record.Waiting); waiting != nil && waiting.SHA256 == rows.file.SHA256 {
 		return nil
 	}
-	if len(rows.misfits) > 0 {
+	switch {
+	case r.target.Limited():
+		return r.settling.rest(rows, t.config.Now())
+	case len(rows.misfits) > 0:
 		return r.settling.settle(-1, t.config.Now())
 	}
 	return r.settling.settle(int64(rows.count), t.config.Now())
+}
+
+// needsRest reports whether rows that would need a person have to wait for another read.
+func (r *reading) needsRest(rows rowSet, now time.Time) bool {
+	scheduled := r.request == 0 && r.target.owner == ""
+	return scheduled && r.target.Limited() && r.settling.rest(rows, now) != nil
 }
 
 // copyTable writes the rows of a table to this node's disk, where the lease keeps them.
@@ -118,6 +135,7 @@ func (t *tenure) copyTable(ctx context.Context, on *target, lease *blobstore.Lea
 	rows.file = capture.File{SHA256: hash, Size: size}
 	rows.header = result.Header
 	rows.count = result.Rows
+	rows.definition = result.Definition
 	return rows, err
 }
 

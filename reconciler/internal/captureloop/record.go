@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/capture"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -23,7 +24,7 @@ func (t *tenure) record(ctx context.Context, r *reading, rows rowSet) (err error
 		if on == nil {
 			return nil
 		}
-		err = t.recordOnce(ctx, state, on, r.request, rows)
+		err = t.recordOnce(ctx, state, on, r, rows)
 		if refusal := fsm.AsRefusal(err); refusal == nil || (refusal.Class != fsm.ClassAborted && refusal.Reason != "capture_waits") {
 			return err
 		}
@@ -31,13 +32,14 @@ func (t *tenure) record(ctx context.Context, r *reading, rows rowSet) (err error
 	return err
 }
 
-func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, request uint64, rows rowSet) error {
+func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r *reading, rows rowSet) error {
 	record := on.record(state)
+	request := r.request
 	m := &pb.CreateCapture{
 		Fence: on.fence(state), Request: request, DeploymentId: on.owner, Sha256: rows.file.SHA256, Size: rows.file.Size,
-		Rows: rows.count, Scope: on.Scope(rows.header), TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(),
+		Rows: rows.count, Scope: on.Scope(rows.header, rows.definition), TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(),
 	}
-	if known := t.knownCapture(state, on, m); known != nil {
+	if known := t.knownCapture(state, on, m, rows.definition); known != nil {
 		return t.recordKnown(ctx, state, on, request, known)
 	}
 	if len(rows.misfits) == 0 && record.Waiting == "" && record.Failed == "" { // the nodes fetch it while it is compared
@@ -53,7 +55,12 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 	if obstacle := state.CaptureObstacle(m, t.config.Now().UnixMilli()); obstacle != nil {
 		return t.recordKnown(ctx, state, on, request, obstacle)
 	}
-	if len(m.GetComparison().GetProblems()) == 0 {
+	failed := len(m.GetComparison().GetProblems()) > 0
+	needsPerson := failed || state.CaptureNeedsApproval(on.environment, on.Name, m.GetComparison())
+	if needsPerson && record.Published() != "" && r.needsRest(rows, t.config.Now()) {
+		return errUnrested
+	}
+	if !failed {
 		if err := t.replicate(ctx, on, rows); err != nil {
 			return err
 		}
@@ -67,15 +74,17 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 }
 
 // knownCapture returns the capture that makes a comparison of new rows needless, or nil.
-func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture) *fsm.Capture {
+func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture, definition string) *fsm.Capture {
 	record := on.record(state)
 	published := state.Capture(record.Published())
 	failed := state.Capture(record.Failed)
+	// Equal rows from another definition are reviewed too. A capture of 0.7.0 is replaced once, to record its definition.
+	sameDefinition := !on.Limited() || capture.ScopeOf(published).Definition == definition
 	switch {
 	case m.GetSha256() == "":
 		return nil
 	case on.owner != "":
-	case published != nil && published.SHA256 == m.GetSha256() && on.ServedBy(published):
+	case published != nil && published.SHA256 == m.GetSha256() && sameDefinition && on.ServedBy(published):
 		return published
 	case failed != nil && failed.SHA256 == m.GetSha256() && failed.Comparison.Definition == on.definition:
 		return failed
@@ -83,10 +92,10 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture)
 	return state.CaptureObstacle(m, t.config.Now().UnixMilli())
 }
 
-// recordKnown records a read without new rows, if it answers a request, or ends a wait or a finding.
+// recordKnown records a read without new rows, if it answers a request, or ends a wait, a rejection or a finding.
 func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, request uint64, known *fsm.Capture) error {
 	record := on.record(state)
-	endsWait := known.ID == record.Published() && state.Capture(record.Waiting).Scheduled()
+	endsWait := known.ID == record.Published() && (state.Capture(record.Waiting).Scheduled() || record.Rejected != "")
 	endsFinding := record.Failure != "" || record.AnswerError != "" || (record.Failed != "" && record.Failed != known.ID)
 	if request == 0 && !endsWait && !endsFinding {
 		return nil

@@ -139,6 +139,7 @@ func TestApprovalPublishesWhatWasShownAndReadsAgain(t *testing.T) {
 		c.settle()
 		c.db.load("a", places(102))
 		c.approve("a", "ann", "bob")
+		time.Sleep(time.Minute) // the table has to rest
 		c.want("a", 101, 102)
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -20,7 +21,7 @@ import (
 
 func tableNames() []string { return []string{"a", "b"} }
 
-// model checks I27 after every entry. It knows the rows in each file and what people decided, and none of the leader's
+// model checks I27 and I29 after every entry. It knows the rows in each file and what people decided, and none of the leader's
 // verdicts.
 type model struct {
 	*cluster
@@ -33,6 +34,9 @@ type model struct {
 	// afterRollback has the tables whose next change needs approval, and always says that all changes do.
 	afterRollback map[string]bool
 	always        bool
+	// rejected has the tables whose last decision was a rejection.
+	rejected map[string]bool
+	limits   limitModel
 	// approved has the serials of the versions that were ever allowed to start.
 	approved sync.Map
 }
@@ -50,6 +54,13 @@ func (m *model) observe(before, after *fsm.State, payload *pb.Payload, who strin
 		m.approvers[result.Message] = append(m.approvers[result.Message], who)
 	case payload.GetRollbackCapture() != nil:
 		m.rollbacks[result.Message] = true
+	case payload.GetRejectCapture() != nil && !m.rollbacks[result.Message]:
+		m.rejected[strings.TrimPrefix(after.Capture(result.Message).Table, "db:")] = true
+	case payload.GetRecordRead() != nil:
+		table := payload.GetRecordRead().GetFence().GetTable()
+		if payload.GetRecordRead().GetCaptureId() == after.CapturedTable(production, table).Published() {
+			delete(m.rejected, strings.TrimPrefix(table, "db:"))
+		}
 	}
 	for d := range after.Deployments(production) {
 		if d.State == fsm.Pending {
@@ -64,6 +75,7 @@ func (m *model) observe(before, after *fsm.State, payload *pb.Payload, who strin
 		m.checkTable(before, after, name, payload.GetRestoreBackup() != nil)
 	}
 	m.checkSettings(before.Environment(production), after, payload)
+	m.followLimits(before.Environment(production), after, payload)
 	m.checkReferences(after)
 }
 
@@ -97,12 +109,15 @@ func (m *model) checkTable(before, after *fsm.State, name string, restored bool)
 	case wasPublished:
 	case m.rollbacks[now.ID]:
 		m.afterRollback[name] = true
+		m.rejected[name] = false
 	case len(m.approvers[now.ID]) >= 2:
 		m.afterRollback[name] = false
+		m.rejected[name] = false
 	case old != nil:
 		oldRows, _ := m.db.file(old.SHA256)
 		filtered := m.activeVersion(before).filtered
 		m.checkHarmless(name, now.ID, visible(oldRows, filtered), visible(rows, filtered))
+		m.rejected[name] = m.rejected[name] && now.DeploymentID != ""
 	}
 }
 
@@ -112,13 +127,12 @@ func visible(rows []row, filtered bool) []row {
 
 // checkHarmless checks a publication that nobody approved.
 func (m *model) checkHarmless(name, id string, old, next []row) {
-	lost := len(old) - len(next)
 	switch {
 	case slices.Equal(old, next):
-	case lost >= 5 && 20*lost >= len(old):
-		m.fail("I27: capture %s shrinks table %s from %d rows to %d without approval", id, name, len(old), len(next))
-	case m.always || m.afterRollback[name]:
-		m.fail("I27: capture %s changes table %s without approval (always %t)", id, name, m.always)
+	case m.limits.exceeded(old, next) != "":
+		m.fail("I29: capture %s of table %s is published without approval: %s", id, name, m.limits.exceeded(old, next))
+	case m.always || m.afterRollback[name] || m.rejected[name]:
+		m.fail("I27: capture %s changes table %s without approval (always %t, rejected %t)", id, name, m.always, m.rejected[name])
 	}
 }
 
@@ -140,6 +154,7 @@ func (m *model) checkSettings(before *fsm.Environment, after *fsm.State, payload
 		t := after.CapturedTable(production, "db:"+name)
 		if t == nil || t.Use == nil {
 			delete(m.afterRollback, name)
+			delete(m.rejected, name)
 		}
 		if m.always && (t == nil || t.Use == nil || !t.Use.ApproveAlways) {
 			m.fail("I27: table %s no longer needs approval for every change", name)
@@ -182,12 +197,13 @@ type simulation struct {
 	backups [][]byte
 }
 
-// I27, I28: random loads, decisions, deployments, rollbacks, restores and lost leaders.
+// I27, I28, I29: random loads, decisions, limits, deployments, rollbacks, restores and lost leaders.
 func TestCapturesAgainstModel(t *testing.T) {
 	seed.Run(t, 12, func(t *testing.T, random *rand.Rand) {
 		inCluster(t, func(c *cluster) {
 			m := &model{
 				cluster: c, approvers: map[string][]string{}, rollbacks: map[string]bool{}, published: map[string]bool{}, afterRollback: map[string]bool{},
+				rejected: map[string]bool{},
 			}
 			c.mu.Lock()
 			c.observe = m.observe
@@ -219,6 +235,9 @@ func (s *simulation) step() {
 		func() { s.db.load(name, places(rows+1)) },
 		func() { s.db.load(name, places(seed.Pick(s.random, 0, rows/2, max(0, rows-2), 100))) },
 		func() { s.db.load(name, visible(s.db.rows(name), true)) },
+		func() { s.damage(name) },
+		func() { s.damage(name) },
+		func() { s.damage(name) },
 		func() { s.take(name) },
 		func() { s.take(name) },
 		func() { s.decide(name) },
@@ -252,7 +271,8 @@ func (s *simulation) decide(name string) {
 func (s *simulation) commitRandom() {
 	s.serial++
 	settings := seed.Pick(s.random, `{"every": "1h"}`, `{"every": "1h"}`, `{}`, alwaysApproved, "null")
-	s.commit(version{serial: s.serial, filtered: s.random.IntN(2) == 0, capture: settings}, s.random.IntN(3) == 0)
+	limits := seed.Pick(s.random, limitChoices()...).text
+	s.commit(version{serial: s.serial, filtered: s.random.IntN(2) == 0, capture: settings, limits: limits}, s.random.IntN(3) == 0)
 }
 
 func (s *simulation) decideDeployment() {

@@ -70,7 +70,7 @@ func (w *Watcher) checkChanges(ctx context.Context, active, next *catalog.Model,
 // onlyReconnects reports whether a layer reads the same table in the same way, through another connection.
 func onlyReconnects(p catalog.DataPair) bool {
 	changed := aspect.Changed(p.Before, p.After) | aspect.Changed(p.OldSource, p.NewSource)
-	return !changed.Any(aspect.All &^ (aspect.Labels | aspect.Listing | aspect.SourceName | aspect.Connection))
+	return !changed.Any(aspect.All &^ (aspect.Labels | aspect.Listing | aspect.SourceName | aspect.Connection | aspect.Limits))
 }
 
 // withoutOldFailures removes the problems of checks that fail for the active version too: by the record, which is all

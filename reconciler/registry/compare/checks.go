@@ -13,7 +13,7 @@ import (
 func (c *Comparer) Check(ctx context.Context, model *catalog.Model, open func(sha256 string) io.WriterTo) (problems []catalog.Problem) {
 	from := c.files(open)
 	defer from.close()
-	for _, data := range checkLayers(ctx, from, catalog.DataPairs(nil, model)) {
+	for _, data := range checkLayers(ctx, from, model, catalog.DataPairs(nil, model)) {
 		problems = append(problems, data.Problems...)
 	}
 	return problems
@@ -25,13 +25,13 @@ func checkUnchanged(ctx context.Context, from *files, model *catalog.Model, chan
 	for _, p := range changed {
 		done[p.After] = true
 	}
-	return checkLayers(ctx, from, slices.DeleteFunc(catalog.DataPairs(nil, model), func(p catalog.DataPair) bool { return done[p.After] }))
+	return checkLayers(ctx, from, model, slices.DeleteFunc(catalog.DataPairs(nil, model), func(p catalog.DataPair) bool { return done[p.After] }))
 }
 
-// checkLayers returns the problems of checks, in entries that add no line and no risk to a plan.
-func checkLayers(ctx context.Context, from *files, pairs []catalog.DataPair) (found []catalog.LayerData) {
+// checkLayers returns the problems of checks and change limits, in entries that add no line and no risk to a plan.
+func checkLayers(ctx context.Context, from *files, model *catalog.Model, pairs []catalog.DataPair) (found []catalog.LayerData) {
 	for _, p := range pairs {
-		if len(p.After.Checks) == 0 {
+		if len(p.After.Checks) == 0 && p.After.ChangeLimits == nil {
 			continue
 		}
 		data := catalog.LayerData{Layer: p.After, SameData: true, Change: catalog.DataChange{Compared: true}}
@@ -39,6 +39,7 @@ func checkLayers(ctx context.Context, from *files, pairs []catalog.DataPair) (fo
 		for _, failure := range runChecks(ctx, p, v, err) {
 			data.Problems = append(data.Problems, failure.Problem)
 		}
+		data.Problems = append(data.Problems, unknownLimitColumns(model, v)...)
 		v.close()
 		found = append(found, data)
 	}

@@ -124,8 +124,8 @@ func TestChildAppliesTheThresholdOfCaptures(t *testing.T) {
 	for kind, wantSigns := range map[viewKind]int{fileView: 0, captureView: 1} {
 		next.kind = kind
 		change, err := c.inChild(t.Context(), old, next)
-		if err != nil || len(change.Signs) != wantSigns {
-			t.Errorf("kind %d: the signs are %v, want %d: %v", kind, change.Signs, wantSigns, err)
+		if err != nil || len(change.Change.Signs) != wantSigns {
+			t.Errorf("kind %d: the signs are %v, want %d: %v", kind, change.Change.Signs, wantSigns, err)
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// captureDropPercent is where count-dropped starts for captures. It is lower than for files, because nobody has looked at
-// a load before.
+// captureDropPercent is where count-dropped starts for the captures of a version without change limits. It is lower than
+// for files, because nobody has looked at a load before.
 const captureDropPercent = 5
 
 // findSigns returns the signs of a broken export, for plans, captures and reviews alike, and completes the result with what it
@@ -41,7 +41,7 @@ func findSigns(ctx context.Context, old, next *view, result *pairing.Result) ([]
 // countDropped returns the sign count-dropped, or nothing.
 func countDropped(old, next *view) (found []pairing.Evidence) {
 	signs := catalog.CountDropped(old.count(), next.count())
-	if next.kind == captureView {
+	if next.kind == captureView && !next.limited {
 		signs = catalog.CountDroppedBy(captureDropPercent, old.count(), next.count())
 	}
 	for _, sign := range signs {

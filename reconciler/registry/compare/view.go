@@ -1,10 +1,12 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/changelimit"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -20,6 +22,8 @@ type view struct {
 	layer    *catalog.Layer
 	side     pairing.Side
 	kind     viewKind
+	// limited means that change limits apply to the change that leads to this view.
+	limited bool
 	// coordinateColumns are the columns of a CSV file from which its geometry is read. Only a review sets them.
 	coordinateColumns []string
 }
@@ -127,16 +131,38 @@ func guardBoth(old, next *view, read func() error) error {
 	return old.guard(func() error { return next.guard(read) })
 }
 
-func compareViews(ctx context.Context, old, next *view) (change catalog.DataChange, err error) {
+// outcome is the result of comparing two views.
+type outcome struct {
+	Change catalog.DataChange
+	// Counts is nil unless the new view is limited, or a capture.
+	Counts *changelimit.Counts
+}
+
+// unchanged is the outcome for a layer that shows the same features as before.
+func unchanged(features int) outcome {
+	return outcome{
+		Change: catalog.DataChange{Before: new(features), After: new(features), Compared: true, Columns: &catalog.ColumnChanges{}},
+		Counts: &changelimit.Counts{Before: features, After: features, Compared: true},
+	}
+}
+
+func compareViews(ctx context.Context, old, next *view) (found outcome, err error) {
 	err = guardBoth(old, next, func() error {
 		result, err := pairing.Compare(ctx, old.side, next.side)
 		if err != nil {
 			return err
 		}
-		found, err := findSigns(ctx, old, next, result)
-		change = result.Change
-		change.Signs = signsOf(found, old, next)
+		if next.limited || next.kind == captureView { // a capture without limits warns of the defaults
+			counts, err := result.LimitCounts(ctx, cmp.Or(next.layer.SRID, next.index.SRID()))
+			if err != nil {
+				return err
+			}
+			found.Counts = &counts
+		}
+		signs, err := findSigns(ctx, old, next, result)
+		found.Change = result.Change
+		found.Change.Signs = signsOf(signs, old, next)
 		return err
 	})
-	return change, err
+	return found, err
 }

@@ -17,7 +17,7 @@ import (
 // WorkerCommand is the argument with which a Comparer starts its Executable; the program must then call WorkerMain.
 const WorkerCommand = "data-worker"
 
-// job is what a worker compares. It answers with a catalog.DataChange.
+// job is what a worker compares. It answers with an outcome.
 type job struct {
 	Old, New jobSide
 	// Memory is the most bytes of memory.
@@ -29,11 +29,13 @@ type jobSide struct {
 	Index, FileName, IDColumn, Filter string
 	Properties                        []catalog.Property
 	Kind                              viewKind
+	SRID                              int
+	Limited                           bool
 }
 
 func (v *view) jobSide() jobSide {
 	return jobSide{
-		Index: v.index.Path(), FileName: v.fileName, Kind: v.kind,
+		Index: v.index.Path(), FileName: v.fileName, Kind: v.kind, Limited: v.limited, SRID: v.layer.SRID,
 		IDColumn: v.layer.IDColumn, Filter: v.layer.Filter, Properties: v.layer.Properties,
 	}
 }
@@ -43,12 +45,13 @@ func (s jobSide) open(ctx context.Context) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := newView(ctx, x, &catalog.Layer{IDColumn: s.IDColumn, Filter: s.Filter, Properties: s.Properties})
+	v, err := newView(ctx, x, &catalog.Layer{IDColumn: s.IDColumn, Filter: s.Filter, Properties: s.Properties, SRID: s.SRID})
 	if err != nil {
 		return nil, err
 	}
 	v.fileName = s.FileName
 	v.kind = s.Kind
+	v.limited = s.Limited
 	return v, nil
 }
 
@@ -90,32 +93,32 @@ func (j job) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	defer next.close()
-	change, err := compareViews(ctx, old, next)
+	found, err := compareViews(ctx, old, next)
 	if err != nil {
 		return err
 	}
-	return json.NewEncoder(out).Encode(change)
+	return json.NewEncoder(out).Encode(found)
 }
 
 // inChild compares in a child process, which may run out of memory without harm for the node.
-func (c *Comparer) inChild(ctx context.Context, old, next *view) (change catalog.DataChange, err error) {
+func (c *Comparer) inChild(ctx context.Context, old, next *view) (found outcome, err error) {
 	j := job{Old: old.jobSide(), New: next.jobSide(), Memory: cmp.Or(c.MaxMemory, defaultMemory)}
 	process := confined.Start(c.Executable, WorkerCommand, confined.Environment())
 	in, out, err := process.Pipes()
 	if err != nil {
-		return change, fmt.Errorf("%w: %w", errWorker, err)
+		return found, fmt.Errorf("%w: %w", errWorker, err)
 	}
 	defer context.AfterFunc(ctx, process.Cancel)()
 	if err = json.NewEncoder(in).Encode(j); err == nil {
-		err = json.NewDecoder(out).Decode(&change)
+		err = json.NewDecoder(out).Decode(&found)
 	}
 	_ = in.Close()
 	_ = process.End() // its state tells more
 	switch {
 	case err == nil:
-		return change, nil
+		return found, nil
 	case confined.ReachedLimit(process.State(), j.Memory):
-		return change, errMemory
+		return found, errMemory
 	}
-	return change, fmt.Errorf("%w (%v)", errWorker, process.State())
+	return found, fmt.Errorf("%w (%v)", errWorker, process.State())
 }

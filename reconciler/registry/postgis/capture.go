@@ -65,7 +65,7 @@ func (s *source) capture(ctx context.Context, conn *pgxpool.Conn, request captur
 		return capturefile.Result{}, s.captureError(ctx, err)
 	}
 	rows, err := s.copyRows(ctx, conn, first.Table, read, to)
-	return capturefile.Result{Header: read.header, Rows: rows}, err
+	return capturefile.Result{Header: read.header, Rows: rows, Definition: read.definition}, err
 }
 
 // findUnconvertible returns the rows of each layer that a live table would serve without a geometry.
@@ -150,6 +150,10 @@ func (s *source) copyRows(ctx context.Context, conn *pgxpool.Conn, name string, 
 	if !read.table.sameShape(locked) {
 		return 0, errTableChanged
 	}
+	read.definition, err = definitionOf(ctx, conn, read.table)
+	if err != nil {
+		return 0, s.captureError(ctx, err)
+	}
 	file, err := capturefile.NewWriter(to, read.header)
 	if err != nil {
 		return 0, err
@@ -181,6 +185,8 @@ func (t *table) sameShape(later *table) bool {
 type captureRead struct {
 	table  *table
 	header capturefile.Header
+	// definition is known once the table is locked.
+	definition string
 	// selected and writers have an entry for each column of the header. A geometry has no writer.
 	selected []string
 	writers  []func(out, raw []byte) []byte

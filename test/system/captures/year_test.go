@@ -98,7 +98,7 @@ func (m *team) awaitReadAfter(table string, at time.Time) view.CapturedTable {
 	return m.awaitTable(table, func(t view.CapturedTable) bool { return t.LastReadAt != nil && t.LastReadAt.After(at) })
 }
 
-// I27, I28: a year of a team with 60 tables. Readers never get a held row or an error, and good loads need no person.
+// I27, I28, I29: a year of a team with 60 tables. Readers never get a held row or an error, and good loads need no person.
 func TestYearOfCapturedTables(t *testing.T) {
 	t.Parallel()
 	const staging = "staging"
@@ -119,6 +119,7 @@ func TestYearOfCapturedTables(t *testing.T) {
 	}
 	m.define("t5", "gis:t5", named+`, filter: "status = 'open'"`)
 	m.define("t60", "fast:t60", named)
+	m.defineNightlyTables()
 	m.start()
 	readers := m.startReaders("t1", "t2", "t3", "t4", "t5", "t6", "t7", "t60")
 
@@ -156,6 +157,7 @@ func TestYearOfCapturedTables(t *testing.T) {
 	commit()
 	m.awaitServes("t4", 51, "place 51")
 
+	m.spoilNightlyTables()
 	m.approveBusyTable(readers)
 	m.changeLayersBehindAGate()
 
@@ -216,4 +218,53 @@ func (m *team) changeLayersBehindAGate() {
 	m.awaitDeployed(commit)
 	m.serves("t5", 48, "place 48")
 	m.serves("t7", 51, `"place 1"`)
+}
+
+// brokenLoad is a load that showed no sign, and the reason for which it waits. TABLE_ stands for its table.
+type brokenLoad struct{ table, load, reason string }
+
+func brokenLoads() []brokenLoad {
+	return []brokenLoad{
+		{"doubled", "INSERT INTO TABLE_ SELECT id + 100, name, status, owner, geom, height, loaded_at + interval '1 day' FROM TABLE_", "and gains 100"},
+		{"unlocated", "UPDATE TABLE_ SET geom = NULL WHERE id <= 45", "the layer loses 45 of 100 features"},
+		{"exchanged", "UPDATE TABLE_ SET id = id + 100, name = name || 'b', geom = ST_Translate(geom, 0.0005, 0.001) WHERE id <= 45", "the layer loses 45 of"},
+		{"in_feet", "UPDATE TABLE_ SET height = height * 3.28", "height changes in 100 of 100 features"},
+		{"owners", "UPDATE TABLE_ SET name = owner, owner = name", "name changes in 100 of 100 features"},
+	}
+}
+
+// defineNightlyTables publishes a table for each broken load, and a view that hides half of its rows.
+func (m *team) defineNightlyTables() {
+	for _, broken := range brokenLoads() {
+		m.sql(fmt.Sprintf(`CALL fill('%[1]s', 100); ALTER TABLE %[1]s ADD height float8, ADD loaded_at timestamptz DEFAULT '2026-01-01 02:00Z';
+			UPDATE %[1]s SET height = 3 + id %% 20; CREATE TABLE %[1]s_source AS TABLE %[1]s`, broken.table))
+		m.define(broken.table, "gis:"+broken.table, "properties: [{name: name, type: string}, {name: height, type: number}, {name: loaded_at, type: datetime}]")
+	}
+	m.sql("CALL fill('homes', 100); CREATE VIEW open_homes AS SELECT * FROM homes WHERE id % 2 = 0")
+	m.define("open_homes", "gis:open_homes", named+", idColumn: id")
+}
+
+// spoilNightlyTables follows each broken load with a good one, which needs a person only if the broken one was rejected.
+func (m *team) spoilNightlyTables() {
+	goodLoad := func(table string) {
+		m.sql(fmt.Sprintf(`UPDATE %[1]s_source SET loaded_at = loaded_at + interval '1 day', height = height + (id < 9)::integer;
+			TRUNCATE %[1]s; INSERT INTO %[1]s TABLE %[1]s_source`, table))
+	}
+	for i, broken := range brokenLoads() {
+		m.sql(strings.ReplaceAll(broken.load, "TABLE_", broken.table))
+		c := m.wantReason(broken.table, broken.reason)
+		if i == 0 {
+			m.honua(0, "", "capture", "reject", c.ID, "--reason", "loaded twice", "--approver", "ann")
+			goodLoad(broken.table)
+			c = m.take(broken.table, "AwaitingApproval", "--approver", "loader")
+			m.honua(0, "", "capture", "approve", c.ID, "--approver", "ann")
+			m.honua(0, "is published", "capture", "approve", c.ID, "--approver", "bob")
+		}
+		goodLoad(broken.table)
+		m.take(broken.table, "Published")
+	}
+	m.sql("CREATE OR REPLACE VIEW open_homes AS SELECT * FROM homes")
+	m.wantReason("open_homes", "and gains 50")
+	m.sql("CREATE OR REPLACE VIEW open_homes AS SELECT * FROM homes WHERE id % 2 = 0")
+	m.take("open_homes", "Unchanged")
 }

@@ -25,6 +25,7 @@ const approvalReasons = {
   risk: 'A change of this risk needs approval.',
   approval_always: 'The data source asks for approval of every change.',
   after_rollback: 'The table was rolled back, so its next capture needs approval.',
+  after_rejection: 'An earlier capture was rejected, so this one needs approval.',
   rollback: 'The policy of this environment asks for approval of rollbacks.',
 };
 
@@ -120,7 +121,7 @@ function decision(capture, plan) {
     h('p.gate-title', { role: 'status' }, outcome(capture)),
     awaiting && h('p.soft', { 'data-key': 'reasons' }, reasons.join(' '), ' ', stillServed(capture)),
     approvals.length > 0 && h('p.soft', { 'data-key': 'approvals' }, `Approved by ${approvals.join(', ')}.`),
-    capture.message && !problems.length && h('p.soft', { 'data-key': 'message' }, `Reason: ${capture.message}`),
+    capture.message && !problems.length && h('p.soft', { 'data-key': 'message' }, `${awaiting && !capture.rollbackTo ? 'Note' : 'Reason'}: ${capture.message}`),
     problems.length > 0 && h('div.notice.tone-bad', { 'data-key': 'problems' }, problems.map((problem) => h('p', problem))),
     awaiting && buttons.length > 0 && remarks(),
     buttons.length > 0 && h('div.buttons', { 'data-key': 'buttons' }, buttons));

@@ -8,7 +8,8 @@ import { count, number, riskOf } from '../text.js';
 /**
  * @typedef {{code: string, risk: string, subject?: string, message: string, rows?: string}} Reason
  * @typedef {(layer: string, sign: string) => void} ShowRows shows the rows that raise a sign
- * @typedef {{risk?: string, reasons?: Reason[], omittedReasons?: string, added?: Change[], modified?: Change[]}} Plan
+ * @typedef {{risk?: string, reasons?: Reason[], omittedReasons?: string, added?: Change[], modified?: Change[],
+ *   suggestions?: {place: string, lines: string[]}[]}} Plan
  * @typedef {{data?: import('./features.js').DataChange}} Change
  */
 
@@ -54,10 +55,15 @@ export function seriousReasons(plan) {
 export const isSerious = (risk) => ['High', 'Critical'].includes(riskOf(risk));
 
 /**
- * Says how a layer accepts a sign that it raises on purpose.
+ * Says how a layer accepts a change that it makes on purpose.
  * @param {Plan} plan
  */
 export function expectedChangesHint(plan) {
+  if (plan.suggestions?.length) {
+    return h('div.suggestions', { 'data-key': 'suggestions' },
+      h('p', 'If such changes are normal, this configuration lets them pass the limits and signs.'),
+      plan.suggestions.map(({ place, lines }) => [h('small', `In ${place}:`), h('pre', lines.join('\n'))]));
+  }
   return raisedSigns(plan).size > 0 && h('small', { 'data-key': 'expected' }, 'If a layer raises such a sign on purpose, list the code in its ', h('code', 'expectedChanges'), '.');
 }
 

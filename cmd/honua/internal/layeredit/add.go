@@ -190,7 +190,13 @@ func (e *Editor) complete(ctx context.Context, d *draft, source catalog.DataSour
 	for i, column := range layer.Properties {
 		layer.Properties[i] = found.forListing(column)
 	}
+	tableKey := layer.IDColumn
 	found.chooseID()
+	if source.Type == catalog.TypePostgreSQL && layer.IDColumn != tableKey {
+		if err := e.checkTableID(ctx, source, &found); err != nil {
+			return found, err
+		}
+	}
 	d.Table, d.GeometryColumn, d.IDColumn, d.SRID = layer.Table, layer.GeometryColumn, layer.IDColumn, layer.SRID
 	d.geometryType, d.properties, d.detected = layer.GeometryType, layer.Properties, found.options
 	if !strings.Contains(source.Path, "*") {

@@ -35,8 +35,13 @@ func (e *Editor) inspect(ctx context.Context, source catalog.DataSource, layer c
 		if err != nil {
 			return inspection{}, err
 		}
-		found, err := bound.Discover(ctx)
-		return inspection{Discovery: found}, err
+		var found inspection
+		found.Discovery, err = bound.Discover(ctx)
+		choosesID := layer.IDColumn == "" && len(layer.Properties) == 0 && found.Layer.IDColumn != ""
+		if err == nil && choosesID && found.refusal() == nil {
+			found.keys, err = findTableKeys(ctx, bound, &found.Discovery)
+		}
+		return found, err
 	case source.Data.Path == "":
 		return inspection{}, fmt.Errorf("the data source %q is a file on the nodes; only files of the repository and tables of PostgreSQL can be read from here", source.ID)
 	}
@@ -90,11 +95,23 @@ func (i *inspection) chooseID() {
 	if !found {
 		return
 	}
-	i.Layer.IDColumn = chosen.name
-	i.Findings = slices.DeleteFunc(i.Findings, func(f geo.Finding) bool { return f.Field == "idColumn" })
+	if chosen.name != i.Layer.IDColumn {
+		i.Layer.IDColumn = chosen.name
+		i.Findings = slices.DeleteFunc(i.Findings, func(f geo.Finding) bool { return f.Field == "idColumn" })
+	}
 	if weakness := chosen.weakness(i.Layer.ID); weakness != "" {
 		i.Findings = append(i.Findings, geo.Finding{Field: "idColumn", Warning: true, Message: weakness})
 	}
+}
+
+// checkTableID adds what the database says about the id column that has replaced a table's key, such as a missing index.
+func (e *Editor) checkTableID(ctx context.Context, source catalog.DataSource, found *inspection) error {
+	again, err := e.inspect(ctx, source, found.Layer)
+	found.Table = again.Table
+	if source.Capture == nil { // a captured table needs no index
+		found.Findings = append(found.Findings, slices.DeleteFunc(again.Findings, func(f geo.Finding) bool { return f.Field != "idColumn" })...)
+	}
+	return err
 }
 
 // column returns the column that a flag names.

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // maxIDBytes keeps descriptions out of the URLs of features.
@@ -52,12 +53,17 @@ type key struct {
 	name     string
 	rank     keyRank
 	countsUp bool
+	// ofTable marks the key of a database table, whose values are public as ids even if the layer does not list it.
+	ofTable bool
 }
 
 // weakness returns a warning if the ids may change with the next export, or "".
 func (k key) weakness(layer string) string {
 	var reason string
 	switch {
+	case k.ofTable:
+		return fmt.Sprintf("%q looks like a row number, and no published column is a better id. If a load renumbers the rows, links to features will break, "+
+			"and the capture of that load will wait for approval. To choose another column, run `honua layer add --update %s --id-column NAME`", k.name, layer)
 	case k.rank == exportCount:
 		reason = "many tools renumber its values with each export"
 	case k.countsUp:
@@ -73,17 +79,27 @@ func (k key) weakness(layer string) string {
 
 // findKeys returns the columns that are named like keys, unique and complete, the best first. It returns none if the features
 // have such ids of their own. subjects are what the features are called, such as the names of the layer and its file.
-func findKeys(x *index.Index, subjects ...string) (keys []key) {
+func findKeys(x *index.Index, subjects ...string) []key {
 	own := surveyValues(x, "")
 	if own.unique && !own.countsUp {
 		return nil
 	}
-	for _, column := range x.Columns() {
-		name := wordsOf(column.Name)
-		if !slices.Contains([]string{"string", "integer", "uuid"}, column.Type) || unfitName().MatchString(name) {
+	return rankKeys(x.Columns(), own, func(column string) valueSurvey { return surveyValues(x, column) }, subjects)
+}
+
+// mayBeKey reports whether the name and the type of a column suit ids.
+func mayBeKey(column catalog.Property) bool {
+	return slices.Contains([]string{"string", "integer", "uuid"}, column.Type) && !unfitName().MatchString(wordsOf(column.Name))
+}
+
+// rankKeys returns the columns that would be better ids than own, the best first.
+func rankKeys(columns []catalog.Property, own valueSurvey, survey func(column string) valueSurvey, subjects []string) (keys []key) {
+	for _, column := range columns {
+		if !mayBeKey(column) {
 			continue
 		}
-		values := surveyValues(x, column.Name)
+		name := wordsOf(column.Name)
+		values := survey(column.Name)
 		rank := rankKey(name, values, subjects)
 		noBetter := own.unique && (values.countsUp || rank == exportCount) // such as the primary key of a GeoPackage
 		if values.unique && !values.unfit && rank != noKey && !noBetter {
@@ -137,6 +153,15 @@ type valueSurvey struct {
 	haveDigits, areUUIDs bool // all of them
 }
 
+func isUsableID(id []byte) bool { return len(bytes.Trim(id, " .")) > 0 && len(id) <= maxIDBytes }
+
+// add takes one value of the sample into account.
+func (s *valueSurvey) add(id []byte) {
+	s.unfit = s.unfit || personalValue().Match(id) || freeText().Match(id)
+	s.haveDigits = s.haveDigits && bytes.ContainsAny(id, "0123456789")
+	s.areUUIDs = s.areUUIDs && uuidValue().Match(id)
+}
+
 // surveyValues looks at a column, or with "" at the features' own ids.
 func surveyValues(x *index.Index, column string) valueSurvey {
 	const sample = 1000 // most columns repeat a value early, and need not be read to their end
@@ -145,14 +170,12 @@ func surveyValues(x *index.Index, column string) valueSurvey {
 	s := valueSurvey{haveDigits: true, areUUIDs: true}
 	for i := range x.Len() {
 		id := rawjson.Plain(x.GivenID(column, i))
-		if len(bytes.Trim(id, " .")) == 0 || len(id) > maxIDBytes || seen[string(id)] {
+		if !isUsableID(id) || seen[string(id)] {
 			return valueSurvey{}
 		}
 		if i < sample {
 			seen[string(id)] = true
-			s.unfit = s.unfit || personalValue().Match(id) || freeText().Match(id)
-			s.haveDigits = s.haveDigits && bytes.ContainsAny(id, "0123456789")
-			s.areUUIDs = s.areUUIDs && uuidValue().Match(id)
+			s.add(id)
 		}
 		fromZero, fromOne = fromZero && string(id) == strconv.Itoa(i), fromOne && string(id) == strconv.Itoa(i+1)
 	}
@@ -162,7 +185,7 @@ func surveyValues(x *index.Index, column string) valueSurvey {
 
 // chooseKey returns the best key that is published anyway, because ids are public.
 func chooseKey(keys []key, listed []string) (key, bool) {
-	i := slices.IndexFunc(keys, func(k key) bool { return slices.Contains(listed, k.name) })
+	i := slices.IndexFunc(keys, func(k key) bool { return k.ofTable || slices.Contains(listed, k.name) })
 	if i < 0 {
 		return key{}, false
 	}

@@ -91,6 +91,19 @@ func (h *Header) Has(layer *catalog.Layer) bool {
 	return complete
 }
 
+// Published returns the columns of a capture that a layer shows.
+func (h *Header) Published(layer *catalog.Layer) (properties []catalog.Property) {
+	for _, p := range layer.Properties {
+		properties = append(properties, catalog.Property{Name: p.Name, Type: p.Type})
+	}
+	for _, c := range h.Columns {
+		if c.Natural && len(layer.Properties) == 0 {
+			properties = append(properties, catalog.Property{Name: c.Name, Type: c.Type})
+		}
+	}
+	return properties
+}
+
 // projection has the positions of a view's columns in a row.
 type projection struct {
 	id, geometry int

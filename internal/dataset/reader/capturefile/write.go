@@ -31,6 +31,9 @@ var ErrUnconvertible = errors.New("a geometry cannot be converted to WGS 84")
 type Result struct {
 	Header Header
 	Rows   uint64
+	// Definition is a digest of the SQL that decides which rows a read gets. It is not in the file, because equal rows have to
+	// give equal bytes.
+	Definition string
 	// Misfits say, by the id of the layer, why the table does not fit it. If there are any, nothing was written.
 	Misfits map[string][]geo.Finding
 }

@@ -117,7 +117,13 @@ type CaptureComparison struct {
 	// Failed checks of severity error, or why the rows do not fit the layers. They fail the capture.
 	Problems []string `protobuf:"bytes,10,rep,name=problems,proto3" json:"problems,omitempty"`
 	// How many published features the capture lacks.
-	Removed       uint64 `protobuf:"varint,11,opt,name=removed,proto3" json:"removed,omitempty"`
+	Removed uint64 `protobuf:"varint,11,opt,name=removed,proto3" json:"removed,omitempty"`
+	// From format 8 on: change limits apply to a layer of the table.
+	Limited bool `protobuf:"varint,12,opt,name=limited,proto3" json:"limited,omitempty"`
+	// From format 8 on: what the limits count, by layer, as JSON. Unlike the plan, it outlasts the capture's file.
+	Counts []byte `protobuf:"bytes,13,opt,name=counts,proto3" json:"counts,omitempty"`
+	// From format 8 on: what a reviewer could do instead of approving.
+	Advice        string `protobuf:"bytes,14,opt,name=advice,proto3" json:"advice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -227,6 +233,27 @@ func (x *CaptureComparison) GetRemoved() uint64 {
 		return x.Removed
 	}
 	return 0
+}
+
+func (x *CaptureComparison) GetLimited() bool {
+	if x != nil {
+		return x.Limited
+	}
+	return false
+}
+
+func (x *CaptureComparison) GetCounts() []byte {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
+func (x *CaptureComparison) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
 }
 
 // CreateCapture records a read whose rows differ from the published ones.
@@ -966,7 +993,7 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\bsequence\x18\x03 \x01(\x04R\bsequence\x12\x1e\n" +
 	"\n" +
 	"activation\x18\x04 \x01(\x04R\n" +
-	"activation\"\xb6\x02\n" +
+	"activation\"\x80\x03\n" +
 	"\x11CaptureComparison\x12\x12\n" +
 	"\x04risk\x18\x01 \x01(\rR\x04risk\x12\x12\n" +
 	"\x04plan\x18\x02 \x01(\fR\x04plan\x12\x14\n" +
@@ -981,7 +1008,10 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\x0eapprove_always\x18\t \x01(\bR\rapproveAlways\x12\x1a\n" +
 	"\bproblems\x18\n" +
 	" \x03(\tR\bproblems\x12\x18\n" +
-	"\aremoved\x18\v \x01(\x04R\aremoved\"\xd0\x02\n" +
+	"\aremoved\x18\v \x01(\x04R\aremoved\x12\x18\n" +
+	"\alimited\x18\f \x01(\bR\alimited\x12\x16\n" +
+	"\x06counts\x18\r \x01(\fR\x06counts\x12\x16\n" +
+	"\x06advice\x18\x0e \x01(\tR\x06advice\"\xd0\x02\n" +
 	"\rCreateCapture\x123\n" +
 	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12\x18\n" +
 	"\arequest\x18\x02 \x01(\x04R\arequest\x12#\n" +

@@ -206,9 +206,12 @@ func (x *ListCapturesRequest) GetConsistency() Consistency {
 }
 
 type ListCapturesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Captures      []*Capture             `protobuf:"bytes,1,rep,name=captures,proto3" json:"captures,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Captures     []*Capture             `protobuf:"bytes,1,rep,name=captures,proto3" json:"captures,omitempty"`
+	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The limits of the layer, or of all layers if the request names a table. After a rollback or a restore, a layer can
+	// have several entries, which all apply.
+	Limits        []*LayerLimits `protobuf:"bytes,3,rep,name=limits,proto3" json:"limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -255,6 +258,13 @@ func (x *ListCapturesResponse) GetAppliedIndex() uint64 {
 		return x.AppliedIndex
 	}
 	return 0
+}
+
+func (x *ListCapturesResponse) GetLimits() []*LayerLimits {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
 }
 
 type GetCaptureRequest struct {
@@ -931,10 +941,11 @@ const file_honua_gitops_v1_capture_service_proto_rawDesc = "" +
 	"\x13ListCapturesRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05layer\x18\x02 \x01(\tR\x05layer\x12>\n" +
-	"\vconsistency\x18\x03 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"q\n" +
+	"\vconsistency\x18\x03 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xa7\x01\n" +
 	"\x14ListCapturesResponse\x124\n" +
 	"\bcaptures\x18\x01 \x03(\v2\x18.honua.gitops.v1.CaptureR\bcaptures\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"c\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x124\n" +
+	"\x06limits\x18\x03 \x03(\v2\x1c.honua.gitops.v1.LayerLimitsR\x06limits\"c\n" +
 	"\x11GetCaptureRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12>\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\x98\x01\n" +
@@ -1026,38 +1037,40 @@ var file_honua_gitops_v1_capture_service_proto_goTypes = []any{
 	(Consistency)(0),                   // 14: honua.gitops.v1.Consistency
 	(*CapturedTable)(nil),              // 15: honua.gitops.v1.CapturedTable
 	(*Capture)(nil),                    // 16: honua.gitops.v1.Capture
-	(*Plan)(nil),                       // 17: honua.gitops.v1.Plan
+	(*LayerLimits)(nil),                // 17: honua.gitops.v1.LayerLimits
+	(*Plan)(nil),                       // 18: honua.gitops.v1.Plan
 }
 var file_honua_gitops_v1_capture_service_proto_depIdxs = []int32{
 	14, // 0: honua.gitops.v1.ListCapturedTablesRequest.consistency:type_name -> honua.gitops.v1.Consistency
 	15, // 1: honua.gitops.v1.ListCapturedTablesResponse.tables:type_name -> honua.gitops.v1.CapturedTable
 	14, // 2: honua.gitops.v1.ListCapturesRequest.consistency:type_name -> honua.gitops.v1.Consistency
 	16, // 3: honua.gitops.v1.ListCapturesResponse.captures:type_name -> honua.gitops.v1.Capture
-	14, // 4: honua.gitops.v1.GetCaptureRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	16, // 5: honua.gitops.v1.GetCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	17, // 6: honua.gitops.v1.GetCaptureResponse.plan:type_name -> honua.gitops.v1.Plan
-	16, // 7: honua.gitops.v1.ApproveCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	16, // 8: honua.gitops.v1.RejectCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	16, // 9: honua.gitops.v1.RollbackCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
-	0,  // 10: honua.gitops.v1.CaptureService.ListCapturedTables:input_type -> honua.gitops.v1.ListCapturedTablesRequest
-	2,  // 11: honua.gitops.v1.CaptureService.ListCaptures:input_type -> honua.gitops.v1.ListCapturesRequest
-	4,  // 12: honua.gitops.v1.CaptureService.GetCapture:input_type -> honua.gitops.v1.GetCaptureRequest
-	6,  // 13: honua.gitops.v1.CaptureService.TakeCaptures:input_type -> honua.gitops.v1.TakeCapturesRequest
-	8,  // 14: honua.gitops.v1.CaptureService.ApproveCapture:input_type -> honua.gitops.v1.ApproveCaptureRequest
-	10, // 15: honua.gitops.v1.CaptureService.RejectCapture:input_type -> honua.gitops.v1.RejectCaptureRequest
-	12, // 16: honua.gitops.v1.CaptureService.RollbackCapture:input_type -> honua.gitops.v1.RollbackCaptureRequest
-	1,  // 17: honua.gitops.v1.CaptureService.ListCapturedTables:output_type -> honua.gitops.v1.ListCapturedTablesResponse
-	3,  // 18: honua.gitops.v1.CaptureService.ListCaptures:output_type -> honua.gitops.v1.ListCapturesResponse
-	5,  // 19: honua.gitops.v1.CaptureService.GetCapture:output_type -> honua.gitops.v1.GetCaptureResponse
-	7,  // 20: honua.gitops.v1.CaptureService.TakeCaptures:output_type -> honua.gitops.v1.TakeCapturesResponse
-	9,  // 21: honua.gitops.v1.CaptureService.ApproveCapture:output_type -> honua.gitops.v1.ApproveCaptureResponse
-	11, // 22: honua.gitops.v1.CaptureService.RejectCapture:output_type -> honua.gitops.v1.RejectCaptureResponse
-	13, // 23: honua.gitops.v1.CaptureService.RollbackCapture:output_type -> honua.gitops.v1.RollbackCaptureResponse
-	17, // [17:24] is the sub-list for method output_type
-	10, // [10:17] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	17, // 4: honua.gitops.v1.ListCapturesResponse.limits:type_name -> honua.gitops.v1.LayerLimits
+	14, // 5: honua.gitops.v1.GetCaptureRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	16, // 6: honua.gitops.v1.GetCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	18, // 7: honua.gitops.v1.GetCaptureResponse.plan:type_name -> honua.gitops.v1.Plan
+	16, // 8: honua.gitops.v1.ApproveCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	16, // 9: honua.gitops.v1.RejectCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	16, // 10: honua.gitops.v1.RollbackCaptureResponse.capture:type_name -> honua.gitops.v1.Capture
+	0,  // 11: honua.gitops.v1.CaptureService.ListCapturedTables:input_type -> honua.gitops.v1.ListCapturedTablesRequest
+	2,  // 12: honua.gitops.v1.CaptureService.ListCaptures:input_type -> honua.gitops.v1.ListCapturesRequest
+	4,  // 13: honua.gitops.v1.CaptureService.GetCapture:input_type -> honua.gitops.v1.GetCaptureRequest
+	6,  // 14: honua.gitops.v1.CaptureService.TakeCaptures:input_type -> honua.gitops.v1.TakeCapturesRequest
+	8,  // 15: honua.gitops.v1.CaptureService.ApproveCapture:input_type -> honua.gitops.v1.ApproveCaptureRequest
+	10, // 16: honua.gitops.v1.CaptureService.RejectCapture:input_type -> honua.gitops.v1.RejectCaptureRequest
+	12, // 17: honua.gitops.v1.CaptureService.RollbackCapture:input_type -> honua.gitops.v1.RollbackCaptureRequest
+	1,  // 18: honua.gitops.v1.CaptureService.ListCapturedTables:output_type -> honua.gitops.v1.ListCapturedTablesResponse
+	3,  // 19: honua.gitops.v1.CaptureService.ListCaptures:output_type -> honua.gitops.v1.ListCapturesResponse
+	5,  // 20: honua.gitops.v1.CaptureService.GetCapture:output_type -> honua.gitops.v1.GetCaptureResponse
+	7,  // 21: honua.gitops.v1.CaptureService.TakeCaptures:output_type -> honua.gitops.v1.TakeCapturesResponse
+	9,  // 22: honua.gitops.v1.CaptureService.ApproveCapture:output_type -> honua.gitops.v1.ApproveCaptureResponse
+	11, // 23: honua.gitops.v1.CaptureService.RejectCapture:output_type -> honua.gitops.v1.RejectCaptureResponse
+	13, // 24: honua.gitops.v1.CaptureService.RollbackCapture:output_type -> honua.gitops.v1.RollbackCaptureResponse
+	18, // [18:25] is the sub-list for method output_type
+	11, // [11:18] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_capture_service_proto_init() }

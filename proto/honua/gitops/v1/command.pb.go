@@ -4335,6 +4335,8 @@ type Activate struct {
 	Layers []*LayerValue `protobuf:"bytes,7,rep,name=layers,proto3" json:"layers,omitempty"`
 	// From format 7 on: every captured table of the version.
 	Captures []*CaptureUse `protobuf:"bytes,30,rep,name=captures,proto3" json:"captures,omitempty"`
+	// From format 8 on: the change limits that the version gives its layers, one entry for each (I29).
+	ChangeLimits []string `protobuf:"bytes,31,rep,name=change_limits,json=changeLimits,proto3" json:"change_limits,omitempty"`
 	// From format 6 on: required for a manual rollback whose target has another policy than the one in effect (I24).
 	PolicyComparison *PolicyComparison `protobuf:"bytes,8,opt,name=policy_comparison,json=policyComparison,proto3" json:"policy_comparison,omitempty"`
 	// From format 6 on: the withdrawn rows and columns that an automatic rollback makes visible again, in words.
@@ -4425,6 +4427,13 @@ func (x *Activate) GetLayers() []*LayerValue {
 func (x *Activate) GetCaptures() []*CaptureUse {
 	if x != nil {
 		return x.Captures
+	}
+	return nil
+}
+
+func (x *Activate) GetChangeLimits() []string {
+	if x != nil {
+		return x.ChangeLimits
 	}
 	return nil
 }
@@ -8344,7 +8353,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x1a\n" +
 	"\bservices\x18\x06 \x01(\rR\bservices\x12#\n" +
 	"\rfailed_checks\x18\a \x03(\tR\ffailedChecks\x12\x18\n" +
-	"\alagging\x18\b \x03(\tR\alagging\"\xa7\x03\n" +
+	"\alagging\x18\b \x03(\tR\alagging\"\xcc\x03\n" +
 	"\bActivate\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -8353,7 +8362,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06lifted\x18\x05 \x01(\fR\x06lifted\x12\"\n" +
 	"\frestrictions\x18\x06 \x03(\tR\frestrictions\x123\n" +
 	"\x06layers\x18\a \x03(\v2\x1b.honua.gitops.v1.LayerValueR\x06layers\x127\n" +
-	"\bcaptures\x18\x1e \x03(\v2\x1b.honua.gitops.v1.CaptureUseR\bcaptures\x12N\n" +
+	"\bcaptures\x18\x1e \x03(\v2\x1b.honua.gitops.v1.CaptureUseR\bcaptures\x12#\n" +
+	"\rchange_limits\x18\x1f \x03(\tR\fchangeLimits\x12N\n" +
 	"\x11policy_comparison\x18\b \x01(\v2!.honua.gitops.v1.PolicyComparisonR\x10policyComparison\x12\x1c\n" +
 	"\treexposed\x18\t \x01(\tR\treexposed\"\xb4\x02\n" +
 	"\x12RecordSettingsFile\x12\x17\n" +

@@ -2381,21 +2381,23 @@ func (x *HistogramRecord) GetSumMs() uint64 {
 }
 
 type ActiveRecord struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Index          uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	Epoch          uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Kind           RecordedKind           `protobuf:"varint,3,opt,name=kind,proto3,enum=honua.gitops.v1.RecordedKind" json:"kind,omitempty"`
-	DeploymentId   string                 `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
-	Commit         string                 `protobuf:"bytes,5,opt,name=commit,proto3" json:"commit,omitempty"`
-	Digest         string                 `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`
-	At             int64                  `protobuf:"varint,7,opt,name=at,proto3" json:"at,omitempty"`
-	Policy         *PolicyRecord          `protobuf:"bytes,8,opt,name=policy,proto3" json:"policy,omitempty"`
-	PolicyRetained bool                   `protobuf:"varint,9,opt,name=policy_retained,json=policyRetained,proto3" json:"policy_retained,omitempty"`
-	PolicyCommit   string                 `protobuf:"bytes,10,opt,name=policy_commit,json=policyCommit,proto3" json:"policy_commit,omitempty"`
-	PreviousPolicy *PreviousPolicyRecord  `protobuf:"bytes,11,opt,name=previous_policy,json=previousPolicy,proto3" json:"previous_policy,omitempty"`
-	Reexposed      string                 `protobuf:"bytes,12,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	Index                uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Epoch                uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Kind                 RecordedKind           `protobuf:"varint,3,opt,name=kind,proto3,enum=honua.gitops.v1.RecordedKind" json:"kind,omitempty"`
+	DeploymentId         string                 `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Commit               string                 `protobuf:"bytes,5,opt,name=commit,proto3" json:"commit,omitempty"`
+	Digest               string                 `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`
+	At                   int64                  `protobuf:"varint,7,opt,name=at,proto3" json:"at,omitempty"`
+	Policy               *PolicyRecord          `protobuf:"bytes,8,opt,name=policy,proto3" json:"policy,omitempty"`
+	PolicyRetained       bool                   `protobuf:"varint,9,opt,name=policy_retained,json=policyRetained,proto3" json:"policy_retained,omitempty"`
+	PolicyCommit         string                 `protobuf:"bytes,10,opt,name=policy_commit,json=policyCommit,proto3" json:"policy_commit,omitempty"`
+	PreviousPolicy       *PreviousPolicyRecord  `protobuf:"bytes,11,opt,name=previous_policy,json=previousPolicy,proto3" json:"previous_policy,omitempty"`
+	Reexposed            string                 `protobuf:"bytes,12,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
+	ChangeLimits         string                 `protobuf:"bytes,13,opt,name=change_limits,json=changeLimits,proto3" json:"change_limits,omitempty"`
+	PreviousChangeLimits string                 `protobuf:"bytes,14,opt,name=previous_change_limits,json=previousChangeLimits,proto3" json:"previous_change_limits,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *ActiveRecord) Reset() {
@@ -2508,6 +2510,20 @@ func (x *ActiveRecord) GetPreviousPolicy() *PreviousPolicyRecord {
 func (x *ActiveRecord) GetReexposed() string {
 	if x != nil {
 		return x.Reexposed
+	}
+	return ""
+}
+
+func (x *ActiveRecord) GetChangeLimits() string {
+	if x != nil {
+		return x.ChangeLimits
+	}
+	return ""
+}
+
+func (x *ActiveRecord) GetPreviousChangeLimits() string {
+	if x != nil {
+		return x.PreviousChangeLimits
 	}
 	return ""
 }
@@ -6113,6 +6129,8 @@ type CapturedTableRecord struct {
 	FailedSince   int64                  `protobuf:"varint,14,opt,name=failed_since,json=failedSince,proto3" json:"failed_since,omitempty"`
 	ReadAt        int64                  `protobuf:"varint,15,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
 	Failed        string                 `protobuf:"bytes,16,opt,name=failed,proto3" json:"failed,omitempty"`
+	Rejected      string                 `protobuf:"bytes,17,opt,name=rejected,proto3" json:"rejected,omitempty"`
+	RejectedAt    int64                  `protobuf:"varint,18,opt,name=rejected_at,json=rejectedAt,proto3" json:"rejected_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6259,6 +6277,20 @@ func (x *CapturedTableRecord) GetFailed() string {
 	return ""
 }
 
+func (x *CapturedTableRecord) GetRejected() string {
+	if x != nil {
+		return x.Rejected
+	}
+	return ""
+}
+
+func (x *CapturedTableRecord) GetRejectedAt() int64 {
+	if x != nil {
+		return x.RejectedAt
+	}
+	return 0
+}
+
 // TableUseRecord says how a version reads a captured table.
 type TableUseRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6352,6 +6384,7 @@ type CaptureRecord struct {
 	Imports         []string                 `protobuf:"bytes,27,rep,name=imports,proto3" json:"imports,omitempty"`
 	Message         string                   `protobuf:"bytes,28,opt,name=message,proto3" json:"message,omitempty"`
 	HeldSince       int64                    `protobuf:"varint,29,opt,name=held_since,json=heldSince,proto3" json:"held_since,omitempty"`
+	MutedUntil      int64                    `protobuf:"varint,30,opt,name=muted_until,json=mutedUntil,proto3" json:"muted_until,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -6589,6 +6622,13 @@ func (x *CaptureRecord) GetHeldSince() int64 {
 	return 0
 }
 
+func (x *CaptureRecord) GetMutedUntil() int64 {
+	if x != nil {
+		return x.MutedUntil
+	}
+	return 0
+}
+
 // CaptureComparisonRecord is the leader's verdict on a capture.
 type CaptureComparisonRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6603,6 +6643,9 @@ type CaptureComparisonRecord struct {
 	ApproveAlways bool                   `protobuf:"varint,9,opt,name=approve_always,json=approveAlways,proto3" json:"approve_always,omitempty"`
 	Problems      []string               `protobuf:"bytes,10,rep,name=problems,proto3" json:"problems,omitempty"`
 	Removed       uint64                 `protobuf:"varint,11,opt,name=removed,proto3" json:"removed,omitempty"`
+	Limited       bool                   `protobuf:"varint,12,opt,name=limited,proto3" json:"limited,omitempty"`
+	Counts        []byte                 `protobuf:"bytes,13,opt,name=counts,proto3" json:"counts,omitempty"`
+	Advice        string                 `protobuf:"bytes,14,opt,name=advice,proto3" json:"advice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6712,6 +6755,27 @@ func (x *CaptureComparisonRecord) GetRemoved() uint64 {
 		return x.Removed
 	}
 	return 0
+}
+
+func (x *CaptureComparisonRecord) GetLimited() bool {
+	if x != nil {
+		return x.Limited
+	}
+	return false
+}
+
+func (x *CaptureComparisonRecord) GetCounts() []byte {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
+func (x *CaptureComparisonRecord) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
 }
 
 // OutageRecord follows a node or the Git server from its loss until people know that it is back.
@@ -8441,7 +8505,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06failed\x18\a \x01(\v2 .honua.gitops.v1.HistogramRecordR\x06failed\"B\n" +
 	"\x0fHistogramRecord\x12\x18\n" +
 	"\abuckets\x18\x01 \x03(\x04R\abuckets\x12\x15\n" +
-	"\x06sum_ms\x18\x02 \x01(\x04R\x05sumMs\"\xc5\x03\n" +
+	"\x06sum_ms\x18\x02 \x01(\x04R\x05sumMs\"\xa0\x04\n" +
 	"\fActiveRecord\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x121\n" +
@@ -8455,7 +8519,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\rpolicy_commit\x18\n" +
 	" \x01(\tR\fpolicyCommit\x12N\n" +
 	"\x0fprevious_policy\x18\v \x01(\v2%.honua.gitops.v1.PreviousPolicyRecordR\x0epreviousPolicy\x12\x1c\n" +
-	"\treexposed\x18\f \x01(\tR\treexposed\"e\n" +
+	"\treexposed\x18\f \x01(\tR\treexposed\x12#\n" +
+	"\rchange_limits\x18\r \x01(\tR\fchangeLimits\x124\n" +
+	"\x16previous_change_limits\x18\x0e \x01(\tR\x14previousChangeLimits\"e\n" +
 	"\x14PreviousPolicyRecord\x125\n" +
 	"\x06policy\x18\x01 \x01(\v2\x1d.honua.gitops.v1.PolicyRecordR\x06policy\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\"g\n" +
@@ -8826,7 +8892,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\treexposed\x18\x16 \x01(\tR\treexposed\x12\x16\n" +
 	"\x06layers\x18\x1e \x01(\tR\x06layers\x12\x1d\n" +
 	"\n" +
-	"capture_id\x18\x1f \x01(\tR\tcaptureId\"\x9b\x04\n" +
+	"capture_id\x18\x1f \x01(\tR\tcaptureId\"\xd8\x04\n" +
 	"\x13CapturedTableRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -8846,12 +8912,15 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\afailure\x18\r \x01(\tR\afailure\x12!\n" +
 	"\ffailed_since\x18\x0e \x01(\x03R\vfailedSince\x12\x17\n" +
 	"\aread_at\x18\x0f \x01(\x03R\x06readAt\x12\x16\n" +
-	"\x06failed\x18\x10 \x01(\tR\x06failed\"l\n" +
+	"\x06failed\x18\x10 \x01(\tR\x06failed\x12\x1a\n" +
+	"\brejected\x18\x11 \x01(\tR\brejected\x12\x1f\n" +
+	"\vrejected_at\x18\x12 \x01(\x03R\n" +
+	"rejectedAt\"l\n" +
 	"\x0eTableUseRecord\x12\x1d\n" +
 	"\n" +
 	"capture_id\x18\x01 \x01(\tR\tcaptureId\x12\x14\n" +
 	"\x05every\x18\x02 \x01(\x03R\x05every\x12%\n" +
-	"\x0eapprove_always\x18\x03 \x01(\bR\rapproveAlways\"\xa8\a\n" +
+	"\x0eapprove_always\x18\x03 \x01(\bR\rapproveAlways\"\xc9\a\n" +
 	"\rCaptureRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x14\n" +
@@ -8891,7 +8960,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\aimports\x18\x1b \x03(\tR\aimports\x12\x18\n" +
 	"\amessage\x18\x1c \x01(\tR\amessage\x12\x1d\n" +
 	"\n" +
-	"held_since\x18\x1d \x01(\x03R\theldSince\"\xdb\x02\n" +
+	"held_since\x18\x1d \x01(\x03R\theldSince\x12\x1f\n" +
+	"\vmuted_until\x18\x1e \x01(\x03R\n" +
+	"mutedUntil\"\xa5\x03\n" +
 	"\x17CaptureComparisonRecord\x121\n" +
 	"\x04risk\x18\x01 \x01(\x0e2\x1d.honua.gitops.v1.RecordedRiskR\x04risk\x12\x12\n" +
 	"\x04plan\x18\x02 \x01(\fR\x04plan\x12\x14\n" +
@@ -8906,7 +8977,10 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eapprove_always\x18\t \x01(\bR\rapproveAlways\x12\x1a\n" +
 	"\bproblems\x18\n" +
 	" \x03(\tR\bproblems\x12\x18\n" +
-	"\aremoved\x18\v \x01(\x04R\aremoved\"n\n" +
+	"\aremoved\x18\v \x01(\x04R\aremoved\x12\x18\n" +
+	"\alimited\x18\f \x01(\bR\alimited\x12\x16\n" +
+	"\x06counts\x18\r \x01(\fR\x06counts\x12\x16\n" +
+	"\x06advice\x18\x0e \x01(\tR\x06advice\"n\n" +
 	"\fOutageRecord\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\x12\n" +
 	"\x04down\x18\x02 \x01(\bR\x04down\x12\x14\n" +

@@ -3315,8 +3315,10 @@ type Plan struct {
 	OmittedReasons uint64 `protobuf:"varint,14,opt,name=omitted_reasons,json=omittedReasons,proto3" json:"omitted_reasons,omitempty"`
 	// Those of the warnings that the earlier version has too.
 	ExistingWarnings []string `protobuf:"bytes,15,rep,name=existing_warnings,json=existingWarnings,proto3" json:"existing_warnings,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The configuration with which a change like this one would pass its change limits and signs.
+	Suggestions   []*PlanSuggestion `protobuf:"bytes,16,rep,name=suggestions,proto3" json:"suggestions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Plan) Reset() {
@@ -3454,6 +3456,67 @@ func (x *Plan) GetExistingWarnings() []string {
 	return nil
 }
 
+func (x *Plan) GetSuggestions() []*PlanSuggestion {
+	if x != nil {
+		return x.Suggestions
+	}
+	return nil
+}
+
+// PlanSuggestion is configuration that is ready to paste.
+type PlanSuggestion struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Where it belongs, such as "layer roads in layers/roads.yaml".
+	Place         string   `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"`
+	Lines         []string `protobuf:"bytes,2,rep,name=lines,proto3" json:"lines,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlanSuggestion) Reset() {
+	*x = PlanSuggestion{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlanSuggestion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlanSuggestion) ProtoMessage() {}
+
+func (x *PlanSuggestion) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlanSuggestion.ProtoReflect.Descriptor instead.
+func (*PlanSuggestion) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *PlanSuggestion) GetPlace() string {
+	if x != nil {
+		return x.Place
+	}
+	return ""
+}
+
+func (x *PlanSuggestion) GetLines() []string {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
 // PlanReason explains one change whose risk is Medium or more.
 type PlanReason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3471,7 +3534,7 @@ type PlanReason struct {
 
 func (x *PlanReason) Reset() {
 	*x = PlanReason{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3483,7 +3546,7 @@ func (x *PlanReason) String() string {
 func (*PlanReason) ProtoMessage() {}
 
 func (x *PlanReason) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3496,7 +3559,7 @@ func (x *PlanReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReason.ProtoReflect.Descriptor instead.
 func (*PlanReason) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PlanReason) GetCode() string {
@@ -3559,7 +3622,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3571,7 +3634,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3584,7 +3647,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AuditRecord) GetSequence() uint64 {
@@ -3699,7 +3762,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3711,7 +3774,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3724,7 +3787,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *BackupStatus) GetDirectory() string {
@@ -3790,7 +3853,7 @@ type DataProgress struct {
 
 func (x *DataProgress) Reset() {
 	*x = DataProgress{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3802,7 +3865,7 @@ func (x *DataProgress) String() string {
 func (*DataProgress) ProtoMessage() {}
 
 func (x *DataProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3815,7 +3878,7 @@ func (x *DataProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataProgress.ProtoReflect.Descriptor instead.
 func (*DataProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DataProgress) GetNodeId() string {
@@ -3858,7 +3921,7 @@ type DataTransfer struct {
 
 func (x *DataTransfer) Reset() {
 	*x = DataTransfer{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3870,7 +3933,7 @@ func (x *DataTransfer) String() string {
 func (*DataTransfer) ProtoMessage() {}
 
 func (x *DataTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3883,7 +3946,7 @@ func (x *DataTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataTransfer.ProtoReflect.Descriptor instead.
 func (*DataTransfer) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DataTransfer) GetEnvironment() string {
@@ -3930,7 +3993,7 @@ type ServingFault struct {
 
 func (x *ServingFault) Reset() {
 	*x = ServingFault{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3942,7 +4005,7 @@ func (x *ServingFault) String() string {
 func (*ServingFault) ProtoMessage() {}
 
 func (x *ServingFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3955,7 +4018,7 @@ func (x *ServingFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFault.ProtoReflect.Descriptor instead.
 func (*ServingFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ServingFault) GetKind() string {
@@ -4022,7 +4085,7 @@ type RowFinding struct {
 
 func (x *RowFinding) Reset() {
 	*x = RowFinding{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4034,7 +4097,7 @@ func (x *RowFinding) String() string {
 func (*RowFinding) ProtoMessage() {}
 
 func (x *RowFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4047,7 +4110,7 @@ func (x *RowFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFinding.ProtoReflect.Descriptor instead.
 func (*RowFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RowFinding) GetLayer() string {
@@ -4086,7 +4149,7 @@ type RowReport struct {
 
 func (x *RowReport) Reset() {
 	*x = RowReport{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4098,7 +4161,7 @@ func (x *RowReport) String() string {
 func (*RowReport) ProtoMessage() {}
 
 func (x *RowReport) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4111,7 +4174,7 @@ func (x *RowReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowReport.ProtoReflect.Descriptor instead.
 func (*RowReport) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RowReport) GetCheckedAt() *timestamppb.Timestamp {
@@ -4159,16 +4222,18 @@ type CapturedTable struct {
 	// The available nodes that do not serve the published capture yet.
 	LaggingNodes []string `protobuf:"bytes,13,rep,name=lagging_nodes,json=laggingNodes,proto3" json:"lagging_nodes,omitempty"`
 	// The newest TakeCapturesResponse.request that was followed by a read, and the result of that read.
-	Answered      uint64   `protobuf:"varint,14,opt,name=answered,proto3" json:"answered,omitempty"`
-	Answer        *Capture `protobuf:"bytes,15,opt,name=answer,proto3" json:"answer,omitempty"`
-	AnswerError   string   `protobuf:"bytes,16,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Answered    uint64   `protobuf:"varint,14,opt,name=answered,proto3" json:"answered,omitempty"`
+	Answer      *Capture `protobuf:"bytes,15,opt,name=answer,proto3" json:"answer,omitempty"`
+	AnswerError string   `protobuf:"bytes,16,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
+	// Every changed capture needs approval until one is approved, or the table has the published rows again.
+	AfterRejection bool `protobuf:"varint,17,opt,name=after_rejection,json=afterRejection,proto3" json:"after_rejection,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CapturedTable) Reset() {
 	*x = CapturedTable{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4180,7 +4245,7 @@ func (x *CapturedTable) String() string {
 func (*CapturedTable) ProtoMessage() {}
 
 func (x *CapturedTable) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4193,7 +4258,7 @@ func (x *CapturedTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapturedTable.ProtoReflect.Descriptor instead.
 func (*CapturedTable) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CapturedTable) GetEnvironment() string {
@@ -4308,6 +4373,13 @@ func (x *CapturedTable) GetAnswerError() string {
 	return ""
 }
 
+func (x *CapturedTable) GetAfterRejection() bool {
+	if x != nil {
+		return x.AfterRejection
+	}
+	return false
+}
+
 // Capture is one copy of the rows of a table.
 type Capture struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -4344,20 +4416,22 @@ type Capture struct {
 	Problems []string  `protobuf:"bytes,24,rep,name=problems,proto3" json:"problems,omitempty"`
 	// The published features that it lacks. They are served for as long as it waits.
 	RemovedFeatures uint64 `protobuf:"varint,25,opt,name=removed_features,json=removedFeatures,proto3" json:"removed_features,omitempty"`
-	// Why it needs approval: risk, approval_always, after_rollback or rollback.
+	// Why it needs approval: risk, approval_always, after_rollback, after_rejection or rollback.
 	ApprovalReasons   []string    `protobuf:"bytes,26,rep,name=approval_reasons,json=approvalReasons,proto3" json:"approval_reasons,omitempty"`
 	RequiredApprovers uint32      `protobuf:"varint,27,opt,name=required_approvers,json=requiredApprovers,proto3" json:"required_approvers,omitempty"`
 	Approvals         []*Approval `protobuf:"bytes,28,rep,name=approvals,proto3" json:"approvals,omitempty"`
 	Overridden        bool        `protobuf:"varint,29,opt,name=overridden,proto3" json:"overridden,omitempty"`
-	// Why it ended as it did, or the reason of a rollback.
-	Message       string `protobuf:"bytes,30,opt,name=message,proto3" json:"message,omitempty"`
+	// Why it ended as it did, or the reason of a rollback. While it awaits approval, it may advise another step.
+	Message string `protobuf:"bytes,30,opt,name=message,proto3" json:"message,omitempty"`
+	// What it changes in each layer. Only ListCaptures sets this, and not for a first capture.
+	Changes       []*LayerChanges `protobuf:"bytes,31,rep,name=changes,proto3" json:"changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Capture) Reset() {
 	*x = Capture{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4369,7 +4443,7 @@ func (x *Capture) String() string {
 func (*Capture) ProtoMessage() {}
 
 func (x *Capture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4382,7 +4456,7 @@ func (x *Capture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capture.ProtoReflect.Descriptor instead.
 func (*Capture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Capture) GetId() string {
@@ -4595,6 +4669,220 @@ func (x *Capture) GetMessage() string {
 	return ""
 }
 
+func (x *Capture) GetChanges() []*LayerChanges {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+// LayerChanges is what a capture changes in one layer, as the layer's present change limits count it.
+type LayerChanges struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Layer string                 `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
+	// The features of the layer before the capture.
+	Features uint64 `protobuf:"varint,2,opt,name=features,proto3" json:"features,omitempty"`
+	// False if only the totals are known. Then removed and added are net figures, and the others are 0.
+	Compared bool   `protobuf:"varint,3,opt,name=compared,proto3" json:"compared,omitempty"`
+	Removed  uint64 `protobuf:"varint,4,opt,name=removed,proto3" json:"removed,omitempty"`
+	Added    uint64 `protobuf:"varint,5,opt,name=added,proto3" json:"added,omitempty"`
+	Moved    uint64 `protobuf:"varint,6,opt,name=moved,proto3" json:"moved,omitempty"`
+	// The most values that change in one column, and that column. Columns with the limit any are left out.
+	Changed       uint64 `protobuf:"varint,7,opt,name=changed,proto3" json:"changed,omitempty"`
+	ChangedColumn string `protobuf:"bytes,8,opt,name=changed_column,json=changedColumn,proto3" json:"changed_column,omitempty"`
+	// The limits that it exceeds: removed, added, moved or changed.
+	Exceeded      []string `protobuf:"bytes,9,rep,name=exceeded,proto3" json:"exceeded,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerChanges) Reset() {
+	*x = LayerChanges{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerChanges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerChanges) ProtoMessage() {}
+
+func (x *LayerChanges) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerChanges.ProtoReflect.Descriptor instead.
+func (*LayerChanges) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *LayerChanges) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *LayerChanges) GetFeatures() uint64 {
+	if x != nil {
+		return x.Features
+	}
+	return 0
+}
+
+func (x *LayerChanges) GetCompared() bool {
+	if x != nil {
+		return x.Compared
+	}
+	return false
+}
+
+func (x *LayerChanges) GetRemoved() uint64 {
+	if x != nil {
+		return x.Removed
+	}
+	return 0
+}
+
+func (x *LayerChanges) GetAdded() uint64 {
+	if x != nil {
+		return x.Added
+	}
+	return 0
+}
+
+func (x *LayerChanges) GetMoved() uint64 {
+	if x != nil {
+		return x.Moved
+	}
+	return 0
+}
+
+func (x *LayerChanges) GetChanged() uint64 {
+	if x != nil {
+		return x.Changed
+	}
+	return 0
+}
+
+func (x *LayerChanges) GetChangedColumn() string {
+	if x != nil {
+		return x.ChangedColumn
+	}
+	return ""
+}
+
+func (x *LayerChanges) GetExceeded() []string {
+	if x != nil {
+		return x.Exceeded
+	}
+	return nil
+}
+
+// LayerLimits are change limits of one layer. Each is a percentage such as 5%, a count, or any.
+type LayerLimits struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Layer   string                 `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
+	Removed string                 `protobuf:"bytes,2,opt,name=removed,proto3" json:"removed,omitempty"`
+	Added   string                 `protobuf:"bytes,3,opt,name=added,proto3" json:"added,omitempty"`
+	Moved   string                 `protobuf:"bytes,4,opt,name=moved,proto3" json:"moved,omitempty"`
+	Changed string                 `protobuf:"bytes,5,opt,name=changed,proto3" json:"changed,omitempty"`
+	Columns map[string]string      `protobuf:"bytes,6,rep,name=columns,proto3" json:"columns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// False for the defaults of a version that an earlier release deployed. They apply from the next deployment on.
+	InEffect      bool `protobuf:"varint,7,opt,name=in_effect,json=inEffect,proto3" json:"in_effect,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerLimits) Reset() {
+	*x = LayerLimits{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerLimits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerLimits) ProtoMessage() {}
+
+func (x *LayerLimits) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerLimits.ProtoReflect.Descriptor instead.
+func (*LayerLimits) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *LayerLimits) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *LayerLimits) GetRemoved() string {
+	if x != nil {
+		return x.Removed
+	}
+	return ""
+}
+
+func (x *LayerLimits) GetAdded() string {
+	if x != nil {
+		return x.Added
+	}
+	return ""
+}
+
+func (x *LayerLimits) GetMoved() string {
+	if x != nil {
+		return x.Moved
+	}
+	return ""
+}
+
+func (x *LayerLimits) GetChanged() string {
+	if x != nil {
+		return x.Changed
+	}
+	return ""
+}
+
+func (x *LayerLimits) GetColumns() map[string]string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
+func (x *LayerLimits) GetInEffect() bool {
+	if x != nil {
+		return x.InEffect
+	}
+	return false
+}
+
 // DeploymentNotice is a fact about a waiting deployment that its plan does not show.
 type DeploymentNotice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4608,7 +4896,7 @@ type DeploymentNotice struct {
 
 func (x *DeploymentNotice) Reset() {
 	*x = DeploymentNotice{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4620,7 +4908,7 @@ func (x *DeploymentNotice) String() string {
 func (*DeploymentNotice) ProtoMessage() {}
 
 func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4633,7 +4921,7 @@ func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentNotice.ProtoReflect.Descriptor instead.
 func (*DeploymentNotice) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DeploymentNotice) GetCode() string {
@@ -4661,7 +4949,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4673,7 +4961,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4715,7 +5003,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4727,7 +5015,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5081,7 +5369,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
 	"\x06status\x18\x03 \x01(\tR\x06status\x12\x12\n" +
-	"\x04rows\x18\x04 \x01(\tR\x04rows\"\xff\x04\n" +
+	"\x04rows\x18\x04 \x01(\tR\x04rows\"\xc2\x05\n" +
 	"\x04Plan\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vfrom_commit\x18\x02 \x01(\tR\n" +
@@ -5101,7 +5389,11 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\frisk_reasons\x18\f \x03(\tR\vriskReasons\x125\n" +
 	"\areasons\x18\r \x03(\v2\x1b.honua.gitops.v1.PlanReasonR\areasons\x12'\n" +
 	"\x0fomitted_reasons\x18\x0e \x01(\x04R\x0eomittedReasons\x12+\n" +
-	"\x11existing_warnings\x18\x0f \x03(\tR\x10existingWarnings\"\x98\x01\n" +
+	"\x11existing_warnings\x18\x0f \x03(\tR\x10existingWarnings\x12A\n" +
+	"\vsuggestions\x18\x10 \x03(\v2\x1f.honua.gitops.v1.PlanSuggestionR\vsuggestions\"<\n" +
+	"\x0ePlanSuggestion\x12\x14\n" +
+	"\x05place\x18\x01 \x01(\tR\x05place\x12\x14\n" +
+	"\x05lines\x18\x02 \x03(\tR\x05lines\"\x98\x01\n" +
 	"\n" +
 	"PlanReason\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12.\n" +
@@ -5162,7 +5454,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\n" +
 	"checked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\tcheckedAt\x127\n" +
 	"\bfindings\x18\x02 \x03(\v2\x1b.honua.gitops.v1.RowFindingR\bfindings\x12\x16\n" +
-	"\x06unread\x18\x03 \x03(\tR\x06unread\"\x9b\x05\n" +
+	"\x06unread\x18\x03 \x03(\tR\x06unread\"\xc4\x05\n" +
 	"\rCapturedTable\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -5181,7 +5473,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\rlagging_nodes\x18\r \x03(\tR\flaggingNodes\x12\x1a\n" +
 	"\banswered\x18\x0e \x01(\x04R\banswered\x120\n" +
 	"\x06answer\x18\x0f \x01(\v2\x18.honua.gitops.v1.CaptureR\x06answer\x12!\n" +
-	"\fanswer_error\x18\x10 \x01(\tR\vanswerError\"\x99\b\n" +
+	"\fanswer_error\x18\x10 \x01(\tR\vanswerError\x12'\n" +
+	"\x0fafter_rejection\x18\x11 \x01(\bR\x0eafterRejection\"\xd2\b\n" +
 	"\aCapture\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x14\n" +
@@ -5218,7 +5511,29 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\n" +
 	"overridden\x18\x1d \x01(\bR\n" +
 	"overridden\x12\x18\n" +
-	"\amessage\x18\x1e \x01(\tR\amessage\"@\n" +
+	"\amessage\x18\x1e \x01(\tR\amessage\x127\n" +
+	"\achanges\x18\x1f \x03(\v2\x1d.honua.gitops.v1.LayerChangesR\achanges\"\xff\x01\n" +
+	"\fLayerChanges\x12\x14\n" +
+	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x1a\n" +
+	"\bfeatures\x18\x02 \x01(\x04R\bfeatures\x12\x1a\n" +
+	"\bcompared\x18\x03 \x01(\bR\bcompared\x12\x18\n" +
+	"\aremoved\x18\x04 \x01(\x04R\aremoved\x12\x14\n" +
+	"\x05added\x18\x05 \x01(\x04R\x05added\x12\x14\n" +
+	"\x05moved\x18\x06 \x01(\x04R\x05moved\x12\x18\n" +
+	"\achanged\x18\a \x01(\x04R\achanged\x12%\n" +
+	"\x0echanged_column\x18\b \x01(\tR\rchangedColumn\x12\x1a\n" +
+	"\bexceeded\x18\t \x03(\tR\bexceeded\"\xa1\x02\n" +
+	"\vLayerLimits\x12\x14\n" +
+	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x18\n" +
+	"\aremoved\x18\x02 \x01(\tR\aremoved\x12\x14\n" +
+	"\x05added\x18\x03 \x01(\tR\x05added\x12\x14\n" +
+	"\x05moved\x18\x04 \x01(\tR\x05moved\x12\x18\n" +
+	"\achanged\x18\x05 \x01(\tR\achanged\x12C\n" +
+	"\acolumns\x18\x06 \x03(\v2).honua.gitops.v1.LayerLimits.ColumnsEntryR\acolumns\x12\x1b\n" +
+	"\tin_effect\x18\a \x01(\bR\binEffect\x1a:\n" +
+	"\fColumnsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"@\n" +
 	"\x10DeploymentNotice\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage*\x98\x02\n" +
@@ -5284,7 +5599,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -5316,109 +5631,116 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*DataChange)(nil),            // 27: honua.gitops.v1.DataChange
 	(*ExportSign)(nil),            // 28: honua.gitops.v1.ExportSign
 	(*Plan)(nil),                  // 29: honua.gitops.v1.Plan
-	(*PlanReason)(nil),            // 30: honua.gitops.v1.PlanReason
-	(*AuditRecord)(nil),           // 31: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 32: honua.gitops.v1.BackupStatus
-	(*DataProgress)(nil),          // 33: honua.gitops.v1.DataProgress
-	(*DataTransfer)(nil),          // 34: honua.gitops.v1.DataTransfer
-	(*ServingFault)(nil),          // 35: honua.gitops.v1.ServingFault
-	(*RowFinding)(nil),            // 36: honua.gitops.v1.RowFinding
-	(*RowReport)(nil),             // 37: honua.gitops.v1.RowReport
-	(*CapturedTable)(nil),         // 38: honua.gitops.v1.CapturedTable
-	(*Capture)(nil),               // 39: honua.gitops.v1.Capture
-	(*DeploymentNotice)(nil),      // 40: honua.gitops.v1.DeploymentNotice
-	(*ColumnChanges_Renamed)(nil), // 41: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 42: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 43: honua.gitops.v1.ColumnChanges.ChangedEntry
-	(*timestamppb.Timestamp)(nil), // 44: google.protobuf.Timestamp
+	(*PlanSuggestion)(nil),        // 30: honua.gitops.v1.PlanSuggestion
+	(*PlanReason)(nil),            // 31: honua.gitops.v1.PlanReason
+	(*AuditRecord)(nil),           // 32: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 33: honua.gitops.v1.BackupStatus
+	(*DataProgress)(nil),          // 34: honua.gitops.v1.DataProgress
+	(*DataTransfer)(nil),          // 35: honua.gitops.v1.DataTransfer
+	(*ServingFault)(nil),          // 36: honua.gitops.v1.ServingFault
+	(*RowFinding)(nil),            // 37: honua.gitops.v1.RowFinding
+	(*RowReport)(nil),             // 38: honua.gitops.v1.RowReport
+	(*CapturedTable)(nil),         // 39: honua.gitops.v1.CapturedTable
+	(*Capture)(nil),               // 40: honua.gitops.v1.Capture
+	(*LayerChanges)(nil),          // 41: honua.gitops.v1.LayerChanges
+	(*LayerLimits)(nil),           // 42: honua.gitops.v1.LayerLimits
+	(*DeploymentNotice)(nil),      // 43: honua.gitops.v1.DeploymentNotice
+	(*ColumnChanges_Renamed)(nil), // 44: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 45: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 46: honua.gitops.v1.ColumnChanges.ChangedEntry
+	nil,                           // 47: honua.gitops.v1.LayerLimits.ColumnsEntry
+	(*timestamppb.Timestamp)(nil), // 48: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	44, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	48, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	44, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
-	33, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
+	48, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	34, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	44, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	44, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	44, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	48, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	48, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	48, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	7,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	8,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	44, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	48, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	9,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	44, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	48, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
 	13, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	12, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	11, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	40, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
-	44, // 23: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
-	44, // 24: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	44, // 25: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	44, // 26: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	44, // 27: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	43, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
+	48, // 23: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
+	48, // 24: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	48, // 25: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	48, // 26: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	48, // 27: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
 	10, // 28: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
 	2,  // 29: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
 	3,  // 30: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	44, // 31: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	48, // 31: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
 	16, // 32: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
 	15, // 33: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
 	22, // 34: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
 	20, // 35: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
 	21, // 36: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
 	10, // 37: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	34, // 38: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	35, // 38: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
 	19, // 39: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
 	18, // 40: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
-	35, // 41: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
-	36, // 42: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
-	38, // 43: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
-	44, // 44: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	36, // 41: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
+	37, // 42: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
+	39, // 43: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
+	48, // 44: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
 	1,  // 45: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	8,  // 46: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	44, // 47: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	44, // 48: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	44, // 49: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	48, // 47: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	48, // 48: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	48, // 49: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
 	27, // 50: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
 	25, // 51: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	41, // 52: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	42, // 53: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	43, // 54: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	44, // 52: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	45, // 53: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	46, // 54: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
 	4,  // 55: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
 	26, // 56: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
 	28, // 57: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	44, // 58: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
+	48, // 58: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
 	4,  // 59: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
 	24, // 60: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
 	24, // 61: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
 	24, // 62: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	30, // 63: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	4,  // 64: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	44, // 65: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	33, // 66: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	44, // 67: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
-	36, // 68: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
-	39, // 69: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
-	39, // 70: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
-	39, // 71: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
-	44, // 72: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
-	44, // 73: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
-	39, // 74: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
-	6,  // 75: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
-	44, // 76: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
-	44, // 77: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
-	44, // 78: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
-	4,  // 79: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
-	8,  // 80: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
-	81, // [81:81] is the sub-list for method output_type
-	81, // [81:81] is the sub-list for method input_type
-	81, // [81:81] is the sub-list for extension type_name
-	81, // [81:81] is the sub-list for extension extendee
-	0,  // [0:81] is the sub-list for field type_name
+	31, // 63: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	30, // 64: honua.gitops.v1.Plan.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
+	4,  // 65: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	48, // 66: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	34, // 67: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	48, // 68: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
+	37, // 69: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
+	40, // 70: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
+	40, // 71: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
+	40, // 72: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
+	48, // 73: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
+	48, // 74: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
+	40, // 75: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
+	6,  // 76: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
+	48, // 77: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
+	48, // 78: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
+	48, // 79: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
+	4,  // 80: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
+	8,  // 81: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
+	41, // 82: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
+	47, // 83: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
+	84, // [84:84] is the sub-list for method output_type
+	84, // [84:84] is the sub-list for method input_type
+	84, // [84:84] is the sub-list for extension type_name
+	84, // [84:84] is the sub-list for extension extendee
+	0,  // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -5433,7 +5755,7 @@ func file_honua_gitops_v1_types_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   37,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

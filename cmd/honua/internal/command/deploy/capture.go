@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -34,12 +35,6 @@ func NewCaptureCommand(s *cli.Session) *cobra.Command {
 type capturedTablesView struct {
 	Tables       []view.CapturedTable `json:"tables"`
 	AppliedIndex uint64               `json:"appliedIndex"`
-}
-
-// captureHistoryView is the answer of `capture list LAYER`.
-type captureHistoryView struct {
-	Captures     []*view.Capture `json:"captures"`
-	AppliedIndex uint64          `json:"appliedIndex"`
 }
 
 func newCaptureListCommand(s *cli.Session) *cobra.Command {
@@ -142,29 +137,13 @@ func heldBack(c *view.Capture) string {
 	if c.RemovedFeatures > 0 {
 		text += "; deleted rows that are still served: " + cli.Number(c.RemovedFeatures)
 	}
+	if slices.Contains(c.ApprovalReasons, "after_rejection") {
+		text += "; an earlier capture was rejected"
+	}
+	if c.RollbackTo == "" && c.Message != "" {
+		text += "; " + c.Message
+	}
 	return text
-}
-
-func listCaptures(ctx context.Context, s *cli.Session, request *pb.ListCapturesRequest) error {
-	var answer *pb.ListCapturesResponse
-	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Captures().ListCaptures(ctx, request)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	shown := captureHistoryView{Captures: []*view.Capture{}, AppliedIndex: answer.GetAppliedIndex()}
-	for _, c := range answer.GetCaptures() {
-		shown.Captures = append(shown.Captures, view.NewCapture(c))
-	}
-	return s.Print(shown, func(w io.Writer) error {
-		out := cli.NewTable(w, "ID", s.Paint("STATE"), "LIVE", "RETAINED", "TAKEN", "ROWS", "RISK", "CHANGES")
-		for _, c := range shown.Captures {
-			out.Row(c.ID, s.Paint(c.State), cli.YesNo(c.Live), cli.YesNo(c.Retained), cli.UTC(c.TakenAt), cli.Number(c.Rows), c.Risk, s.Clip(c.Summary, 60))
-		}
-		return out.Flush()
-	})
 }
 
 // captureView is the answer of `capture show`. Plan is null if the capture is not retained.
@@ -228,6 +207,9 @@ func printCapture(w io.Writer, c captureView) error {
 	}
 	if c.State != "AwaitingApproval" {
 		return nil
+	}
+	if c.Plan != nil {
+		fmt.Fprint(w, c.Plan.SuggestionsText())
 	}
 	if c.RemovedFeatures > 0 {
 		fmt.Fprintf(w, "\nDeleted rows that are served until this is approved: %s\n", cli.Number(c.RemovedFeatures))

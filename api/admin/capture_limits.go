@@ -1,0 +1,104 @@
+package admin
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/planning"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// limitedLayer is a captured layer with its change limits. It has at least one set of them: if none is in effect yet, the
+// defaults that the next deployment brings.
+type limitedLayer struct {
+	id       string
+	limits   changelimit.Set
+	inEffect bool
+}
+
+// limitedLayers returns the layer of a table that has an id, or all of them if name is that of the table.
+func (s *captures) limitedLayers(state *fsm.State, environment, table, name string) (layers []limitedLayer) {
+	active := capture.Named(s.activeTables(state, state.Environment(environment)), table)
+	if active == nil {
+		return nil
+	}
+	rules := planning.SignRulesOf(state, environment)
+	for _, layer := range active.Layers {
+		if name != table && !strings.EqualFold(name, layer.ID) {
+			continue
+		}
+		found := limitedLayer{id: layer.ID, limits: layer.Limits(), inEffect: len(layer.Limits()) > 0}
+		if !found.inEffect {
+			found.limits = changelimit.Set{layer.DefaultLimits()}
+		}
+		if rules.IsFeed(layer.ID) {
+			found.limits = found.limits.ForFeed()
+		}
+		layers = append(layers, found)
+	}
+	return layers
+}
+
+func (l limitedLayer) messages() (list []*pb.LayerLimits) {
+	for _, limits := range l.limits {
+		m := &pb.LayerLimits{
+			Layer: l.id, InEffect: l.inEffect, Columns: map[string]string{},
+			Removed: string(limits.Of(changelimit.Removed)), Added: string(limits.Of(changelimit.Added)),
+			Moved: string(limits.Of(changelimit.Moved)), Changed: string(limits.Of(changelimit.Changed)),
+		}
+		for name, limit := range limits.Columns {
+			m.Columns[name] = string(limit)
+		}
+		list = append(list, m)
+	}
+	return list
+}
+
+// changeMessages returns what a capture changes in those of the layers for which it was compared.
+func changeMessages(c *fsm.Capture, layers []limitedLayer) (list []*pb.LayerChanges) {
+	byLayer := capture.CountsOf(c)
+	for _, layer := range layers {
+		if counts, found := byLayer[strings.ToLower(layer.id)]; found {
+			list = append(list, layer.changes(counts))
+		}
+	}
+	return list
+}
+
+func (l limitedLayer) changes(counts changelimit.Counts) *pb.LayerChanges {
+	m := &pb.LayerChanges{Layer: l.id, Features: uint64(counts.Before), Compared: counts.Compared}
+	for _, u := range l.limits[0].Usages(counts) {
+		count := uint64(u.Count)
+		switch u.Measure {
+		case changelimit.Removed, changelimit.NetLoss:
+			m.Removed = max(m.GetRemoved(), count)
+		case changelimit.Added:
+			m.Added = count
+		case changelimit.Moved:
+			m.Moved = count
+		case changelimit.Changed:
+			if count > m.GetChanged() && u.Limit != changelimit.Any {
+				m.Changed = count
+				m.ChangedColumn = u.Column
+			}
+		}
+	}
+	for _, u := range l.limits.Exceeded(counts) {
+		measure := u.Measure
+		if measure == changelimit.NetLoss {
+			measure = changelimit.Removed
+		}
+		if slices.Contains(m.GetExceeded(), string(measure)) {
+			continue
+		}
+		m.Exceeded = append(m.Exceeded, string(measure))
+		if measure == changelimit.Changed { // a column with a lower limit matters more than one with more changes
+			m.Changed = uint64(u.Count)
+			m.ChangedColumn = u.Column
+		}
+	}
+	return m
+}

@@ -1,0 +1,119 @@
+package deploy
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// captureHistoryView is the answer of `capture list LAYER`.
+type captureHistoryView struct {
+	Captures     []*view.Capture    `json:"captures"`
+	Limits       []view.LayerLimits `json:"limits"`
+	AppliedIndex uint64             `json:"appliedIndex"`
+}
+
+func listCaptures(ctx context.Context, s *cli.Session, request *pb.ListCapturesRequest) error {
+	var answer *pb.ListCapturesResponse
+	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
+		answer, err = c.Captures().ListCaptures(ctx, request)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	shown := captureHistoryView{Captures: []*view.Capture{}, Limits: view.NewLayerLimits(answer.GetLimits()), AppliedIndex: answer.GetAppliedIndex()}
+	for _, c := range answer.GetCaptures() {
+		shown.Captures = append(shown.Captures, view.NewCapture(c))
+	}
+	return s.Print(shown, func(w io.Writer) error {
+		if err := printCaptureHistory(w, s, shown.Captures); err != nil {
+			return err
+		}
+		for _, layer := range shown.layers() {
+			if err := shown.printChanges(w, layer); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func printCaptureHistory(w io.Writer, s *cli.Session, captures []*view.Capture) error {
+	out := cli.NewTable(w, "ID", s.Paint("STATE"), "LIVE", "RETAINED", "TAKEN", "ROWS", "RISK", "CHANGES")
+	for _, c := range captures {
+		out.Row(c.ID, s.Paint(c.State), cli.YesNo(c.Live), cli.YesNo(c.Retained), cli.UTC(c.TakenAt), cli.Number(c.Rows), c.Risk, s.Clip(c.Summary, 60))
+	}
+	return out.Flush()
+}
+
+func (h captureHistoryView) layers() (ids []string) {
+	for _, limits := range h.Limits {
+		ids = append(ids, limits.Layer)
+	}
+	return slices.Compact(ids)
+}
+
+// printChanges prints the limits of one layer, and below them what each capture changed.
+func (h captureHistoryView) printChanges(w io.Writer, layer string) error {
+	fmt.Fprintf(w, "\nChanges of %s (! exceeds a limit):\n", terminal.Sanitize(layer))
+	out := cli.NewTable(w, "ID", "REMOVED", "ADDED", "MOVED", "CHANGED")
+	for _, limits := range h.Limits {
+		if limits.Layer == layer {
+			out.Row(limitsLabel(limits), limits.Removed, limits.Added, limits.Moved, changedLimits(limits))
+		}
+	}
+	for _, c := range h.Captures {
+		for _, changes := range c.Changes {
+			if changes.Layer == layer {
+				out.Row(append([]string{c.ID}, changeCells(changes)...)...)
+			}
+		}
+	}
+	return out.Flush()
+}
+
+func limitsLabel(limits view.LayerLimits) string {
+	if limits.InEffect {
+		return "limits"
+	}
+	return "limits from the next deployment"
+}
+
+func changedLimits(limits view.LayerLimits) string {
+	parts := []string{limits.Changed}
+	for _, name := range slices.Sorted(maps.Keys(limits.Columns)) {
+		parts = append(parts, name+": "+limits.Columns[name])
+	}
+	return strings.Join(parts, ", ")
+}
+
+func changeCells(c view.LayerChanges) []string {
+	cell := func(measure string, count uint64, column string) string {
+		text := cli.Number(count)
+		if count > 0 && c.Features > 0 {
+			text += fmt.Sprintf(" (%.1f%%)", 100*float64(count)/float64(c.Features))
+		}
+		if column != "" {
+			text += " in " + column
+		}
+		if slices.Contains(c.Exceeded, measure) {
+			text += " !"
+		}
+		return text
+	}
+	cells := []string{cell("removed", c.Removed, ""), cell("added", c.Added, "")}
+	if !c.Compared {
+		return append(cells, "not compared", "not compared")
+	}
+	return append(cells, cell("moved", c.Moved, ""), cell("changed", c.Changed, c.ChangedColumn))
+}

@@ -1,0 +1,38 @@
+package layeredit
+
+import (
+	"context"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry"
+)
+
+// findTableKeys is findKeys for a database table. It returns none if the table's own key looks stable. Otherwise that key
+// comes last, after the columns that would be better.
+func findTableKeys(ctx context.Context, table *registry.Layer, found *registry.Discovery) ([]key, error) {
+	own := key{name: found.Layer.IDColumn, ofTable: true}
+	surveys, err := table.SurveyColumns(ctx, []string{own.name})
+	isRowNumber := surveys[own.name].CountsUp || counterName().MatchString(wordsOf(own.name))
+	if err != nil || !isRowNumber {
+		return nil, err
+	}
+	candidates := slices.DeleteFunc(slices.Clone(found.Columns), func(c catalog.Property) bool { return c.Name == own.name || !mayBeKey(c) })
+	surveys, err = table.SurveyColumns(ctx, names(candidates))
+	if err != nil {
+		return nil, err
+	}
+	survey := func(column string) valueSurvey { return surveyOf(surveys[column]) }
+	better := rankKeys(candidates, valueSurvey{unique: true, countsUp: true}, survey, []string{found.Layer.ID, found.Layer.Table})
+	return append(better, own), nil
+}
+
+func surveyOf(column geo.ColumnSurvey) valueSurvey {
+	s := valueSurvey{unique: column.Unique, countsUp: column.CountsUp, haveDigits: true, areUUIDs: true}
+	for _, value := range column.Sample {
+		s.unique = s.unique && isUsableID([]byte(value))
+		s.add([]byte(value))
+	}
+	return s
+}

@@ -1,0 +1,62 @@
+package fsm_test
+
+import (
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func limited(risk fsm.Risk, signs ...string) *pb.CaptureComparison {
+	return &pb.CaptureComparison{Risk: uint32(risk), Signs: signs, Limited: true}
+}
+
+// rejectLoad rejects a capture with the sign change-limit.
+func (l captureLab) rejectLoad() {
+	l.t.Helper()
+	id := l.ok(l.readTable("", "a doubled table", limited(fsm.High, "change-limit"))).Message
+	l.ok(l.ask("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "loaded twice"}))
+}
+
+func (l captureLab) stateOfLoad(rows string, comparison *pb.CaptureComparison) fsm.CaptureState {
+	l.t.Helper()
+	id := l.ok(l.readTable("", rows, comparison)).Message
+	return l.state.Capture(id).State
+}
+
+// I29: otherwise a slightly smaller copy of the rejected load would pass.
+func TestRejectionHoldsLaterCapturesUntilItIsSettled(t *testing.T) {
+	for name, settle := range map[string]func(l captureLab){
+		"a capture is approved": func(l captureLab) {
+			id := l.state.CapturedTable("production", roads).Waiting
+			l.ok(l.ask("ann", &pb.ApproveCaptureCommand{CaptureId: id}))
+			l.ok(l.ask("bob", &pb.ApproveCaptureCommand{CaptureId: id}))
+			l.ok(l.publishCapture(id))
+		},
+		"the table has the published rows": func(l captureLab) {
+			l.ok(l.lead(&pb.RecordRead{Fence: l.tableFence(), CaptureId: l.state.CapturedTable("production", roads).Published()}))
+		},
+	} {
+		l := newCaptureLab(t)
+		l.raise(format.ChangeLimits)
+		l.rejectLoad()
+		if got := l.stateOfLoad("a smaller copy", limited(fsm.Low)); got != fsm.CaptureAwaitingApproval {
+			t.Fatalf("after a rejection, a harmless capture is %s", got)
+		}
+		settle(l)
+		if got := l.stateOfLoad("a good load", limited(fsm.Low)); got != fsm.CapturePending {
+			t.Errorf("once %s, a harmless capture is %s", name, got)
+		}
+	}
+}
+
+func TestRejectionWithoutLimitsIsNotRemembered(t *testing.T) {
+	l := newCaptureLab(t)
+	l.raise(format.ChangeLimits)
+	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+	l.ok(l.ask("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "incomplete"}))
+	if got := l.stateOfLoad("a good load", &pb.CaptureComparison{Risk: uint32(fsm.Low)}); got != fsm.CapturePending {
+		t.Errorf("a version of 0.7.0 has a harmless capture that is %s", got)
+	}
+}

@@ -1,0 +1,86 @@
+// Package changelimit bounds how much of a layer may change without approval (I29). It is pure.
+//
+// Package pairing produces the [Counts] of a change, and the parser produces each layer's [Limits]. Usually a layer has
+// one such value. After a rollback or a restore it also keeps those that were in effect before, and a change has to stay
+// within all of them: see [Set].
+package changelimit
+
+import (
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// Limit is a percentage such as "30%", a count such as "12", or Any. The empty Limit is one that is not stated.
+type Limit string
+
+// Any allows every change.
+const Any Limit = "any"
+
+// minAllowed is how many features a percentage always allows, so that a small layer can be edited at all.
+const minAllowed = 4
+
+var limitSyntax = regexp.MustCompile(`^(?:(\d{1,9})|(\d{1,6}(?:\.\d{1,4})?)\p{Zs}?%)$`)
+
+// Parse reads a limit, and returns it in its canonical spelling.
+func Parse(text string) (limit Limit, ok bool) {
+	text = strings.TrimSpace(text)
+	if strings.EqualFold(text, string(Any)) {
+		return Any, true
+	}
+	match := limitSyntax.FindStringSubmatch(text)
+	if match == nil {
+		return "", false
+	}
+	number, _ := strconv.ParseFloat(match[1]+match[2], 64) // the syntax allows only numbers
+	if match[1] != "" {
+		return Count(int(number)), true
+	}
+	return percent(number), true
+}
+
+// Count returns the limit that allows exactly a number of features.
+func Count(features int) Limit { return Limit(strconv.Itoa(features)) }
+
+func percent(value float64) Limit { return Limit(strconv.FormatFloat(value, 'f', -1, 64) + "%") }
+
+func (l Limit) isPercent() bool { return strings.HasSuffix(string(l), "%") }
+func (l Limit) isCount() bool   { return l != "" && l != Any && !l.isPercent() }
+
+// number returns the count or the percentage. A limit that cannot be read allows nothing.
+func (l Limit) number() float64 {
+	number, _ := strconv.ParseFloat(strings.TrimSuffix(string(l), "%"), 64)
+	return number
+}
+
+// allowed returns how many features may change in a layer of a size.
+func (l Limit) allowed(features int) int {
+	const perPercent = 10_000 // a percentage has up to four decimals, and integers are exact
+	switch {
+	case l == Any:
+		return math.MaxInt
+	case l.isPercent():
+		parts := int64(math.Round(l.number() * perPercent))
+		return max(minAllowed, int(parts*int64(features)/(100*perPercent)))
+	}
+	return int(l.number())
+}
+
+// above reports whether l allows more than other does, for a layer of any one size.
+func (l Limit) above(other Limit) bool {
+	switch {
+	case other == Any:
+		return false
+	case l == Any:
+		return true
+	case l.isPercent() == other.isPercent():
+		return l.number() > other.number()
+	case l.isPercent():
+		return l.number() > 0 || other.number() < minAllowed
+	}
+	return l.number() > minAllowed
+}
+
+// String returns the limit as a sentence has it.
+func (l Limit) String() string { return strings.Replace(string(l), "%", " %", 1) }

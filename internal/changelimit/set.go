@@ -1,0 +1,77 @@
+package changelimit
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// Set has the limits that apply to a layer at the same time. An empty Set limits nothing.
+//
+// A rollback cannot merge two Limits into one, because a count and a percentage are each the stricter one for some sizes.
+type Set []Limits
+
+// With returns the union of two sets.
+func (s Set) With(more ...Limits) Set {
+	for _, limits := range more {
+		if !slices.ContainsFunc(s, limits.Equal) {
+			s = append(slices.Clip(s), limits)
+		}
+	}
+	return s
+}
+
+// ForFeed applies Limits.ForFeed to each element.
+func (s Set) ForFeed() (feed Set) {
+	for _, limits := range s {
+		feed = append(feed, limits.ForFeed())
+	}
+	return feed
+}
+
+// StatesRemoved reports whether there are limits, and all of them state removed.
+func (s Set) StatesRemoved() bool {
+	return len(s) > 0 && !slices.ContainsFunc(s, func(l Limits) bool { return l.Removed == "" })
+}
+
+// StatesMoved is StatesRemoved for moved.
+func (s Set) StatesMoved() bool {
+	return len(s) > 0 && !slices.ContainsFunc(s, func(l Limits) bool { return l.Moved == "" })
+}
+
+// Raises says in words what next allows that s does not. Both have at least one element.
+func (s Set) Raises(next Set) (raised []string) {
+	for _, limits := range s {
+		keeps := func(candidate Limits) bool { return len(limits.Raises(candidate)) == 0 }
+		if slices.ContainsFunc(next, keeps) {
+			continue
+		}
+		for _, text := range limits.Raises(next[0]) {
+			if !slices.Contains(raised, text) {
+				raised = append(raised, text)
+			}
+		}
+	}
+	return raised
+}
+
+// Entry returns the line with which the replicated state records the limits of a layer. The state machine treats it as
+// opaque.
+func Entry(layerID string, limits Limits) string {
+	text, _ := json.Marshal(limits) // strings and booleans always have JSON
+	return strings.ToLower(layerID) + " " + string(text)
+}
+
+// ByLayer reads the lines of Entry, and returns their limits by the layer's id in lower case.
+func ByLayer(entries string) map[string]Set {
+	found := map[string]Set{}
+	for line := range strings.Lines(entries) {
+		id, text, _ := strings.Cut(line, " ")
+		var limits Limits
+		if json.Unmarshal([]byte(text), &limits) != nil {
+			limits = Limits{} // fail closed, with the defaults
+		}
+		found[id] = found[id].With(limits)
+	}
+	return found
+}

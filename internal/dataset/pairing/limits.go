@@ -1,0 +1,131 @@
+package pairing
+
+import (
+	"bytes"
+	"context"
+	"math"
+
+	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// maxStrayIDs is how many features may reappear under another id before the ids count as renumbered.
+const maxStrayIDs = 4
+
+// LimitCounts returns what change limits count (I29). srid is the CRS of the layer's source, in which its coordinate
+// columns may be. It fails only if the context ends.
+//
+// A plan shows the explanation with the fewest differences, which a limit must not rely on: if a table loses 15 % of its
+// rows and gains as many with the same values, they look like moves. So features with stable ids are always counted by id.
+func (r *Result) LimitCounts(ctx context.Context, srid int) (changelimit.Counts, error) {
+	counted := r
+	stable := r.matcher.by == catalog.MatchedByID
+	renumbered := r.Change.Renumbered
+	switch {
+	case !r.matcher.hasIDs():
+		renumbered = 0 // positions in a file change with every inserted row, and no layer could prevent that
+	case !stable && 2*renumbered <= r.kept():
+		byID := r.pairedByID(ctx)
+		if stray := r.strayIDs(byID.matcher); stray <= maxStrayIDs {
+			counted = byID
+			stable = true
+			renumbered = stray
+		}
+	}
+	c := counted.Change
+	return changelimit.Counts{
+		Before: *c.Before, After: *c.After, Compared: true,
+		Removed: c.Removed + c.LostGeometry, LostGeometry: c.LostGeometry, Added: c.Added, Moved: c.Moved - c.LostGeometry,
+		Unrecognized: counted.unrecognized(), StableIDs: stable,
+		IDs: renumbered, IDColumn: r.matcher.next.IDColumn,
+		Columns: counted.columnCounts(srid),
+	}, ctx.Err()
+}
+
+// pairedByID compares the same sides again, by their ids alone.
+func (r *Result) pairedByID(ctx context.Context) *Result {
+	m := newMatcher(r.matcher.old.Side, r.matcher.next.Side, r.Change.Columns.Renamed, r.matcher.seed)
+	m.by = catalog.MatchedByID
+	m.pairBy(ctx, rule{key: m.idKey})
+	byID := &Result{matcher: m, Change: catalog.DataChange{Before: r.Change.Before, After: r.Change.After, Columns: &catalog.ColumnChanges{}}}
+	byID.tally = byID.count()
+	return byID
+}
+
+// strayIDs counts the features that reappear unchanged under another id.
+func (r *Result) strayIDs(byID *matcher) (count int) {
+	m := r.matcher
+	for i, j := range m.pairs(math.MaxInt) {
+		if m.sameID(i, j) || !r.sameButID(i, j) {
+			continue
+		}
+		// Of two equal features, either may have been paired with the other one.
+		if own := byID.old.partner[i]; own == none || !r.sameButID(i, own) {
+			count++
+		}
+	}
+	return count
+}
+
+// sameButID reports whether two features differ at most in their ids, and in the columns that change nearly everywhere.
+func (r *Result) sameButID(i, j int32) bool {
+	m := r.matcher
+	for _, column := range m.diffValues(i, j) {
+		if !r.rewritten[column] && !m.old.holdsID(i, column) {
+			return false
+		}
+	}
+	return m.sameGeometry(i, j)
+}
+
+// holdsID reports whether a feature's value in a column is its id.
+func (s *side) holdsID(i int32, column int) bool {
+	value := s.values(i).values[column]
+	return value != nil && bytes.Equal(rawjson.Plain(value), s.id(i))
+}
+
+// unrecognized counts the moved features that keep no value by which they could be told from others, apart from their id.
+func (r *Result) unrecognized() (count int) {
+	if len(r.tally.moved) == 0 {
+		return 0
+	}
+	m := r.matcher
+	var keys []int
+	for column, share := range m.distinctShares(m.old) {
+		if share >= uniqueShare {
+			keys = append(keys, column)
+		}
+	}
+	for _, j := range r.tally.moved {
+		i := m.next.partner[j]
+		before := m.old.geometry(i)
+		after := m.next.geometry(j)
+		lostOrNear := after.empty() || (!before.empty() && before.near(after))
+		if !lostOrNear && !m.keepsKey(i, j, keys) {
+			count++
+		}
+	}
+	return count
+}
+
+func (m *matcher) keepsKey(i, j int32, keys []int) bool {
+	for _, column := range keys {
+		was := m.old.values(i).values[column]
+		if !blank(was) && bytes.Equal(was, m.next.values(j).values[column]) && !m.old.holdsID(i, column) {
+			return true
+		}
+	}
+	return false
+}
+
+// columnCounts returns the columns in which a value changes.
+func (r *Result) columnCounts(srid int) (counts []changelimit.ColumnCount) {
+	routine := r.routineChanges(srid)
+	for column, count := range r.tally.columns {
+		if count.changed > 0 {
+			counts = append(counts, changelimit.ColumnCount{Name: r.matcher.columns[column].Name, Changed: count.changed, Routine: routine[column]})
+		}
+	}
+	return counts
+}

@@ -1,0 +1,51 @@
+package compare
+
+import (
+	"context"
+
+	"github.com/honua-io/honua-gitops/internal/changelimit"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+)
+
+// countsWithOneFilter counts a change with the same filter on both sides, so that the rows which a commit itself hides or
+// reveals do not count. It returns nil if neither filter fits both files.
+func (c *Comparer) countsWithOneFilter(ctx context.Context, from *files, p catalog.DataPair) *changelimit.Counts {
+	for _, filter := range []string{p.Before.Filter, p.After.Filter} {
+		if counts := c.countsWithFilter(ctx, from, p, filter); counts != nil {
+			return counts
+		}
+	}
+	return nil
+}
+
+func (c *Comparer) countsWithFilter(ctx context.Context, from *files, p catalog.DataPair, filter string) *changelimit.Counts {
+	open := func(source *catalog.DataSource, layer catalog.Layer) *view {
+		layer.Filter = filter
+		v, _ := from.view(ctx, source, &layer) // nil if the file lacks a column of the filter
+		return v
+	}
+	old := open(p.OldSource, *p.Before)
+	defer old.close()
+	next := open(p.NewSource, *p.After)
+	defer next.close()
+	if old == nil || next == nil {
+		return nil
+	}
+	next.limited = true
+	found, _ := c.both(ctx, from.indexes, old, next) // the counts say if the features were not compared
+	return found.Counts
+}
+
+// unknownLimitColumns returns an error for each limit on a column that a file lacks. v may be nil. Captures have their own
+// test, because only their header names the key of the table.
+func unknownLimitColumns(model *catalog.Model, v *view) (problems []catalog.Problem) {
+	if v == nil || v.kind == captureView {
+		return nil
+	}
+	for _, message := range v.layer.UnknownLimitColumns(v.side.Columns, "") {
+		finding := geo.Finding{Field: "changeLimits.columns", Code: geo.CodeProperty, Message: message}
+		problems = append(problems, finding.Problem(model, v.layer))
+	}
+	return problems
+}
