@@ -226,11 +226,22 @@ bench-compare: ## compare dist/bench/results.txt with an earlier one (BASE=…)
 
 ##@ Releases
 
+RELEASE_STAGES := test test-race test-race-rest test-long test-bulk sim losses stories test-system test-packages
+STAGES         ?= $(RELEASE_STAGES)
+UNKNOWN_STAGES  = $(filter-out $(RELEASE_STAGES),$(STAGES))
+
 .PHONY: test-release
-test-release: ## before a release: random seeds, runs in bulk, the race detector for all packages, installed packages; needs root
-	@export HONUA_TEST_SEED=$${HONUA_TEST_SEED:-$$((RANDOM * 32768 + RANDOM + 1))}; echo "HONUA_TEST_SEED=$$HONUA_TEST_SEED"; \
-	bash $(TOOLS)/test.sh release; \
-	$(MAKE) --no-print-directory test test-race test-long sim losses stories test-system test-packages FROM=$$HONUA_TEST_SEED
+test-release: ## before a release: every stage with a random seed, and a list of those that failed; needs root (STAGES='sim losses')
+	$(if $(UNKNOWN_STAGES),$(error unknown stage $(UNKNOWN_STAGES); the stages are $(RELEASE_STAGES)))
+	@MAKE='$(MAKE)' bash $(TOOLS)/stages.sh $(STAGES)
+
+.PHONY: test-race-rest
+test-race-rest: ## the race detector for the packages and the slow tests that test-race leaves out; needs a C compiler
+	@bash $(TOOLS)/test.sh race-rest
+
+.PHONY: test-bulk
+test-bulk: ## real clusters with data and commits in bulk, and further builds of the program
+	@bash $(TOOLS)/test.sh bulk
 
 .PHONY: test-docker
 test-docker: ## a cluster of containers, deployed to, killed, cut off and out of memory; needs Docker, docker-compose, curl and jq

@@ -1,0 +1,111 @@
+//go:build unix
+
+package test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// standInMake replaces make in the stages of test-release. It records each stage with its seeds, and fails those in FAILING.
+const standInMake = `#!/bin/sh
+echo "$2 $3 HONUA_TEST_SEED=$HONUA_TEST_SEED" >>"$CALLS"
+case " $FAILING " in *" $2 "*) exit 2 ;; esac
+`
+
+// releaseRun is the result of make test-release with stand-in stages.
+type releaseRun struct {
+	output string
+	passed bool
+	// stages are the stages that ran, and seeds has the seeds that each of them got.
+	stages, seeds []string
+}
+
+// runRelease runs a command line that calls make test-release. The stages in failing fail, and all others pass.
+func runRelease(t *testing.T, commandLine string, failing ...string) releaseRun {
+	t.Helper()
+	dir := t.TempDir()
+	standIn := filepath.Join(dir, "make")
+	calls := filepath.Join(dir, "calls")
+	if err := os.WriteFile(standIn, []byte(standInMake), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(calls, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	command := exec.CommandContext(t.Context(), "bash", "-c", commandLine+` MAKE="$0"`, standIn)
+	command.Dir = ".."
+	// A real test-release runs this test too, and its variables must not reach this run.
+	command.Env = []string{"PATH=" + os.Getenv("PATH"), "CALLS=" + calls, "FAILING=" + strings.Join(failing, " ")}
+	output, err := command.CombinedOutput()
+
+	run := releaseRun{output: string(output), passed: err == nil}
+	for line := range strings.Lines(source(t, calls)) {
+		stage, seeds, _ := strings.Cut(strings.TrimSpace(line), " ")
+		run.stages = append(run.stages, stage)
+		run.seeds = append(run.seeds, seeds)
+	}
+	return run
+}
+
+func TestReleaseRunsEveryDocumentedStageWithOneSeed(t *testing.T) {
+	run := runRelease(t, "make test-release")
+	if !run.passed {
+		t.Fatalf("the run failed:\n%s", run.output)
+	}
+	_, list, _ := strings.Cut(source(t, "README.md"), "the same random seed:")
+	list, _, _ = strings.Cut(list, ".")
+	documented := regexp.MustCompile(`[a-z-]+`).FindAllString(strings.ReplaceAll(list, " and ", " "), -1)
+	if !slices.Equal(run.stages, documented) {
+		t.Errorf("ran %v, but README.md lists %v", run.stages, documented)
+	}
+	firstLine, _, _ := strings.Cut(run.output, "\n")
+	seed := strings.TrimPrefix(firstLine, "HONUA_TEST_SEED=")
+	wantSeeds := "FROM=" + seed + " HONUA_TEST_SEED=" + seed
+	makefile := source(t, "../Makefile")
+	for i, stage := range run.stages {
+		if !strings.Contains(makefile, "\n"+stage+":") {
+			t.Errorf("make has no target %s", stage)
+		}
+		if run.seeds[i] != wantSeeds {
+			t.Errorf("%s got %s, want %s", stage, run.seeds[i], wantSeeds)
+		}
+	}
+}
+
+func TestReleaseReportsEveryFailingStageAndRepeatsEachAlone(t *testing.T) {
+	failing := []string{"test", "sim"}
+	run := runRelease(t, "make test-release", failing...)
+	if run.passed || !slices.Contains(run.stages, "test-packages") {
+		t.Fatalf("want a failed run that reaches the last stage:\n%s", run.output)
+	}
+	_, summary, _ := strings.Cut(run.output, "=== summary\n")
+	repeats := regexp.MustCompile(`FAILED.*to repeat it: (.*)`).FindAllStringSubmatch(summary, -1)
+	if len(repeats) != len(failing) {
+		t.Fatalf("want a command for each of %v:\n%s", failing, summary)
+	}
+	for i, repeat := range repeats {
+		again := runRelease(t, repeat[1])
+		if !again.passed || !slices.Equal(again.stages, failing[i:i+1]) {
+			t.Fatalf("%s ran %v, want only %s:\n%s", repeat[1], again.stages, failing[i], again.output)
+		}
+		if again.seeds[0] != run.seeds[0] {
+			t.Errorf("%s got %s, want %s", repeat[1], again.seeds[0], run.seeds[0])
+		}
+	}
+}
+
+// make has nothing to do for the name of a folder, such as fsm, and would report success.
+func TestReleaseRefusesUnknownStages(t *testing.T) {
+	for stages, want := range map[string]string{"sim fsm": "unknown stage fsm", "": "names no stage"} {
+		run := runRelease(t, "make test-release STAGES='"+stages+"'")
+		if run.passed || len(run.stages) > 0 || !strings.Contains(run.output, want) {
+			t.Errorf("STAGES=%q ran %v, want the error %q:\n%s", stages, run.stages, want, run.output)
+		}
+	}
+}
