@@ -41,11 +41,16 @@ ogr2ogr -oo X_POSSIBLE_NAMES=lon -oo Y_POSSIBLE_NAMES=lat -s_srs EPSG:4326 -t_sr
 	export("Harbour")
 	for _, block := range pages.Marked(t, "publish") {
 		for _, command := range block.Commands() {
+			if strings.Contains(command, "--column operator") { // the manual's next export has a new column
+				run(`sed -i '1s/$/,operator/; 2,$s/$/,City/' data/stations.csv`, "")
+			}
 			if !strings.Contains(command, "honua dev --repo .") { // the cluster of this test follows the repository
 				block.CheckOutput(t, command, run(command, ""))
 			}
 		}
 	}
+	export("Harbour") // without the new column, like the exports below
+	run("honua layer add --update stations", "")
 	run("honua layer add parks.gpkg", "2 features")
 	first := c.Repo.Commit("Publish")
 	c.Nodes[0].Start()
