@@ -67,6 +67,7 @@ func TestCaptureIsReviewedOnTheMap(t *testing.T) {
 	c := startApproved(t, 1)
 	c.Repo.AddTable("production", map[string]any{
 		"id": "wells", "title": "Wells", "datasource": "gis", "table": "wells", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326,
+		"changeLimits": map[string]any{"removed": 1},
 	}, map[string]any{
 		"id": "gis", "type": "PostgreSQL", "capture": map[string]any{"approval": "always"},
 		"connectionString": server.Net(postgres.Admin, postgres.AdminPassword, "postgres"),
@@ -87,6 +88,8 @@ func TestCaptureIsReviewedOnTheMap(t *testing.T) {
 	p.shows("Old well → <b>Old</b> well")
 	p.await("an unchanged well, now and after", "document.querySelector('[data-key=features]')?.textContent.split('Same well').length === 3")
 	p.shows("The data source asks for approval of every change.")
+	p.shows("the layer loses 2 of 4 features; the limit is 1")
+	p.shows(`"changeLimits": { "removed": 3 },`)
 	p.press("Reject")
 	p.fill("Reason", "half of the load is missing")
 	p.press("Reject")
@@ -97,6 +100,7 @@ func TestCaptureIsReviewedOnTheMap(t *testing.T) {
 	p.shows("half of the load is missing")
 	p.shows("Dry well")
 	p.press("New rows of gis:wells")
+	p.shows("An earlier capture was rejected")
 	p.press("Approve")
 	p.press("Approve anyway")
 	p.shows("This is what production serves.")

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/planning"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
 // well is a row of a CSV file. Its place is in UTM zone 32.
@@ -141,6 +142,24 @@ func TestSuggestedConfigurationLetsTheChangePass(t *testing.T) {
 	}
 	if plan, _ := s.plan(t, s.wellVersion(t, wellRows(100), lines...), s.wellVersion(t, spoilt, lines...)); plan.Risk != catalog.RiskLow {
 		t.Errorf("with the suggestion, the reasons are %+v", plan.Reasons)
+	}
+}
+
+// A rule of the policy replaces the sign count-dropped, and used to leave nothing in its place.
+func TestPolicysRuleForRemovedFeaturesLiftsNoLimit(t *testing.T) {
+	rules := policy.Default("production")
+	rules.RemovedFeaturesRisk = policy.RemovedFeatures{Share: 0.2, Risk: catalog.RiskCritical}
+	normalised, err := rules.Normalise()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := store{}
+	before := s.wellVersion(t, wellRows(100), "changeLimits: {}")
+	after := s.wellVersion(t, wellRows(82), "changeLimits: {}")
+	before.Policy = normalised
+	after.Policy = normalised
+	if plan, _ := s.plan(t, before, after); plan.Risk != catalog.RiskHigh || len(reasonsWith(plan, "change-limit")) != 1 {
+		t.Errorf("the reasons are %+v", plan.Reasons)
 	}
 }
 
