@@ -21,8 +21,8 @@ func (c *change) activateCaptures(env *Environment, op *Operation, command *pb.A
 		uses[use.GetTable()] = use
 	}
 	for known := range c.capturedTables.all(env.Name + "\x00") {
-		t := *known
-		use := uses[t.Name]
+		use := uses[known.Name]
+		t := c.base.withProtection(*known, use.GetPredecessors())
 		if use != nil && use.GetCaptureId() == t.Waiting {
 			capture := *c.captures.get(t.Waiting)
 			c.audit("capture.publish", env.Name, capture.ID, "", capture.auditDetail()+" deployment="+op.TargetID)

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -40,6 +41,9 @@ func (c *change) requestCapture(command *pb.RequestCapture) (Result, error) {
 		}
 		t := *known
 		t.Requested = c.entry.Index
+		if c.meta.Format >= format.RestoredRequests { // a backup has the indexes of another log, which may be longer
+			t.Answered = min(t.Answered, c.entry.Index-1)
+		}
 		if !slices.Contains(t.Requesters, c.actor()) {
 			t.Requesters = append(slices.Clip(t.Requesters), c.actor())
 		}
@@ -152,7 +156,8 @@ func (c *change) captureObstacle(env *Environment, t *CapturedTable, command *pb
 		return nil
 	}
 	proposed := &Capture{Comparison: comparisonOf(command.GetComparison())}
-	needsApproval := len(captureApprovalReasons(policyInForce(c.meta.Settings, env, env.Name), t, proposed)) > 0
+	protected := c.base.withProtection(*t, proposed.Comparison.Predecessors)
+	needsApproval := len(captureApprovalReasons(policyInForce(c.meta.Settings, env, env.Name), &protected, proposed)) > 0
 	if needsApproval || len(proposed.Comparison.Problems) > 0 {
 		return waiting
 	}
@@ -291,6 +296,6 @@ func comparisonOf(m *pb.CaptureComparison) CaptureComparison {
 		Risk: Risk(min(m.GetRisk(), uint32(Critical))).known(), Plan: m.GetPlan(), Signs: m.GetSigns(), Risks: m.GetRisks(),
 		Summary: m.GetSummary(), Definition: m.GetDefinition(), Invisible: m.GetInvisible(), Covered: m.GetCovered(),
 		ApproveAlways: m.GetApproveAlways(), Problems: m.GetProblems(), Removed: m.GetRemoved(),
-		Limited: m.GetLimited(), Counts: m.GetCounts(), Advice: m.GetAdvice(),
+		Limited: m.GetLimited(), Counts: m.GetCounts(), Advice: m.GetAdvice(), Predecessors: m.GetPredecessors(),
 	}
 }

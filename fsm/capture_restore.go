@@ -36,10 +36,11 @@ func (c *change) restoreCaptures(before *State, chosen []*pb.CaptureUse) error {
 		}
 	}
 	for known := range c.capturedTables.all("") {
-		t := *known
+		use := uses[join(known.Environment, known.Name)]
+		t := before.withProtection(*known, use.GetPredecessors())
 		c.endCapture(&t, CaptureSuperseded, "a backup was restored")
 		t.answer(t.Requested, "", "a backup was restored")
-		c.useTable(&t, uses[join(t.Environment, t.Name)])
+		c.useTable(&t, use)
 	}
 	return nil
 }

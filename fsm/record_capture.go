@@ -198,6 +198,7 @@ type CaptureComparison struct {
 	Limited       bool
 	Counts        []byte
 	Advice        string
+	Predecessors  []string
 }
 
 var captureComparisonCodec = codec[CaptureComparison]{
@@ -215,4 +216,5 @@ var captureComparisonCodec = codec[CaptureComparison]{
 	flagField(12, func(c *CaptureComparison) *bool { return &c.Limited }),
 	blobField(13, func(c *CaptureComparison) *[]byte { return &c.Counts }),
 	textField(14, func(c *CaptureComparison) *string { return &c.Advice }),
+	textsField(15, func(c *CaptureComparison) *[]string { return &c.Predecessors }),
 }

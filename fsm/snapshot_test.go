@@ -201,7 +201,7 @@ var goldenHashes = map[string]string{
 	"v5.snap": "24bc5cf31715439d0468551d1d48b002a337b82e8cd7c0bff754433abe8b3396",
 	"v6.snap": "f4aeb4ed0495479a7d10a8bff2e475f6c2210d1579a0b46581c1f63f6af3ddb2",
 	"v7.snap": "fbd07abe70ecd917cb884e38164378eb70923346dcb42ed30939bae6174649cc",
-	"v8.snap": "345f71234275feb16e68e39e1c0ca0bff76bb3aaa998bd7c0df4cf64d9cfe0a1",
+	"v8.snap": "577f67c0acc29bf0176698139b7139dda00ea9ece7cb7cdf3c09265c316106ae",
 }
 
 func TestSnapshotInfo(t *testing.T) {

@@ -107,6 +107,7 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 		keepPolicy(&request, state, d)
 		keepRestrictions(&request, state, d)
 		keepChangeLimits(&request, state)
+		keepCaptures(&request, state, d)
 	}
 	plan, _ := planning.Make(request) // what cannot be served has its reason in the plan
 	answer.Plan = planning.Message(plan)

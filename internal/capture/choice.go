@@ -20,6 +20,8 @@ type Choice struct {
 	environment string
 	// states have the captures among which it was made, the present one first.
 	states []*fsm.State
+	// active has the captured tables of the active version, from format 8 on.
+	active []*Table
 }
 
 // Active returns the captured tables of an environment's active version.
@@ -59,7 +61,7 @@ func ReadersOf(versions *planning.Versions, state *fsm.State, c *fsm.Capture) ([
 }
 
 // ForDeployment chooses for a deployment: the published capture of each table if it serves, and otherwise the deployment's
-// own, once that is approved. Earlier captures are no choice, because a commit must not bring old rows back.
+// own, once that is approved. Earlier captures are no choice, because a commit must not bring old rows back (I30).
 func ForDeployment(versions *planning.Versions, state *fsm.State, d *fsm.Deployment) (Choice, error) {
 	c := newChoice(d.Environment, state)
 	if !state.FormatEnabled(format.Captures) {
@@ -70,11 +72,29 @@ func ForDeployment(versions *planning.Versions, state *fsm.State, d *fsm.Deploym
 		return c, err
 	}
 	c.Tables = tablesOf(next.Model, func(*catalog.Layer) *catalog.Capture { return nil })
+	if err := c.loadActive(versions); err != nil {
+		return c, err
+	}
 	for _, t := range c.Tables {
 		record := state.CapturedTable(d.Environment, t.Name)
-		c.choose(t, state.Capture(record.Published()), ownCapture(state, record, d.ID))
+		published := state.Capture(record.Published())
+		// The published capture may be from a time when the layers showed more, and have rows that were hidden and then deleted.
+		if now := Named(c.active, t.Name); now != nil && t.showsMoreThan(now.scope()) {
+			published = nil
+		}
+		c.choose(t, published, ownCapture(state, record, d.ID))
 	}
 	return c, nil
+}
+
+// loadActive finds the tables from which the layers are served now. Nodes of 0.7.0 choose without them, so that waits for
+// the format.
+func (c *Choice) loadActive(versions *planning.Versions) (err error) {
+	state := c.states[0]
+	if env := state.Environment(c.environment); env != nil && len(c.Tables) > 0 && state.FormatEnabled(format.FreshCaptures) {
+		c.active, err = Active(versions, state, env)
+	}
+	return err
 }
 
 // ForOperation chooses for the version that an environment's operation activates.
@@ -125,7 +145,8 @@ func forRollback(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 		})
 		c.choose(t, append(candidates, ownCapture(state, state.CapturedTable(env.Name, t.Name), target.ID))...)
 	}
-	return c, nil
+	err = c.loadActive(versions)
+	return c, err
 }
 
 // ForRestore chooses for the active version of an environment in a backup: a present capture if one serves, and otherwise one
@@ -155,7 +176,8 @@ func ForRestore(versions *planning.Versions, state, saved *fsm.State, env *fsm.E
 		})
 		c.choose(t, append(publishedCaptures(state, env.Name, t.Name), fromBackup...)...)
 	}
-	return c, nil
+	err = c.loadActive(versions)
+	return c, err
 }
 
 func newChoice(environment string, states ...*fsm.State) Choice {
@@ -247,7 +269,7 @@ func (c Choice) Uses() (uses []*pb.CaptureUse) {
 	for _, t := range c.Tables {
 		use := &pb.CaptureUse{
 			Environment: c.environment, Table: t.Name, CaptureId: FileOf(c.Captures[t.Name]).ID,
-			EveryMs: t.Settings.Every.Milliseconds(), ApproveAlways: t.Settings.ApproveAlways,
+			EveryMs: t.Settings.Every.Milliseconds(), ApproveAlways: t.Settings.ApproveAlways, Predecessors: t.Predecessors(c.active),
 		}
 		if record := c.states[0].CapturedTable(c.environment, t.Name); record != nil {
 			use.Sequence = record.Sequence

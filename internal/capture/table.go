@@ -125,3 +125,13 @@ func Named(tables []*Table, name string) *Table {
 	}
 	return nil
 }
+
+// Predecessors returns the names of the other tables from which the table's layers are served in the active version.
+func (t *Table) Predecessors(active []*Table) (names []string) {
+	for _, layer := range t.Layers {
+		if former, _ := TableOf(active, layer.ID); former != nil && former.Name != t.Name && !slices.Contains(names, former.Name) {
+			names = append(names, former.Name)
+		}
+	}
+	return names
+}

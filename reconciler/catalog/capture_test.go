@@ -61,3 +61,21 @@ func TestRiskOfCaptureSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestLayerThatMovesToALaxerSourceIsHigh(t *testing.T) {
+	const off, hourly, always = `null`, `{"every": "1h"}`, `{"approval": "always"}`
+	for _, test := range []struct {
+		before, after string
+		want          Risk
+	}{{hourly, off, RiskHigh}, {always, hourly, RiskHigh}, {hourly, always, RiskLow}, {always, always, RiskLow}} {
+		renamed := capturedFiles(test.after)
+		for i := range renamed {
+			renamed[i].Content = []byte(strings.ReplaceAll(string(renamed[i].Content), `"gis"`, `"other"`))
+		}
+		old, _ := Parse("production", capturedFiles(test.before))
+		next, _ := Parse("production", renamed)
+		if plan := Diff(old, next); plan.Risk != test.want {
+			t.Errorf("%s to %s: %s, because of %+v", test.before, test.after, plan.Risk, plan.Reasons)
+		}
+	}
+}

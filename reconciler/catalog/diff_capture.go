@@ -35,6 +35,28 @@ func (d *differ) captureChanges(before, after *DataSource) fieldList {
 	return fieldList{change}
 }
 
+// captureOfLayer adds the protection that a layer loses by moving to another data source. captureChanges covers a layer that
+// stays with its source.
+func (l *fieldList) captureOfLayer(p DataPair) {
+	if p.OldSource == nil || p.OldSource.Capture == nil || !p.NewSource.IsDatabase() || fold(p.OldSource.ID) == fold(p.NewSource.ID) {
+		return
+	}
+	old := p.OldSource.Capture
+	next := p.NewSource.Capture
+	change := fieldChange{field: "capture", before: old.text(), after: next.text()}
+	switch {
+	case next == nil:
+		change.rule = changeCaptureOff
+		change.detail = "changes of its table reach readers without review"
+	case old.ApproveAlways && !next.ApproveAlways:
+		change.rule = changeCaptureApproval
+		change.detail = "changes of its table no longer always need approval"
+	default:
+		return
+	}
+	*l = append(*l, change)
+}
+
 // text returns the settings in words. c may be nil.
 func (c *Capture) text() string {
 	if c == nil {

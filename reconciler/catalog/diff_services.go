@@ -140,6 +140,7 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 	default:
 		fields.values("datasource", old.DataSource, next.DataSource)
 	}
+	fields.captureOfLayer(p)
 	fields.values("table", old.Table, next.Table)
 	fields.check("geometryColumn", old.GeometryColumn != next.GeometryColumn)
 	fields.check("geometryType", old.GeometryType != next.GeometryType)

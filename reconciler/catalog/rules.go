@@ -115,6 +115,8 @@ func Rules() []Rule {
 		{KindLayer, changeExpectedAdded, RiskHigh, false, ""},
 		{KindLayer, changeExpectedRemoved, RiskLow, false, ""},
 		{KindLayer, changeLimitRaised, RiskHigh, false, ""},
+		{KindLayer, changeCaptureOff, RiskHigh, false, ""},
+		{KindLayer, changeCaptureApproval, RiskHigh, false, ""},
 		{KindLayer, changeLimitLowered, RiskLow, false, ""},
 		{KindLayer, "bbox", RiskLow, false, ""},
 		{KindLayer, changeZoomNarrowed, RiskMedium, false, ""},

@@ -41,6 +41,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b.policy = planning.ActivePolicy(env.Active, known.policy)
 	b.retained = retainedPolicy(env)
 	b.model = b.model.Restricted(state.Restrictions(env.Name)).WithLimits(planning.RetainedLimits(env))
+	b.model = capture.InEffect(b.model, state, env)
 	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
 	b.dialect, b.signs = dialect, planning.SignRulesOf(state, env.Name)

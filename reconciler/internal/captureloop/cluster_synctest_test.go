@@ -46,6 +46,15 @@ type version struct {
 	// limits is the value of changeLimits, or "". legacy gives the version the dialect of 0.7.0, which has no limits.
 	limits string
 	legacy bool
+	// renamed gives the data source another id.
+	renamed bool
+}
+
+func (v version) source() string {
+	if v.renamed {
+		return "gis"
+	}
+	return "db"
 }
 
 func (v version) files() []catalog.File {
@@ -57,12 +66,12 @@ func (v version) files() []catalog.File {
 		keys += `, "changeLimits": ` + v.limits
 	}
 	layer := func(id string) string {
-		return fmt.Sprintf(`{"id": %q, "title": "%d", "datasource": "db", "table": %[1]q, "geometryColumn": "geom", "geometryType": "Point",
-			"srid": 4326, "properties": [{"name": "name", "type": "string"}]%[3]s}`, id, v.serial, keys)
+		return fmt.Sprintf(`{"id": %q, "title": "%[2]d", "datasource": %[4]q, "table": %[1]q, "geometryColumn": "geom", "geometryType": "Point",
+			"srid": 4326, "properties": [{"name": "name", "type": "string"}]%[3]s}`, id, v.serial, keys, v.source())
 	}
 	return []catalog.File{
 		{Path: "environments/production/datasources.json", Content: []byte(
-			`{"datasources": [{"id": "db", "type": "PostgreSQL", "connectionString": "Host=db;Database=gis", "capture": ` + v.capture + `}]}`)},
+			`{"datasources": [{"id": "` + v.source() + `", "type": "PostgreSQL", "connectionString": "Host=db;Database=gis", "capture": ` + v.capture + `}]}`)},
 		{Path: "environments/production/metadata.json", Content: []byte(
 			`{"services": [{"id": "s", "title": "S", "layers": [` + layer("a") + "," + layer("b") + `]}]}`)},
 	}
@@ -250,7 +259,14 @@ func (c *cluster) report(id string) {
 func (c *cluster) environment() *fsm.Environment { return c.store.State().Environment(production) }
 
 func (c *cluster) table(name string) *fsm.CapturedTable {
-	return c.store.State().CapturedTable(production, "db:"+name)
+	return c.store.State().CapturedTable(production, c.tableName(name))
+}
+
+// tableName returns the name of a table in the active version.
+func (c *cluster) tableName(name string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.byDigest[c.environment().Base().Digest].source() + ":" + name
 }
 
 // waiting returns the waiting capture of a table, or nil.
@@ -379,7 +395,7 @@ func (c *cluster) deploy(v version) {
 }
 
 func (c *cluster) take(name string) {
-	c.ask("loader", &pb.RequestCapture{Environment: production, Tables: []string{"db:" + name}})
+	c.ask("loader", &pb.RequestCapture{Environment: production, Tables: []string{c.tableName(name)}})
 }
 
 func (c *cluster) backup() []byte {

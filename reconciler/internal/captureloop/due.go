@@ -15,6 +15,7 @@ const (
 	dueRetry      dueReason = "the last read had no result"
 	dueNoCapture  dueReason = "no capture serves the version"
 	dueApproved   dueReason = "the table may have changed while people decided"
+	dueRolledBack dueReason = "a rollback or a restore serves an older capture"
 	dueAfterError dueReason = "an earlier read failed"
 	dueMoved      dueReason = "the database has moved"
 	dueInterval   dueReason = "the interval has passed"
@@ -48,6 +49,8 @@ type tableState struct {
 	published, waiting *fsm.Capture
 	// paused means that no capture is published automatically now.
 	paused bool
+	// older means that a deployment's rollback or a restore brought back the capture that is served.
+	older bool
 }
 
 func (t *target) replicated(state *fsm.State) tableState {
@@ -57,6 +60,7 @@ func (t *target) replicated(state *fsm.State) tableState {
 		published: state.Capture(record.Published()),
 		waiting:   state.Capture(record.Waiting),
 		paused:    state.Environment(t.environment).Pause != nil || state.Meta().Freeze != nil || state.Settings().DryRun,
+		older:     servesOlderCapture(state, record),
 	}
 }
 
@@ -91,6 +95,8 @@ func nextRead(on *target, s tableState, table *tracked) due {
 		return dueNow(dueNoCapture)
 	case approvedSince(s.published, lastRead):
 		return dueNow(dueApproved)
+	case s.older && !alreadyRead:
+		return dueNow(dueRolledBack)
 	case !alreadyRead && (s.record.Failure != "" || s.record.AnswerError != ""):
 		return dueNow(dueAfterError)
 	case !alreadyRead && s.published != nil && on.Moved(s.published):

@@ -72,7 +72,11 @@ func (t *tenure) unsettled(r *reading, rows rowSet) *settling {
 	state := t.config.Store.State()
 	record := r.target.record(state)
 	published := state.Capture(record.Published())
-	if r.request != 0 || r.target.owner != "" || published == nil || (rows.count >= published.Rows && len(rows.misfits) == 0) {
+	if r.request != 0 || r.target.owner != "" || published == nil {
+		return nil
+	}
+	served := cmp.Or(servedBeforeRollback(state, r.target), published)
+	if rows.count >= served.Rows && len(rows.misfits) == 0 {
 		return nil
 	}
 	if waiting := state.Capture(record.Waiting); waiting != nil && waiting.SHA256 == rows.file.SHA256 {

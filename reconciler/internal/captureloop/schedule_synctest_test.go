@@ -281,6 +281,7 @@ func (c *cluster) approveAndBreak(id string) {
 		c.advance(true)
 	}
 	c.want("a", 101, -1)
+	c.db.fail(geo.ErrUnavailable) // or the read after the rollback would replace its capture
 	c.advance(true)
 	c.settle()
 }

@@ -21,7 +21,7 @@ import (
 
 func tableNames() []string { return []string{"a", "b"} }
 
-// model checks I27 and I29 after every entry. It knows the rows in each file and what people decided, and none of the leader's
+// model checks I27, I29 and I30 after every entry. It knows the rows in each file and what people decided, and none of the leader's
 // verdicts.
 type model struct {
 	*cluster
@@ -37,6 +37,8 @@ type model struct {
 	// rejected has the tables whose last decision was a rejection.
 	rejected map[string]bool
 	limits   limitModel
+	// displaced has, by table, the capture in whose place the last activation put an earlier one.
+	displaced map[string]*fsm.Capture
 	// approved has the serials of the versions that were ever allowed to start.
 	approved sync.Map
 }
@@ -96,17 +98,28 @@ func (m *model) checkTable(before, after *fsm.State, name string, restored bool)
 	if !m.activeVersion(after).filtered && !unfiltered {
 		m.fail("I27: capture %s was taken for a filtered layer, and serves one without the filter", now.ID)
 	}
+	activated := after.Environment(production).LastActivation != before.Environment(production).LastActivation
+	goesBack := activated && after.Environment(production).Active.Kind != fsm.Deploy
+	showsMore := activated && !goesBack && m.activeVersion(before).filtered && !m.activeVersion(after).filtered
+	if showsMore && m.published[now.ID] {
+		m.fail("I30: a commit removes the filter, and serves the earlier capture %s", now.ID)
+	}
+	displaced := m.displaced[name]
+	if activated || old == nil || old.ID != now.ID {
+		delete(m.displaced, name)
+	}
 	if old != nil && old.ID == now.ID {
 		return
 	}
-	kind := after.Environment(production).Active.Kind
-	goesBack := after.Environment(production).LastActivation != before.Environment(production).LastActivation && kind != fsm.Deploy
 	wasPublished := m.published[now.ID]
 	m.published[now.ID] = true
 	switch {
 	case wasPublished && !goesBack:
 		m.fail("I27: capture %s is published twice", now.ID)
 	case wasPublished:
+		if old != nil && old.Ordinal > now.Ordinal && after.Capture(old.ID).State == fsm.CapturePublished {
+			m.displaced[name] = old
+		}
 	case m.rollbacks[now.ID]:
 		m.afterRollback[name] = true
 		m.rejected[name] = false
@@ -114,6 +127,9 @@ func (m *model) checkTable(before, after *fsm.State, name string, restored bool)
 		m.afterRollback[name] = false
 		m.rejected[name] = false
 	case old != nil:
+		if displaced != nil && !activated {
+			old = displaced
+		}
 		oldRows, _ := m.db.file(old.SHA256)
 		filtered := m.activeVersion(before).filtered
 		m.checkHarmless(name, now.ID, visible(oldRows, filtered), visible(rows, filtered))
@@ -197,13 +213,13 @@ type simulation struct {
 	backups [][]byte
 }
 
-// I27, I28, I29: random loads, decisions, limits, deployments, rollbacks, restores and lost leaders.
+// I27 to I30: random loads, decisions, limits, deployments, rollbacks, restores and lost leaders.
 func TestCapturesAgainstModel(t *testing.T) {
 	seed.Run(t, 12, func(t *testing.T, random *rand.Rand) {
 		inCluster(t, func(c *cluster) {
 			m := &model{
 				cluster: c, approvers: map[string][]string{}, rollbacks: map[string]bool{}, published: map[string]bool{}, afterRollback: map[string]bool{},
-				rejected: map[string]bool{},
+				rejected: map[string]bool{}, displaced: map[string]*fsm.Capture{},
 			}
 			c.mu.Lock()
 			c.observe = m.observe

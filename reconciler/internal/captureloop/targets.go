@@ -111,7 +111,11 @@ func newOwnedTarget(state *fsm.State, environment string, table *capture.Table, 
 	parts := []any{table.Definition()}
 	for _, layer := range table.Layers {
 		if before, _ := capture.TableOf(active, layer.ID); before != nil {
-			parts = append(parts, before.Definition(), state.CapturedTable(environment, before.Name).Published())
+			record := state.CapturedTable(environment, before.Name)
+			parts = append(parts, before.Definition(), record.Published())
+			if record.Rejected != "" { // it concerns a capture that was judged before it
+				parts = append(parts, record.Rejected)
+			}
 		}
 	}
 	return &target{Table: table, environment: environment, owner: owner, active: active, definition: planning.Digest(parts...)}

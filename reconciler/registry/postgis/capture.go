@@ -287,7 +287,12 @@ func (r *captureRead) addGeometry(ctx context.Context, q rowQuerier, p *plan, sk
 }
 
 func (r *captureRead) sql() string {
-	return "SELECT " + strings.Join(r.selected, ", ") + " FROM " + r.table.quoted + " AS t ORDER BY " + strings.Join(r.order, ", ")
+	const maxExpressions = 1664 // PostgreSQL's limit for those that are selected or sorted by
+	order := strings.Join(r.order, ", ")
+	if len(r.selected)+len(r.order) > maxExpressions {
+		order = "ROW(" + order + ")"
+	}
+	return "SELECT " + strings.Join(r.selected, ", ") + " FROM " + r.table.quoted + " AS t ORDER BY " + order
 }
 
 func (r *captureRead) writeRow(file *capturefile.Writer, row [][]byte) error {

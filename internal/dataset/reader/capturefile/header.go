@@ -66,12 +66,17 @@ func ViewOf(layer *catalog.Layer) *View {
 	if len(layer.Properties) == 0 {
 		return v
 	}
-	known := []string{layer.GeometryColumn}
+	var known []string
 	for _, p := range layer.Properties {
 		v.Properties = append(v.Properties, Column{Name: p.Name, Type: p.Type})
 		known = append(known, p.Name)
 	}
-	read := geo.UnlistedInFilter(layer)
+	v.Unlisted = slices.DeleteFunc(testedColumns(layer, geo.UnlistedInFilter(layer)), func(name string) bool { return slices.Contains(known, name) })
+	return v
+}
+
+// testedColumns returns the columns of a layer's checks together with some of its filter, sorted.
+func testedColumns(layer *catalog.Layer, read []string) []string {
 	for _, check := range layer.Checks {
 		read = slices.Concat(read, check.Unique, cql.PropertyNames(check.Every))
 		if check.Fresh != nil && check.Fresh.Column != "" {
@@ -79,15 +84,18 @@ func ViewOf(layer *catalog.Layer) *View {
 		}
 	}
 	slices.Sort(read)
-	v.Unlisted = slices.DeleteFunc(slices.Compact(read), func(name string) bool {
-		return slices.Contains(known, name) || name == "geometry" // as checks call it
+	return slices.DeleteFunc(slices.Compact(read), func(name string) bool {
+		return name == layer.GeometryColumn || name == "geometry" // as checks call it
 	})
-	return v
 }
 
 // Has reports whether a capture has all columns that a layer needs.
 func (h *Header) Has(layer *catalog.Layer) bool {
-	_, complete := h.project(ViewOf(layer))
+	v := ViewOf(layer)
+	if len(layer.Properties) == 0 { // the capture has all columns that the table had, but a filter or a check may need a newer one
+		v.Unlisted = testedColumns(layer, cql.PropertyNames(layer.Filter))
+	}
+	_, complete := h.project(v)
 	return complete
 }
 

@@ -123,7 +123,9 @@ type CaptureComparison struct {
 	// From format 8 on: what the limits count, by layer, as JSON. Unlike the plan, it outlasts the capture's file.
 	Counts []byte `protobuf:"bytes,13,opt,name=counts,proto3" json:"counts,omitempty"`
 	// From format 8 on: what a reviewer could do instead of approving.
-	Advice        string `protobuf:"bytes,14,opt,name=advice,proto3" json:"advice,omitempty"`
+	Advice string `protobuf:"bytes,14,opt,name=advice,proto3" json:"advice,omitempty"`
+	// From format 8 on: the other tables from which its layers are served now. Their rejections and rollbacks count too.
+	Predecessors  []string `protobuf:"bytes,15,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -254,6 +256,13 @@ func (x *CaptureComparison) GetAdvice() string {
 		return x.Advice
 	}
 	return ""
+}
+
+func (x *CaptureComparison) GetPredecessors() []string {
+	if x != nil {
+		return x.Predecessors
+	}
+	return nil
 }
 
 // CreateCapture records a read whose rows differ from the published ones.
@@ -899,6 +908,8 @@ type CaptureUse struct {
 	Serving       []string `protobuf:"bytes,5,rep,name=serving,proto3" json:"serving,omitempty"`
 	EveryMs       int64    `protobuf:"varint,6,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
 	ApproveAlways bool     `protobuf:"varint,7,opt,name=approve_always,json=approveAlways,proto3" json:"approve_always,omitempty"`
+	// From format 8 on: the other tables from which its layers were served until now.
+	Predecessors  []string `protobuf:"bytes,8,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -982,6 +993,13 @@ func (x *CaptureUse) GetApproveAlways() bool {
 	return false
 }
 
+func (x *CaptureUse) GetPredecessors() []string {
+	if x != nil {
+		return x.Predecessors
+	}
+	return nil
+}
+
 var File_honua_gitops_v1_capture_command_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
@@ -993,7 +1011,7 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\bsequence\x18\x03 \x01(\x04R\bsequence\x12\x1e\n" +
 	"\n" +
 	"activation\x18\x04 \x01(\x04R\n" +
-	"activation\"\x80\x03\n" +
+	"activation\"\xa4\x03\n" +
 	"\x11CaptureComparison\x12\x12\n" +
 	"\x04risk\x18\x01 \x01(\rR\x04risk\x12\x12\n" +
 	"\x04plan\x18\x02 \x01(\fR\x04plan\x12\x14\n" +
@@ -1011,7 +1029,8 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\aremoved\x18\v \x01(\x04R\aremoved\x12\x18\n" +
 	"\alimited\x18\f \x01(\bR\alimited\x12\x16\n" +
 	"\x06counts\x18\r \x01(\fR\x06counts\x12\x16\n" +
-	"\x06advice\x18\x0e \x01(\tR\x06advice\"\xd0\x02\n" +
+	"\x06advice\x18\x0e \x01(\tR\x06advice\x12\"\n" +
+	"\fpredecessors\x18\x0f \x03(\tR\fpredecessors\"\xd0\x02\n" +
 	"\rCreateCapture\x123\n" +
 	"\x05fence\x18\x01 \x01(\v2\x1d.honua.gitops.v1.CaptureFenceR\x05fence\x12\x18\n" +
 	"\arequest\x18\x02 \x01(\x04R\arequest\x12#\n" +
@@ -1068,7 +1087,7 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x17\n" +
 	"\afrom_id\x18\x04 \x01(\tR\x06fromId\x12\x13\n" +
-	"\x05to_id\x18\x05 \x01(\tR\x04toId\"\xdb\x01\n" +
+	"\x05to_id\x18\x05 \x01(\tR\x04toId\"\xff\x01\n" +
 	"\n" +
 	"CaptureUse\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
@@ -1078,7 +1097,8 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"capture_id\x18\x04 \x01(\tR\tcaptureId\x12\x18\n" +
 	"\aserving\x18\x05 \x03(\tR\aserving\x12\x19\n" +
 	"\bevery_ms\x18\x06 \x01(\x03R\aeveryMs\x12%\n" +
-	"\x0eapprove_always\x18\a \x01(\bR\rapproveAlwaysBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
+	"\x0eapprove_always\x18\a \x01(\bR\rapproveAlways\x12\"\n" +
+	"\fpredecessors\x18\b \x03(\tR\fpredecessorsBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 
 var (
 	file_honua_gitops_v1_capture_command_proto_rawDescOnce sync.Once

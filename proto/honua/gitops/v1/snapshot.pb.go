@@ -6646,6 +6646,7 @@ type CaptureComparisonRecord struct {
 	Limited       bool                   `protobuf:"varint,12,opt,name=limited,proto3" json:"limited,omitempty"`
 	Counts        []byte                 `protobuf:"bytes,13,opt,name=counts,proto3" json:"counts,omitempty"`
 	Advice        string                 `protobuf:"bytes,14,opt,name=advice,proto3" json:"advice,omitempty"`
+	Predecessors  []string               `protobuf:"bytes,15,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6776,6 +6777,13 @@ func (x *CaptureComparisonRecord) GetAdvice() string {
 		return x.Advice
 	}
 	return ""
+}
+
+func (x *CaptureComparisonRecord) GetPredecessors() []string {
+	if x != nil {
+		return x.Predecessors
+	}
+	return nil
 }
 
 // OutageRecord follows a node or the Git server from its loss until people know that it is back.
@@ -8962,7 +8970,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\n" +
 	"held_since\x18\x1d \x01(\x03R\theldSince\x12\x1f\n" +
 	"\vmuted_until\x18\x1e \x01(\x03R\n" +
-	"mutedUntil\"\xa5\x03\n" +
+	"mutedUntil\"\xc9\x03\n" +
 	"\x17CaptureComparisonRecord\x121\n" +
 	"\x04risk\x18\x01 \x01(\x0e2\x1d.honua.gitops.v1.RecordedRiskR\x04risk\x12\x12\n" +
 	"\x04plan\x18\x02 \x01(\fR\x04plan\x12\x14\n" +
@@ -8980,7 +8988,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\aremoved\x18\v \x01(\x04R\aremoved\x12\x18\n" +
 	"\alimited\x18\f \x01(\bR\alimited\x12\x16\n" +
 	"\x06counts\x18\r \x01(\fR\x06counts\x12\x16\n" +
-	"\x06advice\x18\x0e \x01(\tR\x06advice\"n\n" +
+	"\x06advice\x18\x0e \x01(\tR\x06advice\x12\"\n" +
+	"\fpredecessors\x18\x0f \x03(\tR\fpredecessors\"n\n" +
 	"\fOutageRecord\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\x12\n" +
 	"\x04down\x18\x02 \x01(\bR\x04down\x12\x14\n" +
