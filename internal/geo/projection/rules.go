@@ -11,11 +11,15 @@ import (
 
 // Rules select the table of datums and the way in which definitions are read. Nodes of two builds must serve the same
 // coordinates for one version, so the rules of a released dialect never change. The zero value has those of 0.4.0.
-type Rules struct{ strict bool }
+type Rules struct {
+	strict bool
+	// spellings accepts further names of the datum of WGS 84.
+	spellings bool
+}
 
 // RulesOf returns the rules for the files of a dialect.
 func RulesOf(dialect catalog.Dialect) Rules {
-	return Rules{strict: dialect >= format.DialectStrictImport}
+	return Rules{strict: dialect >= format.DialectStrictImport, spellings: dialect >= format.DialectDatumSpellings}
 }
 
 func (r Rules) datums() datums {
@@ -77,4 +81,16 @@ func (r Rules) Between(from, to int) (Function, bool) {
 		return nil, false
 	}
 	return source.To(target), true
+}
+
+// datumName returns the name under which the table has a datum.
+func (r Rules) datumName(written string) string {
+	name := simpleName(written)
+	switch name {
+	case "wgs84", "worldgeodeticsystem1984", "worldgeodeticsystem84":
+		if r.spellings {
+			return "wgs1984"
+		}
+	}
+	return name
 }

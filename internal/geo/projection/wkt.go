@@ -184,7 +184,7 @@ func (s *System) readDatum(base *node, other *System) error {
 	}
 	spheroid := d.part("SPHEROID", "ELLIPSOID")
 	s.ellipsoid = newEllipsoid(spheroid.number(1), spheroid.number(2))
-	if known := s.rules.datums().find(d, base.epsg(), s.ellipsoid.a); known != nil {
+	if known := s.rules.findDatum(d, base.epsg(), s.ellipsoid.a); known != nil {
 		s.datum, s.shifts = known, known.shifts
 		first := &known.shifts[0]
 		worldwide := !s.rules.strict || first.north-first.south == 180
@@ -214,16 +214,17 @@ func (s *System) readDatum(base *node, other *System) error {
 	return nil
 }
 
-// find returns a datum by its code, by that of its geographic system, or by its name, or nil if it is not known. Esri
+// findDatum returns a datum by its code, by that of its geographic system, or by its name, or nil if it is not known. Esri
 // writes no codes, and a name counts only together with the right ellipsoid, whose semi-major axis is given.
-func (d datums) find(element *node, geographic int, axis float64) *datum {
+func (r Rules) findDatum(element *node, geographic int, axis float64) *datum {
+	d := r.datums()
 	code := element.epsg()
 	if code == 0 {
 		code = d.ofSystem(geographic)
 	}
 	named := code == 0
 	if named {
-		code = d.codes[simpleName(element.text(0))]
+		code = d.codes[r.datumName(element.text(0))]
 	}
 	if twin, found := d.greenwich[code]; found {
 		code = twin
