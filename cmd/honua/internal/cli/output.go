@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // These are the output formats.
@@ -69,26 +70,53 @@ func WriteYAML(w io.Writer, value any) error {
 	if err := WriteJSON(&buffer, value); err != nil {
 		return err
 	}
-	var document yaml.Node
-	if err := yaml.Unmarshal(buffer.Bytes(), &document); err != nil {
+	decoder := json.NewDecoder(&buffer)
+	decoder.UseNumber()
+	document, err := decodeNode(decoder)
+	if err != nil {
 		return fmt.Errorf("convert to YAML: %w", err)
 	}
-	blockStyle(&document)
 	encoder := yaml.NewEncoder(w)
 	encoder.SetIndent(2)
-	if err := encoder.Encode(&document); err != nil {
+	if err := encoder.Encode(document); err != nil {
 		return fmt.Errorf("write YAML: %w", err)
 	}
 	return encoder.Close()
 }
 
-func blockStyle(node *yaml.Node) {
-	if len(node.Content) > 0 || node.Kind == yaml.ScalarNode {
-		node.Style = 0
+// typedInYAML11 matches strings that a reader of YAML 1.1 would take for booleans, numbers in base 60, or merge keys.
+var typedInYAML11 = lazyregexp.New(`^(?i:y|n|yes|no|on|off|[-+]?\d[\d_]*(:[0-5]?\d)+(\.[\d_]*)?|=|<<)$`)
+
+// decodeNode converts the next JSON value. A YAML parser would refuse some valid JSON, such as escaped surrogate pairs.
+func decodeNode(decoder *json.Decoder) (*yaml.Node, error) {
+	token, err := decoder.Token()
+	if err != nil {
+		return nil, err
 	}
-	for _, child := range node.Content {
-		blockStyle(child)
+	node := &yaml.Node{Kind: yaml.ScalarNode, Value: fmt.Sprint(token)}
+	switch value := token.(type) {
+	case nil:
+		node.Value = "null"
+	case string:
+		node.Tag = "!!str"
+		if typedInYAML11().MatchString(value) {
+			node.Style = yaml.DoubleQuotedStyle
+		}
+	case json.Delim:
+		node = &yaml.Node{Kind: yaml.SequenceNode}
+		if value == '{' {
+			node.Kind = yaml.MappingNode
+		}
+		for decoder.More() {
+			child, err := decodeNode(decoder)
+			if err != nil {
+				return nil, err
+			}
+			node.Content = append(node.Content, child)
+		}
+		_, err = decoder.Token()
 	}
+	return node, err
 }
 
 // Table writes aligned columns.
