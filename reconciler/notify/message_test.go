@@ -101,3 +101,9 @@ func TestWhatSlackSays(t *testing.T) {
 		}
 	}
 }
+
+func TestSlackGetsNoControlCharactersInTheReason(t *testing.T) {
+	if got := slackFormat(&message{why: "the column a\u202eb\x1b is lost"}).Blocks[1].Text.Text; got != "the column a b is lost" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -54,7 +54,7 @@ func slackPlain(text string, limit int) *slackText {
 }
 
 func slackFormat(m *message) slackMessage {
-	lines := []string{m.why}
+	lines := []string{line(m.why)}
 	for _, f := range m.facts {
 		lines = append(lines, f.name+": "+line(f.value))
 	}
