@@ -11,10 +11,10 @@ import (
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/platform/mmap"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const (
@@ -60,7 +60,7 @@ func (c *Cache) openStored(ctx context.Context, key string, spec Spec) *index.In
 
 // newJob locates the files of a request.
 func (c *Cache) newJob(r request) (*job, error) {
-	j := &job{Spec: r.spec, Memory: c.config.MaxMemory, inline: fitsInline(r.spec)}
+	j := &job{Spec: r.spec, Memory: c.config.MaxMemory, inline: fitsInline(r.spec), readers: c.config.Readers, verified: c.config.Verified}
 	if r.spec.Dialect < format.DialectFileFormats { // such files had no limit when they were deployed
 		j.Memory += 8 * r.spec.Size()
 	}
@@ -125,9 +125,9 @@ func (j *job) isSmall() bool { return j.Spec.Size() <= smallBytes }
 // can be compressed, or have readers that are not memory-safe.
 func fitsInline(spec Spec) bool {
 	switch spec.Type {
-	case catalog.TypeGeoJSON:
+	case fileformat.GeoJSON, fileformat.JSON:
 		return spec.Size() <= inlineGeoJSONBytes
-	case catalog.TypeCSV:
+	case fileformat.CSV:
 		return spec.Size() <= inlineCSVBytes
 	}
 	return false

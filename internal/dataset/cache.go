@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	"github.com/honua-io/honua-gitops/internal/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -27,7 +28,12 @@ type Config struct {
 	Executable string
 	// Locate returns where a file is on this machine.
 	Locate func(catalog.DataFile) string
-	Logger *slog.Logger
+	// Verified means that the caller has just hashed the files, so that imports in this process need not. With many
+	// tables in one file, that would take most of the time.
+	Verified bool
+	// Readers replace those of some types of data source, for imports in this process.
+	Readers map[string]reader.Func
+	Logger  *slog.Logger
 	// Jobs admits imports. If it is nil, the cache has a scheduler of its own.
 	Jobs *scheduler.Scheduler
 	// Wanted reports whether an import goes on although no caller waits for it. If it is nil, none does.

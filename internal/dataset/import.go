@@ -58,6 +58,8 @@ func readerOf(sourceType string) reader.Func {
 		return shapefile.Read
 	case fileformat.GeoPackage:
 		return gpkg.Read
+	case fileformat.JSON:
+		return jsonfile.ReadRecords
 	}
 	return nil
 }
@@ -73,6 +75,9 @@ type job struct {
 	alone bool
 	// inline runs the import in the calling process, bypassing the scheduler.
 	inline bool
+	// readers and verified are as in Config. A child process has neither.
+	readers  map[string]reader.Func
+	verified bool
 }
 
 // invalid returns an error about the files as a whole.
@@ -96,10 +101,13 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 		}
 	}()
 	read, groups := readerOf(j.Spec.Type), j.Spec.groups()
+	if own := j.readers[j.Spec.Type]; own != nil {
+		read = own
+	}
 	to = &lockedDestination{to: to}
 	w := index.NewWriter(to, index.Options{
 		Dialect: j.Spec.Dialect, SRID: j.Spec.SRID, IDColumn: j.Spec.IDColumn, FileColumn: j.Spec.FileColumn, Several: len(groups) > 1,
-		Schemaless: j.Spec.Type == fileformat.GeoJSON,
+		Schemaless: j.Spec.Type == fileformat.GeoJSON || j.Spec.Type == fileformat.JSON,
 	})
 	if j.Spec.View != nil {
 		read = func(_ context.Context, in reader.Input, out reader.Sink) error {
@@ -141,7 +149,10 @@ func (j *job) readGroup(ctx context.Context, read reader.Func, group []int, w *i
 		}
 		one := &input{file: file, to: to}
 		opened = append(opened, one)
-		size, err := one.verify(named.SHA256)
+		size := named.Size
+		if !j.verified {
+			size, err = one.verify(named.SHA256)
+		}
 		if err != nil {
 			return unreadable(named.Path, err)
 		}

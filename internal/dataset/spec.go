@@ -5,7 +5,7 @@
 //
 // # Imports
 //
-// The node itself imports GeoJSON up to 1 MiB and CSV up to 64 KiB, which is quicker than starting a process. If the
+// The node itself imports GeoJSON and JSON up to 1 MiB and CSV up to 64 KiB, which is quicker than starting a process. If the
 // index exceeds 4 MiB, the import restarts in a child process.
 //
 // Indexes are written in aligned blocks of 2 MiB. On a file system with large folios, Linux then
@@ -65,6 +65,10 @@ func SpecOf(source catalog.DataSource, layer *catalog.Layer) Spec {
 		return spec
 	}
 	o := source.Options
+	if source.Type == fileformat.JSON { // its values have types of their own
+		spec.Options = reader.Options{Dialect: source.Dialect, Records: o.Records, X: o.X, Y: o.Y, WKT: o.WKT, SRID: layer.SRID}
+		return spec
+	}
 	spec.Options = reader.Options{
 		Dialect: max(source.Dialect, format.DialectFileFormats), X: o.X, Y: o.Y, WKT: o.WKT, Delimiter: o.Delimiter, Encoding: o.Encoding,
 		Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID, Types: make(map[string]string, len(layer.Properties)),

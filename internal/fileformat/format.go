@@ -43,7 +43,7 @@ func ByName(name string) (Format, bool) {
 	return find(func(f Format) bool { return f.Name == name })
 }
 
-// ByPath returns the format of a main file or an archive.
+// ByPath returns the format of a main file or an archive. For .json that is GeoJSON.
 func ByPath(name string) (Format, bool) {
 	return find(func(f Format) bool { return f.IsMain(name) || f.isArchive(name) })
 }

@@ -21,7 +21,8 @@ func TestEachExtensionHasOneMeaning(t *testing.T) {
 			extensions = append(extensions, s.Extension)
 		}
 		for _, extension := range extensions {
-			if seen[extension] || Extension("a"+extension) != extension {
+			repeated := seen[extension] && f.Name != JSON // it shares .json with GeoJSON
+			if repeated || Extension("a"+extension) != extension {
 				t.Errorf("%q is repeated, or is not an extension in lower case", extension)
 			}
 			seen[extension] = true

@@ -8,6 +8,7 @@ const (
 	CSV        = "CSV"
 	Shapefile  = "Shapefile"
 	GeoPackage = "GeoPackage"
+	JSON       = "JSON"
 )
 
 // Capture is the type of the data sources that stand for captured tables. No configuration can name it, so it has no Format.
@@ -63,5 +64,14 @@ var formats = []Format{
 		HasOwnIDs:       true,
 		HasJSONValues:   true,
 		InDataDirectory: true,
+	},
+	{
+		Name:          JSON,
+		Noun:          "JSON file",
+		Since:         format.DialectJSONRecords,
+		Extensions:    []string{".json"}, // GeoJSON has it too; only the content tells them apart
+		Options:       []string{"records", "x", "y", "wkt", "fileColumn"},
+		HasOwnIDs:     true,
+		HasJSONValues: true,
 	},
 }

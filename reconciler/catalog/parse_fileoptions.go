@@ -12,11 +12,12 @@ import (
 
 // FileOptions say how the files of a data source are read. What is empty is detected.
 type FileOptions struct {
-	X, Y       string // CSV: the columns with longitude and latitude, or with easting and northing
-	WKT        string // CSV: the column with geometries as well-known text
+	X, Y       string // CSV and JSON: the columns with longitude and latitude, or with easting and northing
+	WKT        string // CSV and JSON: the column with geometries as well-known text
 	Delimiter  string // CSV: one character of ASCII
 	Encoding   string // CSV and Shapefile: a name such as windows-1252
 	FileColumn string // a further column, with the path of the file that each feature comes from
+	Records    string `json:",omitempty"` // JSON: the path of the records, such as data.stops
 }
 
 // fileOption is one of the FileOptions: its name in files, and its value.
@@ -33,6 +34,7 @@ func (o *FileOptions) all() []fileOption {
 		{"delimiter", &o.Delimiter},
 		{"encoding", &o.Encoding},
 		{"fileColumn", &o.FileColumn},
+		{"records", &o.Records},
 	}
 }
 
@@ -55,6 +57,10 @@ func (p *parser) fileOptions(v value, s *DataSource) {
 		member := v.get(option.name)
 		switch {
 		case member.doc == nil:
+		case option.name == "records" && p.problems.dialect < format.DialectJSONRecords: // it is an unknown key
+		case option.name == "records" && s.Type != fileformat.JSON: // earlier dialects accept it with any value
+			member.warn(CodeNoEffect, "has no effect: it is an option of JSON, not of %s", s.Type)
+			s.Extra = member.store(s.Extra)
 		case inRepository && slices.Contains(fileFormat.Options, option.name):
 			member.needDialect(format.DialectFileFormats, option.name)
 			p.problems.must = true // an earlier dialect would serve other columns

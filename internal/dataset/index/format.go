@@ -59,7 +59,9 @@ type metadata struct {
 	IDColumn string // for which IDs was made
 	TextIDs  bool
 	Systems  []int // the EPSG codes of the files; 0 stands for a system without a known one
-	Detected map[string]string
+	// SystemName names the first of the Systems that has no code.
+	SystemName string `json:",omitempty"`
+	Detected   map[string]string
 
 	Incomplete              bool
 	Positions               []geo.Finding // findings about coordinates that do not fit the CRS

@@ -234,6 +234,14 @@ func (x *Index) SRID() int {
 	return x.meta.Systems[0]
 }
 
+// SystemName names the CRS from which the first file was converted: by its EPSG code, or else as the file does.
+func (x *Index) SystemName() string {
+	if code := x.SRID(); code != 0 {
+		return fmt.Sprintf("EPSG:%d", code)
+	}
+	return x.meta.SystemName
+}
+
 // Detected returns the options that the reader found out, as far as they are the same for all files.
 func (x *Index) Detected() map[string]string { return maps.Clone(x.meta.Detected) }
 

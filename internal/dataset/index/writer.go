@@ -257,6 +257,9 @@ func (w *Writer) Close() error {
 		return UnusableError(m.Flaws.First[0])
 	}
 	for _, s := range w.used {
+		if s.code == 0 && m.SystemName == "" {
+			m.SystemName = s.name
+		}
 		if !slices.Contains(m.Systems, s.code) {
 			m.Systems = append(m.Systems, s.code)
 		}

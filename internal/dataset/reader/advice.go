@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/fileformat"
@@ -15,7 +16,7 @@ func Identify(f File) (sourceType, advice string) {
 	start := make([]byte, 4096)
 	n, _ := f.ReadAt(start, 0) // a file that cannot be read is identified by its name
 	start = start[:n]
-	text := bytes.ToLower(bytes.TrimLeft(bytes.ReplaceAll(start, []byte{0}, nil), "\ufeff\xff\xfe\x1e \t\r\n"))
+	text := normalizedText(start)
 	magic := func(prefix string) bool { return bytes.HasPrefix(start, []byte(prefix)) }
 	begins := func(prefix string) bool { return bytes.HasPrefix(text, []byte(prefix)) }
 	has := func(part string) bool { return bytes.Contains(text, []byte(part)) }
@@ -61,7 +62,9 @@ func Identify(f File) (sourceType, advice string) {
 	case begins("{") && !has(`"featurecollection"`) && has(`"esrigeometry`):
 		return "", convert(f, "Esri's JSON")
 	case begins("{"):
-		return fileformat.GeoJSON, ""
+		return identifyObject(f), ""
+	case begins("[") && slices.Contains([]string{".json", ".jsonl", ".ndjson"}, ending):
+		return fileformat.JSON, ""
 	}
 	if format, known := fileformat.ByPath(f.Path); known {
 		return format.Name, ""
@@ -73,11 +76,18 @@ func Identify(f File) (sourceType, advice string) {
 	return "", ""
 }
 
+// normalizedText returns the start of a file in lower case, without leading spaces. The ASCII of UTF-16 becomes readable.
+func normalizedText(start []byte) []byte {
+	return bytes.ToLower(bytes.TrimLeft(bytes.ReplaceAll(start, []byte{0}, nil), "\ufeff\xff\xfe\x1e \t\r\n"))
+}
+
 // Advice says why the reader for a type of data source fails on a file of another format, and what helps. It is empty if the
 // format is right, or not known.
 func Advice(f File, sourceType string) string {
 	found, advice := Identify(f)
-	if found == "" || found == sourceType {
+	// A damaged file may pass for the other kind of JSON, and its reader's error names the line.
+	bothJSON := isJSON(found) && isJSON(sourceType)
+	if found == "" || found == sourceType || bothJSON {
 		return advice
 	}
 	return "it looks like " + found + ", not " + sourceType + "; set the type of the data source to " + found

@@ -45,3 +45,21 @@ func TestAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestIdentifyTellsGeoJSONFromRecords(t *testing.T) {
+	long := strings.Repeat("[1,2],", 50_000)
+	for content, want := range map[string]string{
+		`{"name":"a","type":"FeatureCollection","features":[]}`: "GeoJSON",
+		`{"features":[{"geometry":null}],"type":"FeatureColl`:   "GeoJSON",
+		`{"geometry":{"coordinates":[` + long:                   "GeoJSON",
+		`{"coordinates":[1,2],"type":"Point"}`:                  "GeoJSON",
+		`{"features":[{"lat":1,"lon":2}]}`:                      "JSON",
+		`{"stops":[{"geometry":{"type":"Point"}}]}`:             "JSON",
+		`{"stops":[` + long:                                     "JSON",
+		`[{"lat":1,"lon":2}]`:                                   "JSON",
+	} {
+		if got, _ := reader.Identify(readertest.File("a.json", content)); got != want {
+			t.Errorf("%.60s: got %s, want %s", content, got, want)
+		}
+	}
+}

@@ -24,6 +24,14 @@ type Func func(ctx context.Context, in Input, out Sink) error
 // ErrNoGeometry is the error of a Func for a table that may be sound, but seems to be no geodata.
 var ErrNoGeometry = errors.New("no columns with coordinates or geometries are recognized")
 
+// NoGeometryError matches ErrNoGeometry, and has a message of its own.
+type NoGeometryError string
+
+func (e NoGeometryError) Error() string { return string(e) }
+
+// Is implements errors.Is.
+func (NoGeometryError) Is(target error) bool { return target == ErrNoGeometry }
+
 // File is an open file.
 type File struct {
 	io.ReaderAt
@@ -37,6 +45,15 @@ type File struct {
 
 // Stream returns a reader that begins at the start of the file.
 func (f File) Stream() *io.SectionReader { return io.NewSectionReader(f, 0, f.Size) }
+
+// Table is one of the datasets in a file: a table of a GeoPackage, a member of an archive, or a list of JSON records.
+type Table struct {
+	Name string
+	// Unreadable says why no reader reads it, or is empty.
+	Unreadable string
+	// Checksum is equal for equal content. It is empty if the file has none.
+	Checksum string
+}
 
 // Input is a file and the way to read it.
 type Input struct {
@@ -58,6 +75,11 @@ type Options struct {
 	SRID int
 	// Types are the types that the layer lists, by column. They win over detected ones, if the values fit.
 	Types map[string]string
+	// Records is the path of the records in a JSON file.
+	Records string `json:",omitempty"`
+	// ForReview accepts what can be compared, although it could not be served: a table without geometries, and one with
+	// several that are equally likely, of which the first is read.
+	ForReview bool `json:",omitempty"`
 }
 
 // StrictImport reports whether the rules of format.DialectStrictImport apply. They refuse, or read differently, some files that earlier
@@ -77,6 +99,9 @@ type Sink interface {
 	// Skip reports a line that is left out, although it may be a damaged row.
 	Skip(line int)
 }
+
+// CodeColumnLeftOut is the code of the Warning about a column whose values are not read.
+const CodeColumnLeftOut = "column_left_out"
 
 // Warning is something about a whole file that deserves a look.
 type Warning struct {

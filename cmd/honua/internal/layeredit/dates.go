@@ -15,7 +15,7 @@ const minDates = 50
 // guessesTypes reports whether the types of a source are inferred from its values.
 func guessesTypes(source catalog.DataSource) bool {
 	declared := slices.ContainsFunc(source.Files, func(f catalog.DataFile) bool { return fileformat.Extension(f.Path) == ".csvt" })
-	return source.Type == catalog.TypeGeoJSON || (source.Type == catalog.TypeCSV && !declared)
+	return source.Type == catalog.TypeGeoJSON || source.Type == fileformat.JSON || (source.Type == catalog.TypeCSV && !declared)
 }
 
 // doubtfulDates returns the sparse columns whose few values are all dates. The next one may be "1998" or "spring".

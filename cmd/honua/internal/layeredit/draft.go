@@ -38,6 +38,7 @@ func (d *draft) yaml() []byte {
 		list("datasources", d.DataSource)
 		set("type", d.Type)
 		set("path", d.path)
+		set("records", d.Records)
 		set("x", d.X)
 		set("y", d.Y)
 		set("wkt", d.WKT)

@@ -83,7 +83,7 @@ func (e *Editor) identify(named catalog.DataFile) (string, error) {
 	defer func() { _ = file.Close() }() // only read from
 	sourceType, advice := reader.Identify(reader.File{ReaderAt: file, Size: named.Size, Path: named.Path})
 	if sourceType == "" {
-		return "", &dataset.FileError{Path: named.Path, Reason: cmp.Or(advice, "its format is not recognized; if it is GeoJSON or CSV, say so with --type")}
+		return "", &dataset.FileError{Path: named.Path, Reason: cmp.Or(advice, "its format is not recognized; if it is GeoJSON, JSON or CSV, say so with --type")}
 	}
 	return sourceType, nil
 }

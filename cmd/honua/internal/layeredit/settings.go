@@ -20,7 +20,7 @@ import (
 type Settings map[string]string
 
 func sourceKeys() []string {
-	return []string{"type", "path", "x", "y", "wkt", "delimiter", "encoding", "fileColumn"}
+	return []string{"type", "path", "records", "x", "y", "wkt", "delimiter", "encoding", "fileColumn"}
 }
 
 // layerKeys ends with the id, by which the edits of the others find the layer.
@@ -31,7 +31,8 @@ func layerKeys() []string {
 func settingsOf(layer catalog.Layer, source catalog.DataSource) Settings {
 	o := source.Options
 	return Settings{
-		"type": source.Type, "path": source.Path, "x": o.X, "y": o.Y, "wkt": o.WKT, "delimiter": o.Delimiter, "encoding": o.Encoding, "fileColumn": o.FileColumn,
+		"type": source.Type, "path": source.Path, "records": o.Records,
+		"x": o.X, "y": o.Y, "wkt": o.WKT, "delimiter": o.Delimiter, "encoding": o.Encoding, "fileColumn": o.FileColumn,
 		"title": layer.Title, "access": Access(layer.Private), "license": layer.Terms.License.Name, "attribution": layer.Terms.Attribution,
 		"datasource": layer.DataSource, "table": layer.Table, "geometryColumn": layer.GeometryColumn, "geometryType": layer.GeometryType,
 		"srid": SRIDSetting(layer.SRID), "idColumn": layer.IDColumn, "service": layer.Service, "id": layer.ID,
@@ -87,7 +88,7 @@ func (e *Editor) subjectOf(ctx context.Context, environment string, layer catalo
 	wanted := s.before.without()
 	switch {
 	case given.has("path") && s.given["type"] != source.Type:
-		wanted = wanted.without("x", "y", "wkt", "delimiter", "encoding", "table", "geometryColumn", "srid")
+		wanted = wanted.without("records", "x", "y", "wkt", "delimiter", "encoding", "table", "geometryColumn", "srid")
 	case given["wkt"] != "":
 		wanted = wanted.without("x", "y")
 	case given["x"] != "" || given["y"] != "":
@@ -117,6 +118,7 @@ func (e *Editor) inspectWith(ctx context.Context, s *subject, settings Settings)
 			ID: layer.ID, Title: layer.ID, Service: defaultService, DataSource: source.ID, Type: settings["type"], Table: s.given["table"],
 			FileOptions: catalog.FileOptions{
 				X: settings["x"], Y: settings["y"], WKT: settings["wkt"], Delimiter: settings["delimiter"], Encoding: settings["encoding"], FileColumn: settings["fileColumn"],
+				Records: settings["records"],
 			},
 		}}
 		var err error

@@ -85,7 +85,7 @@ func readsOtherCoordinates(p catalog.DataPair) bool {
 		return false
 	}
 	old, next := p.OldSource.Options, p.NewSource.Options
-	return old.X != next.X || old.Y != next.Y || old.WKT != next.WKT
+	return old.X != next.X || old.Y != next.Y || old.WKT != next.WKT || old.Records != next.Records
 }
 
 func (p *Page) addPair(ctx context.Context, indexes *dataset.Cache, pair catalog.DataPair, remaining int) (err error) {

@@ -7,15 +7,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/binary"
 	"fmt"
-	"math"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -43,11 +40,7 @@ type table struct {
 
 // Read is the reader.Func for CSV. Columns with coordinates are properties too; one with geometries is not.
 func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
-	t := &table{in: in, out: out, detected: map[string]string{}}
-	if srid := projection.RulesOf(in.Dialect).Horizontal(in.SRID); srid != 0 && srid != geo.WGS84 && srid != geo.WGS84Heights {
-		definition, _ := projection.Definition(srid)
-		t.projected = !strings.HasPrefix(definition, "GEOGCS")
-	}
+	t := &table{in: in, out: out, detected: map[string]string{}, projected: locate.IsProjected(in.Options)}
 	if err := t.findEncoding(); err != nil {
 		return err
 	}
@@ -95,7 +88,7 @@ func (t *table) findColumns(names []string) error {
 		}
 	}
 	if t.at.wkt >= 0 {
-		t.eastFirst, _ = t.orderOfPair(names[t.at.wkt])
+		t.eastFirst, _ = locate.PairOrder(names[t.at.wkt], t.projected)
 	}
 	t.headerEnd = t.line
 	if t.in.StrictImport() {
@@ -164,7 +157,7 @@ func (t *table) eachRow(ctx context.Context, skip func(line int), visit func(row
 		case len(s.cells) > len(t.names) && width(s.cells) > len(t.names):
 			return odd, fmt.Errorf("line %d has %d cells, but line %d names %d columns; name each column, put values with %q into quotes, or set delimiter (--delimiter)",
 				s.line, width(s.cells), t.line, len(t.names), string(t.delimiter))
-		case len(s.cells) == 1 && len(t.names) > 1 && !isGeometry(s.cells[0]):
+		case len(s.cells) == 1 && len(t.names) > 1 && !locate.IsGeometry(s.cells[0]):
 			odd.notes.add(s.line)
 			if skip != nil && !bytes.HasPrefix(s.cells[0], []byte("#")) {
 				skip(s.line)
@@ -191,7 +184,7 @@ func (t *table) eachRow(ctx context.Context, skip func(line int), visit func(row
 // emit hands over the features.
 func (t *table) emit(ctx context.Context, properties []*column) error {
 	var f reader.Feature
-	var x, y coordinate
+	var x, y locate.Coordinate
 	_, err := t.eachRow(ctx, t.out.Skip, func(r row) error {
 		cells := r.cells
 		f = reader.Feature{Line: r.line, Defects: r.defects, WKB: f.WKB[:0], Properties: append(f.Properties[:0], '{')}
@@ -200,8 +193,7 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 				f.WKB = geometry.WKB
 			}
 		} else if t.readPoint(&x, &y, cells) {
-			f.WKB = binary.LittleEndian.AppendUint64(append(f.WKB, 1, 1, 0, 0, 0), math.Float64bits(x.value))
-			f.WKB = binary.LittleEndian.AppendUint64(f.WKB, math.Float64bits(y.value))
+			f.WKB = locate.AppendPoint(f.WKB, x.Value, y.Value)
 		}
 		if len(f.WKB) == 0 && !t.lacksPosition(cells) {
 			f.Flaws = []string{"its geometry in " + t.at.describe(t.names) + " cannot be read"}
@@ -211,9 +203,9 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 			text, mark := cells[c.index], c.mark
 			switch { // a bad coordinate costs its geometry, and not the file
 			case c.index == t.at.x && c.kind == "number":
-				text, mark = x.json, '.'
+				text, mark = x.JSON, '.'
 			case c.index == t.at.y && c.kind == "number":
-				text, mark = y.json, '.'
+				text, mark = y.JSON, '.'
 			}
 			var fits bool
 			f.Properties, fits = cell.Append(append(f.Properties, c.key...), c.kind, text, mark)
@@ -228,24 +220,24 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 }
 
 // readPoint reads the coordinates of a row, and reports whether it has both.
-func (t *table) readPoint(x, y *coordinate, cells [][]byte) bool {
+func (t *table) readPoint(x, y *locate.Coordinate, cells [][]byte) bool {
 	if t.at.wkt < 0 {
 		return t.readCoordinates(x, y, cells[t.at.x], cells[t.at.y])
 	}
-	first, second, _ := splitPair(cells[t.at.wkt])
+	first, second, _ := locate.SplitPair(cells[t.at.wkt])
 	return t.readPair(x, y, first, second, t.eastFirst)
 }
 
-func (t *table) readCoordinates(x, y *coordinate, east, north []byte) bool {
+func (t *table) readCoordinates(x, y *locate.Coordinate, east, north []byte) bool {
 	var mark byte
 	if t.projected {
 		mark = cmp.Or(t.mark, '.')
 	}
-	x.read(east, mark, "EW")
-	y.read(north, mark, "NS")
-	if t.in.StrictImport() && (len(x.json) == 0 || len(y.json) == 0) {
-		x.read(withSigns(east), mark, "EW")
-		y.read(withSigns(north), mark, "NS")
+	x.Read(east, mark, "EW")
+	y.Read(north, mark, "NS")
+	if t.in.StrictImport() && (len(x.JSON) == 0 || len(y.JSON) == 0) {
+		x.Read(locate.WithSigns(east), mark, "EW")
+		y.Read(locate.WithSigns(north), mark, "NS")
 	}
-	return len(x.json) > 0 && len(y.json) > 0
+	return len(x.JSON) > 0 && len(y.JSON) > 0
 }

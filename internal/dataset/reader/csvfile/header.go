@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -74,7 +75,7 @@ func (t *table) headerWith(delimiter byte) (best header, err error) {
 		h := header{delimiter: delimiter, line: s.line, above: above, cellCount: len(s.cells), padded: len(cells) > 1}
 		for i, text := range cells {
 			text = text[:min(len(text), 1024)] // too long for a name anyway
-			h.hasValues = h.hasValues || isNumber(text) || isGeometry(text)
+			h.hasValues = h.hasValues || isNumber(text) || locate.IsGeometry(text)
 			h.padded = h.padded && (i == 0 || bytes.HasPrefix(text, []byte{' '}))
 			h.names = append(h.names, cell.Name(string(text)))
 		}
@@ -101,7 +102,7 @@ func (t *table) namesGeometry(names []string) bool {
 	case t.in.X != "":
 		return find(names, t.in.X) >= 0 && find(names, t.in.Y) >= 0
 	}
-	return len(pairs(names)) > 0 || slices.ContainsFunc(names, isGeometryName)
+	return len(axisColumns(names)) > 0 || slices.ContainsFunc(names, locate.IsGeometryName)
 }
 
 var twoCoordinates = lazyregexp.New(`\d[.,]\d+[°NSEW ]*[,;|\s]+[-NSEW]?\d+[.,]\d|\d°\s*\d`)
@@ -126,7 +127,7 @@ func (h *header) describe() string {
 		return "the first row must have the names of the columns"
 	case len(h.names) == 1:
 		return fmt.Sprintf("with the delimiter %q it has only one column: set delimiter (--delimiter)", string(h.delimiter))
-	case h.above > 0 && !h.locates && len(pairs(h.names)) == 0:
+	case h.above > 0 && !h.locates && len(axisColumns(h.names)) == 0:
 		return fmt.Sprintf("check that this line has the names of the columns, and that the delimiter (--delimiter) is %q", string(h.delimiter))
 	}
 	return "its columns are " + cell.List(h.names)

@@ -5,11 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
-	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
 )
 
 // location says which columns have the geometry: x and y, or wkt. The others are -1.
@@ -32,7 +31,7 @@ func (t *table) findLocation(names, declared []string) error {
 		return nil
 	}
 	const options = "set x and y (--x, --y), or wkt (--wkt)"
-	found := append(t.geometryColumns(), pairs(t.names)...)
+	found := append(t.geometryColumns(), axisColumns(t.names)...)
 	if at, marked := declaredLocation(declared); marked {
 		found = []location{at}
 	}
@@ -45,7 +44,7 @@ func (t *table) findLocation(names, declared []string) error {
 	slices.SortStableFunc(found, func(a, b location) int { return cmp.Compare(t.rank(a), t.rank(b)) })
 	if len(found) > 1 {
 		first, second := found[0].describe(names), found[1].describe(names)
-		if t.rank(found[0]) == t.rank(found[1]) {
+		if t.rank(found[0]) == t.rank(found[1]) && !t.in.ForReview {
 			return fmt.Errorf("line %d: the geometry can be in %s, or in %s; %s", t.line, first, second, options)
 		}
 		t.out.Warn(reader.Warning{
@@ -105,108 +104,22 @@ func (t *table) geometryColumns() (found []location) {
 	for s, n := t.scanner(t.delimiter), 0; n <= t.above+sampleRows && s.scan(); n++ { // the survey reports errors
 		for i, text := range s.cells[:min(len(s.cells), len(t.names))] {
 			if s.line > t.line && !cell.IsMissing(text) {
-				geometries[i], filled[i] = geometries[i] || isGeometry(text), true
+				geometries[i], filled[i] = geometries[i] || locate.IsGeometry(text), true
 			}
 		}
 	}
 	for i, name := range t.names {
-		if geometries[i] || (!filled[i] && isGeometryName(name)) {
-			found = append(found, location{x: -1, y: -1, wkt: i, qualified: !geometries[i] || !isGeometryName(name)})
+		if geometries[i] || (!filled[i] && locate.IsGeometryName(name)) {
+			found = append(found, location{x: -1, y: -1, wkt: i, qualified: !geometries[i] || !locate.IsGeometryName(name)})
 		}
 	}
 	return found
 }
 
-// geometryStart matches the beginning of well-known text, of well-known binary in hexadecimal digits, and of GeoJSON.
-var geometryStart = lazyregexp.New(`(?i)^\s*((SRID=\d+;)?((MULTI)?(POINT|LINESTRING|POLYGON|CURVE|SURFACE)|GEOMETRYCOLLECTION|CIRCULARSTRING|COMPOUNDCURVE|CURVEPOLYGON)` +
-	`\s*Z?M?\s*(\(|EMPTY)|010[1-7]0000[0-9A-F]{34}|\{.*"coordinates")`)
-
-func isGeometry(text []byte) bool { return geometryStart().Match(text[:min(len(text), 80)]) }
-
-func isGeometryName(name string) bool {
-	switch strings.Join(words(name), "") {
-	case "wkt", "geometry", "geom", "thegeom", "wktgeom", "geomwkt", "geometrywkt", "wkbgeometry", "geoshape":
-		return true
-	}
-	return false
-}
-
-// pairs returns the columns whose names differ only in the axis. So long_jump is no longitude, unless there is a lat_jump.
-func pairs(names []string) (found []location) {
-	type key struct {
-		axis      axis
-		qualifier string
-	}
-	keys, columns := make([]key, len(names)), map[key][]int{}
-	for i, name := range names {
-		for _, word := range words(name) {
-			if a := axisOf(word); a != noAxis {
-				keys[i].axis = max(keys[i].axis, a) // in "X (latitude)", the second word counts
-			} else if !isFiller(word) {
-				keys[i].qualifier += word
-			}
-		}
-		if len(columns[keys[i]]) < 2 { // two are enough to be ambiguous
-			columns[keys[i]] = append(columns[keys[i]], i)
-		}
-	}
-	for x, k := range keys {
-		if k.axis == easting || k.axis == longitude {
-			for _, y := range columns[key{k.axis + 1, k.qualifier}] {
-				found = append(found, location{x: x, y: y, wkt: -1, degrees: k.axis == longitude, qualified: k.qualifier != ""})
-			}
-		}
+// axisColumns returns the pairs of columns that are named like coordinates.
+func axisColumns(names []string) (found []location) {
+	for _, axes := range locate.FindAxes(names) {
+		found = append(found, location{x: axes.X, y: axes.Y, wkt: -1, degrees: axes.Degrees, qualified: axes.Qualified})
 	}
 	return found
-}
-
-type axis int
-
-// Each first axis is followed by its second one.
-const (
-	noAxis axis = iota
-	easting
-	northing
-	longitude
-	latitude
-)
-
-func axisOf(word string) axis {
-	switch word {
-	case "x", "xcoord", "coordx", "easting", "eastings", "rechtswert", "ostwert":
-		return easting
-	case "y", "ycoord", "coordy", "northing", "northings", "hochwert", "nordwert":
-		return northing
-	case "lon", "long", "lng", "longitude", "xlong", "xlon", "longitud", "longitudine", "längengrad", "laengengrad", "lengtegraad", "долгота", "経度", "经度", "經度", "경도":
-		return longitude
-	case "lat", "latitude", "ylat", "latitud", "latitudine", "breitengrad", "breedtegraad", "широта", "緯度", "纬度", "위도": //nolint:misspell // Italian
-		return latitude
-	}
-	return noAxis
-}
-
-// isFiller reports whether a word in the name of a coordinate says nothing about what is located.
-func isFiller(word string) bool {
-	switch word {
-	case "deg", "degrees", "dd", "dec", "decimal", "coord", "coordinate", "koordinate", "geo", "point", "wgs", "84", "e", "n":
-		return true
-	}
-	return false
-}
-
-// words splits a name such as decimalLatitude or LAT_WGS84, and returns the parts in lower case.
-func words(name string) []string {
-	var spaced strings.Builder
-	previous := ' '
-	for _, r := range name {
-		if !unicode.IsLetter(r) && !unicode.IsDigit(r) {
-			r = ' '
-		}
-		if (unicode.IsLower(previous) && unicode.IsUpper(r)) || unicode.IsDigit(previous) != unicode.IsDigit(r) {
-			spaced.WriteByte(' ')
-		}
-		spaced.WriteRune(unicode.ToLower(r))
-		previous = r
-	}
-	return strings.Fields(spaced.String())
 }

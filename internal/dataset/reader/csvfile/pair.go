@@ -2,70 +2,32 @@ package csvfile
 
 import (
 	"bytes"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
-	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
 )
-
-// splitPair returns the two coordinates of a cell such as "48.85, 2.35" or "(48,85; 2,35)", in their order.
-func splitPair(text []byte) (first, second []byte, ok bool) {
-	const longest = 80
-	if len(text) > longest {
-		return nil, nil, false
-	}
-	text = bytes.Trim(text, " \t()[]")
-	if len(text) == 0 || !bytes.ContainsAny(text[:1], "0123456789+-.NSEW\xe2") || isGeometry(text) { // \xe2 begins the minus sign
-		return nil, nil, false
-	}
-	for _, separator := range []string{";", ", ", ",", " "} {
-		if bytes.Count(text, []byte(separator)) == 1 {
-			return bytes.Cut(text, []byte(separator))
-		}
-	}
-	return nil, nil, false
-}
 
 // isPair reports whether the geometry column of a row has two coordinates.
 func (t *table) isPair(cells [][]byte) bool {
 	if !t.in.StrictImport() || t.at.wkt < 0 {
 		return false
 	}
-	_, _, ok := splitPair(cells[t.at.wkt])
+	_, _, ok := locate.SplitPair(cells[t.at.wkt])
 	return ok
-}
-
-var (
-	eastFirstName  = lazyregexp.New(`(lon|lng|long|longitude)lat|east(ing)?north`)
-	northFirstName = lazyregexp.New(`lat(itude)?(lon|lng)|north(ing)?east`)
-)
-
-// orderOfPair says which coordinate comes first in a column, and whether its name says so. Otherwise degrees begin with the
-// latitude, as in ISO 6709 and on web maps, and projected coordinates with the easting. The values do not count, because
-// then a new row could move all others.
-func (t *table) orderOfPair(name string) (eastFirst, named bool) {
-	joined := strings.Join(words(name), "")
-	switch {
-	case eastFirstName().MatchString(joined):
-		return true, true
-	case northFirstName().MatchString(joined):
-		return false, true
-	}
-	return t.projected, false
 }
 
 // pairColumns returns the columns in which most of the first values are two numbers with decimals, or two angles.
 func (t *table) pairColumns() (found []location) {
 	votes := make([]int, len(t.names))
-	var x, y coordinate
+	var x, y locate.Coordinate
 	for s, n := t.scanner(t.delimiter), 0; n <= t.above+sampleRows && s.scan(); n++ { // the survey reports errors
 		for i, text := range s.cells[:min(len(s.cells), len(t.names))] {
 			if s.line <= t.line || cell.IsMissing(bytes.TrimSpace(text)) {
 				continue
 			}
-			first, second, _ := splitPair(text)
-			eastFirst, _ := t.orderOfPair(t.names[i])
+			first, second, _ := locate.SplitPair(text)
+			eastFirst, _ := locate.PairOrder(t.names[i], t.projected)
 			precise := bytes.ContainsAny(first, ".,°") && bytes.ContainsAny(second, ".,°")
 			if precise && t.readPair(&x, &y, first, second, eastFirst) {
 				votes[i] += 2
@@ -82,7 +44,7 @@ func (t *table) pairColumns() (found []location) {
 	return found
 }
 
-func (t *table) readPair(x, y *coordinate, first, second []byte, eastFirst bool) bool {
+func (t *table) readPair(x, y *locate.Coordinate, first, second []byte, eastFirst bool) bool {
 	if eastFirst {
 		return t.readCoordinates(x, y, first, second)
 	}
@@ -91,7 +53,7 @@ func (t *table) readPair(x, y *coordinate, first, second []byte, eastFirst bool)
 
 // explainPair says in which order a column with both coordinates is read, unless its name does.
 func (t *table) explainPair(name string) {
-	eastFirst, named := t.orderOfPair(name)
+	eastFirst, named := locate.PairOrder(name, t.projected)
 	switch {
 	case named:
 	case eastFirst:

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
@@ -59,7 +60,7 @@ func (t *table) isSubheader(row [][]byte, below [][][]byte) bool {
 		switch {
 		case cell.IsMissing(text):
 			continue
-		case isNumber(text), isGeometry(text), slices.Contains(positions, i) && bytes.ContainsAny(text, "0123456789"):
+		case isNumber(text), locate.IsGeometry(text), slices.Contains(positions, i) && bytes.ContainsAny(text, "0123456789"):
 			return false
 		case !annotation().Match(text) && !hasOnlyNumbers(below, i):
 			return false

@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
@@ -31,7 +32,7 @@ type survey struct {
 	located, missing, unreadable tally
 	outside, swapped             tally // positions that are no degrees, and those of them that would be with x and y swapped
 	commas                       int   // coordinates with a decimal comma, less those with a point
-	x, y                         coordinate
+	x, y                         locate.Coordinate
 }
 
 // survey reads all rows, because the last one can change the type of a column.
@@ -68,7 +69,8 @@ func (t *table) survey(ctx context.Context) error {
 		return fmt.Errorf("line %d: the latitudes in %q are beyond 90 degrees; if the columns are swapped, set x and y (--x, --y), or else srid (--srid)",
 			s.swapped.line, t.names[t.at.y])
 	case 2*s.outside.count > s.located.count:
-		return fmt.Errorf("line %d: the numbers in %s are not degrees; set srid (--srid) to the EPSG code of their CRS", s.outside.line, t.at.describe(t.names))
+		return reader.NoGeometryError(fmt.Sprintf("line %d: the numbers in %s are not degrees; set srid (--srid) to the EPSG code of their CRS",
+			s.outside.line, t.at.describe(t.names)))
 	}
 	t.warn("note_row", odd.notes, "left out, because there is only one cell, as in a note")
 	t.warn("total_row", total, "the last row looks like a sum, and is served as a feature; delete it if it is none")
@@ -108,13 +110,13 @@ func (t *table) surveyPosition(s *survey, cells [][]byte, line int) {
 		if t.projected {
 			return
 		}
-		switch cmp.Or(s.x.mark, s.y.mark) {
+		switch cmp.Or(s.x.Mark, s.y.Mark) {
 		case ',':
 			s.commas++
 		case '.':
 			s.commas--
 		}
-		if x, y := math.Abs(s.x.value), math.Abs(s.y.value); x > 360 || y > 90 {
+		if x, y := math.Abs(s.x.Value), math.Abs(s.y.Value); x > 360 || y > 90 {
 			s.outside.add(line)
 			if x <= 90 && y <= 180 {
 				s.swapped.add(line)

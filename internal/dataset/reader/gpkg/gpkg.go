@@ -26,21 +26,55 @@ import (
 // Read is the reader.Func for GeoPackages. The primary key is the id of each feature, and a property too, as it is for a
 // GeoPackage on the nodes.
 func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
-	if in.Sidecars[".gpkg-wal"].Size > 0 {
-		return fmt.Errorf("its last edits may still be in %s-wal; close the program that edits it, or run `sqlite3 %s 'PRAGMA wal_checkpoint(TRUNCATE)'`, and commit it again",
-			in.Path, reader.ShellPath(in.Path))
+	var files Files
+	defer files.Close()
+	return files.Read(ctx, in, out)
+}
+
+// Files keeps GeoPackages open between their tables, because SQLite parses the whole schema each time that it opens one.
+// The zero value is ready for use by one goroutine at a time.
+type Files struct {
+	byPath map[string]*sql.DB
+}
+
+// Close closes all files.
+func (f *Files) Close() {
+	for _, db := range f.byPath {
+		_ = db.Close() // only read from
 	}
-	path, err := filepath.Abs(in.DiskPath)
+}
+
+func (f *Files) open(file reader.File) (*sql.DB, error) {
+	if db := f.byPath[file.DiskPath]; db != nil {
+		return db, nil
+	}
+	path, err := filepath.Abs(file.DiskPath)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	// With immutable, SQLite makes no files beside this one, even if QGIS left it in WAL mode.
 	options := url.Values{"mode": {"ro"}, "immutable": {"1"}, "_pragma": {"query_only(1)", "trusted_schema(0)", "cell_size_check(1)"}}
 	db, err := sql.Open("sqlite", fileuri.Format(path, options))
 	if err != nil {
+		return nil, err
+	}
+	if f.byPath == nil {
+		f.byPath = map[string]*sql.DB{}
+	}
+	f.byPath[file.DiskPath] = db
+	return db, nil
+}
+
+// Read is the function Read for a file that stays open.
+func (f *Files) Read(ctx context.Context, in reader.Input, out reader.Sink) error {
+	if in.Sidecars[".gpkg-wal"].Size > 0 {
+		return fmt.Errorf("its last edits may still be in %s-wal; close the program that edits it, or run `sqlite3 %s 'PRAGMA wal_checkpoint(TRUNCATE)'`, and commit it again",
+			in.Path, reader.ShellPath(in.Path))
+	}
+	db, err := f.open(in.File)
+	if err != nil {
 		return err
 	}
-	defer func() { _ = db.Close() }() // only read from
 	t, err := describe(ctx, db, in, out.Warn)
 	if err != nil {
 		return err
@@ -62,6 +96,9 @@ func (t *table) emit(ctx context.Context, db *sql.DB, size int64, out reader.Sin
 	values := make([]value, len(t.columns)+1)
 	// The plus hides the declared type from the driver, which would otherwise parse dates.
 	selected, targets := []string{"+" + stored.Quote(t.geometry)}, []any{&values[0]}
+	if t.geometry == "" {
+		selected[0] = "NULL"
+	}
 	for i, c := range t.columns {
 		selected, targets = append(selected, "+"+stored.Quote(c.written)), append(targets, &values[i+1])
 	}

@@ -33,6 +33,8 @@ func foreign(content []byte) string {
 	return ""
 }
 
+const recordsAdvice = "set the type of the data source (--type) to JSON"
+
 // arrayAdvice names the command that converts an array of features, or of records as APIs return them. GDAL reads neither.
 func arrayAdvice(name string, array []byte) string {
 	ending, program := ".csv", `-r '(map(keys_unsorted) | add | unique) as $k | $k, (.[] | [.[$k[]] | if type == "object" or type == "array" then tojson else . end]) | @csv'`
@@ -49,23 +51,23 @@ func arrayAdvice(name string, array []byte) string {
 	return fmt.Sprintf("convert it with `jq %s %s > %s`", program, reader.ShellPath(name), reader.ShellPath(target))
 }
 
-// explain reads a file that is not JSON again, to find the cause and its line.
-func explain(file reader.File, syntax *syntaxError, buffer []byte) error {
+// explain reads a file that is not JSON again, to find the cause and its line. The result wraps notFormat.
+func explain(file reader.File, syntax *syntaxError, buffer []byte, notFormat error, extension string) error {
 	n, _ := io.ReadFull(textOf(file), buffer[:min(len(buffer), 1024)]) // a shorter file is fine
 	if what := foreign(buffer[:n]); what != "" {
-		return fmt.Errorf("%w: %s", ErrFormat, what)
+		return fmt.Errorf("%w: %s", notFormat, what)
 	}
 	if marks, at, _ := search(io.MultiReader(strings.NewReader("\n"), textOf(file)), "\n<<<<<<< ", buffer); marks > 0 {
 		line, _ := position(file, at, buffer)
-		return fmt.Errorf("%w: line %d has a mark of an unfinished merge; finish it, and commit the file again", ErrFormat, line)
+		return fmt.Errorf("%w: line %d has a mark of an unfinished merge; finish it, and commit the file again", notFormat, line)
 	}
 	line, column := position(file, syntax.offset, buffer)
 	if syntax.encoding {
 		return fmt.Errorf("%w: line %d is not valid UTF-8 but in another encoding, such as a Windows code page; convert the file, "+
-			"for example with `iconv -f WINDOWS-1252 -t UTF-8 %s > %s`", ErrFormat, line,
-			reader.ShellPath(file.Path), reader.ShellPath(strings.TrimSuffix(file.Path, path.Ext(file.Path))+"-converted.geojson"))
+			"for example with `iconv -f WINDOWS-1252 -t UTF-8 %s > %s`", notFormat, line,
+			reader.ShellPath(file.Path), reader.ShellPath(strings.TrimSuffix(file.Path, path.Ext(file.Path))+"-converted"+extension))
 	}
-	return fmt.Errorf("%w: line %d, column %d: %w", ErrFormat, line, column, syntax)
+	return fmt.Errorf("%w: line %d, column %d: %w", notFormat, line, column, syntax)
 }
 
 // position returns the line and the column of the byte at an offset, or of the last one, counted from 1.

@@ -1,4 +1,4 @@
-// Package jsonfile reads GeoJSON, one feature at a time. Besides a FeatureCollection in UTF-8 it accepts
+// Package jsonfile reads GeoJSON and JSON records, one feature at a time. Besides a FeatureCollection in UTF-8 it accepts
 //   - a single feature or geometry (RFC 7946, section 3),
 //   - a sequence of features, on separate lines or after record separators, as GDAL's GeoJSONSeq writes it (RFC 8142),
 //   - NaN and Infinity, which Python writes for missing numbers, as null,
@@ -16,6 +16,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -32,9 +33,8 @@ const crsMark = `crs"`
 // The members type and crs say what the features mean, but may follow them. Such a file is read twice. A quick search
 // tells whether a crs can still come.
 func Read(_ context.Context, in reader.Input, out reader.Sink) error {
-	const maxWindow = 256 << 10
 	in.Path = cmp.Or(in.Path, "data.geojson") // for the commands in messages
-	d := &document{file: in.File, dialect: in.Dialect, sink: out, buffer: make([]byte, min(in.Size+64, maxWindow))}
+	d := &document{file: in.File, dialect: in.Dialect, sink: out, buffer: newBuffer(in.File)}
 	marks, _, err := search(textOf(in.File), crsMark, d.buffer)
 	if err != nil {
 		return err
@@ -44,12 +44,18 @@ func Read(_ context.Context, in reader.Input, out reader.Sink) error {
 		err = d.read()
 	}
 	if syntax := (*syntaxError)(nil); errors.As(err, &syntax) {
-		return explain(in.File, syntax, d.buffer)
+		return explain(in.File, syntax, d.buffer, ErrFormat, ".geojson")
 	}
 	if err != nil {
 		return err
 	}
 	return d.begin() // if there was no feature
+}
+
+// newBuffer returns the window through which a file is read.
+func newBuffer(file reader.File) []byte {
+	const maxWindow = 256 << 10
+	return make([]byte, min(file.Size+64, maxWindow))
 }
 
 // textOf returns a file in UTF-8, without a byte order mark.
@@ -89,6 +95,9 @@ func (d *document) read() error {
 		d.value(0)
 		if d.token() != end {
 			d.unexpected("after top-level value")
+		}
+		if d.err == nil && first == '[' && d.dialect >= format.DialectJSONRecords {
+			return fmt.Errorf("%w: it is not a JSON object but an array; %s, or %s", ErrFormat, recordsAdvice, arrayAdvice(d.file.Path, d.out))
 		}
 		if d.err == nil && first == '[' {
 			return fmt.Errorf("%w: it is not a JSON object but an array; %s", ErrFormat, arrayAdvice(d.file.Path, d.out))

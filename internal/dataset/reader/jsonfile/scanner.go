@@ -6,6 +6,8 @@ import (
 	"io"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
 // maxDepth limits arrays and objects inside each other, as encoding/json does.
@@ -127,6 +129,38 @@ func (s *scanner) value(depth int) {
 	default:
 		s.unexpected("looking for beginning of value")
 	}
+}
+
+// skip passes the next value without holding it in memory.
+func (s *scanner) skip(depth int) {
+	start := len(s.out)
+	c := s.token()
+	switch {
+	case c == '[' && depth < maxDepth:
+		for more := s.open(']'); more; more = s.next(']') {
+			s.out = s.out[:start]
+			s.skip(depth + 1)
+		}
+	case c == '{' && depth < maxDepth:
+		for more := s.open('}'); more; more = s.next('}') {
+			s.key()
+			s.out = s.out[:start]
+			s.skip(depth + 1)
+		}
+	default:
+		s.value(depth)
+	}
+	s.out = s.out[:start]
+}
+
+// name is key, and returns the name without quotes.
+func (s *scanner) name() string {
+	start := len(s.out)
+	s.key()
+	if s.err != nil {
+		return ""
+	}
+	return string(rawjson.Text(s.out[start : len(s.out)-1]))
 }
 
 // open enters an array or an object, and reports whether it has an element.

@@ -93,9 +93,9 @@ func findParts(in reader.Input) (parts, error) {
 
 // archiveParts finds the Shapefile in an archive. Names in it are only compared, and never become paths.
 func archiveParts(in reader.Input) (parts, error) {
-	archive, err := zip.NewReader(in, in.Size)
-	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
-		return nil, fmt.Errorf("the archive is damaged or cut off: %w", err)
+	archive, err := openArchive(in.File)
+	if err != nil {
+		return nil, err
 	}
 	chosen, err := chooseShapefile(archive, in.Table)
 	if err != nil {
@@ -104,11 +104,9 @@ func archiveParts(in reader.Input) (parts, error) {
 	found := parts{}
 	limit := uint64(min(max(maxRatio*in.Size, minUnpacked), maxUnpacked))
 	room := limit
-	format, _ := fileformat.ByName(fileformat.Shapefile)
 	for _, member := range archive.File {
 		stem, ending := splitName(member)
-		isPart := format.IsMain(ending) || format.Sidecar(ending).Role == fileformat.Part
-		if !strings.EqualFold(stem, chosen) || !isPart {
+		if !strings.EqualFold(stem, chosen) || !isPart(ending) {
 			continue
 		}
 		_, twice := found[ending]
@@ -129,6 +127,53 @@ func archiveParts(in reader.Input) (parts, error) {
 	return found, nil
 }
 
+func openArchive(file reader.File) (*zip.Reader, error) {
+	archive, err := zip.NewReader(file, file.Size)
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+		return nil, fmt.Errorf("the archive is damaged or cut off: %w", err)
+	}
+	return archive, nil
+}
+
+func isPart(ending string) bool {
+	format, _ := fileformat.ByName(fileformat.Shapefile)
+	return format.IsMain(ending) || format.Sidecar(ending).Role == fileformat.Part
+}
+
+// isResourceFork reports whether macOS added a member for the metadata of another.
+func isResourceFork(stem string) bool {
+	return strings.HasPrefix(stem, "__MACOSX/") || strings.HasPrefix(path.Base(stem), "._")
+}
+
+// Tables lists the Shapefiles of an archive without their endings, and its other files as unreadable.
+func Tables(file reader.File) (tables []reader.Table, err error) {
+	archive, err := openArchive(file)
+	if err != nil {
+		return nil, err
+	}
+	stems := map[string]bool{}
+	for _, member := range archive.File {
+		if stem, ending := splitName(member); ending == ".shp" {
+			stems[strings.ToLower(stem)] = true
+		}
+	}
+	for _, member := range archive.File {
+		stem, ending := splitName(member)
+		switch {
+		case isResourceFork(stem), member.FileInfo().IsDir():
+		case ending == ".shp":
+			tables = append(tables, reader.Table{Name: stem})
+		case !isPart(ending) || !stems[strings.ToLower(stem)]:
+			tables = append(tables, reader.Table{
+				Name:       member.Name,
+				Unreadable: "only the Shapefiles of an archive are read; unpack it with `unzip " + reader.ShellPath(file.Path) + "`",
+				Checksum:   fmt.Sprint(member.CRC32, member.UncompressedSize64),
+			})
+		}
+	}
+	return tables, nil
+}
+
 func splitName(member *zip.File) (stem, ending string) {
 	name := strings.ReplaceAll(member.Name, `\`, "/")
 	return strings.TrimSuffix(name, path.Ext(name)), strings.ToLower(path.Ext(name))
@@ -142,7 +187,7 @@ func chooseShapefile(archive *zip.Reader, table string) (string, error) {
 	var all, matches []string
 	for _, member := range archive.File {
 		stem, ending := splitName(member)
-		if ending != ".shp" || strings.HasPrefix(stem, "__MACOSX/") || strings.HasPrefix(path.Base(stem), "._") {
+		if ending != ".shp" || isResourceFork(stem) {
 			continue
 		}
 		if table != "" && strings.EqualFold(stem, table) {

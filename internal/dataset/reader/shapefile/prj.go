@@ -2,7 +2,6 @@ package shapefile
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math"
 	"regexp"
@@ -30,7 +29,7 @@ func findSystem(p parts, bound orb.Bound, options reader.Options, warn func(read
 		switch {
 		case srid != 0:
 		case !isDegrees(bound.Min[0], bound.Max[0], 360) || !isDegrees(bound.Min[1], bound.Max[1], 90.001):
-			return reader.System{}, errors.New("it has no .prj, and its coordinates are not degrees; " + setSRID)
+			return reader.System{}, reader.NoGeometryError("it has no .prj, and its coordinates are not degrees; " + setSRID)
 		default:
 			warn(reader.Warning{
 				Code:    "no_crs",

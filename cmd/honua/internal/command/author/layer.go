@@ -42,9 +42,9 @@ func newLayerAddCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "add FILE|PATTERN...",
 		Short: "Write a layer for a file of the repository, or for a table",
-		Long: `Write environments/common/layers/ID.yaml for each GeoJSON, CSV, Shapefile (.shp or .zip) or GeoPackage
-file, or for tables of PostGIS. All files of a pattern in quotes are one layer. The files stay where
-they are, nothing is committed, and no cluster is needed. What no flag says is detected.
+		Long: `Write environments/common/layers/ID.yaml for each GeoJSON, JSON, CSV, Shapefile (.shp or .zip) or
+GeoPackage file, or for tables of PostGIS. All files of a pattern in quotes are one layer. The files stay
+where they are, nothing is committed, and no cluster is needed. What no flag says is detected.
 
 With --datasource, --table can be repeated, and * in it matches any characters. Tables that have a layer
 are skipped, and so are matches that cannot be published, each with the reason.
@@ -99,10 +99,11 @@ func registerFileFlags(flags *pflag.FlagSet, o *layeredit.Options) {
 	flags.StringVar(&o.GeometryColumn, "geometry-column", "", "the column with the geometries, if a table has several")
 	flags.StringVar(&o.IDColumn, "id-column", "", "the column with the ids")
 	flags.IntVar(&o.SRID, "srid", 0, "the EPSG code of data that do not declare their CRS")
-	flags.StringVar(&o.Type, "type", "", "GeoJSON, CSV, Shapefile or GeoPackage")
-	flags.StringVar(&o.X, "x", "", "CSV: the column with the longitude or easting")
-	flags.StringVar(&o.Y, "y", "", "CSV: the column with the latitude or northing")
-	flags.StringVar(&o.WKT, "wkt", "", "CSV: the column with geometries as well-known text")
+	flags.StringVar(&o.Type, "type", "", "GeoJSON, JSON, CSV, Shapefile or GeoPackage")
+	flags.StringVar(&o.Records, "records", "", "JSON: the path of the records, such as data.stops")
+	flags.StringVar(&o.X, "x", "", "CSV and JSON: the column with the longitude or easting")
+	flags.StringVar(&o.Y, "y", "", "CSV and JSON: the column with the latitude or northing")
+	flags.StringVar(&o.WKT, "wkt", "", "CSV and JSON: the column with geometries as well-known text")
 	flags.StringVar(&o.Delimiter, "delimiter", "", "CSV: one character, or tab")
 	flags.StringVar(&o.Encoding, "encoding", "", "CSV and Shapefile: a name such as windows-1252 or shift_jis")
 }
@@ -135,7 +136,8 @@ func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.S
 	keys := map[string]string{
 		"id": "id", "title": "title", "service": "service", "license": "license", "attribution": "attribution", "datasource": "datasource",
 		"geometry-column": "geometryColumn", "id-column": "idColumn",
-		"type": "type", "x": "x", "y": "y", "wkt": "wkt", "delimiter": "delimiter", "encoding": "encoding", "file-column": "fileColumn",
+		"type": "type", "records": "records",
+		"x": "x", "y": "y", "wkt": "wkt", "delimiter": "delimiter", "encoding": "encoding", "file-column": "fileColumn",
 	}
 	given := layeredit.Settings{}
 	for flag, key := range keys {

@@ -1,45 +1,60 @@
-package csvfile
+package locate
 
 import (
 	"bytes"
+	"encoding/binary"
+	"math"
 	"strconv"
 	"strings"
 
 	runewidth "golang.org/x/text/width"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-// coordinate is the value of a cell in the column x or y.
-type coordinate struct {
-	value float64
-	json  []byte // empty if the cell has no coordinate
-	mark  byte   // its decimal mark, or 0
+// IsProjected reports whether the layer's srid names a CRS whose coordinates are not degrees.
+func IsProjected(o reader.Options) bool {
+	srid := projection.RulesOf(o.Dialect).Horizontal(o.SRID)
+	if srid == 0 || srid == geo.WGS84 || srid == geo.WGS84Heights {
+		return false
+	}
+	definition, _ := projection.Definition(srid)
+	return !strings.HasPrefix(definition, "GEOGCS")
 }
 
-// read sets the coordinate. mark is the decimal mark in case of doubt, or 0 for degrees, which have no thousands.
+// Coordinate is the value of a cell in the column x or y.
+type Coordinate struct {
+	Value float64
+	JSON  []byte // empty if the cell has no coordinate
+	Mark  byte   // its decimal mark, or 0
+}
+
+// Read sets the coordinate. mark is the decimal mark in case of doubt, or 0 for degrees, which have no thousands.
 // hemispheres are the letters for positive and for negative degrees.
-func (c *coordinate) read(text []byte, mark byte, hemispheres string) {
+func (c *Coordinate) Read(text []byte, mark byte, hemispheres string) {
 	text = bytes.TrimSpace(text)
 	marks := [2]byte{'.', ','}
 	if mark == ',' {
 		marks = [2]byte{',', '.'}
 	}
-	for _, c.mark = range marks {
+	for _, c.Mark = range marks {
 		var form cell.Form
-		c.json, form = cell.AppendNumber(c.json[:0], text, c.mark)
+		c.JSON, form = cell.AppendNumber(c.JSON[:0], text, c.Mark)
 		if form != 0 && (mark != 0 || form&cell.Grouped == 0) {
-			c.value, _ = strconv.ParseFloat(string(c.json), 64) // it is a JSON number
+			c.Value, _ = strconv.ParseFloat(string(c.JSON), 64) // it is a JSON number
 			if form&cell.Decimal == 0 {
-				c.mark = 0
+				c.Mark = 0
 			}
 			return
 		}
 	}
-	c.json, c.mark = c.json[:0], 0
+	c.JSON, c.Mark = c.JSON[:0], 0
 	if value, ok := angle(text, hemispheres); ok && mark == 0 {
-		c.value, c.json = value, cell.AppendFloat(c.json, value)
+		c.Value, c.JSON = value, cell.AppendFloat(c.JSON, value)
 	}
 }
 
@@ -71,7 +86,14 @@ func angle(text []byte, hemispheres string) (float64, bool) {
 
 var spacedAngle = lazyregexp.New(`^\s*([-NSEW]? ?\d{1,3})[ :](\d{1,2})[ :](\d{1,2}(?:[.,]\d+)?) ?([NSEW]?)\s*$`)
 
-// withSigns writes an angle like 48 12 30 N with the signs for degrees, minutes and seconds. Other texts stay as they are.
-func withSigns(text []byte) []byte {
+// WithSigns writes an angle like 48 12 30 N with the signs for degrees, minutes and seconds. Other texts stay as they are.
+func WithSigns(text []byte) []byte {
 	return spacedAngle().ReplaceAll(text, []byte(`${1}°${2}'${3}"${4}`))
+}
+
+// AppendPoint adds a point in well-known binary.
+func AppendPoint(out []byte, x, y float64) []byte {
+	out = append(out, 1, 1, 0, 0, 0)
+	out = binary.LittleEndian.AppendUint64(out, math.Float64bits(x))
+	return binary.LittleEndian.AppendUint64(out, math.Float64bits(y))
 }

@@ -1,0 +1,306 @@
+package jsonfile
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/stored"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+)
+
+// errNotJSON says that a file of records has a syntax error.
+var errNotJSON = errors.New("not valid JSON")
+
+// ReadRecords is the reader.Func for JSON records: objects with coordinates, in an array, as the members of an object, one
+// after the other, or alone in the file. The members of a record are its properties, except for one with its geometry.
+func ReadRecords(_ context.Context, in reader.Input, out reader.Sink) error {
+	buffer := newBuffer(in.File)
+	err := readRecords(in, out, buffer)
+	return explainRecords(in.File, err, buffer)
+}
+
+func explainRecords(file reader.File, err error, buffer []byte) error {
+	if syntax, ok := errors.AsType[*syntaxError](err); ok {
+		return explain(file, syntax, buffer, errNotJSON, ".json")
+	}
+	return err
+}
+
+func readRecords(in reader.Input, out reader.Sink, buffer []byte) error {
+	lists, err := findLists(in, buffer)
+	if err != nil {
+		return err
+	}
+	chosen, err := chooseList(lists, in.Records)
+	if err != nil {
+		return err
+	}
+	r := &recordReader{list: chosen, options: in.Options, sink: out, projected: locate.IsProjected(in.Options)}
+	r.scanner = scanner{in: textOf(in.File), window: buffer[:0]}
+	if err := r.begin(); err != nil {
+		return err
+	}
+	return r.read()
+}
+
+func chooseList(lists []list, wanted string) (list, error) {
+	var paths []string
+	for _, l := range lists {
+		paths = append(paths, l.path)
+	}
+	switch {
+	case len(lists) == 1:
+		return lists[0], nil
+	case len(lists) > 1:
+		return list{}, fmt.Errorf("several lists could be the records; set records (--records) to one of %s", cell.List(paths))
+	case wanted != "":
+		return list{}, fmt.Errorf("there are no records at %q; set records (--records) to the path of a list or an object of objects", wanted)
+	}
+	return list{}, reader.NoGeometryError("no records with coordinates or geometries are recognized; " + locationOptions + ", and records (--records)")
+}
+
+// recordReader hands over the records of one list.
+type recordReader struct {
+	scanner
+	list
+
+	options   reader.Options
+	sink      reader.Sink
+	projected bool
+	at        location
+
+	// count is the number of records. Of those, so many have the members of the location, and so many no position.
+	count, withMembers, withoutPosition int
+	// leftOut counts the members of an object of objects that are no objects.
+	leftOut int
+
+	feature         reader.Feature
+	x, y            locate.Coordinate
+	wkb, properties []byte
+}
+
+// begin chooses the location, and hands over the schema.
+func (r *recordReader) begin() (err error) {
+	if !r.empty {
+		r.at, err = r.sample.choose(r.options, r.sink.Warn)
+		if err != nil {
+			return err
+		}
+	}
+	detected := map[string]string{}
+	if r.options.Records == "" && r.path != rootPath {
+		detected["records"] = r.path
+	}
+	switch {
+	case r.options.X != "" || r.options.WKT != "":
+	case r.at.wkt != "":
+		detected["wkt"] = r.at.wkt
+	case r.at.x != "":
+		detected["x"] = r.at.x
+		detected["y"] = r.at.y
+	}
+	return r.sink.Begin(reader.Schema{Detected: detected})
+}
+
+func (r *recordReader) read() error {
+	if r.layout == sequence {
+		for r.token() == '{' {
+			r.record(nil, 0)
+		}
+	} else {
+		r.descend(rootPath, 0)
+	}
+	if r.token() != end {
+		r.unexpected("after top-level value")
+	}
+	if r.err != nil {
+		return r.err
+	}
+	if r.count > 0 && r.withMembers == 0 {
+		return fmt.Errorf("no record has %s; %s; if the file has changed, run %s", r.at, r.sample.describe(), reader.UpdateCommand)
+	}
+	r.warn("no_position", r.withoutPosition, "record has", "records have", "no position; served without a geometry")
+	r.warn("no_record", r.leftOut, "member is", "members are", "left out, because a record has to be an object")
+	return nil
+}
+
+func (r *recordReader) warn(code string, count int, singular, plural, problem string) {
+	if count > 0 {
+		r.sink.Warn(reader.Warning{Code: code, Count: count, Message: quantity.Count(count, singular, plural) + " " + problem})
+	}
+}
+
+// descend reads the next value, which is at a path, as far as it leads to the records.
+func (r *recordReader) descend(path string, depth int) {
+	first := r.token()
+	switch {
+	case path == r.path && first == '[':
+		for more := r.open(']'); more; more = r.next(']') {
+			r.record(nil, depth+1)
+		}
+	case path == r.path && first == '{':
+		r.keyedRecords(depth + 1)
+	case first == '{' && leadsTo(path, r.path):
+		for more := r.open('}'); more; more = r.next('}') {
+			r.out = r.out[:0]
+			r.descend(childPath(path, r.name()), depth+1)
+		}
+	default:
+		r.skip(depth)
+	}
+}
+
+func (r *recordReader) keyedRecords(depth int) {
+	var id []byte
+	for more := r.open('}'); more; more = r.next('}') {
+		r.out = r.out[:0]
+		r.key()
+		id = append(id[:0], bytes.TrimSuffix(r.out, []byte(":"))...)
+		if r.token() == '{' {
+			r.record(id, depth)
+		} else {
+			r.leftOut++
+			r.skip(depth)
+		}
+	}
+}
+
+// record reads the next value as a feature.
+func (r *recordReader) record(id []byte, depth int) {
+	r.out = r.out[:0]
+	r.value(depth)
+	if r.err != nil {
+		return
+	}
+	r.count++
+	r.fill(r.out)
+	if r.feature.ID == nil {
+		r.feature.ID = id
+	}
+	r.stop(r.sink.Add(&r.feature))
+}
+
+func (r *recordReader) fill(record []byte) {
+	switch {
+	case record[0] != '{':
+		r.feature = reader.Feature{Flaws: []string{"it is " + kindOf(record) + ", not an object"}, Defects: reader.UnreadablePosition}
+		return
+	case r.at.wkt == "geometry" && string(rawjson.Member(record, "type")) == `"Feature"`:
+		r.withMembers++
+		r.feature = featureOf(record, r.options.Dialect)
+		return
+	}
+	r.feature = reader.Feature{Properties: record}
+	var first, second []byte
+	if r.at.wkt != "" {
+		first = memberAt(record, r.at.wkt)
+		r.readGeometry(first)
+		r.properties = appendWithout(r.properties[:0], record, r.at.wkt)
+		r.feature.Properties = r.properties
+	} else {
+		first = memberAt(record, r.at.x)
+		second = memberAt(record, r.at.y)
+		r.readPoint(rawjson.Plain(first), rawjson.Plain(second))
+	}
+	if first != nil && (second != nil || r.at.wkt != "") {
+		r.withMembers++
+	}
+	switch {
+	case len(r.feature.WKB)+len(r.feature.GeoJSON) > 0:
+	case isMissing(first) && isMissing(second):
+		r.withoutPosition++
+	default:
+		r.feature.Flaws = []string{fmt.Sprintf("its geometry in %s cannot be read", r.at)}
+		r.feature.Defects = reader.UnreadablePosition
+	}
+}
+
+func (r *recordReader) readGeometry(value []byte) {
+	first, second, isPair := splitPair(value)
+	switch {
+	case isMissing(value):
+	case isPair && r.at.eastFirst:
+		r.readPoint(first, second)
+	case isPair:
+		r.readPoint(second, first)
+	case value[0] == '{':
+		r.feature.GeoJSON = value
+	case rawjson.IsString(value):
+		if geometry, err := stored.GeometryIn(cmp.Or(r.options.SRID, geo.WGS84), string(rawjson.Text(value))); err == nil {
+			r.feature.WKB = geometry.WKB
+		}
+	}
+}
+
+func (r *recordReader) readPoint(east, north []byte) {
+	if readCoordinate(&r.x, east, r.projected, "EW") && readCoordinate(&r.y, north, r.projected, "NS") {
+		r.wkb = locate.AppendPoint(r.wkb[:0], r.x.Value, r.y.Value)
+		r.feature.WKB = r.wkb
+	}
+}
+
+// appendWithout adds an object without one of its members.
+func appendWithout(out, object []byte, name string) []byte {
+	out = append(out, '{')
+	separator := ""
+	for key, value := range rawjson.Members(object) {
+		if string(key) != name {
+			out = cell.AppendString(append(out, separator...), key)
+			out = append(append(out, ':'), value...)
+			separator = ","
+		}
+	}
+	return append(out, '}')
+}
+
+// rootPath is the path of the outermost value. The path of any other one is the names that lead to it, joined by dots.
+const rootPath = "."
+
+func childPath(parent, name string) string {
+	if parent == rootPath {
+		return name
+	}
+	return parent + "." + name
+}
+
+// leadsTo reports whether a path is that of an object around another path.
+func leadsTo(outer, inner string) bool {
+	return outer == rootPath || strings.HasPrefix(inner, outer+".")
+}
+
+// memberAt returns the value at a path in a record, or nil. A name may have dots itself, and 0 is the first element of an array.
+func memberAt(value []byte, path string) []byte {
+	for key, member := range rawjson.Members(value) {
+		if len(key) > len(path) || path[:len(key)] != string(key) {
+			continue
+		}
+		if len(key) == len(path) {
+			return member
+		}
+		if rest, nested := strings.CutPrefix(path[len(key):], "."); nested {
+			if found := memberAt(member, rest); found != nil {
+				return found
+			}
+		}
+	}
+	position := byte('0')
+	for element := range rawjson.Elements(value) {
+		if len(path) != 1 || position > '9' {
+			break
+		}
+		if path[0] == position {
+			return element
+		}
+		position++
+	}
+	return nil
+}
