@@ -99,8 +99,8 @@ func (l *Layer) publishedColumns(source *DataSource) exposure.Columns {
 	switch {
 	case !isFile:
 		geometry = exposure.Geometry(l.GeometryColumn)
-	case slices.Contains(format.Options, "wkt"):
-		geometry = exposure.Geometry(source.Options.X, source.Options.Y, source.Options.WKT)
+	case slices.Contains(format.Options, "wkt"): // the lists of a JSON file count as one table, so another list shows as a gain here
+		geometry = exposure.Geometry(source.Options.Records, source.Options.X, source.Options.Y, source.Options.WKT)
 	}
 	return exposure.NewColumns(append(columns, geometry)...)
 }

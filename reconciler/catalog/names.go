@@ -56,6 +56,9 @@ func namesOf(dialect Dialect) names {
 	if dialect >= format.DialectCaptures {
 		n.dataSource = append(n.dataSource, "capture")
 	}
+	if dialect >= format.DialectJSONRecords {
+		n.dataSource = append(n.dataSource, "records")
+	}
 	if dialect >= format.DialectZoomRange {
 		n.layer = append(n.layer, "minZoom", "maxZoom")
 	}

@@ -105,6 +105,10 @@ func (p *parser) dataSource(v value, taken map[string]Position) DataSource {
 		case "capture":
 			capture = member
 		case "x", "y", "wkt", "delimiter", "encoding", "fileColumn": // they depend on the type
+		case "records": // so does this, in the dialects that know it
+			if p.problems.dialect < format.DialectJSONRecords {
+				s.Extra = p.keep(member, s.Extra, p.known.dataSource)
+			}
 		case "description":
 			s.Description = member.text()
 		default:

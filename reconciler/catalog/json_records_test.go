@@ -1,0 +1,51 @@
+package catalog
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+)
+
+func parseRecords(dialect Dialect, source string) (*Model, []Problem) {
+	metadata := "datasources: [{id: file, path: /a.json, " + source + "}]\n" +
+		"services: [{id: city, title: City, layers: [{id: stops, title: Stops, datasource: file}]}]"
+	parsed := ParseWith(dialect, "production", []File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}},
+		[]DataFile{{Path: "a.json", SHA256: "1", Size: 1}})
+	return parsed.Model, parsed.Problems
+}
+
+func TestJSONRecordsNeedTheirDialect(t *testing.T) {
+	for _, test := range []struct {
+		dialect      Dialect
+		source, says string
+		valid        bool
+	}{
+		{format.DialectJSONRecords, "type: JSON, records: data.stops", "", true},
+		{format.DialectJSONRecords, "type: JSON, delimiter: tab", "not of JSON", false},
+		{format.DialectJSONRecords, "type: GeoJSON, records: 7", "has no effect", true},
+		{format.DialectJSONRecords - 1, "type: GeoJSON, records: 7", "unknown property", true},
+		{format.DialectJSONRecords - 1, "type: JSON", "unknown data-source type", false},
+	} {
+		model, problems := parseRecords(test.dialect, test.source)
+		says := len(problems) == 1 && strings.Contains(problems[0].Message, test.says)
+		if (model != nil) != test.valid || says != (test.says != "") {
+			t.Errorf("%s in dialect %d: got %v", test.source, test.dialect, problems)
+		}
+	}
+}
+
+// I19: another list is other data for readers, but no way around the restriction of a file.
+func TestListsOfAJSONFileShareItsRestrictionsAndShowAsAGain(t *testing.T) {
+	stops, _ := parseRecords(NewestDialect, "type: JSON, records: stops")
+	homes, _ := parseRecords(NewestDialect, "type: JSON, records: homes")
+	a, b := &stops.DataSources[0], &homes.DataSources[0]
+	if !slices.Equal(a.dataKeys(""), b.dataKeys("other")) {
+		t.Error("the lists of one file have other keys")
+	}
+	layer := &stops.Services[0].Layers[0]
+	if slices.Equal(layer.publishedColumns(a), layer.publishedColumns(b)) {
+		t.Error("another list publishes the same")
+	}
+}
