@@ -27,6 +27,8 @@ func TestDataChangeInWords(t *testing.T) {
 		{DataChange{Before: number(1000), After: number(100), Reason: "why", Risk: RiskHigh},
 			"1,000 features before, 100 after; why"},
 		{DataChange{Moved: 1, MedianMove: 12, LargestMove: 12, Compared: true}, "1 moved (12 m)"},
+		{DataChange{Moved: 1, Reshaped: 1, MedianMove: 0.4, LargestMove: 0.4, Compared: true}, "1 reshaped"},
+		{DataChange{Moved: 3, Reshaped: 1, MedianMove: 5, LargestMove: 90, Compared: true}, "2 moved, 1 reshaped (centres move up to 90 m)"},
 		{DataChange{Moved: 2, MedianMove: 228, LargestMove: 231, Compared: true}, "2 moved (median 230 m)"},
 		{DataChange{Compared: true, Incomplete: true}, "the export says that it is incomplete"}, // as an earlier release stored it
 	} {

@@ -54,7 +54,7 @@ func (c DataChange) counts() string {
 	parts := appendCount(nil, c.Added, "added", "added")
 	parts = appendCount(parts, c.Removed, "removed", "removed")
 	parts = appendCount(parts, c.LostGeometry, "loses its geometry", "lose their geometry")
-	parts = appendCount(parts, c.Moved-c.LostGeometry, "moved"+c.distances(), "moved"+c.distances())
+	parts = append(parts, c.moves()...)
 	parts = appendCount(parts, changed, "changed", "changed")
 	parts = appendCount(parts, c.Rounded, "rounded", "rounded")
 	if len(parts) > 0 && c.Before != nil && *c.Before > 0 {
@@ -68,6 +68,22 @@ func appendCount(list []string, count int, singular, plural string) []string {
 		return list
 	}
 	return append(list, quantity.Count(count, singular, plural))
+}
+
+// moves counts the features that are shifted, and those that are reshaped. The distances are those between the centres of
+// both kinds. An outline can grow around its centre, so a short distance says nothing about a reshape.
+func (c DataChange) moves() []string {
+	const notableMetres = 10
+	shifted := c.Moved - c.LostGeometry - c.Reshaped
+	moved := "moved" + c.distances()
+	reshaped := "reshaped"
+	if c.Reshaped > 0 {
+		moved = "moved"
+		if c.LargestMove >= notableMetres {
+			reshaped += " (centres move up to " + quantity.Distance(c.LargestMove) + ")"
+		}
+	}
+	return appendCount(appendCount(nil, shifted, moved, moved), c.Reshaped, reshaped, reshaped)
 }
 
 // distances says in parentheses how far the moved features move, if that is known.

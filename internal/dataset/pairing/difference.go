@@ -1,7 +1,9 @@
 package pairing
 
 import (
+	"bytes"
 	"iter"
+	"math"
 	"regexp"
 	"slices"
 
@@ -38,6 +40,18 @@ func (r *Result) Differences() iter.Seq[Difference] {
 	}
 }
 
+// MatchedRows yields the old and the new row of each pair.
+func (r *Result) MatchedRows() iter.Seq2[int, int] {
+	return func(yield func(before, after int) bool) {
+		m := r.matcher
+		for i, j := range m.pairs(math.MaxInt) {
+			if !yield(int(m.old.Rows[i]), int(m.next.Rows[j])) {
+				return
+			}
+		}
+	}
+}
+
 // DifferenceAt returns how a row of the new table differs, which may be not at all. ok is false if the layer hides the row.
 func (r *Result) DifferenceAt(row int) (d Difference, ok bool) {
 	next := r.matcher.next
@@ -55,6 +69,10 @@ func (r *Result) difference(i, j int32) Difference {
 	}
 	d := Difference{Before: int(m.old.Rows[i]), After: int(m.next.Rows[j]), Renumbered: !m.sameID(i, j)}
 	d.Moved, d.Rounded = m.diffGeometry(i, j)
+	d.Edited = d.Moved
+	if len(r.Change.Columns.Renamed) == 0 && bytes.Equal(m.old.properties(i), m.next.properties(j)) { // most need no parsing
+		return d
+	}
 	differing := m.diffValues(i, j)
 	slices.Sort(differing)
 	for _, column := range differing {
@@ -72,6 +90,10 @@ type Movement struct {
 	Reshaped bool      `json:"reshaped,omitempty"`
 	Areas    []float64 `json:"areas,omitempty"`
 	Lengths  []float64 `json:"lengths,omitempty"`
+	// Outline is how far the outline of a reshaped geometry moves at most.
+	Outline float64 `json:"outline,omitempty"`
+	// Height is the largest difference of heights if nothing else changes, in the unit of the file.
+	Height float64 `json:"height,omitempty"`
 }
 
 // Measure compares two geometries in compact GeoJSON. It returns nil if one of them is missing.
@@ -92,6 +114,14 @@ func Measure(before, after []byte) *Movement {
 		m.Areas = []float64{oldArea, area}
 	case oldLength+length > 0:
 		m.Lengths = []float64{oldLength, length}
+	}
+	if !m.Reshaped {
+		return m
+	}
+	if change := describeShapes(&a, &b); change.Kind == Reshape {
+		m.Outline = change.Size
+	} else if change.Kind == HeightChange {
+		m.Height = change.Size
 	}
 	return m
 }

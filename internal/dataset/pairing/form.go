@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
 // form is the way in which a value is written. The zero value is free text, or anything else without a form.
@@ -32,7 +33,7 @@ func (k formKind) plural() string {
 
 // formOf returns the form of a JSON value that is not missing, and the magnitude of a number. Quotes make no difference to
 // numbers and booleans, because one bad cell turns a whole column of a CSV file into strings.
-func formOf(value []byte) (_ form, magnitude float64) {
+func (m *matcher) formOf(value []byte) (_ form, magnitude float64) {
 	if value[0] == '[' {
 		return form{kind: listForm}, 0
 	}
@@ -46,11 +47,28 @@ func formOf(value []byte) (_ form, magnitude float64) {
 	if date, ok := datePattern(text); ok {
 		return date, 0
 	}
+	if m.tolerantForms && bytes.ContainsAny(text, "_xX") { // Go would read 12_31 and 0x1p3 as numbers
+		return form{}, 0
+	}
 	number, err := strconv.ParseFloat(strings.Replace(string(text), ",", ".", 1), 64)
 	if err != nil {
 		return form{}, 0
 	}
 	return form{kind: numberForm}, math.Abs(number)
+}
+
+// houseNumber matches 56D, 56-58 and 56/2.
+var houseNumber = lazyregexp.New(`^[1-9]\d{0,3}([A-Za-z]|[-/]\d{1,4})$`)
+
+// isHarmlessVariant reports whether a value of another form is one that people rightly put into a column: an ISO date
+// among local ones, or a house number among small integers.
+func (s *formSurvey) isHarmlessVariant(found form, value []byte) bool {
+	const maxHouseNumber = 99_999
+	if s.usual.kind == dateForm {
+		return found == form{kind: dateForm, separator: '-', yearAt: 1}
+	}
+	smallIntegers := s.usual.kind == numberForm && !s.hasFractions && s.largest <= maxHouseNumber
+	return smallIntegers && houseNumber().Match(bytes.TrimSpace(rawjson.Plain(value)))
 }
 
 // datePattern recognizes dates such as 2030-12-31 and 1/2/30. Leading zeros and a time of day are no part of the pattern.

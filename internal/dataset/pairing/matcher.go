@@ -10,6 +10,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -103,6 +104,8 @@ type matcher struct {
 	seed      maphash.Seed
 	by        string
 	differing []int
+	// tolerantForms means that format.DialectTolerantForms applies.
+	tolerantForms bool
 }
 
 func newMatcher(before, after Side, renamed []catalog.RenamedColumn, seed maphash.Seed) *matcher {
@@ -110,7 +113,7 @@ func newMatcher(before, after Side, renamed []catalog.RenamedColumn, seed maphas
 	for _, r := range renamed {
 		formerName[r.To] = r.From
 	}
-	m := &matcher{seed: seed, by: catalog.MatchedByContent}
+	m := &matcher{seed: seed, by: catalog.MatchedByContent, tolerantForms: after.dialect() >= format.DialectTolerantForms}
 	var oldNames, newNames []string
 	for _, p := range after.Columns {
 		former := cmp.Or(formerName[p.Name], p.Name)
@@ -133,13 +136,15 @@ func typesOf(columns []catalog.Property) map[string]string {
 
 func (m *matcher) pair(i, j int32) { m.old.partner[i], m.next.partner[j] = j, i }
 
+func (m *matcher) pairCount() int { return len(m.old.Rows) - len(m.old.unpaired) }
+
 // done reports whether nothing is left that could be paired.
 func (m *matcher) done() bool { return len(m.old.unpaired) == 0 || len(m.next.unpaired) == 0 }
 
 // pairs yields about limit pairs from all over the file, or all if there are no more.
 func (m *matcher) pairs(limit int) iter.Seq2[int32, int32] {
 	return func(yield func(i, j int32) bool) {
-		stride, seen := max(1, (len(m.old.Rows)-len(m.old.unpaired))/limit), 0
+		stride, seen := max(1, m.pairCount()/limit), 0
 		for i, j := range m.old.partner {
 			if j == none {
 				continue

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"iter"
+	"math"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/format"
@@ -24,6 +25,8 @@ type formSurvey struct {
 	counts  map[form]int
 	total   int
 	largest float64
+	// hasFractions means that a number is no integer.
+	hasFractions bool
 	// usual is the form of nearly all values, or zero.
 	usual form
 	// exceptions has the hashes of the values without that form. One more "unknown" among numbers is nothing new.
@@ -47,8 +50,10 @@ func (r *Result) changedForms(t *tally) Evidence {
 			if s.usual == (form{}) {
 				continue
 			}
-			found, magnitude := formOf(value)
+			found, magnitude := m.formOf(value)
 			switch {
+			case found != s.usual && m.tolerantForms && s.isHarmlessVariant(found, value):
+				continue
 			case found != s.usual && !s.exceptions[m.hashUntyped(value)]:
 				broken[column]++
 			case s.largest > 0 && magnitude >= rangeFactor*s.largest:
@@ -93,9 +98,10 @@ func (m *matcher) surveyForms() []formSurvey {
 		for column, value := range m.old.knownValues(i) {
 			s := &surveys[column]
 			s.total++
-			if found, magnitude := formOf(value); found != (form{}) {
+			if found, magnitude := m.formOf(value); found != (form{}) {
 				s.counts[found]++
 				s.largest = max(s.largest, magnitude)
+				s.hasFractions = s.hasFractions || magnitude != math.Trunc(magnitude)
 			}
 		}
 	}
@@ -127,7 +133,7 @@ func (m *matcher) collectExceptions(surveys []formSurvey) {
 			if s.exceptions == nil {
 				continue
 			}
-			if found, _ := formOf(value); found != s.usual {
+			if found, _ := m.formOf(value); found != s.usual {
 				s.exceptions[m.hashUntyped(value)] = true
 			}
 		}

@@ -14,6 +14,7 @@
 //
 // A moved feature has a different geometry. A changed feature differs only in its values. Differences below a millionth
 // of a degree, and reversed rings, count as rounded. Distances are measured between the centres of bounding boxes.
+// A GeometryChange tells these cases apart for people, and measures a reshape by how far its outline moves.
 //
 // Exports often rewrite a whole column, such as a timestamp. If a column differs in 90% of at least 20 features, the
 // plan mentions it just once.
@@ -56,6 +57,14 @@ func (s Side) storedBound(row int32) (box orb.Bound, ok bool) {
 		box = table.Bound(int(row))
 	}
 	return box, ok && !box.IsEmpty()
+}
+
+// dialect returns that in which an index was built. It fixes the rules of the comparison, so that a version keeps its signs.
+func (s Side) dialect() catalog.Dialect {
+	if table, ok := s.Table.(interface{ Dialect() catalog.Dialect }); ok {
+		return table.Dialect()
+	}
+	return catalog.NewestDialect
 }
 
 func encloses(outer, inner orb.Bound) bool {

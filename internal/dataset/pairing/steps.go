@@ -2,10 +2,12 @@ package pairing
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"hash/maphash"
 	"math"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -18,13 +20,18 @@ const (
 
 // match pairs by content, and by id if that gives no more differences.
 func match(ctx context.Context, before, after Side, renamed []catalog.RenamedColumn, seed maphash.Seed) *matcher {
-	m := newMatcher(before, after, renamed, seed)
-	m.pairByContent(ctx)
+	fresh := func() *matcher { return newMatcher(before, after, renamed, seed) }
+	m := fresh()
+	inPlace := m.pairByContent(ctx)
+	mostMove := 2*inPlace < min(len(before.Rows), len(after.Rows))
+	if mostMove && after.dialect() >= format.DialectKeyedMoves {
+		m = cmp.Or(m.byUniqueName(ctx, fresh), m)
+	}
 	m.old.centres, m.next.centres = nil, nil
 	if !m.hasIDs() {
 		return m
 	}
-	byID := newMatcher(before, after, renamed, seed)
+	byID := fresh()
 	byID.by = catalog.MatchedByID
 	byID.pairBy(ctx, rule{key: byID.idKey})
 	if byContent := m.differences(byID, math.MaxInt); byID.differences(m, byContent) <= byContent {
@@ -33,22 +40,27 @@ func match(ctx context.Context, before, after Side, renamed []catalog.RenamedCol
 	return m
 }
 
-// pairByContent goes from the strongest evidence to the weakest.
-func (m *matcher) pairByContent(ctx context.Context) {
-	m.pairBy(ctx, rule{key: func(s *side, i int32) (uint64, bool) { // most features end here, and their geometries are never parsed
-		return m.hashFeature(s, i, nil), true
-	}})
+// pairIdentical pairs the features that are written alike. Most end here, and their geometries are never parsed.
+func (m *matcher) pairIdentical(ctx context.Context) {
+	m.pairBy(ctx, rule{key: func(s *side, i int32) (uint64, bool) { return m.hashFeature(s, i, nil), true }})
+}
+
+// pairByContent goes from the strongest evidence to the weakest. It returns the number of pairs whose geometry is the same.
+func (m *matcher) pairByContent(ctx context.Context) (inPlace int) {
+	m.pairIdentical(ctx)
 	if m.done() {
-		return
+		return m.pairCount()
 	}
 	m.old.locate()
 	m.next.locate()
 	m.pairBy(ctx, rule{radius: tolerance, accept: m.sameGeometry, key: m.valuesKey(nil)})
 	m.pairByLocation(ctx, rule{radius: tolerance, accept: m.sameGeometry, cost: m.unlikeness})
+	inPlace = m.pairCount()
 	m.pairByLocation(ctx, rule{radius: nearby, cost: m.unlikeness, accept: func(i, j int32) bool { return m.old.geometry(i).near(m.next.geometry(j)) }})
 	if !m.done() {
 		m.pairByValues(ctx)
 	}
+	return inPlace
 }
 
 // pairByValues pairs features that moved, or that have no geometry. Equal values come before keys: they include every key

@@ -36,12 +36,17 @@ type Review struct {
 
 // WithReview compares two sides, and calls use with the result, which is valid until use returns.
 func WithReview(ctx context.Context, before, after ReviewSide, use func(*Review) error) error {
-	old, err := before.view(ctx)
+	return WithReviewIgnoring(ctx, before, after, nil, use)
+}
+
+// WithReviewIgnoring is WithReview without some columns, such as those with row numbers.
+func WithReviewIgnoring(ctx context.Context, before, after ReviewSide, ignored []string, use func(*Review) error) error {
+	old, err := before.view(ctx, ignored)
 	if err != nil {
 		return err
 	}
 	defer old.close()
-	next, err := after.view(ctx)
+	next, err := after.view(ctx, ignored)
 	if err != nil {
 		return err
 	}
@@ -55,7 +60,7 @@ func WithReview(ctx context.Context, before, after ReviewSide, use func(*Review)
 	})
 }
 
-func (s ReviewSide) view(ctx context.Context) (*view, error) {
+func (s ReviewSide) view(ctx context.Context, ignored []string) (*view, error) {
 	if s.Index == nil {
 		return nil, nil
 	}
@@ -66,6 +71,7 @@ func (s ReviewSide) view(ctx context.Context) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
+	v.side.Columns = slices.DeleteFunc(slices.Clone(v.side.Columns), func(p catalog.Property) bool { return slices.Contains(ignored, p.Name) })
 	v.fileName = s.FileName
 	v.kind = reviewView
 	detected := s.Index.Detected()
@@ -97,21 +103,40 @@ func (r *Review) compare(ctx context.Context) (err error) {
 		change.Columns = &catalog.ColumnChanges{}
 	}
 	change.Incomplete = r.next != nil && r.next.index.Incomplete()
-	var plan catalog.Plan // it adds the signs that follow from the counts
-	plan.AddData([]catalog.LayerData{{Layer: &catalog.Layer{}, Change: change}})
-	r.Change = *plan.Modified[0].Data
+	r.Change = withCountSigns(change)
 	return nil
 }
+
+// withCountSigns adds the signs that follow from the counts of a change.
+func withCountSigns(change catalog.DataChange) catalog.DataChange {
+	// The extent of a few features is so small that every correction would be a long way for it.
+	const fewFeatures, correctionMetres = 5, 1000
+	judged := change
+	if *change.Before < fewFeatures && change.Distance < correctionMetres {
+		judged.Displaced = 0
+	}
+	var plan catalog.Plan
+	plan.AddData([]catalog.LayerData{{Layer: &catalog.Layer{}, Change: judged}})
+	change.Signs = plan.Modified[0].Data.Signs
+	return change
+}
+
+// Pairs returns the matched features.
+func (r *Review) Pairs() *pairing.Result { return r.result }
 
 // NameColumn returns the column by which people can tell the features apart, or "".
 func (r *Review) NameColumn() string { return r.result.NameColumn() }
 
-// Features yields every feature that the options select by their Edited and Column: the old ones in their order, and then
+// Features yields every feature that the options select by their Edited, Column and Sign: the old ones in their order, and then
 // the added ones.
 func (r *Review) Features(o Options) iter.Seq[Difference] {
 	was, is := newFeatureWriters(r.old.shown(), r.next.shown(), r.result.Change.Columns)
+	candidates := r.result.Differences()
+	if o.Sign != "" {
+		candidates = affectedBy(o.Sign, r.signs, r.result)
+	}
 	return func(yield func(Difference) bool) {
-		for d := range r.result.Differences() {
+		for d := range candidates {
 			if o.selects(d) && !yield(describe(d, was, is)) {
 				return
 			}
@@ -119,11 +144,28 @@ func (r *Review) Features(o Options) iter.Seq[Difference] {
 	}
 }
 
+// Largest returns up to limit of the features that the options select by their Edited and Column. Those that raise a sign
+// come first, and then the largest changes.
+func (r *Review) Largest(o Options, limit int) (features []Difference) {
+	_, flagged, _ := r.signExamples()
+	largest := ranking{limit: limit}
+	for d := range r.result.Differences() {
+		if o.selects(d) {
+			largest.add(&sampled{Difference: d, flagged: len(flagged[d.After]) > 0, placement: placement{size: sizeOf(d, r.old.shown(), r.next.shown())}})
+		}
+	}
+	was, is := newFeatureWriters(r.old.shown(), r.next.shown(), r.result.Change.Columns)
+	for _, one := range largest.first {
+		features = append(features, describe(one.Difference, was, is))
+	}
+	return features
+}
+
 // maxExamples limits the features of a sample that stand for one sign, or for the rewritten columns.
 const maxExamples = 200
 
 // Sample returns the edited features as Find does, and examples of those that raise a sign or change only in rewritten
-// columns. Numbers counts the edited ones. If there are too many, every prefix of the list is a sample too.
+// columns. Numbers counts the edited ones. Examples of signs come first, and then the largest changes.
 func (r *Review) Sample() Differences {
 	found := describeColumns(r.result, r.next.shown())
 	samples := map[string]*sample{Removed: {}, Moved: {}, Changed: {}, Added: {}}
@@ -138,14 +180,13 @@ func (r *Review) Sample() Differences {
 	}
 	raising, codes, counts := r.signExamples()
 	found.Signs = counts
-	byKind := map[string][]pairing.Difference{}
+	var edited []pairing.Difference
 	for _, one := range share(MaxDifferences, samples[Removed], samples[Moved], samples[Changed], samples[Added]) {
-		kind := kindOf(one.Difference)
-		byKind[kind] = append(byKind[kind], one.Difference)
+		edited = append(edited, one.Difference)
 	}
 	was, is := newFeatureWriters(r.old.shown(), r.next.shown(), r.result.Change.Columns)
 	seen := map[[2]int]bool{}
-	for _, d := range append(interleave(raising, byKind[Removed], byKind[Moved], byKind[Changed], byKind[Added]), rewritten...) {
+	for _, d := range slices.Concat(raising, edited, rewritten) {
 		if seen[[2]int{d.Before, d.After}] {
 			continue
 		}
@@ -174,21 +215,4 @@ func (r *Review) signExamples() (features []pairing.Difference, codes map[int][]
 		}
 	}
 	return features, codes, counts
-}
-
-// interleave merges lists in rounds. Each round takes about a hundred features from all over each list.
-func interleave(lists ...[]pairing.Difference) (merged []pairing.Difference) {
-	const perRound = 100
-	total := len(slices.Concat(lists...))
-	for round := 0; len(merged) < total; round++ {
-		for step := range perRound {
-			for _, list := range lists {
-				stride := (len(list) + perRound - 1) / perRound
-				if at := round + step*stride; round < stride && at < len(list) {
-					merged = append(merged, list[at])
-				}
-			}
-		}
-	}
-	return merged
 }

@@ -53,12 +53,12 @@ func (v *view) narrow(ctx context.Context, other *view, rows []int) {
 	}
 	v.side.Columns = slices.DeleteFunc(slices.Clone(v.side.Columns), hidden)
 	if v.layer.IDColumn != other.layer.IDColumn {
-		v.side.Table = withoutIDs{v.side.Table}
+		v.side.Table = withoutIDs{indexTable{Index: v.index}}
 		v.side.HasIDs = false
 	}
 }
 
 // withoutIDs is a table whose ids may be the values of a hidden column.
-type withoutIDs struct{ pairing.Table }
+type withoutIDs struct{ indexTable }
 
 func (withoutIDs) ID(int, []byte) []byte { return nil }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"hash/fnv"
 	"slices"
+	"sort"
 	"strconv"
 	"unicode"
 
@@ -12,22 +13,103 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/mvt"
 )
 
-// sample keeps the features that change in one way. Of more than MaxDifferences, it keeps one on each spot of the map, so that
-// every place where something changes shows it. It chooses the same ones each time.
+// maxLargest is how many of the largest changes a sample keeps, wherever they are.
+const maxLargest = 100
+
+// sample keeps the features that change in one way. Of more than MaxDifferences, it keeps the largest changes, and one
+// feature on each spot of the map, so that every place where something changes shows it. It chooses the same ones each time.
 type sample struct {
-	count int // all that were added
-	kept  []*sampled
+	count   int // all that were added
+	largest ranking
+	kept    []*sampled // the others
 }
 
 type sampled struct {
 	pairing.Difference
+	placement
+	// flagged means that the feature raises a sign.
+	flagged bool
+}
+
+// placement is where a feature is on the map, and in the order of the changes.
+type placement struct {
 	spot mvt.Small
+	size float64
+}
+
+// bySize orders flagged features first, and then the largest changes.
+func bySize(a, b *sampled) int {
+	switch {
+	case a.flagged == b.flagged:
+		return cmp.Compare(b.size, a.size)
+	case a.flagged:
+		return -1
+	}
+	return 1
+}
+
+// sizeOf returns a number by which changes are ordered. Moves and reshapes of a metre or more come first, by their
+// distance. Lost geometries, removed and added features and other values follow, and rounding is last.
+func sizeOf(d pairing.Difference, old, next pairing.Side) float64 {
+	const lost, removed, added, edited, slight = 0.9, 0.8, 0.7, 0.6, 0.1
+	switch {
+	case d.After < 0:
+		return removed
+	case d.Before < 0:
+		return added
+	}
+	size := 0.0
+	if len(d.Columns) > 0 {
+		size = edited - slight/float64(len(d.Columns))
+	}
+	if !d.Moved {
+		return size
+	}
+	change := pairing.DescribeGeometries(old.Table.Geometry(d.Before), next.Table.Geometry(d.After))
+	switch change.Kind {
+	case pairing.GeometryLost, pairing.GeometryGained:
+		return lost
+	case pairing.Shift, pairing.Reshape:
+		if change.Size >= 1 {
+			return change.Size
+		}
+		return max(size, slight*change.Size)
+	case pairing.Rounding:
+		return size
+	default:
+		return edited
+	}
+}
+
+// ranking keeps the first features in the order of bySize. Of equal ones, it keeps the earlier.
+type ranking struct {
+	limit int
+	first []*sampled
+}
+
+// add returns the feature that has no room any more, or nil.
+func (r *ranking) add(one *sampled) (displaced *sampled) {
+	at := sort.Search(len(r.first), func(i int) bool { return bySize(one, r.first[i]) < 0 })
+	r.first = slices.Insert(r.first, at, one)
+	if len(r.first) <= r.limit {
+		return nil
+	}
+	displaced = r.first[r.limit]
+	r.first = r.first[:r.limit]
+	return displaced
 }
 
 // add takes a feature into account.
-func (s *sample) add(d pairing.Difference, spot mvt.Small) {
+func (s *sample) add(d pairing.Difference, at placement) {
 	s.count++
-	s.kept = append(s.kept, &sampled{d, spot})
+	one := &sampled{Difference: d, placement: at}
+	if at.size >= 1 { // only moves differ much in size
+		s.largest.limit = maxLargest
+		one = s.largest.add(one)
+	}
+	if one != nil {
+		s.kept = append(s.kept, one)
+	}
 	if len(s.kept) >= 2*MaxDifferences {
 		s.thin(MaxDifferences)
 	}
@@ -50,24 +132,33 @@ func (s *sample) thin(limit int) {
 	s.kept = chosen
 }
 
-// share returns limit features at most. Small samples are returned whole, and the others get equal shares of the rest.
+// share returns limit features at most, the largest changes first. Small samples are returned whole, and the others get
+// equal shares of the rest.
 func share(limit int, samples ...*sample) (all []*sampled) {
-	bySize := slices.SortedFunc(slices.Values(samples), func(a, b *sample) int { return cmp.Compare(len(a.kept), len(b.kept)) })
-	for i, s := range bySize {
-		s.thin(limit / (len(bySize) - i))
+	for _, s := range samples {
+		all = append(all, s.largest.first...)
+	}
+	limit -= len(all)
+	byCount := slices.SortedFunc(slices.Values(samples), func(a, b *sample) int { return cmp.Compare(len(a.kept), len(b.kept)) })
+	for i, s := range byCount {
+		s.thin(limit / (len(byCount) - i))
 		limit -= len(s.kept)
 	}
 	for _, s := range samples {
 		all = append(all, s.kept...)
 	}
+	slices.SortStableFunc(all, bySize)
 	return all
 }
 
-func spotOfDifference(d pairing.Difference, old, next pairing.Side) mvt.Small {
+func spotOfDifference(d pairing.Difference, old, next pairing.Side) placement {
+	at := placement{size: sizeOf(d, old, next)}
 	if d.After < 0 {
-		return spotOf(old.Table, d.Before)
+		at.spot = spotOf(old.Table, d.Before)
+	} else {
+		at.spot = spotOf(next.Table, d.After)
 	}
-	return spotOf(next.Table, d.After)
+	return at
 }
 
 // spotOf returns the place of a feature's first position, to about 4 cm. Features without a place are spread by their rows.

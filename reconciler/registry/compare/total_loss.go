@@ -11,8 +11,14 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// withTotalLoss adds the sign column-emptied if a file loses most of its geometries or most of its columns.
+// withTotalLoss adds the sign column-emptied if a file loses most of its geometries or most of its columns, and
+// count-dropped if it loses all features, however few they were.
 func withTotalLoss(found []pairing.Evidence, old, next *view, change catalog.DataChange) []pairing.Evidence {
+	dropped := slices.ContainsFunc(found, func(e pairing.Evidence) bool { return e.Code == catalog.SignCountDropped })
+	if old.count() > 0 && next.count() == 0 && !dropped {
+		message := "no feature is left of " + quantity.Number(old.count())
+		found = append(found, pairing.Evidence{Code: catalog.SignCountDropped, Message: message, Rows: ascending(nil)})
+	}
 	messages := slices.Concat(lostGeometries(old, next, change), lostColumns(old, next, change))
 	if len(messages) == 0 {
 		return found
@@ -57,7 +63,9 @@ func lostColumns(old, next *view, change catalog.DataChange) []string {
 	}
 	// The coordinate columns of a CSV file are its geometry, and would outnumber a few lost attributes.
 	isCoordinate := func(name string) bool {
-		return slices.ContainsFunc(old.coordinateColumns, func(column string) bool { return strings.EqualFold(column, name) })
+		return slices.ContainsFunc(old.coordinateColumns, func(column string) bool {
+			return strings.EqualFold(column, name) || strings.HasPrefix(column, name+".") // a nested member of a JSON record
+		})
 	}
 	removed := slices.DeleteFunc(slices.Clone(change.Columns.Removed), isCoordinate)
 	total := 0

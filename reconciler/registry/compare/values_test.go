@@ -30,6 +30,29 @@ func planIn(t *testing.T, dialect catalog.Dialect, layer catalog.Layer, before, 
 	return plan
 }
 
+func TestFormChangedToleratesVariantsFromItsDialectOn(t *testing.T) {
+	layer := catalog.Layer{Properties: []catalog.Property{{Name: "name", Type: "string"}, {Name: "v", Type: "json"}}}
+	for _, test := range []struct {
+		usual, added string
+		tolerated    bool
+	}{
+		{`"12_31"`, `"1246_1296"`, true},
+		{`"12"`, `"56D"`, true},
+		{`"12"`, `"56-58"`, true},
+		{`"31/12/2030"`, `"2030-12-31"`, true},
+		{`"12.5"`, `"56D"`, false},
+		{`"12"`, `"12 m"`, false},
+		{`"2030-12-31"`, `"31/12/2030"`, false},
+	} {
+		before, after := withValues(20, test.usual), withValues(20, test.usual, test.added)
+		for dialect, raises := range map[catalog.Dialect]bool{format.DialectValueSigns: true, format.DialectTolerantForms: !test.tolerated} {
+			if got := describeReasons(planIn(t, dialect, layer, before, after)); (got != "") != raises {
+				t.Errorf("%s among %s in dialect %d: got %q", test.added, test.usual, dialect, got)
+			}
+		}
+	}
+}
+
 func TestValueSignsBeginAtTheirThresholds(t *testing.T) {
 	const unlike = "form-changed: 1 new value is unlike the "
 	const large = "form-changed: 1 new number is at least 20 times the largest in v"

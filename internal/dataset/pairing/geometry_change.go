@@ -1,0 +1,121 @@
+package pairing
+
+import (
+	"bytes"
+	"math"
+	"slices"
+)
+
+// GeometryKind says in which way a geometry differs from its earlier version.
+type GeometryKind int
+
+// The kinds of GeometryChange. Those up to LineReversed, and some of Rounding, count as moved.
+const (
+	GeometryLost GeometryKind = iota
+	GeometryGained
+	Shift
+	Reshape
+	HeightChange // nothing else changes
+	LineReversed
+	Rounding      // to five decimals or more
+	RingsReversed // they run the other way, or begin at another vertex
+	TypeChange    // such as from Polygon to MultiPolygon, with the same parts
+)
+
+// GeometryChange describes how a geometry differs from its earlier version.
+type GeometryChange struct {
+	Kind GeometryKind
+	// Size is how far a Shift goes or the outline of a Reshape moves, in metres. For a HeightChange it is the largest
+	// difference, in the unit of the file. Otherwise it is 0.
+	Size float64
+}
+
+// DescribeGeometries classifies two geometries in compact GeoJSON that are not identical.
+func DescribeGeometries(before, after []byte) GeometryChange {
+	var a, b shape
+	a.read(before)
+	b.read(after)
+	return describeShapes(&a, &b)
+}
+
+// describeShapes overwrites the heights of both shapes.
+func describeShapes(a, b *shape) GeometryChange {
+	switch {
+	case b.empty():
+		return GeometryChange{Kind: GeometryLost}
+	case a.empty():
+		return GeometryChange{Kind: GeometryGained}
+	case a.equal(b):
+		return GeometryChange{Kind: describeEqualShapes(a, b)}
+	case b.isRoundingOf(a):
+		return GeometryChange{Kind: Rounding}
+	case b.isReversalOf(a):
+		return GeometryChange{Kind: LineReversed}
+	}
+	height := removeHeights(a, b)
+	switch {
+	case a.equal(b):
+		return GeometryChange{Kind: HeightChange, Size: height}
+	case len(a.positions)+len(b.positions) > 2 && reshaped(a, b):
+		return GeometryChange{Kind: Reshape, Size: outlineDistance(a, b)}
+	}
+	return GeometryChange{Kind: Shift, Size: distance(a.bound().Center(), b.bound().Center())}
+}
+
+// describeEqualShapes is for shapes that are the same within the tolerance.
+func describeEqualShapes(a, b *shape) GeometryKind {
+	inOrder := slices.EqualFunc(a.positions, b.positions, func(p, q position) bool { return within(p.point(), q.point(), tolerance) })
+	switch {
+	case !inOrder:
+		return RingsReversed
+	case !bytes.Equal(a.typeName, b.typeName):
+		return TypeChange
+	}
+	return Rounding
+}
+
+// isRoundingOf reports whether a shape is another one with five decimals, which moves a vertex by up to 80 cm.
+func (s *shape) isRoundingOf(exact *shape) bool {
+	const steps = 1e5 // in a degree
+	hasMoreDecimals := func(p position) bool {
+		return math.Abs(math.Remainder(p[0]*steps, 1))+math.Abs(math.Remainder(p[1]*steps, 1)) > 1e-6
+	}
+	return !slices.ContainsFunc(s.positions, hasMoreDecimals) && exact.congruent(s, [2]float64{}, 0.5/steps+1e-12)
+}
+
+// isReversalOf reports whether two shapes differ only in the direction of lines.
+func (s *shape) isReversalOf(other *shape) bool {
+	if !slices.Equal(s.parts, other.parts) {
+		return false
+	}
+	for _, p := range s.parts {
+		a, b := s.positions[p.start:p.end], other.positions[p.start:p.end]
+		if slices.Equal(a, b) {
+			continue
+		}
+		for i := range a {
+			if a[i] != b[len(b)-1-i] {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// removeHeights sets the heights of two shapes to 0, and returns the largest difference between those of the same vertex.
+func removeHeights(a, b *shape) (largest float64) {
+	for i := range min(len(a.positions), len(b.positions)) {
+		largest = max(largest, math.Abs(a.positions[i][2]-b.positions[i][2]))
+	}
+	for _, s := range []*shape{a, b} {
+		for i := range s.positions {
+			s.positions[i][2] = 0
+		}
+	}
+	return largest
+}
+
+// GeometryChangeOf describes the geometries of a difference that is Moved or Rounded.
+func (r *Result) GeometryChangeOf(d Difference) GeometryChange {
+	return DescribeGeometries(r.matcher.old.Table.Geometry(d.Before), r.matcher.next.Table.Geometry(d.After))
+}
