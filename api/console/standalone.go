@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
 )
 
 // standalonePage allows only its own script and style, so the browser refuses any request.
@@ -32,7 +34,8 @@ const standalonePage = `<!doctype html>
 `
 
 // WriteStandalone writes the review page as one file that loads nothing. The JSON of review is what static/standalone.js
-// describes.
+// describes. The page is ASCII, because Windows PowerShell re-encodes redirected output, and the browser would then refuse
+// the script for its hash.
 func WriteStandalone(w io.Writer, review any) error {
 	data, dataErr := json.Marshal(review) // it escapes <, so no value can end the element
 	style, styleErr := staticText("honua.css")
@@ -41,8 +44,42 @@ func WriteStandalone(w io.Writer, review any) error {
 	if err := errors.Join(dataErr, styleErr, landErr, scriptErr); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(w, standalonePage, sourceHash(script), sourceHash(style), style, data, land, script)
+	style = toASCII(style, escapeCSS)
+	script = toASCII(script, escapeJSON)
+	_, err := fmt.Fprintf(w, standalonePage, sourceHash(script), sourceHash(style), style,
+		toASCII(string(data), escapeData), toASCII(land, escapeJSON), script)
 	return err
+}
+
+// toASCII escapes all other characters.
+func toASCII(text string, escape func(rune) string) string {
+	var out strings.Builder
+	for _, r := range text {
+		if r < utf8.RuneSelf {
+			out.WriteByte(byte(r))
+		} else {
+			out.WriteString(escape(r))
+		}
+	}
+	return out.String()
+}
+
+func escapeCSS(r rune) string { return fmt.Sprintf(`\%x `, r) }
+
+// escapeJSON also works for JavaScript.
+func escapeJSON(r rune) (escaped string) {
+	for _, unit := range utf16.AppendRune(nil, r) {
+		escaped += fmt.Sprintf(`\u%04x`, unit)
+	}
+	return escaped
+}
+
+// escapeData replaces the characters with which a name could reverse the words that follow it on the page.
+func escapeData(r rune) string {
+	if (r >= '\u202a' && r <= '\u202e') || (r >= '\u2066' && r <= '\u2069') {
+		r = utf8.RuneError
+	}
+	return escapeJSON(r)
 }
 
 // staticText returns a file with the line endings that a browser hashes, also if it was checked out on Windows.

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"unicode"
 )
 
 // writeFiles writes files below a folder.
@@ -98,5 +99,23 @@ func TestDiffPageStaysSmallAndSaysWhatItLeavesOut(t *testing.T) {
 		if len(got.out) >= 5e6 || !strings.Contains(got.out, want) {
 			t.Errorf("a page of %d bytes should say %q: %s", len(got.out), want, got.err)
 		}
+	}
+}
+
+func TestDiffPageIsASCIIAndSmallWithAnyNames(t *testing.T) {
+	t.Parallel()
+	file := func(value int) string {
+		var members []string
+		for column := range 8000 {
+			members = append(members, fmt.Sprintf(`"%s%d":%d`, strings.Repeat("é", 100), column, value))
+		}
+		return `{"type":"Feature","geometry":{"type":"Point","coordinates":[4,51]},"properties":{"a\u202eb":1,` + strings.Join(members, ",") + "}}"
+	}
+	page := diffTexts(t, "\u202e.geojson", file(1), file(2), "-o", "html").out
+	if len(page) >= 5e6 || !strings.Contains(page, " of 8,000 changed columns") {
+		t.Errorf("a page of %d bytes should say that it leaves out columns", len(page))
+	}
+	if strings.ContainsFunc(page, func(r rune) bool { return r > unicode.MaxASCII }) || strings.Contains(page, `\u202e.geojson`) {
+		t.Error("the page is not ASCII, or has a right-to-left override")
 	}
 }

@@ -15,7 +15,7 @@ import { riskReasons } from './views/verdict.js';
  * @property {object[]} [surroundings] geometries
  * @property {string[]} [notes] what is left out
  * @typedef {{ name: string, plan: import('./views/verdict.js').Plan, layers?: Layer[], notes?: string[] }} Section
- * @typedef {{ title: string, subtitle: string, noun: string, errors?: string[], sections?: Section[] }} Review
+ * @typedef {{ title: string, subtitle: string, noun: string, errors?: string[], notices?: string[], sections?: Section[] }} Review
  */
 
 const embedded = (/** @type {string} */ id) => JSON.parse(document.getElementById(id)?.textContent ?? '');
@@ -62,10 +62,11 @@ class Page {
   }
 
   draw() {
-    const { title, subtitle, errors = [], sections = [] } = this.data;
+    const { title, subtitle, errors = [], notices = [], sections = [] } = this.data;
     document.title = title;
     show(document.getElementById('main'),
       h('div.top', h('h1', title), h('p.soft', subtitle), errors.map((text) => h('p.notice.tone-bad', text)),
+        skipped(notices),
         chooser('Environment', sections.map((one) => one.name), this.section?.name, (at) => this.choose(sections[at]))),
       this.section && this.body(this.section));
     // Once somebody has used a list, it no longer follows the attribute.
@@ -77,12 +78,13 @@ class Page {
   body(shown) {
     const { plan, layers = [] } = shown;
     const lines = changesOf({ plan });
+    const isComplete = !this.data.errors && !this.data.notices;
     return review({
       reasons: riskReasons(plan, (id, sign) => this.showRows(id, sign)),
       map: this.layer && h('section.section', { 'aria-label': 'Map' },
         chooser(this.data.noun, layers.map((one) => one.id), this.layer.id, (at) => this.choose(shown, layers[at])),
         notice(this.layer.notes), this.differences?.draw()),
-      summary: section('Changes', lines.length > 0 ? changeList(lines) : !this.data.errors && h('p.empty', 'Nothing changes.'),
+      summary: section('Changes', lines.length > 0 ? changeList(lines) : isComplete && h('p.empty', 'Nothing changes.'),
         notice(shown.notes), warningsOf([{ plan }])),
     });
   }
@@ -95,6 +97,17 @@ class Page {
 function firstLayer(shown) {
   const drawn = shown?.layers?.filter((layer) => layer.changes?.features.length) ?? [];
   return drawn.find((layer) => layer.id === shown?.plan.reasons?.[0]?.subject) ?? drawn[0] ?? shown?.layers?.[0];
+}
+
+/**
+ * Lists what was not compared. A long list starts closed, so that the map stays in view.
+ * @param {string[]} notices
+ */
+function skipped(notices) {
+  const maxOpen = 4;
+  const lines = notices.map((text) => h('p', text));
+  if (lines.length <= maxOpen) return lines.length > 0 && h('div.notice.tone-wait', lines);
+  return h('div', { 'data-own': '' }, h('details.notice.tone-wait', h('summary', 'Several changed files or tables were not compared'), lines));
 }
 
 /** @param {string[]} [notes] */

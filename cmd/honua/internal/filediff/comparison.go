@@ -3,111 +3,104 @@ package filediff
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// Visitor gets the features of each file that differs. remaining counts this file and those that may follow it.
-type Visitor func(file *File, review *compare.Review, remaining int) error
-
-// Compare compares the files one at a time. One that cannot be read is in the report with the cause. visit may be nil.
-func (s *Selection) Compare(ctx context.Context, options layeredit.Options, visit Visitor) (*Report, error) {
-	if _, err := layeredit.SourceOf(cmp.Or(options.Type, fileformat.CSV), options.FileOptions); err != nil {
-		return nil, fmt.Errorf("--%w", err)
-	}
-	report := &Report{From: s.From, To: s.To, Files: []*File{}, Skipped: []Skipped{}}
-	for i, p := range s.pairs {
-		c := &comparison{pair: p, options: options, file: newFile(p), alone: len(s.pairs) == 1}
-		err := c.run(ctx, func(review *compare.Review) error {
-			c.file.describe(review, c.before.hasIDs() || c.after.hasIDs())
-			if visit == nil || !c.file.Differs {
-				return nil
-			}
-			return visit(c.file, review, len(s.pairs)-i)
-		})
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		if err != nil {
-			c.file.Error = err.Error()
-		}
-		if c.skip != "" {
-			report.Skipped = append(report.Skipped, Skipped{Path: p.name(), Reason: c.skip, routine: c.routine})
-		} else {
-			report.Files = append(report.Files, c.file)
-		}
-	}
-	return report, nil
-}
-
-// comparison is the work on one pair.
+// comparison is the work on one table of a pair.
 type comparison struct {
+	*run
 	pair
-	options layeredit.Options
-	// alone means that there is no other pair for which the options could be meant.
-	alone bool
+	options Options
+	// isMeant means that the options are certainly meant for this file.
+	isMeant bool
+	// hasSeveral means that the file has several tables, and addsTables that one of them is new.
+	hasSeveral, addsTables bool
+	// newLists means that the tables of the new version could be listed.
+	newLists bool
+	// notes are warnings about the whole file, which its first table gets.
+	notes []string
 
 	before, after *side
 	file          *File
-	// routine means that the file is skipped, and that nobody expects features in it.
-	routine bool
 }
 
-func (c *comparison) run(ctx context.Context, use func(*compare.Review) error) error {
-	if c.skip != "" {
-		return nil
-	}
-	w, err := newWorkspace()
-	if err != nil {
-		return err
-	}
-	defer w.close()
-	c.before, err = w.stage(ctx, c.old)
-	if err != nil {
-		return err
-	}
+// compareTable adds one table to the report.
+func (c *comparison) compareTable(ctx context.Context, old, next *staged, table tablePair) {
+	indexes := old.workspace.newCache(old.size() + next.size())
+	defer indexes.Close()
+	c.before = &side{staged: old, indexes: indexes, table: table.old}
+	c.after = &side{staged: next, indexes: indexes, table: table.next}
 	defer c.before.close()
-	c.after, err = w.stage(ctx, c.next)
-	if err != nil {
-		return err
-	}
 	defer c.after.close()
+	c.file = newFile(c.pair)
+	c.file.Warnings = slices.Clone(c.notes)
+	if c.hasSeveral {
+		c.file.Table = strings.ToValidUTF8(table.name(), "\ufffd")
+	}
+	if !table.hasOld {
+		c.findTable(ctx, c.before, table.next, statusAdded)
+	}
+	if !table.hasNext {
+		c.findTable(ctx, c.after, table.old, statusRemoved)
+	}
 	c.read(ctx)
-	if err := c.failure(); err != nil || c.skip != "" {
-		return err
+	if !c.isMapData() {
+		c.leaveOut()
+		return
 	}
-	if err := c.limitColumns(); err != nil {
-		return err
+	c.report.Files = append(c.report.Files, c.file)
+	if err := c.compare(ctx); err != nil {
+		c.file.Error = err.Error()
 	}
-	c.addNewWarnings()
-	return compare.WithReview(ctx, c.before.forReview(), c.after.forReview(), use)
+}
+
+// findTable looks for a table that only the other version lists. If this version lacks it indeed, the table gets a status.
+func (c *comparison) findTable(ctx context.Context, s *side, name, status string) {
+	if !s.exists() {
+		return
+	}
+	// A list is not recognized as records if it is empty, or has lost its coordinates.
+	if s.format(c.options) == fileformat.JSON {
+		s.table = name
+		s.read(ctx, c.options.Options)
+		if s.err == nil || errors.Is(s.err, reader.ErrNoGeometry) {
+			return
+		}
+	}
+	*s = side{staged: &staged{}}
+	c.file.Status = status
+	c.file.tableOnly = true
 }
 
 // read imports both sides in the way in which one layer would read them.
 func (c *comparison) read(ctx context.Context) {
 	before, after := c.before, c.after
-	if len(before.files) > 0 && before.files[0].Size == 0 { // a placeholder gets its first features
-		before.files = nil
+	before.read(ctx, c.options.Options)
+	after.read(ctx, c.options.Options)
+	if before.index != nil || after.index != nil || !c.isMeant {
+		c.retry(ctx, before, layeredit.Options{}, "the old file is read without the flags, which do not fit it")
+		c.retry(ctx, after, layeredit.Options{}, "the new file is read without the flags, which do not fit it")
 	}
-	if before.sourceType == "" && before.advice == "" { // such as stops.csv.bak, or a pipe
-		before.sourceType = after.sourceType
+	// A job has no options for each file, and any encoding shows which values change.
+	if before.index == nil && after.index == nil && !c.named && c.options.Encoding == "" {
+		anyBytes := c.options.Options
+		anyBytes.Encoding = "macintosh" // it has a character for each byte
+		c.retry(ctx, before, anyBytes, "the old file is read byte by byte, so its letters look wrong")
+		c.retry(ctx, after, anyBytes, "the new file is read byte by byte, so its letters look wrong")
 	}
-	before.read(ctx, c.options)
-	after.read(ctx, c.options)
-	fits := func(s *side) bool { return s.index != nil && s.err == nil }
-	if fits(before) || fits(after) || (!c.alone && !c.named) {
-		c.retryWithoutOptions(ctx, before, "old")
-		c.retryWithoutOptions(ctx, after, "new")
-	}
-	if !fits(before) || !fits(after) {
+	if before.index == nil || after.index == nil {
 		return
 	}
-	key := cmp.Or(before.layer.IDColumn, layeredit.IDColumnOf(before.index, c.old.name()))
+	key := cmp.Or(before.layer.IDColumn, layeredit.IDColumnOf(before.index, c.old.name(), before.table))
 	if _, kept := after.column(key); !kept {
 		key = ""
 	}
@@ -117,39 +110,72 @@ func (c *comparison) read(ctx context.Context) {
 	after.readStringsLike(ctx, before)
 }
 
-// retryWithoutOptions detects everything about a side that the options do not fit, since they may be meant for another file.
-func (c *comparison) retryWithoutOptions(ctx context.Context, s *side, label string) {
-	misfit := s.err
-	if misfit == nil {
+// retry reads a side that failed with other options. If they work, the table gets a warning with the first error.
+func (c *comparison) retry(ctx context.Context, s *side, options layeredit.Options, warning string) {
+	if s.err == nil {
 		return
 	}
-	s.read(ctx, layeredit.Options{}) // without options to leave out, the cache returns the same error
-	if s.err != nil {
-		s.err = misfit
-		return
+	again := *s
+	again.read(ctx, options) // if the options make no difference, the cache returns the same error
+	if again.err == nil {
+		c.file.Warnings = append(c.file.Warnings, fmt.Sprintf("%s: %v", warning, s.err))
+		*s = again
 	}
-	c.file.Warnings = append(c.file.Warnings, fmt.Sprintf("the %s file is read without the flags, which do not fit it: %v", label, misfit))
 }
 
-// failure returns why a side cannot be read. If neither side seems to be meant to have features, it skips the pair instead.
-func (c *comparison) failure() error {
-	err := cmp.Or(c.after.err, c.before.err)
-	prospect := max(c.before.prospect, c.after.prospect)
+// isMapData reports whether the table has features, or is meant to.
+func (c *comparison) isMapData() bool {
+	sides := []*side{c.before, c.after}
+	if slices.ContainsFunc(sides, func(s *side) bool { return s.hasFeatures() || s.isBroken() || s.machineFailed }) {
+		return true
+	}
+	isReadable := c.before.err == nil && c.after.err == nil
+	return c.named && (isReadable || c.options.Type != "" || c.mayBeMapData())
+}
+
+func (c *comparison) mayBeMapData() bool {
+	isEmpty := c.before.size()+c.after.size() == 0
+	return !isEmpty && (isTable(c.name()) || otherFormatAdvice(c.name()) != "" || max(c.before.hint(), c.after.hint()) > noHint)
+}
+
+// leaveOut reports a table in which no features were found.
+func (c *comparison) leaveOut() {
+	if !c.named && !c.mayBeMapData() {
+		c.report.OtherFiles++
+		return
+	}
+	reason := cmp.Or(c.after.err, c.before.err, errors.New("it has no features"))
+	c.report.skip(c.name(), c.file.Table, reason.Error())
+}
+
+func (c *comparison) compare(ctx context.Context) error {
 	switch {
-	case prospect == unlikely && (err == nil || !c.named):
-		c.skip = "it has no features"
-		c.routine = true
-	case err == nil:
-	case prospect == unlikely && c.options.Type == "", prospect == possible && !c.named:
-		c.skip = err.Error()
 	case c.after.err != nil:
 		c.file.Unreadable = "new"
-		return err
-	default:
+		return c.after.err
+	case c.before.machineFailed:
 		c.file.Unreadable = "old"
-		return fmt.Errorf("the old file cannot be read: %w", err)
+		return fmt.Errorf("the old file cannot be read: %w", c.before.err)
+	case c.before.err != nil: // the change repairs the file, or removes it
+		c.file.Unreadable = "old"
+		c.file.Warnings = append(c.file.Warnings, fmt.Sprintf("the old version cannot be read: %v", c.before.err))
 	}
-	return nil
+	if err := c.limitColumns(); err != nil {
+		return err
+	}
+	c.addNewWarnings()
+	counters := c.rowNumberColumns()
+	ignored := slices.Concat(counters, c.coordinateMembers())
+	return compare.WithReviewIgnoring(ctx, c.before.forReview(), c.after.forReview(), ignored, func(review *compare.Review) error {
+		c.describe(review, counters)
+		if !c.hasSeveral && c.file.Unreadable == "" {
+			c.small.add(c.file, c.before, c.after)
+		}
+		if c.visit != nil && c.file.Differs {
+			c.visitErr = c.visit(c.file, review, c.remaining+1)
+		}
+		return nil
+	})
 }
 
 // limitColumns applies the option Columns.
@@ -171,14 +197,19 @@ func (c *comparison) limitColumns() error {
 	return nil
 }
 
-// addNewWarnings reports the warnings that the new file introduces or makes worse.
+// addNewWarnings reports the warnings that the new file introduces or makes worse, and the columns that were not read.
 func (c *comparison) addNewWarnings() {
 	earlier := c.before.warnings()
 	for _, is := range c.after.warnings() {
 		existed := slices.ContainsFunc(earlier, func(was geo.Finding) bool {
 			return cmp.Or(was.Topic, was.Message) == cmp.Or(is.Topic, is.Message) && was.Count >= is.Count
 		})
-		if !existed {
+		code, _, _ := strings.Cut(is.Topic, " ")
+		switch {
+		case code == reader.CodeColumnLeftOut && len(c.options.Columns) == 0:
+			c.report.skip(c.name(), c.file.Table, is.Message)
+		case code == "no_geometries" && c.after.source.Type == fileformat.GeoPackage: // it is a table of attributes
+		case !existed:
 			c.file.Warnings = append(c.file.Warnings, is.Message)
 		}
 	}

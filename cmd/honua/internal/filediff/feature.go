@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
@@ -24,6 +25,9 @@ type Feature struct {
 	Geometry string `json:"geometry,omitempty"`
 	// Values are those that change, or all of an added or removed feature.
 	Values []Value `json:"values,omitempty"`
+
+	// label is Change, or a more exact word for it.
+	label string
 }
 
 // Value is the old and the new value in one column. Each is null if there is none.
@@ -34,7 +38,7 @@ type Value struct {
 }
 
 func newFeature(d compare.Difference, nameColumn string) Feature {
-	f := Feature{Change: d.Change, ID: bytes.Clone(rawjson.Member(d.Feature, "id"))}
+	f := Feature{Change: d.Change, label: d.Change, ID: bytes.Clone(rawjson.Member(d.Feature, "id"))}
 	// The clones keep a report of many files from holding on to their geometries.
 	values := bytes.Clone(rawjson.Member(d.Feature, "properties"))
 	earlier := bytes.Clone(rawjson.Member(d.Before, "properties"))
@@ -43,10 +47,15 @@ func newFeature(d compare.Difference, nameColumn string) Feature {
 		f.Name = cmp.Or(string(rawjson.Plain(name)), f.Name)
 	}
 	if d.Change == compare.Moved {
-		f.Geometry = describeMove(d)
+		change := pairing.DescribeGeometries(rawjson.Member(d.Before, "geometry"), rawjson.Member(d.Feature, "geometry"))
+		f.label = geometryKinds[change.Kind].label
+		f.Geometry = describeGeometry(change)
 	}
-	for _, column := range d.Columns {
-		f.Values = append(f.Values, Value{column, rawjson.Member(earlier, column), rawjson.Member(values, column)})
+	if len(d.Columns) > 0 {
+		was, is := byName(earlier), byName(values)
+		for _, column := range d.Columns {
+			f.Values = append(f.Values, Value{column, was[column], is[column]})
+		}
 	}
 	for column, value := range rawjson.Members(values) {
 		switch {
@@ -60,16 +69,29 @@ func newFeature(d compare.Difference, nameColumn string) Feature {
 	return f
 }
 
-func describeMove(d compare.Difference) string {
-	switch {
-	case rawjson.IsNull(rawjson.Member(d.Feature, "geometry")):
-		return "loses its geometry"
-	case d.Movement == nil:
-		return "gets a geometry"
-	case d.Movement.Reshaped:
-		return "reshaped"
+func byName(object []byte) map[string][]byte {
+	members := map[string][]byte{}
+	for name, value := range rawjson.Members(object) {
+		members[string(name)] = value
 	}
-	return "by " + quantity.Distance(d.Movement.Distance)
+	return members
+}
+
+func describeGeometry(change pairing.GeometryChange) string {
+	switch change.Kind {
+	case pairing.Shift:
+		return "by " + quantity.Distance(change.Size)
+	case pairing.Reshape:
+		return "the outline moves by " + quantity.Distance(change.Size)
+	case pairing.HeightChange:
+		return "the height changes by " + formatHeight(change.Size)
+	case pairing.LineReversed:
+		return "the line runs the other way"
+	case pairing.Rounding:
+		return "to five decimals"
+	default:
+		return geometryKinds[change.Kind].singular
+	}
 }
 
 // Unless an output is wide, it shows this many values of a feature, and this many characters of each.

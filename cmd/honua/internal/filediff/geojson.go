@@ -3,23 +3,24 @@ package filediff
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// WriteGeoJSON compares the files, and streams every changed feature into one FeatureCollection.
-func (s *Selection) WriteGeoJSON(ctx context.Context, w io.Writer, options layeredit.Options) (*Report, error) {
+// WriteGeoJSON compares the files, and streams every changed feature into one FeatureCollection. Its foreign
+// members say what was not compared.
+func (s *Selection) WriteGeoJSON(ctx context.Context, w io.Writer, options Options) (*Report, error) {
 	out := bufio.NewWriter(w) // Flush returns the first error
 	fmt.Fprint(out, `{"type":"FeatureCollection","features":[`)
 	separator := "\n"
 	report, err := s.Compare(ctx, options, func(file *File, review *compare.Review, _ int) error {
 		for d := range review.Features(compare.Options{}) {
-			d.Feature = labelled(d, file.Path)
+			d.Feature = labelled(d, file)
 			if _, err := fmt.Fprintf(out, "%s%s", separator, d.GeoJSON()); err != nil {
 				return err
 			}
@@ -30,20 +31,31 @@ func (s *Selection) WriteGeoJSON(ctx context.Context, w io.Writer, options layer
 	if err != nil {
 		return nil, err
 	}
-	fmt.Fprint(out, "\n]}\n")
+	members, err := json.Marshal(struct {
+		Errors     []string  `json:"errors,omitempty"`
+		Skipped    []Skipped `json:"skipped"`
+		OtherFiles int       `json:"otherFiles"`
+	}{report.Errors(), report.Skipped, report.OtherFiles})
+	if err != nil {
+		return nil, err
+	}
+	fmt.Fprintf(out, "\n],%s\n", members[len("{"):])
 	return report, out.Flush()
 }
 
 // labelled repeats the change among the properties, because GIS programs ignore other members. The id moves there too:
 // a removed and an added feature may have the same one, which GDAL cannot convert.
-func labelled(d compare.Difference, file string) []byte {
+func labelled(d compare.Difference, file *File) []byte {
 	out := fmt.Appendf(nil, `{"type":"Feature","geometry":%s,"properties":{"diff_change":%q,"diff_file":%s,"diff_id":%s,"diff_columns":%s`,
-		rawjson.Member(d.Feature, "geometry"), d.Change, rawjson.Quote(file),
+		rawjson.Member(d.Feature, "geometry"), d.Change, rawjson.Quote(file.Path),
 		rawjson.Quote(string(rawjson.Plain(rawjson.Member(d.Feature, "id")))), rawjson.Quote(strings.Join(d.Columns, ", ")))
+	if file.Table != "" {
+		out = fmt.Appendf(out, `,"diff_table":%s`, rawjson.Quote(file.Table))
+	}
 	for name, value := range rawjson.Members(rawjson.Member(d.Feature, "properties")) {
 		column := string(name)
 		switch strings.TrimRight(column, "_") {
-		case "diff_change", "diff_file", "diff_id", "diff_columns":
+		case "diff_change", "diff_file", "diff_table", "diff_id", "diff_columns":
 			column += "_"
 		}
 		out = fmt.Appendf(out, ",%s:%s", rawjson.Quote(column), value)

@@ -4,23 +4,26 @@ import (
 	"context"
 	"io"
 
-	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // WriteHTML compares the files, and writes the review page.
-func (s *Selection) WriteHTML(ctx context.Context, w io.Writer, options layeredit.Options) (*Report, error) {
+func (s *Selection) WriteHTML(ctx context.Context, w io.Writer, options Options) (*Report, error) {
 	page := &reviewpage.Page{Title: "Changes of map data", Subtitle: s.From + " → " + s.To, Noun: "File"}
 	report, err := s.Compare(ctx, options, func(file *File, review *compare.Review, remaining int) error {
-		page.AddLayer(file.Path, review, remaining)
+		page.AddLayer(file.label(), review, remaining)
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	page.Errors = report.Errors()
+	page.Notices = report.Notices()
+	if note := report.otherFilesNote(); note != "" {
+		page.Subtitle += ". " + note
+	}
 	if err := page.EndSection("", report.asPlan()); err != nil {
 		return nil, err
 	}
@@ -29,9 +32,12 @@ func (s *Selection) WriteHTML(ctx context.Context, w io.Writer, options layeredi
 
 // asPlan returns the report in the form that the console displays. The signs are its reasons.
 func (r *Report) asPlan() catalog.Plan {
-	plan := catalog.Plan{Risk: catalog.RiskLow, Warnings: r.Notices()}
+	plan := catalog.Plan{Risk: catalog.RiskLow}
+	if r.Warning != "" {
+		plan.Warnings = append(plan.Warnings, r.Warning)
+	}
 	for _, f := range r.byUrgency() {
-		item := catalog.Item{Kind: catalog.KindFile, ID: f.Path, Detail: f.Summary}
+		item := catalog.Item{Kind: catalog.KindFile, ID: f.label(), Detail: f.Summary}
 		switch {
 		case f.Error != "":
 		case f.Status == statusAdded:
@@ -44,12 +50,14 @@ func (r *Report) asPlan() catalog.Plan {
 		}
 		for _, sign := range f.signs() {
 			plan.Risk = catalog.RiskHigh
-			plan.Reasons = append(plan.Reasons, catalog.Reason{
-				Code: sign.Code, Risk: plan.Risk, Subject: f.Path, Message: sign.Message + " (" + sign.Code + ")", Rows: oneLine(sign.Rows),
-			})
+			reason := catalog.Reason{Code: sign.Code, Risk: plan.Risk, Subject: f.label(), Message: sign.Message + " (" + sign.Code + ")"}
+			if !f.grouped { // the map has the rows of this file only
+				reason.Rows = oneLine(sign.Rows)
+			}
+			plan.Reasons = append(plan.Reasons, reason)
 		}
 		for _, warning := range f.Warnings {
-			plan.Warnings = append(plan.Warnings, oneLine(f.Path+": "+warning))
+			plan.Warnings = append(plan.Warnings, oneLine(f.label()+": "+warning))
 		}
 	}
 	return plan

@@ -18,14 +18,24 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	for _, f := range r.byUrgency() {
 		blocks = append(blocks, f.markdown())
 	}
-	if len(blocks) == 0 {
-		blocks = append(blocks, "\n"+noFiles+"\n")
-	}
 	for _, notice := range r.Notices() {
 		blocks = append(blocks, "\n"+codeSpan(notice)+"\n")
 	}
+	if len(blocks) == 0 {
+		blocks = append(blocks, "\n"+noFiles+"\n")
+	}
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "## Changes of map data\n\n%s → %s\n", codeSpan(r.From), codeSpan(r.To))
+	if r.Warning != "" {
+		fmt.Fprintf(&out, "\n**Warning:** %s\n", codeSpan(r.Warning))
+	}
+	if missing := r.notCompared(); len(missing) > 0 { // first, because the end may be cut
+		const maxNames = 50
+		fmt.Fprintf(&out, "\n**Not compared:** %s\n", codeSpan(quantity.List(missing, maxNames)))
+	}
+	if note := r.otherFilesNote(); note != "" {
+		fmt.Fprintf(&out, "\n%s\n", note)
+	}
 	for i, block := range blocks {
 		if out.Len()+len(block) > maxMarkdownBytes {
 			fmt.Fprintf(&out, "\n… and %s\n", quantity.Count(len(blocks)-i, "more file", "more files"))
@@ -56,7 +66,7 @@ func (f *File) markdown() string {
 		fmt.Fprintf(&out, "- **Warning:** %s\n", codeSpan(warning))
 	}
 	for _, feature := range f.Features {
-		fmt.Fprintf(&out, "- %s %s", feature.Change, codeSpan(string(clip([]rune(feature.Name)))))
+		fmt.Fprintf(&out, "- %s %s", feature.label, codeSpan(string(clip([]rune(feature.Name)))))
 		if details := feature.details(false); details != "" {
 			fmt.Fprintf(&out, ": %s", codeSpan(details))
 		}

@@ -21,11 +21,23 @@ type Selection struct {
 	From, To string
 	// Uncommitted means that the comparison leaves out changes of the working tree.
 	Uncommitted bool
+	// Warning is that of the Range.
+	Warning string
 
 	pairs []pair
+	// In a repository, objects reads its files, and unchanged lists those that have the folder and extension of one.
+	objects   *objectReader
+	unchanged func(name string) []version
 }
 
-// pair is two versions of a data file.
+// Close ends the processes that read the repository.
+func (s *Selection) Close() {
+	if s.objects != nil {
+		s.objects.close()
+	}
+}
+
+// pair is two versions of a file.
 type pair struct {
 	old, next version
 	// named means that the user asked for this very file, so that it is an error if it cannot be compared.
@@ -53,6 +65,10 @@ type part struct {
 	// diskPath is set if it can be read in place. Otherwise copyTo writes its content.
 	diskPath string
 	copyTo   func(context.Context, io.Writer) error
+	// filtered means that Git passes it through a filter, such as that of Git LFS.
+	filtered bool
+	// smudge writes the content for a pointer of Git LFS. It is nil for a file on disk.
+	smudge func(ctx context.Context, w io.Writer, name string, pointer []byte) error
 }
 
 // finder looks up a file on one side of a comparison.

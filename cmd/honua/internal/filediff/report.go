@@ -1,30 +1,51 @@
 package filediff
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// Report is the result of a comparison. Its JSON is stable.
+// Report is the result of a comparison. Each changed file is among its Files, Skipped or OtherFiles. Its JSON is stable.
 type Report struct {
-	From    string    `json:"from"`
-	To      string    `json:"to"`
+	From string `json:"from"`
+	To   string `json:"to"`
+	// Warning says that To lacks commits of From.
+	Warning string    `json:"warning,omitempty"`
 	Files   []*File   `json:"files"`
 	Skipped []Skipped `json:"skipped"`
+	// OtherFiles counts the changed files that cannot hold map data.
+	OtherFiles int `json:"otherFiles"`
+
+	// onlyFile is the name of the changed file if there is just one.
+	onlyFile string
 }
 
-// Skipped is a changed file in which no features were found.
+// Skipped is a changed file, or a table or column in one, that may have map data and was not compared.
 type Skipped struct {
 	Path   string `json:"path"`
+	Table  string `json:"table,omitempty"`
 	Reason string `json:"reason"`
+}
 
-	// routine means that the reason is of no interest to people.
-	routine bool
+func (r *Report) skip(path, table, reason string) {
+	r.Skipped = append(r.Skipped, Skipped{Path: path, Table: table, Reason: reason})
+}
+
+// label names a table of a file for people.
+func label(path, table string) string {
+	if table == "" {
+		return path
+	}
+	return path + " [" + table + "]"
+}
+
+// Change is the old and the new value of something.
+type Change struct {
+	Before string `json:"before"`
+	After  string `json:"after"`
 }
 
 // The values of File.Status.
@@ -34,30 +55,40 @@ const (
 	statusModified = "modified"
 )
 
-// File is the result for one data file.
+// File is the result for one data file, or for one of its tables.
 type File struct {
 	Path string `json:"path"`
 	// OldPath is set if the old file has another name.
 	OldPath string `json:"oldPath,omitempty"`
-	Status  string `json:"status"`
-	// Differs is false if only the formatting or the order of the file changes, or if it was not compared.
+	// Table is set if the file has several tables, or lists of records.
+	Table  string `json:"table,omitempty"`
+	Status string `json:"status"`
+	// Differs is false if only the formatting or the order of the file changes, or if there is an Error.
 	Differs bool   `json:"differs"`
 	Summary string `json:"summary,omitempty"`
 	// Data is as in a plan.
 	Data *catalog.DataChange `json:"data,omitempty"`
-	// Features are the first that change.
+	// Geometries counts the changed geometries by the keys of geometryKinds.
+	Geometries map[string]int `json:"geometries,omitempty"`
+	// RowNumbers counts the features that get another row number, in a column such as fid or as their id.
+	RowNumbers int `json:"rowNumbers,omitempty"`
+	// CRS is set if the coordinates are written in another one.
+	CRS *Change `json:"crs,omitempty"`
+	// Features are those that raise a sign, and then the largest changes.
 	Features []Feature `json:"features,omitempty"`
 	Warnings []string  `json:"warnings,omitempty"`
-	// Error says why the file was not compared. Unreadable is "old" or "new" if that side is at fault.
+	// Error says why the file was not compared. Unreadable is "old" or "new" if that side is at fault. If
+	// only the old side is, there is no Error, and the new one is checked alone.
 	Error      string `json:"error,omitempty"`
 	Unreadable string `json:"unreadable,omitempty"`
 
 	// unlisted counts the changed features that are not among Features.
 	unlisted int
+	// tableOnly means that the Status is that of the table, in a file that stays.
+	tableOnly bool
+	// grouped means that a sign is one of all small files in the folder.
+	grouped bool
 }
-
-// maxFeatures limits File.Features.
-const maxFeatures = 10
 
 func newFile(p pair) *File {
 	f := &File{Path: strings.ToValidUTF8(p.name(), "\ufffd"), Status: statusModified}
@@ -72,61 +103,19 @@ func newFile(p pair) *File {
 	return f
 }
 
-// describe fills in the results. Without hasIDs, the ids are row numbers, which matter only once a file is served.
-func (f *File) describe(review *compare.Review, hasIDs bool) {
-	f.Data = new(review.Change)
-	change := review.Change
-	if !hasIDs {
-		change.Renumbered = 0
-	}
-	f.Differs = !change.Invisible() || len(change.Signs) > 0
-	f.Summary = summarize(change)
-	total := cmp.Or(change.Edited, change.Changed)
-	if total == 0 {
-		return
-	}
-	nameColumn := review.NameColumn()
-	isNoise := func(column string) bool {
-		return change.Edited > 0 && catalog.Rewritten(change.Columns.Changed[column], *change.Before-change.Removed)
-	}
-	for d := range review.Features(compare.Options{Edited: change.Edited > 0}) {
-		d.Columns = slices.DeleteFunc(d.Columns, isNoise)
-		f.Features = append(f.Features, newFeature(d, nameColumn))
-		if len(f.Features) == min(maxFeatures, total) {
-			break
-		}
-	}
-	f.unlisted = total - len(f.Features)
-}
-
-// summarize is the summary of a plan, in words that assume no server.
-func summarize(change catalog.DataChange) string {
-	const maxNames = 10
-	var clauses []string
-	if change.Renumbered > 0 {
-		clauses = append(clauses, quantity.Count(change.Renumbered, "feature id changes", "feature ids change"))
-	}
-	if added := change.Columns.Added; len(added) > 0 {
-		clauses = append(clauses, "adds "+quantity.Count(len(added), "column", "columns")+": "+quantity.List(added, maxNames))
-	}
-	change.Renumbered = 0
-	change.Columns = new(*change.Columns)
-	change.Columns.Added = nil
-	if len(clauses) == 0 || !change.Invisible() {
-		clauses = slices.Insert(clauses, 0, change.String())
-	}
-	return strings.Join(clauses, "; ")
-}
+func (f *File) label() string { return label(f.Path, f.Table) }
 
 // title names the file, and says if it is new, removed or renamed.
 func (f *File) title() string {
 	switch {
+	case f.tableOnly:
+		return f.label() + " (table " + f.Status + ")"
 	case f.OldPath != "":
-		return f.OldPath + " -> " + f.Path
+		return f.OldPath + " -> " + f.label()
 	case f.Status != statusModified:
-		return f.Path + " (file " + f.Status + ")"
+		return f.label() + " (file " + f.Status + ")"
 	}
-	return f.Path
+	return f.label()
 }
 
 func (f *File) signs() []catalog.Sign {
@@ -136,9 +125,9 @@ func (f *File) signs() []catalog.Sign {
 	return f.Data.Signs
 }
 
-// Differs reports whether any features, ids or columns differ.
+// Differs reports whether any features, ids or columns differ, or may do so in what was skipped.
 func (r *Report) Differs() bool {
-	return slices.ContainsFunc(r.Files, func(f *File) bool { return f.Differs })
+	return len(r.Skipped) > 0 || slices.ContainsFunc(r.Files, func(f *File) bool { return f.Differs })
 }
 
 // HasSigns reports whether any file shows a sign of a broken export.
@@ -156,20 +145,61 @@ func (r *Report) Errors() (lines []string) {
 	return lines
 }
 
-// Notices returns a printable line for each skipped file that may have features after all.
+// Notices returns a printable line for everything that was skipped.
 func (r *Report) Notices() (lines []string) {
 	for _, s := range r.Skipped {
-		if !s.routine {
-			lines = append(lines, oneLine("Skipped "+s.Path+": "+s.Reason))
-		}
+		lines = append(lines, oneLine("Skipped "+label(s.Path, s.Table)+": "+s.Reason))
 	}
 	return lines
+}
+
+// notCompared returns the files and tables that were skipped or failed.
+func (r *Report) notCompared() (labels []string) {
+	for _, f := range r.Files {
+		if f.Error != "" {
+			labels = append(labels, f.label())
+		}
+	}
+	for _, s := range r.Skipped {
+		labels = append(labels, label(s.Path, s.Table))
+	}
+	return slices.Compact(labels)
+}
+
+// otherFilesNote returns a sentence about OtherFiles, or "".
+func (r *Report) otherFilesNote() string {
+	if r.OtherFiles == 0 {
+		return ""
+	}
+	return quantity.Count(r.OtherFiles, "other changed file has", "other changed files have") + " no map data."
+}
+
+// forPeople returns the files with one entry for all unchanged tables of each.
+func (r *Report) forPeople() (files []*File) {
+	const maxNames = 20
+	unchanged := map[string][]string{}
+	merged := map[string]*File{}
+	for _, f := range r.Files {
+		if f.Table == "" || f.Differs || f.Error != "" || f.RowNumbers+len(f.Geometries)+len(f.Warnings) > 0 {
+			files = append(files, f)
+			continue
+		}
+		if merged[f.Path] == nil {
+			merged[f.Path] = &File{Path: f.Path, OldPath: f.OldPath, Status: f.Status}
+			files = append(files, merged[f.Path])
+		}
+		unchanged[f.Path] = append(unchanged[f.Path], f.Table)
+	}
+	for path, f := range merged {
+		f.Summary = noFeatureChanges + " in " + quantity.List(unchanged[path], maxNames)
+	}
+	return files
 }
 
 // byUrgency returns the files with errors and signs first, for outputs that may be cut.
 func (r *Report) byUrgency() []*File {
 	var urgent, others []*File
-	for _, f := range r.Files {
+	for _, f := range r.forPeople() {
 		if f.Error != "" || len(f.signs()) > 0 {
 			urgent = append(urgent, f)
 		} else {

@@ -3,13 +3,8 @@ package filediff
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
-	"io"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
@@ -18,131 +13,36 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/fileformat"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// side is one version of a file while it is compared.
+// side is one version of a table while it is compared. Most files are one table without a name.
 type side struct {
-	workspace *workspace
-	files     []catalog.DataFile
-	// sourceType is the detected format. If it is empty, advice may say what the file is.
-	sourceType, advice string
-	// prospect tells what a failure to read the file means.
-	prospect prospect
+	*staged
+	indexes *dataset.Cache
+	table   string
 
 	source catalog.DataSource
 	layer  catalog.Layer
-	// index is nil if the file does not exist. It is of no use if err says why the file cannot be read.
+	// index is nil if the table does not exist, or if err says why it cannot be read.
 	index *index.Index
 	err   error
+	// lacksCRS means that err is about coordinates that fit no known CRS.
+	lacksCRS bool
+	// machineFailed means that err is no fault of the file.
+	machineFailed bool
 }
 
-// prospect is how likely a file is meant to have features.
-type prospect int
-
-const (
-	unlikely prospect = iota // such as package.json
-	possible                 // such as a CSV file without recognizable coordinates, or KML
-	certain
-)
-
-// workspace has the copies and indexes of one pair.
-type workspace struct {
-	dir     string
-	indexes *dataset.Cache
-	// paths has the location of each content, by its hash.
-	paths map[string]string
-}
-
-func newWorkspace() (*workspace, error) {
-	dir, err := os.MkdirTemp("", "honua-diff-")
-	if err != nil {
-		return nil, err
-	}
-	w := &workspace{dir: dir, paths: map[string]string{}}
-	w.indexes = dataset.NewCache(dataset.Config{
-		Directory: filepath.Join(dir, "index"),
-		Locate:    func(file catalog.DataFile) string { return w.paths[file.SHA256] },
-	})
-	return w, nil
-}
-
-func (w *workspace) close() {
-	w.indexes.Close()
-	_ = os.RemoveAll(w.dir) // what is left is the system's to clean
-}
-
-// add hashes a file, and copies it unless it is on disk.
-func (w *workspace) add(ctx context.Context, p part) (catalog.DataFile, error) {
-	if p.diskPath == "" {
-		copied, err := os.CreateTemp(w.dir, "copy-")
-		if err != nil {
-			return catalog.DataFile{}, err
-		}
-		p.diskPath = copied.Name()
-		if err := errors.Join(p.copyTo(ctx, copied), copied.Close()); err != nil {
-			return catalog.DataFile{}, err
-		}
-	}
-	digest := sha256.New()
-	size, err := compare.File(p.diskPath).WriteTo(digest)
-	file := catalog.DataFile{Path: p.name, SHA256: hex.EncodeToString(digest.Sum(nil)), Size: size}
-	w.paths[file.SHA256] = p.diskPath
-	return file, err
-}
-
-// stage makes a version ready to be read.
-func (w *workspace) stage(ctx context.Context, v version) (*side, error) {
-	s := &side{workspace: w}
-	for _, p := range v {
-		file, err := w.add(ctx, p)
-		if err != nil {
-			return nil, err
-		}
-		s.files = append(s.files, file)
-	}
-	if len(s.files) == 0 {
-		return s, nil
-	}
-	return s, s.identify()
-}
-
-var geoJSONType = lazyregexp.New(`"type"\s*:\s*"Feature(Collection)?"`)
-
-func (s *side) identify() error {
-	main := s.files[0]
-	file, err := os.Open(s.workspace.paths[main.SHA256])
-	if err != nil {
-		return err
-	}
-	defer func() { _ = file.Close() }() // only read from
-	opened := reader.File{ReaderAt: file, Size: main.Size, Path: main.Path}
-	s.sourceType, s.advice = reader.Identify(opened)
-	start, err := io.ReadAll(io.LimitReader(file, 64<<10))
-	_, isKnown := fileformat.ByPath(main.Path)
-	isGeneral := slices.Contains([]string{".json", ".jsonl", ".ndjson", ".txt", ".zip"}, fileformat.Extension(main.Path))
-	switch {
-	case main.Size == 0:
-	case isKnown && !isGeneral, s.sourceType == fileformat.Shapefile, s.sourceType == fileformat.GeoPackage:
-		s.prospect = certain
-	case s.sourceType == fileformat.GeoJSON && geoJSONType().Match(start):
-		s.prospect = certain
-	case s.advice != "":
-		s.prospect = possible
-	}
-	return err
-}
-
-// read imports the file, and sets index or err. It leaves out the options that its format lacks.
+// read imports the table, and sets index or err. It leaves out the options that its format lacks.
 func (s *side) read(ctx context.Context, o layeredit.Options) {
-	if len(s.files) == 0 {
+	if !s.exists() {
 		return
 	}
+	s.close()
 	sourceType := cmp.Or(o.Type, s.sourceType)
 	if sourceType == "" {
-		s.err = errors.New(cmp.Or(s.advice, "its format is not recognized; if it is GeoJSON or CSV, say so with --type"))
+		s.err = errors.New(cmp.Or(s.advice, "its format is not recognized; if it is GeoJSON, JSON or CSV, say so with --type"))
 		return
 	}
 	s.source, s.err = layeredit.SourceOf(sourceType, o.FileOptions)
@@ -152,37 +52,55 @@ func (s *side) read(ctx context.Context, o layeredit.Options) {
 	s.source.Files = s.files
 	s.layer = catalog.Layer{SRID: o.SRID, IDColumn: o.IDColumn}
 	if kind, _ := fileformat.ByName(s.source.Type); kind.HasTables {
-		s.layer.Table = o.Table
+		s.layer.Table = s.table
 		s.layer.GeometryColumn = o.GeometryColumn
+	} else if s.source.Type == fileformat.JSON {
+		s.source.Options.Records = cmp.Or(s.table, s.source.Options.Records)
 	}
 	s.open(ctx, dataset.SpecOf(s.source, &s.layer))
 }
 
 func (s *side) open(ctx context.Context, spec dataset.Spec) {
 	s.close()
-	s.index, s.err = s.workspace.indexes.Open(ctx, spec)
-	if errors.Is(s.err, reader.ErrNoGeometry) {
-		s.prospect = min(s.prospect, possible)
-	}
+	spec.ForReview = true
+	s.index, s.err = s.indexes.Open(ctx, spec)
+	s.machineFailed = s.err != nil && !errors.Is(s.err, dataset.ErrInvalid)
+	s.lacksCRS = false
 	if failure, ok := errors.AsType[*dataset.FileError](s.err); ok {
 		s.err = errors.New(failure.Reason) // the report names the file
+		if errors.Is(failure, reader.ErrNoGeometry) {
+			s.err = reader.NoGeometryError(failure.Reason)
+		}
 	}
-	if s.err == nil {
-		s.prospect = certain
-		s.err = layeredit.Refusal(s.index.Check(&s.layer))
+	if s.err != nil {
+		return
 	}
+	s.err = layeredit.Refusal(s.index.Check(&s.layer))
+	if s.err != nil {
+		s.lacksCRS = layeredit.Refusal(s.index.Misplaced()) != nil
+		s.close()
+	}
+}
+
+// hasFeatures reports whether the side was read, and shows that the file is map data. An empty JSON array may be anything.
+func (s *side) hasFeatures() bool {
+	return s.index != nil && (s.index.Len() > 0 || s.source.Type != fileformat.JSON)
 }
 
 // readStringsLike reads those columns of a CSV file as strings that are strings on the other side. A layer lists one type
 // for both versions. Without that, one odd cell would seem to change every date or NA of its column.
 func (s *side) readStringsLike(ctx context.Context, other *side) {
-	if s.source.Type != fileformat.CSV {
+	if s.source.Type != fileformat.CSV || s.index == nil || other.index == nil {
 		return
+	}
+	isString := map[string]bool{}
+	for _, column := range other.index.Columns() {
+		isString[column.Name] = column.Type == "string"
 	}
 	spec := dataset.SpecOf(s.source, &s.layer)
 	for _, column := range s.index.Columns() {
-		if theirs, _ := other.column(column.Name); theirs.Type == "string" && column.Type != "string" {
-			spec.Types[column.Name] = theirs.Type
+		if isString[column.Name] && column.Type != "string" {
+			spec.Types[column.Name] = "string"
 		}
 	}
 	if len(spec.Types) > 0 {

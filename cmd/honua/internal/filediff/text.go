@@ -10,22 +10,32 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-const noFiles = "No GeoJSON, CSV, Shapefile or GeoPackage features change."
+const noFiles = "No GeoJSON, JSON, CSV, Shapefile or GeoPackage features change."
 
-// WriteText writes the report for a terminal, without its Errors and Notices. wide shows all values in full.
+// WriteText writes the report for a terminal. It names what was not compared, and leaves the reasons to Errors and Notices.
+// wide shows all values in full.
 func (r *Report) WriteText(w io.Writer, wide bool) error {
+	if r.onlyFile != "" && r.OtherFiles > 0 { // as for most files that git difftool passes
+		_, err := fmt.Fprintln(w, oneLine("Skipped "+r.onlyFile+": it has no features"))
+		return err
+	}
 	var blocks []string
-	for _, f := range r.Files {
+	for _, f := range r.forPeople() {
 		if f.Error == "" {
 			blocks = append(blocks, f.text(wide))
 		}
 	}
-	switch {
-	case len(r.Files) > 0 || len(r.Notices()) > 0:
-	case len(r.Skipped) == 1:
-		blocks = append(blocks, oneLine("Skipped "+r.Skipped[0].Path+": "+r.Skipped[0].Reason)+"\n")
-	default:
-		blocks = append(blocks, noFiles+"\n")
+	var closing string
+	if missing := r.notCompared(); len(missing) > 0 {
+		closing = oneLine("Not compared: "+strings.Join(missing, ", ")) + "\n"
+	} else if len(blocks) == 0 {
+		closing = noFiles + "\n"
+	}
+	if note := r.otherFilesNote(); note != "" {
+		closing += note + "\n"
+	}
+	if closing != "" {
+		blocks = append(blocks, closing)
 	}
 	_, err := io.WriteString(w, strings.Join(blocks, "\n"))
 	return err
@@ -42,12 +52,14 @@ func (f *File) text(wide bool) string {
 	for _, warning := range f.Warnings {
 		lines = append(lines, "  Warning: "+warning)
 	}
-	width := 0
+	labelWidth, width := len("changed"), 0
 	for _, feature := range f.Features {
+		labelWidth = max(labelWidth, len(feature.label))
 		width = max(width, len(clip([]rune(feature.Name))))
 	}
 	for _, feature := range f.Features {
-		lines = append(lines, fmt.Sprintf("  %-7s  %-*s  %s", feature.Change, width, string(clip([]rune(feature.Name))), feature.details(wide)))
+		name := string(clip([]rune(feature.Name)))
+		lines = append(lines, fmt.Sprintf("  %-*s  %-*s  %s", labelWidth, feature.label, width, name, feature.details(wide)))
 	}
 	if f.unlisted > 0 {
 		lines = append(lines, fmt.Sprintf("  … and %s more; --open shows the changes on a map", quantity.Number(f.unlisted)))

@@ -84,7 +84,26 @@ func findKeys(x *index.Index, subjects ...string) []key {
 	if own.unique && !own.countsUp {
 		return nil
 	}
-	return rankKeys(x.Columns(), own, func(column string) valueSurvey { return surveyValues(x, column) }, subjects)
+	return rankKeys(keyCandidates(x, subjects), own, func(column string) valueSurvey { return surveyValues(x, column) }, subjects)
+}
+
+// keyCandidates returns the columns that are worth a survey. Each survey reads the features again, which would take quadratic
+// time for thousands of columns.
+func keyCandidates(x *index.Index, subjects []string) (candidates []catalog.Property) {
+	const maxSurveys = 100
+	isUUID := map[string]bool{}
+	if x.Len() > 0 {
+		for name, value := range rawjson.Members(x.Properties(0)) {
+			isUUID[string(name)] = uuidValue().Match(rawjson.Plain(value))
+		}
+	}
+	for _, column := range x.Columns() {
+		atBest := valueSurvey{haveDigits: true, areUUIDs: isUUID[column.Name]}
+		if len(candidates) < maxSurveys && mayBeKey(column) && rankKey(wordsOf(column.Name), atBest, subjects) != noKey {
+			candidates = append(candidates, column)
+		}
+	}
+	return candidates
 }
 
 // mayBeKey reports whether the name and the type of a column suit ids.

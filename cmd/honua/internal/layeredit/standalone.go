@@ -25,11 +25,7 @@ func SourceOf(sourceType string, options catalog.FileOptions) (catalog.DataSourc
 		}
 		d.Type = f.Name
 		d.path = "/file" + slices.Concat(f.Archives, f.Extensions)[0] // an archive needs no sidecars
-		if slices.Contains(f.Options, "delimiter") {
-			d.FileOptions = options
-		} else if slices.Contains(f.Options, "encoding") {
-			d.Encoding = options.Encoding
-		}
+		d.FileOptions = optionsOf(f, options)
 	}
 	if d.Type == "" {
 		return catalog.DataSource{}, fmt.Errorf("type: %q is not one of %s", sourceType, strings.Join(known, ", "))
@@ -38,9 +34,24 @@ func SourceOf(sourceType string, options catalog.FileOptions) (catalog.DataSourc
 	return catalog.DataSource{Type: source.Type, Options: source.Options, Dialect: catalog.NewestDialect}, err
 }
 
+// optionsOf returns those of the options that a format has.
+func optionsOf(f fileformat.Format, o catalog.FileOptions) catalog.FileOptions {
+	for name, value := range map[string]*string{
+		"records": &o.Records, "x": &o.X, "y": &o.Y, "wkt": &o.WKT, "delimiter": &o.Delimiter, "encoding": &o.Encoding,
+	} {
+		if !slices.Contains(f.Options, name) {
+			*value = ""
+		}
+	}
+	return o
+}
+
+// IsCounterName reports whether GIS programs number a column of this name anew with each export.
+func IsCounterName(column string) bool { return counterName().MatchString(wordsOf(column)) }
+
 // IDColumnOf returns the id column that a new layer of a file would get, or "".
-func IDColumnOf(x *index.Index, file string) string {
-	chosen, _ := chooseKey(findKeys(x, x.Detected()["table"], nameOf(file)), names(x.Columns()))
+func IDColumnOf(x *index.Index, file, table string) string {
+	chosen, _ := chooseKey(findKeys(x, table, nameOf(file)), names(x.Columns()))
 	return chosen.name
 }
 

@@ -2,11 +2,16 @@ package reviewpage
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
+	"unicode/utf16"
+	"unicode/utf8"
 
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
@@ -67,38 +72,87 @@ func newLayer(id string, review *compare.Review, room int) (l layer, size int) {
 
 func (l *layer) addChanges(sample compare.Differences, room int) (size int) {
 	l.Changes = &changes{
-		Features: []json.RawMessage{}, Numbers: sample.Numbers, Signs: sample.Signs,
-		Columns: sample.Columns, Rewritten: sample.Rewritten, NameColumn: sample.NameColumn,
+		Numbers: sample.Numbers, Signs: sample.Signs, NameColumn: sample.NameColumn,
 	}
+	size = l.addColumns(sample, room/10)
 	var versions [][]byte
 	for _, d := range sample.Features {
 		versions = append(versions, d.Feature, d.Before)
 	}
 	limit := geometryLimit(versions, room*9/10) // the rest is for the members that describe each change
-	isEdited := func(column string) bool { return !slices.Contains(sample.Rewritten, column) }
+	rewritten := setOf(sample.Rewritten)
+	isEdit := func(d compare.Difference) bool {
+		return d.Change != compare.Changed || slices.ContainsFunc(d.Columns, func(column string) bool { return !rewritten[column] })
+	}
 	edits, coarse := 0, false
-	for _, d := range sample.Features {
+	chosen := make([]json.RawMessage, len(sample.Features))
+	for _, i := range byPriority(sample.Features, isEdit) {
+		d := sample.Features[i]
 		exact := len(d.Feature) + len(d.Before)
 		d.Feature = withSimplifiedGeometry(d.Feature, limit)
 		d.Before = withSimplifiedGeometry(d.Before, limit)
 		var escaped bytes.Buffer
 		json.HTMLEscape(&escaped, d.GeoJSON())
-		if size+escaped.Len() >= room {
+		needed := sizeOnPage(escaped.Bytes()) + len(",")
+		if size+needed > room {
 			continue
 		}
-		l.Changes.Features = append(l.Changes.Features, escaped.Bytes())
-		size += escaped.Len() + len(",")
+		chosen[i] = escaped.Bytes()
+		size += needed
 		coarse = coarse || len(d.Feature)+len(d.Before) != exact
-		if d.Change != compare.Changed || slices.ContainsFunc(d.Columns, isEdited) {
+		if isEdit(d) {
 			edits++
 		}
 	}
+	l.Changes.Features = slices.DeleteFunc(chosen, func(feature json.RawMessage) bool { return feature == nil })
 	if edits < sample.Total() {
 		l.Notes = append(l.Notes, fmt.Sprintf("This page shows only %s of %s changed features; honua diff -o geojson has all.",
 			quantity.Number(edits), quantity.Number(sample.Total())))
 	}
 	if coarse {
 		l.Notes = append(l.Notes, "Large geometries are simplified, so small changes of their shapes may not show.")
+	}
+	return size
+}
+
+// addColumns lists the columns that change most often, as far as they fit into some bytes, and returns their size.
+func (l *layer) addColumns(sample compare.Differences, room int) (size int) {
+	rewritten := setOf(sample.Rewritten)
+	names := slices.SortedFunc(maps.Keys(sample.Columns), func(a, b string) int {
+		return cmp.Or(sample.Columns[b]-sample.Columns[a], cmp.Compare(a, b))
+	})
+	l.Changes.Columns = map[string]int{}
+	for i, name := range names {
+		needed := 2*sizeOnPage(rawjson.Quote(name)) + len(":1000000,,")
+		if size+needed > room {
+			l.Notes = append(l.Notes, fmt.Sprintf("This page lists only %s of %s changed columns.", quantity.Number(i), quantity.Number(len(names))))
+			break
+		}
+		size += needed
+		l.Changes.Columns[name] = sample.Columns[name]
+		if rewritten[name] {
+			l.Changes.Rewritten = append(l.Changes.Rewritten, name)
+		}
+	}
+	return size
+}
+
+func setOf(names []string) map[string]bool {
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
+	}
+	return set
+}
+
+// sizeOnPage returns the size of JSON once it is escaped to ASCII.
+func sizeOnPage(text []byte) (size int) {
+	for _, r := range string(text) {
+		if r < utf8.RuneSelf {
+			size++
+		} else {
+			size += utf16.RuneLen(r) * len(`\u0000`)
+		}
 	}
 	return size
 }

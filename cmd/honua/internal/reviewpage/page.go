@@ -29,8 +29,10 @@ type Page struct {
 	Title    string `json:"title"`
 	Subtitle string `json:"subtitle"`
 	// Noun is what the page calls a layer.
-	Noun     string    `json:"noun"`
-	Errors   []string  `json:"errors,omitempty"`
+	Noun   string   `json:"noun"`
+	Errors []string `json:"errors,omitempty"`
+	// Notices name what was not compared, although that is no error.
+	Notices  []string  `json:"notices,omitempty"`
 	Sections []section `json:"sections,omitempty"`
 
 	// open is the section that gets the next layer.
@@ -94,5 +96,6 @@ func truncate[T any](list *[]T) (omitted int) {
 // Write writes the page as one HTML file.
 func (p *Page) Write(w io.Writer) error {
 	p.Errors = quantity.Truncate(p.Errors, maxLines)
+	p.Notices = quantity.Truncate(p.Notices, maxLines)
 	return console.WriteStandalone(w, p)
 }

@@ -33,7 +33,11 @@ func simplified(geometry []byte, limit int) []byte {
 	box := shape.Bound()
 	// The tolerances are fixed, so that two versions of a geometry mostly keep the same vertices.
 	for degrees := 1e-6; degrees < 10; degrees *= 2 {
-		shape = simplify.DouglasPeucker(degrees).Simplify(shape)
+		var hasLongPaths bool
+		shape, hasLongPaths = thinLongPaths(shape, degrees)
+		if !hasLongPaths {
+			shape = simplify.DouglasPeucker(degrees).Simplify(shape)
+		}
 		if shape == nil {
 			break
 		}
@@ -42,6 +46,46 @@ func simplified(geometry []byte, limit int) []byte {
 		}
 	}
 	return encode(box.ToPolygon())
+}
+
+// thinLongPaths simplifies the long lines and rings of a shape piece by piece, and reports whether it has any. Douglas and
+// Peucker's method takes quadratic time for the staircase around the cells of a raster.
+func thinLongPaths(shape orb.Geometry, degrees float64) (_ orb.Geometry, found bool) {
+	const longPath, piece = 2048, 64
+	switch g := shape.(type) {
+	case orb.LineString:
+		if len(g) <= longPath {
+			return g, false
+		}
+		thinned := orb.LineString{g[0]}
+		for start := 0; start < len(g)-1; start += piece {
+			part := g[start:min(start+piece+1, len(g))].Clone()
+			thinned = append(thinned, simplify.DouglasPeucker(degrees).LineString(part)[1:]...)
+		}
+		return thinned, true
+	case orb.Ring:
+		line, found := thinLongPaths(orb.LineString(g), degrees)
+		points, _ := line.(orb.LineString)
+		return orb.Ring(points), found
+	case orb.Polygon:
+		return g, thinMembers(g, degrees)
+	case orb.MultiLineString:
+		return g, thinMembers(g, degrees)
+	case orb.MultiPolygon:
+		return g, thinMembers(g, degrees)
+	case orb.Collection:
+		return g, thinMembers(g, degrees)
+	}
+	return shape, false
+}
+
+func thinMembers[Member orb.Geometry](members []Member, degrees float64) (found bool) {
+	for i, member := range members {
+		thinned, isLong := thinLongPaths(member, degrees)
+		members[i], _ = thinned.(Member)
+		found = found || isLong
+	}
+	return found
 }
 
 func encode(shape orb.Geometry) []byte {

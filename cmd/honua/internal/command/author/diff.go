@@ -1,17 +1,19 @@
 package author
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/filediff"
-	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
 )
 
 // These output formats have features.
@@ -21,9 +23,10 @@ const (
 )
 
 type diffFlags struct {
-	layeredit.Options
-	from, to                    string
-	open, exitCode, failOnSigns bool
+	filediff.Options
+	output                outputFlags
+	from, to              string
+	exitCode, failOnSigns bool
 }
 
 // NewDiffCommand returns `honua diff`.
@@ -32,17 +35,19 @@ func NewDiffCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "diff [OLD NEW | [--from REV [--to REV]] [PATH...]]",
 		Short: "Show which features of data files change; needs no configuration",
-		Long: `Compare GeoJSON, CSV, Shapefile and GeoPackage files feature by feature, and look for signs of a broken
-export. Features need no ids, and the options of a file are detected as by "honua layer add".
+		Long: `Compare GeoJSON, JSON, CSV, Shapefile and GeoPackage files feature by feature, and look for signs of a
+broken export. Features need no ids, and the options of a file are detected as by "honua layer add".
 
 Two arguments without --from are the old and the new file. Otherwise, compare the working tree with HEAD,
-or two revisions; arguments then limit the paths, and files without features are skipped.
+or two revisions; arguments then limit the paths, as in Git. With three dots, as in --from main..., the
+comparison starts at the merge base. A changed file or table that may have map data is compared, or
+named with the reason.
 
 -o also takes markdown, geojson, and html for one page with a map. Every output shows whole files,
 including rows and columns that a layer keeps private. For public data only, use "honua plan -o html".`,
 		Example: `  honua diff old.geojson new.csv
   honua diff --open
-  honua diff --from origin/main -o html > review.html
+  honua diff --from origin/main... -o html --output-file review.html
   honua diff --from HEAD~1 --fail-on-signs data`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -52,21 +57,18 @@ including rows and columns that a layer keeps private. For public data only, use
 			if err := s.CheckFormat(cli.FormatMarkdown, formatGeoJSON, formatHTML); err != nil {
 				return err
 			}
-			if o.open && s.Flags.Output != cli.FormatTable && s.Flags.Output != formatHTML {
-				return &cli.UsageError{Command: cmd, Err: errors.New("--open shows the HTML page: leave out -o")}
-			}
-			return o.run(cmd.Context(), s, args)
+			return o.output.run(cmd, s, func() error { return o.run(cmd.Context(), s, args) })
 		},
 	}
 	flags := command.Flags()
 	flags.StringVar(&o.from, "from", "", "the revision to compare with; without it, the working tree is compared with HEAD")
 	flags.StringVar(&o.to, "to", "HEAD", "the revision to look at")
-	flags.BoolVar(&o.open, "open", false, "show the changes on a map, in the browser")
-	flags.BoolVar(&o.exitCode, "exit-code", false, "exit with 2 if something differs")
+	o.output.register(command)
+	flags.BoolVar(&o.exitCode, "exit-code", false, "exit with 2 if something differs, or was not compared")
 	flags.BoolVar(&o.failOnSigns, "fail-on-signs", false, "exit with 2 if there is a sign of a broken export")
 	flags.StringArrayVar(&o.Columns, "column", nil, "compare only this column; can be repeated")
-	flags.StringVar(&o.Table, "table", "", "the table of a GeoPackage, or the Shapefile in an archive")
-	registerFileFlags(flags, &o.Options)
+	flags.Var((*repeatedString)(&o.Tables), "table", "compare only this table of a GeoPackage, or this Shapefile in an archive; can be repeated")
+	registerFileFlags(flags, &o.Options.Options)
 	return command
 }
 
@@ -75,10 +77,21 @@ func (o *diffFlags) run(ctx context.Context, s *cli.Session, args []string) erro
 	if err != nil {
 		return err
 	}
+	defer files.Close()
+	if files.Warning != "" {
+		s.Warn([]string{files.Warning})
+	}
 	if files.Uncommitted {
 		fmt.Fprintln(s.Err, "There are uncommitted changes, which this diff leaves out. To see them, leave out --from.")
 	}
+	// If the output goes to a program such as head, SIGPIPE would kill this process before it removes its copies of the data.
+	brokenPipe := make(chan os.Signal, 1)
+	signal.Notify(brokenPipe, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipe)
 	report, err := o.write(ctx, s, files)
+	if errors.Is(err, syscall.EPIPE) {
+		return cli.ErrReported
+	}
 	if err != nil {
 		return err
 	}
@@ -107,8 +120,8 @@ func (o *diffFlags) selectFiles(ctx context.Context, s *cli.Session, args []stri
 
 func (o *diffFlags) write(ctx context.Context, s *cli.Session, files *filediff.Selection) (*filediff.Report, error) {
 	switch {
-	case o.open:
-		return o.openPage(ctx, s, files)
+	case o.output.open:
+		return o.writePageIfChanged(ctx, s, files)
 	case s.Flags.Output == formatHTML:
 		return files.WriteHTML(ctx, s.Out, o.Options)
 	case s.Flags.Output == formatGeoJSON:
@@ -124,22 +137,16 @@ func (o *diffFlags) write(ctx context.Context, s *cli.Session, files *filediff.S
 	return report, s.Print(report, func(w io.Writer) error { return report.WriteText(w, s.Flags.Output != cli.FormatTable) })
 }
 
-// openPage leaves the page in a file that only the user can read, because the browser opens it after the command has exited.
-func (o *diffFlags) openPage(ctx context.Context, s *cli.Session, files *filediff.Selection) (*filediff.Report, error) {
-	page, err := os.CreateTemp("", "honua-diff-*.html")
+// writePageIfChanged writes no page if there is nothing to look at, so that no browser opens.
+func (o *diffFlags) writePageIfChanged(ctx context.Context, s *cli.Session, files *filediff.Selection) (*filediff.Report, error) {
+	var page bytes.Buffer
+	report, err := files.WriteHTML(ctx, &page, o.Options)
 	if err != nil {
 		return nil, err
 	}
-	report, err := files.WriteHTML(ctx, page, o.Options)
-	if err := errors.Join(err, page.Close()); err != nil {
-		return nil, errors.Join(err, os.Remove(page.Name()))
-	}
 	if !report.Differs() {
-		return report, errors.Join(report.WriteText(s.Out, false), os.Remove(page.Name()))
+		return report, report.WriteText(o.output.terminal, false)
 	}
-	fmt.Fprintln(s.Out, "The review is in", page.Name())
-	if err := s.OpenBrowser(ctx, page.Name()); err != nil {
-		fmt.Fprintf(s.Err, "No browser could be started (%v). Open the file yourself, or set BROWSER.\n", err)
-	}
-	return report, nil
+	_, err = page.WriteTo(s.Out)
+	return report, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/filediff"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/gitsync"
@@ -23,25 +24,32 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
+type planFlags struct {
+	environment, from, to string
+	exitCode              bool
+	between               between
+	output                outputFlags
+}
+
 // NewPlanCommand returns `honua plan`.
 func NewPlanCommand(s *cli.Session) *cobra.Command {
-	var environment, from, to string
-	var exitCode bool
-	var between between
+	var o planFlags
+	between := &o.between
 	command := &cobra.Command{
 		Use:   "plan [DIR] [-e ENVIRONMENT] [--from REV [--to REV] | --between ENVIRONMENT ENVIRONMENT [--to REV]]",
 		Short: "Show what a commit would change; needs no cluster",
 		Long: `Show what changes between two revisions of a configuration repository: layers, services, data
 sources and settings, what breaks clients, and the risk. For pull requests: -o markdown.
 -o html writes one page with maps, which has only rows and columns that are public before and after.
-Revisions are anything that Git accepts: branches, tags, HEAD~2, commit hashes.
+Revisions are anything that Git accepts: branches, tags, HEAD~2, commit hashes. With three dots, as in
+--from main..., the plan starts at the merge base.
 Without --from, compare the working tree with HEAD. DIR defaults to the current directory.
 Without -e, plan every environment; -o json then prints {"environments": [PLAN...], "failed": [NAME...]}.
 
 With --between staging production, show what production would get if it had the configuration of
 staging, at one revision. Policies are not compared.`,
 		Example: `  honua plan
-  honua plan --from origin/main -e production
+  honua plan --from origin/main... -e production
   honua plan gis --from v1.2 --to v1.3 -e production -o markdown --exit-code
   honua plan --between staging production`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -57,40 +65,53 @@ staging, at one revision. Policies are not compared.`,
 			if err := s.CheckFormat(cli.FormatMarkdown, formatHTML); err != nil {
 				return err
 			}
-			dir, other := directoryOf(args), ""
-			if between.set {
-				dir, other = between.split(args)
-			}
-			local, err := openCheckout(dir)
-			if err != nil {
-				return err
-			}
-			defer local.Close()
-			if !between.set && !cmd.Flags().Changed("from") {
-				from, to = "HEAD", workingTree
-			}
-			var plan reviewpage.Plan
-			switch {
-			case between.set:
-				plan, err = planBetween(cmd.Context(), s, local, to, between.environment, other)
-			case cmd.Flags().Changed("environment"):
-				plan, err = planSince(cmd.Context(), s, local, from, to, environment)
-			default:
-				return planAll(cmd.Context(), s, local, from, to, exitCode)
-			}
-			if err != nil {
-				return err
-			}
-			return printPlan(cmd.Context(), s, local, plan, exitCode)
+			return o.output.run(cmd, s, func() error { return o.run(cmd, s, args) })
 		},
 	}
 	between.count = command.Flags().NArg
-	command.Flags().StringVarP(&environment, "environment", "e", "", "the environment (default: all)")
-	command.Flags().StringVar(&from, "from", "", "the revision to compare with; without it, the working tree is compared with HEAD")
-	command.Flags().StringVar(&to, "to", "HEAD", "the revision to look at")
-	command.Flags().Var(&between, "between", "compare two `ENVIRONMENTS` at one revision, such as: --between staging production")
-	command.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 2 if something changes")
+	command.Flags().StringVarP(&o.environment, "environment", "e", "", "the environment (default: all)")
+	command.Flags().StringVar(&o.from, "from", "", "the revision to compare with; without it, the working tree is compared with HEAD")
+	command.Flags().StringVar(&o.to, "to", "HEAD", "the revision to look at")
+	command.Flags().Var(between, "between", "compare two `ENVIRONMENTS` at one revision, such as: --between staging production")
+	command.Flags().BoolVar(&o.exitCode, "exit-code", false, "exit with 2 if something changes")
+	o.output.register(command)
 	return command
+}
+
+func (o *planFlags) run(cmd *cobra.Command, s *cli.Session, args []string) error {
+	ctx := cmd.Context()
+	dir, other := directoryOf(args), ""
+	if o.between.set {
+		dir, other = o.between.split(args)
+	}
+	local, err := openCheckout(dir)
+	if err != nil {
+		return err
+	}
+	defer local.Close()
+	span := filediff.Range{From: "HEAD", To: workingTree}
+	if cmd.Flags().Changed("from") {
+		span, err = filediff.ResolveRange(ctx, dir, o.from, o.to)
+		if err != nil {
+			return err
+		}
+	}
+	if span.Warning != "" {
+		s.Warn([]string{span.Warning})
+	}
+	var plan reviewpage.Plan
+	switch {
+	case o.between.set:
+		plan, err = planBetween(ctx, s, local, o.to, o.between.environment, other)
+	case cmd.Flags().Changed("environment"):
+		plan, err = planSince(ctx, s, local, span.From, span.To, o.environment)
+	default:
+		return planAll(ctx, s, local, span.From, span.To, o.exitCode)
+	}
+	if err != nil {
+		return err
+	}
+	return printPlan(ctx, s, local, plan, o.exitCode)
 }
 
 func printPlan(ctx context.Context, s *cli.Session, local *checkout.Checkout, plan reviewpage.Plan, exitCode bool) error {

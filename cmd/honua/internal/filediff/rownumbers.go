@@ -1,0 +1,80 @@
+package filediff
+
+import (
+	"bytes"
+	"strconv"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+// countsRows reports whether the values of a column, or with "" the features' own ids, count the rows from 0 or 1.
+func (s *side) countsRows(column string) bool {
+	const minRows = 2
+	if s.index.Len() < minRows {
+		return false
+	}
+	first, err := strconv.Atoi(string(rawjson.Plain(s.index.GivenID(column, 0))))
+	if err != nil || (first != 0 && first != 1) {
+		return false
+	}
+	var expected []byte
+	for row := range s.index.Len() {
+		expected = strconv.AppendInt(expected[:0], int64(first+row), 10)
+		if !bytes.Equal(rawjson.Plain(s.index.GivenID(column, row)), expected) {
+			return false
+		}
+	}
+	return true
+}
+
+// rowNumberColumns returns the columns that the export has numbered. Removing one row changes them in all that follow.
+func (c *comparison) rowNumberColumns() (columns []string) {
+	if c.before.index == nil || c.after.index == nil || len(c.options.Columns) > 0 {
+		return nil
+	}
+	for _, column := range c.after.index.Columns() {
+		if column.Type != "integer" {
+			continue
+		}
+		isCountingKey := column.Name == c.after.layer.IDColumn && c.before.countsRows(column.Name)
+		if !isCountingKey && !layeredit.IsCounterName(column.Name) {
+			continue
+		}
+		if _, existed := c.before.column(column.Name); existed && c.after.countsRows(column.Name) {
+			columns = append(columns, column.Name)
+		}
+	}
+	return columns
+}
+
+// countRenumbered returns how many features get another id from the file, and how many another row number in one of
+// some columns or as their id. The positions that stand in for missing and repeated ids matter only once a file is served.
+func (c *comparison) countRenumbered(review *compare.Review, counters []string) (ids, rowNumbers int) {
+	for _, column := range counters {
+		rowNumbers = max(rowNumbers, c.countChanged(review, column))
+	}
+	key := c.after.layer.IDColumn
+	isPositional := func(s *side) bool { return !s.hasIDs() || s.countsRows(key) }
+	switch {
+	case review.Change.Renumbered == 0, !c.before.hasIDs() && !c.after.hasIDs():
+		return 0, rowNumbers
+	case isPositional(c.before) && isPositional(c.after):
+		return 0, max(rowNumbers, review.Change.Renumbered)
+	case c.before.hasIDs() && c.after.hasIDs():
+		return c.countChanged(review, key), rowNumbers
+	}
+	return review.Change.Renumbered, rowNumbers
+}
+
+// countChanged counts the pairs that differ in a column, or with "" in their own ids.
+func (c *comparison) countChanged(review *compare.Review, column string) (count int) {
+	for before, after := range review.Pairs().MatchedRows() {
+		was := rawjson.Plain(c.before.index.GivenID(column, before))
+		if is := rawjson.Plain(c.after.index.GivenID(column, after)); !bytes.Equal(was, is) {
+			count++
+		}
+	}
+	return count
+}

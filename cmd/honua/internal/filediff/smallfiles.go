@@ -1,0 +1,225 @@
+package filediff
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+// Many repositories have one file for each feature. Alone, such a file gives signs nothing to go by: every move is a move
+// of all features, and a new one at 0,0 is near all others. So the small files of one folder and shape are judged as one layer.
+
+const (
+	// maxSmallFeatures is the most features that a small file has.
+	maxSmallFeatures = 4
+	// A folder's changed files are judged among minNeighbours unchanged ones, or among neighboursPerChange for each. With
+	// fewer, the removed files could be a large share of the sample, but not of the folder.
+	minNeighbours       = 1000
+	neighboursPerChange = 10
+	// maxNeighbourBytes limits the size of those unchanged files together.
+	maxNeighbourBytes = 64 << 20
+)
+
+// smallFile has the features of both versions of a small file.
+type smallFile struct {
+	// file is nil if it is unchanged.
+	file      *File
+	path      string
+	shape     string
+	old, next []reader.Feature
+}
+
+// smallFiles are the changed small files, by a pattern for their folder and extension.
+type smallFiles struct {
+	byPattern map[string][]smallFile
+}
+
+// add remembers a compared file if it is small.
+func (s *smallFiles) add(file *File, before, after *side) {
+	one, isSmall := newSmallFile(file.Path, before, after)
+	if !isSmall {
+		return
+	}
+	if s.byPattern == nil {
+		s.byPattern = map[string][]smallFile{}
+	}
+	one.file = file
+	pattern := path.Join(path.Dir(file.Path), "*"+fileformat.Extension(file.Path))
+	s.byPattern[pattern] = append(s.byPattern[pattern], one)
+}
+
+func newSmallFile(name string, before, after *side) (one smallFile, isSmall bool) {
+	one.path = name
+	for _, s := range []*side{before, after} {
+		if s.index == nil {
+			continue
+		}
+		if s.index.Len() > maxSmallFeatures || s.size() > smallBytes {
+			return one, false
+		}
+		one.shape = cmp.Or(one.shape, shapeOf(s.index))
+	}
+	one.old = featuresOf(name, before.index)
+	one.next = featuresOf(name, after.index)
+	return one, one.shape != ""
+}
+
+// shapeOf returns what the files of one layer have in common, or "" for an empty file. Single features often lack some
+// properties. A file with several may be a layer of its own, so its columns count too.
+func shapeOf(x *index.Index) string {
+	if x.Len() == 0 {
+		return ""
+	}
+	shape := []string{strings.TrimPrefix(x.GeometryType(), "Multi")}
+	if x.Len() > 1 {
+		for _, column := range x.Columns() {
+			shape = append(shape, column.Name)
+		}
+		slices.Sort(shape[1:])
+	}
+	return strings.Join(shape, "\x00")
+}
+
+// featuresOf copies the features of an index, which may be nil. Their ids are their place and the file's name.
+func featuresOf(name string, x *index.Index) (features []reader.Feature) {
+	for row := 0; x != nil && row < x.Len(); row++ {
+		features = append(features, reader.Feature{
+			ID:         rawjson.Quote(strconv.Itoa(row) + " " + name),
+			GeoJSON:    bytes.Clone(x.Geometry(row)),
+			Properties: bytes.Clone(x.Properties(row)),
+		})
+	}
+	return features
+}
+
+// judge replaces the signs of the small files by those of their groups. unchanged lists the files beside one.
+func (s *smallFiles) judge(ctx context.Context, unchanged func(name string) []version, o Options) error {
+	for pattern, changed := range s.byPattern {
+		neighbours, err := readNeighbours(ctx, unchanged(changed[0].path), max(minNeighbours, neighboursPerChange*len(changed)), o)
+		if err != nil {
+			return err
+		}
+		groups := map[string][]smallFile{}
+		for _, one := range slices.Concat(changed, neighbours) {
+			groups[one.shape] = append(groups[one.shape], one)
+		}
+		for _, group := range groups {
+			if len(group) == 1 || group[0].file == nil {
+				continue
+			}
+			if err := judgeGroup(ctx, pattern, group); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// readNeighbours returns the small ones among up to limit files from all over a list.
+func readNeighbours(ctx context.Context, versions []version, limit int, o Options) (small []smallFile, err error) {
+	w, err := newWorkspace()
+	if err != nil {
+		return nil, err
+	}
+	defer w.close()
+	var size int64
+	count := min(limit, len(versions))
+	for i := 0; i < count && size < maxNeighbourBytes && ctx.Err() == nil; i++ {
+		v := versions[i*len(versions)/count]
+		file, err := w.stage(ctx, v)
+		if err != nil {
+			continue // an unchanged file is not what is reviewed, and fewer neighbours hide no sign of the others
+		}
+		size += file.size()
+		if file.size() > smallBytes {
+			continue
+		}
+		s := &side{staged: file, indexes: w.newCache(file.size())}
+		s.read(ctx, o.Options)
+		if one, isSmall := newSmallFile(v.name(), s, s); isSmall {
+			small = append(small, one)
+		}
+		s.close()
+		s.indexes.Close()
+	}
+	return small, ctx.Err()
+}
+
+// judgeGroup compares the files as one layer. The changed ones come first. Each sign goes to the first file that raises it.
+func judgeGroup(ctx context.Context, pattern string, group []smallFile) error {
+	before, err := joinFiles(group, func(one smallFile) []reader.Feature { return one.old })
+	if err != nil {
+		return err
+	}
+	defer before.Index.Close()
+	after, err := joinFiles(group, func(one smallFile) []reader.Feature { return one.next })
+	if err != nil {
+		return err
+	}
+	defer after.Index.Close()
+	changed := map[string]*File{}
+	for _, one := range group {
+		if one.file != nil {
+			changed[one.path] = one.file
+			one.file.Data.Signs = slices.DeleteFunc(one.file.Data.Signs, needsGroup)
+		}
+	}
+	return compare.WithReview(ctx, before, after, func(review *compare.Review) error {
+		for _, sign := range review.Change.Signs {
+			file := group[0].file
+			for d := range review.Features(compare.Options{Sign: sign.Code}) {
+				_, name, _ := strings.Cut(string(rawjson.Plain(rawjson.Member(d.Feature, "id"))), " ")
+				if changed[name] != nil {
+					file = changed[name]
+					break
+				}
+			}
+			sign.Message = fmt.Sprintf("among %s small files of %s, %s", quantity.Number(len(group)), pattern, sign.Message)
+			file.Data.Signs = append(file.Data.Signs, sign)
+			file.Differs = true
+			file.grouped = true
+		}
+		return nil
+	})
+}
+
+// needsGroup reports whether a sign says little about one small file. Damage to the file itself stays a sign.
+func needsGroup(sign catalog.Sign) bool {
+	return !slices.Contains([]string{catalog.SignNewDefects, catalog.SignIncomplete, catalog.SignCountDropped}, sign.Code)
+}
+
+// joinFiles indexes one version of the files. The caller closes the index.
+func joinFiles(group []smallFile, version func(smallFile) []reader.Feature) (compare.ReviewSide, error) {
+	var content bytes.Buffer
+	w := index.NewWriter(&content, index.Options{Dialect: format.DialectNewest, Several: true, Schemaless: true})
+	for _, one := range group {
+		w.File(one.path)
+		if err := w.Begin(reader.Schema{}); err != nil {
+			return compare.ReviewSide{}, err
+		}
+		for _, feature := range version(one) {
+			if err := w.Add(&feature); err != nil {
+				return compare.ReviewSide{}, err
+			}
+		}
+	}
+	if err := w.Close(); err != nil {
+		return compare.ReviewSide{}, err
+	}
+	x, err := index.Load(content.Bytes())
+	return compare.ReviewSide{Index: x, Layer: &catalog.Layer{}}, err
+}

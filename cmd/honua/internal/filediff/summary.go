@@ -1,0 +1,198 @@
+package filediff
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+// maxFeatures limits File.Features.
+const maxFeatures = 10
+
+// geometryWords has the words for a kind of change: its key in File.Geometries, its label in a list of features, and what
+// follows a count of one, and of several.
+type geometryWords struct{ key, label, singular, plural string }
+
+var geometryKinds = [...]geometryWords{
+	pairing.GeometryLost:   {"lost", compare.Moved, "loses its geometry", "lose their geometry"},
+	pairing.GeometryGained: {"gained", compare.Moved, "gets a geometry", "get a geometry"},
+	pairing.Shift:          {"moved", compare.Moved, "moved", "moved"},
+	pairing.Reshape:        {"reshaped", "reshaped", "reshaped", "reshaped"},
+	pairing.HeightChange:   {"height", compare.Changed, "changes in height", "change in height"},
+	pairing.LineReversed:   {"reversed", "reversed", "line reversed", "lines reversed"},
+	pairing.Rounding:       {"rounded", "rounded", "rounded", "rounded"},
+	pairing.RingsReversed:  {"rings", "reversed", "with reversed or rotated rings", "with reversed or rotated rings"},
+	pairing.TypeChange:     {"type", compare.Changed, "with another geometry type", "with another geometry type"},
+}
+
+// geometrySizes has the size of each change, by its kind.
+type geometrySizes [len(geometryKinds)][]float64
+
+func sizesOf(review *compare.Review) (sizes geometrySizes) {
+	if review.Change.Moved+review.Change.Rounded == 0 {
+		return sizes
+	}
+	for d := range review.Pairs().Differences() {
+		if d.Moved || d.Rounded {
+			change := review.Pairs().GeometryChangeOf(d)
+			sizes[change.Kind] = append(sizes[change.Kind], change.Size)
+		}
+	}
+	return sizes
+}
+
+// describe fills in the results of the table. counters are the columns with row numbers.
+func (c *comparison) describe(review *compare.Review, counters []string) {
+	f := c.file
+	f.Data = new(review.Change)
+	if f.Unreadable != "" {
+		c.describeAlone()
+		return
+	}
+	// Git shows that a file is removed, but not that an export has left out a table. With a new table, it may be a rename.
+	if f.tableOnly && f.Status == statusRemoved && !c.addsTables {
+		f.Data.Signs = append(f.Data.Signs, catalog.Sign{Code: catalog.SignCountDropped, Message: "the file loses this table", Status: catalog.SignRaised})
+	}
+	change := review.Change
+	change.Renumbered, f.RowNumbers = c.countRenumbered(review, counters)
+	sizes := sizesOf(review)
+	f.Geometries = map[string]int{}
+	for kind, words := range geometryKinds {
+		if count := len(sizes[kind]); count > 0 {
+			f.Geometries[words.key] = count
+		}
+	}
+	if c.before.index != nil && c.after.index != nil {
+		f.CRS = changeOf(c.before.index.SystemName(), c.after.index.SystemName())
+	}
+	f.Summary = f.summarize(change, sizes, counters)
+	change.Rounded -= len(sizes[pairing.RingsReversed]) // they enclose the same area
+	f.Differs = !change.Invisible() || len(change.Signs) > 0 || f.CRS != nil || f.tableOnly
+	f.listFeatures(review)
+}
+
+// describeAlone is for a table whose old version cannot be read.
+func (c *comparison) describeAlone() {
+	f := c.file
+	f.Differs = true
+	f.Data = &catalog.DataChange{After: f.Data.After, Signs: f.Data.Signs, Reason: "the old version cannot be read"}
+	f.Summary = "not compared, because the old version cannot be read"
+	if c.after.index != nil {
+		f.Summary += "; the new one has " + quantity.Count(*f.Data.After, "feature", "features")
+	}
+}
+
+func changeOf(before, after string) *Change {
+	if before == after {
+		return nil
+	}
+	return &Change{Before: before, After: after}
+}
+
+func (f *File) listFeatures(review *compare.Review) {
+	change := review.Change
+	total := cmp.Or(change.Edited, change.Changed)
+	if total == 0 {
+		return
+	}
+	nameColumn := review.NameColumn()
+	isNoise := func(column string) bool {
+		return change.Edited > 0 && catalog.Rewritten(change.Columns.Changed[column], *change.Before-change.Removed)
+	}
+	for _, d := range review.Largest(compare.Options{Edited: change.Edited > 0}, maxFeatures) {
+		d.Columns = slices.DeleteFunc(d.Columns, isNoise)
+		f.Features = append(f.Features, newFeature(d, nameColumn))
+	}
+	f.unlisted = total - len(f.Features)
+}
+
+// summarize is the summary of a plan, with more kinds of changed geometries, and in words that assume no server.
+func (f *File) summarize(change catalog.DataChange, sizes geometrySizes, counters []string) string {
+	const maxNames = 10
+	clauses := []string{countsClause(change, sizes), columnClauses(change)}
+	if change.Renumbered > 0 {
+		clauses = append(clauses, quantity.Count(change.Renumbered, "feature id changes", "feature ids change"))
+	}
+	if added := change.Columns.Added; len(added) > 0 {
+		clauses = append(clauses, "adds "+quantity.Count(len(added), "column", "columns")+": "+quantity.List(added, maxNames))
+	}
+	clauses = slices.DeleteFunc(clauses, func(clause string) bool { return clause == "" })
+	if len(clauses) == 0 {
+		clauses = append(clauses, noFeatureChanges)
+	}
+	if f.RowNumbers > 0 {
+		place := cmp.Or(quantity.List(counters, maxNames), "the ids")
+		clauses = append(clauses, quantity.Count(f.RowNumbers, "row number changes", "row numbers change")+" in "+place)
+	}
+	if f.CRS != nil {
+		clauses = append(clauses, fmt.Sprintf("the CRS changes from %s to %s", f.CRS.Before, f.CRS.After))
+	}
+	return strings.Join(clauses, "; ")
+}
+
+const noFeatureChanges = "no feature changes"
+
+// countsClause returns a text such as "2 added, 1 moved (110 m), of 40", or "".
+func countsClause(change catalog.DataChange, sizes geometrySizes) string {
+	var parts []string
+	add := func(count int, singular, plural, detail string) {
+		if count > 0 {
+			parts = append(parts, quantity.Count(count, singular, plural)+detail)
+		}
+	}
+	add(change.Added, "added", "added", "")
+	add(change.Removed, "removed", "removed", "")
+	for kind, words := range geometryKinds {
+		add(len(sizes[kind]), words.singular, words.plural, describeSizes(pairing.GeometryKind(kind), sizes[kind]))
+	}
+	add(change.Edited-change.Added-change.Removed-change.Moved, "changed", "changed", "")
+	if len(parts) > 0 && *change.Before > 0 {
+		parts = append(parts, "of "+quantity.Number(*change.Before))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// describeSizes says in parentheses how large the changes of a kind are, if they have a size. It sorts them.
+func describeSizes(kind pairing.GeometryKind, sizes []float64) string {
+	if len(sizes) == 0 {
+		return ""
+	}
+	slices.Sort(sizes)
+	median, largest := quantity.Distance(sizes[(len(sizes)-1)/2]), quantity.Distance(sizes[len(sizes)-1])
+	switch {
+	case kind == pairing.HeightChange:
+		return " (by up to " + formatHeight(sizes[len(sizes)-1]) + ")"
+	case kind != pairing.Shift && kind != pairing.Reshape:
+		return ""
+	case len(sizes) == 1:
+		return " (" + median + ")"
+	case median == largest:
+		return " (median " + median + ")"
+	}
+	return " (median " + median + ", up to " + largest + ")"
+}
+
+// formatHeight writes no unit, because files do not say which they use.
+func formatHeight(height float64) string {
+	return strconv.FormatFloat(math.Round(height*1000)/1000, 'f', -1, 64)
+}
+
+// columnClauses returns what a plan says about changed, removed, renamed and retyped columns, or "".
+func columnClauses(change catalog.DataChange) string {
+	columns := *change.Columns
+	columns.Added = nil
+	columns.Emptied = nil // it is a sign
+	rest := catalog.DataChange{Compared: true, Before: new(*change.Before - change.Removed), Columns: &columns}
+	if rest.Invisible() {
+		return ""
+	}
+	return rest.String()
+}

@@ -1,0 +1,129 @@
+package filediff
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+)
+
+// This file decides about files that are not compared: those that may have map data are named, and the others counted.
+
+// otherFormat is a kind of map data that has no reader here.
+type otherFormat struct {
+	noun, extensions string
+	// target is the extension of the file into which ogr2ogr converts it. It is empty if ogr2ogr cannot.
+	target string
+}
+
+var otherFormats = []otherFormat{
+	{"KML", ".kml .kmz", ".gpkg"},
+	{"GPX", ".gpx", ".gpkg"},
+	{"TopoJSON", ".topojson", ".gpkg"},
+	{"GML", ".gml", ".gpkg"},
+	{"FlatGeobuf", ".fgb", ".gpkg"},
+	{"Parquet", ".parquet .geoparquet", ".gpkg"},
+	{"OpenStreetMap data", ".osm .pbf", ".gpkg"},
+	{"MapInfo data", ".tab .mif", ".gpkg"},
+	{"a CAD drawing", ".dxf .dgn", ".gpkg"},
+	{"a set of map tiles", ".mbtiles .pmtiles .mvt", ".gpkg"},
+	{"a spreadsheet", ".xlsx .xls .ods", ".csv"},
+	{"a raster", ".tif .tiff .asc .nc .grib .jp2", ""},
+}
+
+// otherFormatAdvice says what a file is by its extension, and how to convert it. It is empty for an unknown extension.
+func otherFormatAdvice(name string) string {
+	for _, f := range otherFormats {
+		if !slices.Contains(strings.Fields(f.extensions), fileformat.Extension(name)) {
+			continue
+		}
+		if f.target == "" {
+			return "it is " + f.noun + ", which has no features"
+		}
+		target := strings.TrimSuffix(name, path.Ext(name)) + f.target
+		return "it is " + f.noun + "; convert it with `ogr2ogr " + reader.ShellPath(target) + " " + reader.ShellPath(name) + "`"
+	}
+	return ""
+}
+
+// unrelatedExtensions are those of documents, media, programs, and of the indexes and styles beside map data.
+const unrelatedExtensions = ".md .markdown .rst .adoc .pdf .doc .docx .odt .pptx .css .scss .lock .sum " +
+	".png .jpg .jpeg .gif .webp .avif .bmp .ico .svg .mp3 .mp4 .mov .webm .woff .woff2 .ttf .otf .eot " +
+	".exe .dll .so .dylib .jar .class .pyc .wasm .ds_store .qix .sbn .sbx .qmd .qml .qpj .sld .gpkg-shm"
+
+// cannotHoldMapData judges a file by its name alone.
+func cannotHoldMapData(name string) bool {
+	return slices.Contains(strings.Fields(unrelatedExtensions), fileformat.Extension(name))
+}
+
+// hint is how much the content of a file looks like map data.
+type hint int
+
+const (
+	noHint hint = iota
+	// weakHint is for binary or large files, and for numbers that may be coordinates.
+	weakHint
+	// strongHint is for the words of coordinates or geometries.
+	strongHint
+)
+
+var mapWords = lazyregexp.New(`\b(lat|latitude)["']?\s*[:=]\s*["']?-?\d|\bcoordinates["']?\s*[:=]\s*\[|"feature(collection)?"|` +
+	`\b(point|linestring|polygon) ?z? ?\(+-?\d+\.\d+ |(\A|[,;\t|])"?(lat|latitude|northing)"?[,;\t|\r\n]`)
+
+// hint looks for coordinates in the main file.
+func (s *staged) hint() (found hint) {
+	const maxBytes, maxWordBytes = 4 << 20, 32 << 10
+	if !s.exists() {
+		return noHint
+	}
+	err := s.withMain(func(file reader.File) error {
+		text, err := io.ReadAll(io.LimitReader(file.Stream(), maxBytes))
+		isBinary := bytes.IndexByte(text, 0) >= 0
+		start := bytes.ReplaceAll(text[:min(len(text), maxWordBytes)], []byte{0}, nil) // UTF-16 has such bytes
+		switch {
+		case mapWords().Match(bytes.ToLower(start)):
+			found = strongHint
+		case isBinary, file.Size > maxBytes, locate.HasCoordinatePair(text):
+			found = weakHint
+		}
+		return err
+	})
+	if err != nil {
+		return weakHint
+	}
+	return found
+}
+
+// isTable reports whether a file is a table by its name. Its coordinates may have any name and notation.
+func isTable(name string) bool {
+	return slices.Contains([]string{".csv", ".tsv", ".psv"}, fileformat.Extension(name))
+}
+
+// isBroken reports whether a side that cannot be read is damaged map data, and not something else.
+func (s *side) isBroken() bool {
+	if s.err == nil || s.files[0].Size == 0 || errors.Is(s.err, reader.ErrNoGeometry) {
+		return false
+	}
+	name := s.files[0].Path
+	kind, isKnown := fileformat.ByPath(name)
+	switch {
+	case !isKnown:
+		return false
+	case s.lacksCRS && s.sourceType != fileformat.GeoJSON: // only GeoJSON has a CRS without saying so
+		return false
+	case s.sourceType == "": // such as a web page that was saved as stops.geojson
+		return kind.IsMain(name) && !slices.Contains([]string{".json", ".jsonl", ".ndjson", ".txt"}, fileformat.Extension(name))
+	case s.sourceType == fileformat.CSV:
+		return isTable(name) && s.hint() == strongHint
+	case s.sourceType == fileformat.JSON, s.sourceType == fileformat.GeoJSON && !strings.HasPrefix(fileformat.Extension(name), ".geojson"):
+		return s.hint() == strongHint
+	}
+	return true
+}

@@ -1,0 +1,150 @@
+package filediff
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/honua-io/honua-gitops/internal/dataset"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/gpkg"
+	"github.com/honua-io/honua-gitops/internal/fileformat"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+)
+
+// smallBytes is the size up to which a file's index stays in memory.
+const smallBytes = 1 << 20
+
+// errPointer says that Git LFS has not delivered a file.
+var errPointer = errors.New("its content is in Git LFS, but not here; install Git LFS, and run `git lfs pull` and `git lfs fetch origin REVISION`")
+
+// workspace has the copies and indexes of one pair.
+type workspace struct {
+	dir string
+	// paths has the location of each content, by its hash.
+	paths    map[string]string
+	packages gpkg.Files
+}
+
+func newWorkspace() (*workspace, error) {
+	dir, err := os.MkdirTemp("", "honua-diff-")
+	return &workspace{dir: dir, paths: map[string]string{}}, err
+}
+
+func (w *workspace) close() {
+	w.packages.Close()
+	_ = os.RemoveAll(w.dir) // what is left is the system's to clean
+}
+
+// newCache returns a cache for the indexes of one table, from files of a total size. The caller closes it.
+func (w *workspace) newCache(size int64) *dataset.Cache {
+	config := dataset.Config{
+		Locate:   func(file catalog.DataFile) string { return w.paths[file.SHA256] },
+		Verified: true,
+		Readers:  map[string]reader.Func{fileformat.GeoPackage: w.packages.Read},
+	}
+	if size > smallBytes {
+		config.Directory = filepath.Join(w.dir, "index")
+	}
+	return dataset.NewCache(config)
+}
+
+// stage makes a version ready to be read.
+func (w *workspace) stage(ctx context.Context, v version) (*staged, error) {
+	s := &staged{workspace: w}
+	for _, p := range v {
+		file, err := w.add(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		s.files = append(s.files, file)
+	}
+	if len(s.files) == 0 {
+		return s, nil
+	}
+	return s, s.withMain(func(file reader.File) error {
+		s.sourceType, s.advice = reader.Identify(file)
+		return nil
+	})
+}
+
+// add hashes a file, and copies it unless it is on disk.
+func (w *workspace) add(ctx context.Context, p part) (file catalog.DataFile, err error) {
+	if p.diskPath == "" {
+		p.diskPath, err = w.copy(func(to io.Writer) error { return p.copyTo(ctx, to) })
+		if err != nil {
+			return file, err
+		}
+	}
+	if pointer := lfsPointer(p.diskPath); pointer != nil {
+		if p.smudge == nil {
+			return file, errPointer
+		}
+		p.diskPath, err = w.copy(func(to io.Writer) error { return p.smudge(ctx, to, p.name, pointer) })
+		if err != nil {
+			return file, fmt.Errorf("%w: %w", errPointer, err)
+		}
+		if lfsPointer(p.diskPath) != nil { // GIT_LFS_SKIP_SMUDGE is set
+			return file, errPointer
+		}
+	}
+	digest := sha256.New()
+	size, err := compare.File(p.diskPath).WriteTo(digest)
+	file = catalog.DataFile{Path: p.name, SHA256: hex.EncodeToString(digest.Sum(nil)), Size: size}
+	w.paths[file.SHA256] = p.diskPath
+	return file, err
+}
+
+// copy writes a new file, and returns its path.
+func (w *workspace) copy(write func(io.Writer) error) (string, error) {
+	copied, err := os.CreateTemp(w.dir, "copy-")
+	if err != nil {
+		return "", err
+	}
+	return copied.Name(), errors.Join(write(copied), copied.Close())
+}
+
+// lfsPointer returns the content of a file if it is a pointer of Git LFS, or else nil.
+func lfsPointer(path string) []byte {
+	const maxPointerBytes = 1024
+	if info, err := os.Stat(path); err != nil || info.Size() > maxPointerBytes {
+		return nil
+	}
+	content, _ := os.ReadFile(path) // hashing meets the same error
+	if reader.PointerAdvice(reader.File{ReaderAt: bytes.NewReader(content)}) == "" {
+		return nil
+	}
+	return content
+}
+
+// staged is one version of a file in a workspace.
+type staged struct {
+	workspace *workspace
+	// files is empty if the version does not exist.
+	files []catalog.DataFile
+	// sourceType is the detected format. If it is empty, advice may say what the file is.
+	sourceType, advice string
+}
+
+func (s *staged) exists() bool { return len(s.files) > 0 }
+
+func (s *staged) size() int64 { return dataset.Spec{Files: s.files}.Size() }
+
+// withMain calls a function with the open main file.
+func (s *staged) withMain(use func(reader.File) error) error {
+	main := s.files[0]
+	diskPath := s.workspace.paths[main.SHA256]
+	file, err := os.Open(diskPath)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }() // only read from
+	return use(reader.File{ReaderAt: file, Size: main.Size, Path: main.Path, DiskPath: diskPath})
+}
