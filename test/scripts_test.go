@@ -36,3 +36,16 @@ func TestCITemplatesUseTheInstaller(t *testing.T) {
 		}
 	}
 }
+
+// The jobs of forks get no variables. In GitLab, a job for merge requests must not become the only one that is checked.
+func TestCITemplatesForRequestsNeedNoVariablesAndKeepOtherJobs(t *testing.T) {
+	for name, wanted := range map[string]string{
+		"github.yml": `(?m)^  HONUA_VERSION: \d`, "gitea.yml": `(?m)^  HONUA_VERSION: \d`, "github-diff.yml": `(?m)^  HONUA_VERSION: latest`,
+		"gitlab.yml": `(?ms)^workflow:\n  rules:.*HONUA_VERSION: \d`, "gitlab-diff.yml": `(?m)^workflow:\n  rules:`,
+	} {
+		text := source(t, "../deploy/ci/"+name)
+		if strings.Contains(text, "vars.") || !regexp.MustCompile(wanted).MatchString(text) {
+			t.Errorf("%s uses a variable of the repository, or does not match %s", name, wanted)
+		}
+	}
+}

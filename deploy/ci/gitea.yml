@@ -2,9 +2,11 @@
 # .gitea/workflows/honua-plan.yml (Forgejo: .forgejo/workflows) and comment-plan.sh to .gitea/comment-plan.sh.
 # The image of the runner needs curl and jq.
 # Copy install-honua.sh to .gitea/install-honua.sh too.
-# Set the variable HONUA_VERSION to the version that the nodes run (honua version), or to the commit of a -dev build.
+# Set HONUA_VERSION below. It is no variable of the repository, because the jobs of forks do not get those.
 name: Honua plan
 on: pull_request
+env:
+  HONUA_VERSION: 0.8.0 # the version that the nodes run (honua version), or the commit of a -dev build
 jobs:
   plan:
     runs-on: ubuntu-latest
@@ -14,7 +16,6 @@ jobs:
       - uses: actions/setup-go@v5 # only for a version without an archive
         with: { go-version: stable }
       - run: bash .gitea/install-honua.sh ~/.honua/bin && echo ~/.honua/bin >> "$GITHUB_PATH"
-        env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
       - run: bash .gitea/comment-plan.sh
         env:
           HONUA_DIRECTORY: . # the folder that contains environments/

@@ -5,17 +5,20 @@ name: Honua diff
 on: pull_request
 permissions:
   contents: read
+env:
+  HONUA_VERSION: latest # pin a release here: the jobs of forks get no variables of the repository
 jobs:
   diff:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v5
-        with: { fetch-depth: 2 } # the checkout is a merge; its first parent is the branch into which the request goes
+        with:
+          fetch-depth: 2 # the checkout is a merge; its first parent is the branch into which the request goes
+          lfs: true # Git LFS downloads the old versions when they are compared
       - run: bash .github/install-honua.sh ~/.honua/bin && echo ~/.honua/bin >> "$GITHUB_PATH"
-        env: { HONUA_VERSION: "${{ vars.HONUA_VERSION || 'latest' }}" }
       - run: |
           honua diff --from HEAD^1 -o html > honua-diff.html || true # the next command fails for the same files
           honua diff --from HEAD^1 -o markdown --fail-on-signs >> "$GITHUB_STEP_SUMMARY"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
-        with: { name: honua-diff, path: honua-diff.html }
+        with: { path: honua-diff.html, archive: false }

@@ -2,12 +2,14 @@
 # .github/workflows/honua-plan.yml and comment-plan.sh to .github/comment-plan.sh. GitHub lets the jobs of forks and of
 # Dependabot write no comments: their plans are in the summary of the job.
 # Copy install-honua.sh to .github/install-honua.sh too.
-# Set the variable HONUA_VERSION to the version that the nodes run (honua version), or to the commit of a -dev build.
+# Set HONUA_VERSION below. It is no variable of the repository, because the jobs of forks do not get those.
 name: Honua plan
 on: pull_request
 permissions:
   contents: read
   pull-requests: write
+env:
+  HONUA_VERSION: 0.8.0 # the version that the nodes run (honua version), or the commit of a -dev build
 jobs:
   plan:
     runs-on: ubuntu-latest
@@ -15,11 +17,10 @@ jobs:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0 } # plans compare commits
       - uses: actions/cache@v5
-        with: { path: ~/.honua/bin/honua, key: "honua-${{ runner.arch }}-${{ vars.HONUA_VERSION }}" }
+        with: { path: ~/.honua/bin/honua, key: "honua-${{ runner.arch }}-${{ env.HONUA_VERSION }}" }
       - run: |
           test -x ~/.honua/bin/honua || bash .github/install-honua.sh ~/.honua/bin
           echo ~/.honua/bin >> "$GITHUB_PATH"
-        env: { HONUA_VERSION: "${{ vars.HONUA_VERSION }}" }
       - run: bash .github/comment-plan.sh
         env:
           HONUA_DIRECTORY: . # the folder that contains environments/
@@ -30,6 +31,6 @@ jobs:
           AUTH: "Authorization: Bearer ${{ github.token }}"
           PAGE: ${{ github.workspace }}/honua-plan.html
           PAGE_URL: ${{ github.server_url }}/${{ github.repository }}/actions/runs/${{ github.run_id }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
-        with: { name: honua-plan, path: honua-plan.html, if-no-files-found: ignore }
+        with: { path: honua-plan.html, archive: false, if-no-files-found: ignore }

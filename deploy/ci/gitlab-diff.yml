@@ -1,7 +1,16 @@
 # Shows which features a merge request changes, in any repository with map data. It needs no configuration, cluster or
 # secret. Copy install-honua.sh to .gitlab/install-honua.sh, and include this file in .gitlab-ci.yml.
 # The counts are in the log of the job, and the request links to the map. Both show all rows and columns of the files.
+#
+# The workflow rules below keep your own checks in force. Without any, GitLab would start a merge request pipeline that has
+# only this job, and "Pipelines must succeed" would look at that pipeline alone. If .gitlab-ci.yml has workflow rules, they
+# replace these, and must allow merge request pipelines. Jobs that are limited to branches must allow them too.
+workflow:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+    - when: always
 honua-diff:
+  stage: test # if .gitlab-ci.yml lists its stages, it must have this one
   image: golang:1
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
@@ -9,6 +18,7 @@ honua-diff:
     GIT_DEPTH: 0
   script:
     - HONUA_VERSION=${HONUA_VERSION:-latest} bash .gitlab/install-honua.sh /usr/local/bin
+    - if git grep -q filter=lfs -- '*.gitattributes'; then apt-get update && apt-get install --yes git-lfs && git lfs install; fi
     - BASE="${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-$CI_MERGE_REQUEST_DIFF_BASE_SHA}"
     - honua diff --from "$BASE" -o html > honua-diff.html || true # the next command fails for the same files
     - honua diff --from "$BASE" --fail-on-signs

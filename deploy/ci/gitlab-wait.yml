@@ -4,6 +4,7 @@
 # Copy install-honua.sh to .gitlab/install-honua.sh too.
 # Set the variable HONUA_VERSION to the version that the nodes run (honua version), or to the commit of a -dev build.
 honua-wait:
+  stage: test # if .gitlab-ci.yml lists its stages, it must have this one
   image: golang:1
   timeout: 1h # the token lasts as long
   rules:

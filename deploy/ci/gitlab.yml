@@ -3,12 +3,22 @@
 # token with the scope api. Mask the variable, but do not protect it: GitLab gives protected variables only to protected
 # branches. Forks do not get it: their plans are in the log of the job.
 # Copy install-honua.sh to .gitlab/install-honua.sh too.
-# Set the variable HONUA_VERSION to the version that the nodes run (honua version), or to the commit of a -dev build.
+# Set HONUA_VERSION below. The pipeline of a fork does not get the variables of this project.
+#
+# The workflow rules below keep your own checks in force. Without any, GitLab would start a merge request pipeline that has
+# only this job, and "Pipelines must succeed" would look at that pipeline alone. If .gitlab-ci.yml has workflow rules, they
+# replace these, and must allow merge request pipelines. Jobs that are limited to branches must allow them too.
+workflow:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+    - when: always
 honua-plan:
+  stage: test # if .gitlab-ci.yml lists its stages, it must have this one
   image: golang:1
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   variables:
+    HONUA_VERSION: 0.8.0 # the version that the nodes run (honua version), or the commit of a -dev build
     GIT_DEPTH: 0 # plans compare commits
     HONUA_DIRECTORY: . # the folder that contains environments/
   script:
