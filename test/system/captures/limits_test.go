@@ -151,7 +151,7 @@ func TestLimitsBeginWithTheFirstDeploymentAfterTheUpgrade(t *testing.T) {
 	commit := m.Repo.Commit("Shorten the pages")
 	m.awaitDeployed(commit)
 	id := m.AwaitSettled(production).GetActiveDeploymentId()
-	m.honua(0, "The last capture of plain would have waited", "deployment", "plan", "-e", production, "--id", id)
+	m.honua(0, "The last capture of plain, replaced would have waited", "deployment", "plan", "-e", production, "--id", id)
 	heldAsBefore()
 	m.take("stamped", "Published") // once, to record its definition
 	m.sql("CALL fill('plain', 200)")
