@@ -78,14 +78,14 @@ func TestCaptureIsReviewedOnTheMap(t *testing.T) {
 	c.AwaitSettled("production")
 	take := func() { c.CLI("capture", "take", "-e", "production", "--exit-code").Expect(t, 2) }
 
-	sql("DELETE FROM wells WHERE id < 3; UPDATE wells SET name = '<b>Old</b> well', geom = ST_Point(0, 0, 4326) WHERE id = 3")
+	sql("DELETE FROM wells WHERE id < 3; UPDATE wells SET name = '<b>Old</b>\u202e well', geom = ST_Point(0, 0, 4326) WHERE id = 3")
 	p := openBrowser(t)
 	p.open(address(c.Nodes[0]) + "/ui/")
 	take()
 	p.shows("2 deleted rows are still served")
 	p.press("New rows of gis:wells")
 	p.await("the changes on the map", "document.querySelector('#map-changes')?.dataset.features === '3'")
-	p.shows("Old well → <b>Old</b> well")
+	p.shows("Old well → <b>Old</b>\ufffd well")
 	p.await("an unchanged well, now and after", "document.querySelector('[data-key=features]')?.textContent.split('Same well').length === 3")
 	p.shows("The data source asks for approval of every change.")
 	p.shows("the layer loses 2 of 4 features; the limit is 1")

@@ -8,7 +8,7 @@ import { changedParts } from './reshape.js';
 /**
  * @typedef {'added' | 'removed' | 'moved' | 'changed'} Kind
  * @typedef {{ id?: string | number, geometry?: object | null, properties?: Record<string, unknown> }} Feature
- * @typedef {{ distance: number, reshaped?: boolean, areas?: number[], lengths?: number[] }} Movement
+ * @typedef {{ distance: number, reshaped?: boolean, areas?: number[], lengths?: number[], height?: number }} Movement
  * @typedef {Feature & { change: Kind, before?: Feature, columns?: string[], movement?: Movement, row?: string }} Difference
  * @typedef {{ name: string, columns: string[], movement: string }} Caption
  * @typedef {{ kind: string, rings: number[][][] }} Shape

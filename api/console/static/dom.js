@@ -5,6 +5,9 @@ import { outside } from './address.js';
 
 const SVG = 'http://www.w3.org/2000/svg';
 
+// With these characters, a name could reverse the words that follow it.
+const DIRECTION_OVERRIDES = /[\u202a-\u202e\u2066-\u2069]/g;
+
 // h makes an element: h('a.button', {href: '/ui/'}, 'Overview'). Attributes that begin with "on" are event handlers;
 // false, null and undefined leave an attribute or a child out. Links and images have paths as the node knows them.
 export function h(name, ...rest) {
@@ -37,7 +40,7 @@ function set(element, attributes) {
 function add(element, child) {
   if (Array.isArray(child)) child.forEach((one) => add(element, one));
   else if (child instanceof Node) element.append(child);
-  else if (child !== false && child !== null && child !== undefined) element.append(String(child));
+  else if (child !== false && child !== null && child !== undefined) element.append(String(child).replace(DIRECTION_OVERRIDES, '\ufffd'));
 }
 
 // show makes the children of an element equal to new ones. Equal elements are kept, so that the focus, a selection, an

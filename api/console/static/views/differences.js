@@ -88,7 +88,7 @@ export class Differences {
   heard(page) {
     if (this.current && this.map?.chosen) return;
     this.current = null;
-    this.page = { ...page, features: [...page.features].sort((a, b) => kinds.indexOf(a.change) - kinds.indexOf(b.change)) };
+    this.page = page;
     this.options.redraw();
   }
 
@@ -304,6 +304,7 @@ function values({ properties, geometry }) {
 /** @param {Difference} f */
 function movement({ movement: m, geometry }) {
   if (!m) return geometry ? 'gets a geometry' : 'loses its geometry';
+  if (m.height) return `height changes by ${Number(m.height.toPrecision(3))}`;
   if (m.areas) return `area ${sizeChange(m.areas, squareMetres)}`;
   if (m.lengths) return `length ${sizeChange(m.lengths, metres)}`;
   return m.reshaped ? 'reshaped' : `moved by ${metres(m.distance)}`;
